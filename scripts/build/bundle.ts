@@ -15,7 +15,6 @@ const everyCommand = [
   join(cli, "command-line", "parse.ts"),
   join(root, "src", "platform", "node", "host-platform.ts"),
 ];
-const startOptions = join(cli, "loaders", "node.ts");
 const startCommand = join(cli, "commands", "nodes", "start.ts");
 /** These stand for the other kinds of command, and load no module that they do not need. */
 const typicalCommands = [
@@ -55,12 +54,12 @@ export interface BundleOptions {
  * that files do not import each other in a circle, and other commands do not load the broker.
  */
 function filesOfStart(graph: Graph): Map<string, string> {
-  const start = [...everyCommand, startOptions, startCommand];
+  const start = [...everyCommand, startCommand];
   const missing = [...start, ...typicalCommands, logManager].find((id) => !graph.has(id));
   if (missing !== undefined) throw new Error(`the command line no longer loads ${missing}`);
   const later = new Set([...graph.values()].flatMap((imports) => imports.later));
   const withoutBroker = [...later].filter((id) => !loadedWith([id], graph).has(logManager));
-  const kinds = [[], [startOptions], ...typicalCommands.map((id) => [id])].map((ids) =>
+  const kinds = [[], ...typicalCommands.map((id) => [id])].map((ids) =>
     loadedWith([...everyCommand, ...ids], graph),
   );
   const fileOf = (id: string): string =>

@@ -1,21 +1,11 @@
 /** The fields that commands print for programs. */
-import { recordShape } from "../../src/cli/shapes/record.ts";
-import { restoreChangeShape } from "../../src/cli/shapes/restore-change.ts";
-import {
-  any,
-  boolean,
-  choice,
-  integer,
-  list,
-  nullable,
-  object,
-  optional,
-  text,
-  type Field,
-  type Fields,
-} from "../../src/cli/shapes/shape.ts";
-import type { CommandSpec } from "../../src/cli/specs/command-spec.ts";
+import { recordShape } from "../../src/cli/records/record-json.ts";
+import { restoreChangeShape } from "../../src/cli/commands/topics/topic-restore.ts";
+import { field, nullable, optional, type Field, type Fields } from "../../src/cli/output/shape.ts";
+import type { CommandSpec } from "../../src/cli/command-line/command.ts";
 import { assert } from "../../src/core/assert.ts";
+
+const { any, boolean, choice, integer, list, object, text } = field;
 
 function each(kind: (about: string) => Field<unknown>, names: string): Fields {
   return Object.fromEntries(names.split(" ").map((name) => [name, kind("")]));
@@ -83,13 +73,13 @@ const WITHOUT_SCHEMA: Readonly<Record<string, readonly Fields[]>> = {
 };
 
 /** The fields of each kind of item that a command prints. A command that prints only text has none. */
-export async function itemKindsOf({ name, shape }: CommandSpec): Promise<readonly Fields[]> {
-  return shape === undefined ? (WITHOUT_SCHEMA[name] ?? []) : [(await shape()).fields];
+export function itemKindsOf({ name, shape }: CommandSpec): readonly Fields[] {
+  return shape === undefined ? (WITHOUT_SCHEMA[name] ?? []) : [shape.fields];
 }
 
 /** A line for each field with its type, such as `members[].rack?: text or null`, and one for each value of a choice. */
 export function fieldLines(fields: Fields, prefix = ""): string[] {
-  return Object.entries(fields).flatMap(([name, field]) => linesOf(prefix + name, field));
+  return Object.entries(fields).flatMap(([name, inner]) => linesOf(prefix + name, inner));
 }
 
 function linesOf(path: string, { type, isOptional, isNullable }: Field<unknown>): string[] {

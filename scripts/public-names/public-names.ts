@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Hono } from "hono";
-import { catalog } from "../../src/cli/command-line/catalog.ts";
+import { catalog, loadCommands } from "../../src/cli/command-line/catalog.ts";
 import { foreignFlagsOf } from "../../src/cli/command-line/foreign-flags.ts";
-import { parseFlags } from "../../src/cli/specs/command-spec.ts";
+import { parseFlags } from "../../src/cli/command-line/command.ts";
 import { loadNodeConfig } from "../../src/config/node-config.ts";
 import { brokerSettingsByName } from "../../src/config/settings/broker-settings.ts";
 import * as clientSettings from "../../src/config/settings/client-settings.ts";
@@ -48,9 +48,9 @@ function propertiesIn(code: string): string[] {
 }
 
 async function addCommands(list: NameList): Promise<void> {
-  for (const { word, also = [], load } of catalog) {
-    addNames(list, "moldau", [word, ...also]);
-    for (const command of await load()) {
+  for (const entry of catalog) {
+    addNames(list, "moldau", [entry.word, ...entry.also]);
+    for (const command of await loadCommands(entry)) {
       const flags = [...command.options, ...foreignFlagsOf(command)].flatMap((option) => {
         const { name, letter } = parseFlags(option.flags);
         return [
@@ -59,7 +59,7 @@ async function addCommands(list: NameList): Promise<void> {
         ];
       });
       addNames(list, `moldau ${command.name}`, flags);
-      for (const fields of await itemKindsOf(command))
+      for (const fields of itemKindsOf(command))
         addNames(list, `output of moldau ${command.name}`, fieldLines(fields));
     }
   }

@@ -68,11 +68,12 @@ async function runParsed(terminal: Terminal, parsed: Parsed): Promise<ExitCode> 
     }
     case "run": {
       const { spec, args, given } = parsed;
-      if (!given.has("schema") || spec.shape === undefined) return spec.run(terminal, args, given);
+      if (!given.has("schema") || spec.shape === undefined)
+        return spec.run({ terminal, args, options: given });
       const { printShape } = await import("./output/shape-text.ts");
-      const { outputOptions } = await import("./specs/common.ts");
+      const { outputOptions } = await import("./command-line/common-options.ts");
       const format = outputOptions.output.read(given.get("output"), "output");
-      await printShape(terminal, await spec.shape(), format);
+      await printShape(terminal, spec.shape, format);
       return ExitCode.ok;
     }
   }

@@ -22,8 +22,10 @@ if (kind !== "node") process.on("exit", saveCompiledCode);
 
 function kindOfProcess([program = "", command = "", ...args]: readonly string[]): ProcessKind {
   if (program.endsWith("console-main.js")) return "console";
-  const isHelp = args.includes("--help") || args.includes("-h");
-  return ["start", "dev", CLUSTER_NODE].includes(command) && !isHelp ? "node" : "command";
+  // Help and completion load the code of commands without running it, so their entries lack most functions.
+  const isHelp = args.some((arg) => arg === "-h" || arg.startsWith("--help"));
+  if (isHelp || command === "help" || command === "__complete") return "help";
+  return ["start", "dev", CLUSTER_NODE].includes(command) ? "node" : "command";
 }
 
 /** Takes the place of `import()`. All scripts are in the folder of this file. */

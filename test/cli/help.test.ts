@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { test } from "node:test";
-import { allCommands, catalog } from "../../src/cli/command-line/catalog.ts";
+import { allCommands, catalog, commandsIn } from "../../src/cli/command-line/catalog.ts";
 import { moldauHere } from "./moldau.fixture.ts";
 
 /** The output of a command that succeeds without a network. */
@@ -14,20 +14,19 @@ async function printed(args: readonly string[]): Promise<string> {
 test("moldau without arguments lists all commands", async () => {
   const text = await printed([]);
   assert.equal(text, await printed(["--help"]));
-  for (const { word, section } of catalog) {
-    if (section !== undefined) assert.match(text, new RegExp(`^ {2}${word} `, "m"));
+  for (const { word } of catalog) {
+    if (!word.startsWith("kafka-")) assert.match(text, new RegExp(`^ {2}${word} `, "m"));
   }
   assert.match(text, /moldau dev\n/);
   assert.ok(text.split("\n").every((line) => line.length <= 100));
 });
 
-test("a list of verbs in the overview is complete", async () => {
-  for (const { name, hidden } of await allCommands()) {
-    const [noun, verb] = name.split(" ");
-    const about = catalog.find(({ word }) => word === noun)?.about ?? "";
-    if (verb === undefined || hidden === true || !/, \S+, /.test(about)) continue;
-    assert.ok(about.split(/,? /).includes(verb), name);
-  }
+test("the catalog has every command that its files declare", async () => {
+  const files = catalog.flatMap(({ verbs }) => [...verbs.values()]);
+  const declared = (await Promise.all(files.map((load) => load()))).flatMap(commandsIn);
+  const namesOf = (commands: readonly { name: string }[]) =>
+    new Set(commands.map(({ name }) => name));
+  assert.deepEqual(namesOf(await allCommands()), namesOf(declared));
 });
 
 test("every command has help with usage, options and examples, in short lines", async () => {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { itemKindsOf } from "../../scripts/public-names/command-output.ts";
 import { allCommands } from "../../src/cli/command-line/catalog.ts";
 import { jsonSchemaOf } from "../../src/cli/output/shape-text.ts";
-import type { CommandSpec } from "../../src/cli/specs/command-spec.ts";
+import type { CommandSpec } from "../../src/cli/command-line/command.ts";
 import { jsonLines } from "./moldau.fixture.ts";
 
 export async function commandOf(line: string): Promise<CommandSpec> {
@@ -15,7 +15,7 @@ export async function commandOf(line: string): Promise<CommandSpec> {
 
 /** Checks the ndjson of a command line, which must not be empty. The text of other commands passes. */
 export async function checkItems(line: string, stdout: string): Promise<void> {
-  const kinds = await itemKindsOf(await commandOf(line));
+  const kinds = itemKindsOf(await commandOf(line));
   if (kinds.length === 0) return;
   assert.match(stdout, /^\{/, `"${line}" must print an item`);
   const schemas = kinds.map((fields) => jsonSchemaOf({ name: "", about: "", fields }));

@@ -77,7 +77,7 @@ test("every command that prints JSON has its fields pinned, and a line in which 
     const { name, options, shape } = command;
     if (shape === undefined && !options.some(({ flags }) => flags.startsWith("-o, --output")))
       continue;
-    assert.notDeepEqual(await itemKindsOf(command), [], `${name} must declare a shape`);
+    assert.notDeepEqual(itemKindsOf(command), [], `${name} must declare a shape`);
     assert.ok(checked.has(name), `${name} must have a line in test/dry-run/commands.fixture.ts`);
   }
 });

@@ -6,8 +6,8 @@ import { after, before, test } from "node:test";
 import { clientAccess, describeConnection } from "../../src/cli/console/client-access.ts";
 import { httpsCertificate } from "../../src/cli/console/https-certificate.ts";
 import { startConsole } from "../../src/cli/console/start-console.ts";
-import { readOptions } from "../../src/cli/specs/option.ts";
-import { start } from "../../src/cli/specs/start.ts";
+import { readOptions } from "../../src/cli/command-line/option.ts";
+import { start } from "../../src/cli/commands/nodes/start.ts";
 import {
   connectionFlags,
   connectionOptions,

@@ -1,5 +1,5 @@
 /** Finds the commands and routes that change something. */
-import type { CommandSpec } from "../../src/cli/specs/command-spec.ts";
+import type { CommandSpec } from "../../src/cli/command-line/command.ts";
 import { stateRoutes } from "../../src/console/console-app.ts";
 import { ConsoleState } from "../../src/console/state/console-state.ts";
 import { silentLogger } from "../../src/logging/logger.ts";

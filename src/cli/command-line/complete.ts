@@ -1,7 +1,7 @@
-import { catalog, entryOf } from "./catalog.ts";
-import { parseFlags, type CommandSpec, type OptionSpec } from "../specs/command-spec.ts";
-import type { Completes, Given } from "../specs/option.ts";
-import { firstWord, parseFor, verbsOf } from "./parse.ts";
+import { catalog, entryOf, kafkaTools, loadCommands } from "./catalog.ts";
+import { parseFlags, type CommandSpec, type OptionSpec } from "./command.ts";
+import type { Completes, Given } from "./option.ts";
+import { findPlainCommand, firstWord, parseFor, verbsOf } from "./parse.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { Candidate } from "./completion-values.ts";
 
@@ -26,11 +26,12 @@ export async function complete(terminal: Terminal, words: readonly string[]): Pr
   if (first === undefined || first.word === "help") return wordsOf(firstWords(current), current);
   const entry = entryOf(first.word);
   if (entry === undefined) return NONE;
-  const specs = await entry.load();
   const rest = before.toSpliced(first.at, 1);
-  const alone = specs.find(({ name }) => name === entry.word);
-  if (alone !== undefined && specs.length === 1)
-    return withinCommand(terminal, alone, rest, current);
+  const found = await findPlainCommand(entry, rest);
+  // A noun that is also a command, such as `cluster`, can still get a verb.
+  if (found !== undefined && (found.spec.name !== entry.word || entry.verbs.size === 1))
+    return withinCommand(terminal, found.spec, found.rest, current);
+  const specs = await loadCommands(entry);
   const verb = firstWord(
     rest,
     specs.flatMap(({ options }) => options),
@@ -48,13 +49,7 @@ export async function complete(terminal: Terminal, words: readonly string[]): Pr
 }
 
 function firstWords(current: string): Candidate[] {
-  return catalog
-    .filter(({ section, word }) =>
-      section === undefined
-        ? current !== "" && word.startsWith(current) && !word.startsWith("_")
-        : true,
-    )
-    .map(({ word, about }) => ({ word, about }));
+  return catalog.filter((entry) => current !== "" || !kafkaTools.includes(entry));
 }
 
 function wordsOf(candidates: readonly Candidate[], current: string): Completion {

@@ -1,4 +1,4 @@
-import { parseFlags, type CommandSpec, type OptionSpec } from "../specs/command-spec.ts";
+import { parseFlags, type CommandSpec, type OptionSpec } from "./command.ts";
 
 /** A flag of Kafka's scripts, kcat or rpk, and the option that it stands for. */
 export interface ForeignFlag {

@@ -1,8 +1,7 @@
-import { parseFlags, type Example } from "../specs/command-spec.ts";
+import { parseFlags, specsOf, type Example } from "./command.ts";
 import { connectionProperties, recordProperties } from "../connection/properties.ts";
 import type { HelpPage } from "./parse.ts";
-import { connectionOptions } from "../specs/common.ts";
-import { specsOf } from "../specs/command-spec.ts";
+import { connectionOptions } from "./common-options.ts";
 
 interface Block {
   readonly title?: string;

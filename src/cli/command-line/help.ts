@@ -1,12 +1,7 @@
 import { largest } from "../../core/lists.ts";
 import { moldauVersion } from "../../core/version.ts";
-import { catalog, SECTIONS, type CatalogEntry, type Section } from "./catalog.ts";
-import {
-  parseFlags,
-  type CommandSpec,
-  type Example,
-  type OptionSpec,
-} from "../specs/command-spec.ts";
+import { everydayEntries, sections, type CatalogEntry } from "./catalog.ts";
+import { parseFlags, type CommandSpec, type Example, type OptionSpec } from "./command.ts";
 import { displayWidth } from "../output/table.ts";
 import { usageLine, type HelpPage, type HelpTopic } from "./parse.ts";
 import { paintFor, widthOf, type Paint, type Terminal } from "../terminal/terminal.ts";
@@ -17,14 +12,6 @@ const WIDTH_MAX = 100;
 const WIDTH_MIN = 60;
 /** The explanation of a longer term starts on the next line. */
 const TERM_WIDTH_MAX = 34;
-
-const sectionTitles: Readonly<Record<Section, string>> = {
-  broker: "Run a broker",
-  records: "Records",
-  cluster: "Topics, groups, cluster",
-  security: "Security",
-  tools: "Tools",
-};
 
 const rootExamples: readonly Example[] = [
   ["moldau dev", "a broker for experiments, at 127.0.0.1:9092"],
@@ -57,13 +44,9 @@ function rootHelp(page: Page): string {
   page.title("Usage");
   page.line("  moldau <command> [options]");
   page.line(`  moldau <command> --help       ${dim("options and examples of a command")}`);
-  for (const section of SECTIONS) {
-    page.title(sectionTitles[section]);
-    const entries = catalog.filter((entry) => entry.section === section);
-    page.terms(
-      entries.map(({ word, about }) => [word, about]),
-      ROOT_TERM_WIDTH,
-    );
+  for (const [title, entries] of Object.entries({ Develop: everydayEntries, ...sections })) {
+    page.title(title);
+    page.terms(entries.map(termWithVerbs), ROOT_TERM_WIDTH);
   }
   page.examples(rootExamples);
   page.title("More");
@@ -79,6 +62,11 @@ function rootHelp(page: Page): string {
 }
 
 const ROOT_TERM_WIDTH = 12;
+
+function termWithVerbs({ word, about, verbs }: CatalogEntry): [term: string, about: string] {
+  const names = [...verbs.keys()].filter((verb) => verb !== "");
+  return [word, names.length === 0 ? about : `${about} (${names.join(", ")})`];
+}
 
 function nounHelp(page: Page, entry: CatalogEntry, specs: readonly CommandSpec[]): string {
   const visible = specs.filter(({ hidden }) => hidden !== true);

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { allCommands } from "./catalog.ts";
-import { parseFlags, type CommandSpec } from "../specs/command-spec.ts";
-import { parseCommandLine, type Parsed } from "./parse.ts";
+import { allCommands, entryOf } from "./catalog.ts";
+import { parseFlags, type CommandSpec } from "./command.ts";
+import { findPlainCommand, parseCommandLine, type Parsed } from "./parse.ts";
 import { propertiesOfOptions } from "../connection/settings.ts";
-import { connectionOptions } from "../specs/common.ts";
-import { readOptions } from "../specs/option.ts";
+import { connectionOptions } from "./common-options.ts";
+import { readOptions } from "./option.ts";
 
 /** The command, arguments and options of a command line. */
 async function read(line: string | readonly string[]) {
@@ -254,4 +254,16 @@ test("a letter that takes a value in one verb of a noun never passes it on as an
     }
   }
   assert.ok(checked.includes("topic delete orders -r 3"));
+});
+
+test("a command is found without the files of the other verbs", async () => {
+  for (const { name } of await allCommands()) {
+    const [noun = "", ...verb] = name.split(" ");
+    const entry = entryOf(noun)!;
+    const verbs = new Map(entry.verbs);
+    for (const other of verbs.keys())
+      if (other !== verb.join("")) verbs.set(other, () => assert.fail(`${name} loads ${other}`));
+    const found = await findPlainCommand({ ...entry, verbs }, ["-b", "list", ...verb]);
+    assert.deepEqual([found?.spec.name, found?.rest], [name, ["-b", "list"]]);
+  }
 });

@@ -1,13 +1,13 @@
 import { pushAll } from "../../core/lists.ts";
-import { catalog, entryOf, type CatalogEntry } from "./catalog.ts";
+import { catalog, entryOf, loadCommand, loadCommands, type CatalogEntry } from "./catalog.ts";
 import {
   argumentBounds,
   parseFlags,
   type CommandSpec,
   type Flags,
   type OptionSpec,
-} from "../specs/command-spec.ts";
-import type { Given } from "../specs/option.ts";
+} from "./command.ts";
+import type { Given } from "./option.ts";
 import { elsewhere, withoutRunClass } from "../kafka/names.ts";
 import { adviceFor, adviceForCount, everywhere, foreignFlagsOf } from "./foreign-flags.ts";
 import { usageProblem, type Problem } from "../terminal/problem.ts";
@@ -60,7 +60,26 @@ export async function parseCommandLine(given: readonly string[]): Promise<Parsed
   const entry = entryOf(first.word);
   if (entry === undefined) throw unknownCommand(first.word);
   const rest = argv.toSpliced(first.at, 1);
-  return parseWithin(entry, await entry.load(), rest);
+  const found = await findPlainCommand(entry, rest);
+  if (found !== undefined) return parseFor(found.spec, found.rest);
+  return parseWithin(entry, await loadCommands(entry), rest);
+}
+
+/**
+ * Finds a command without loading the other verbs of its noun. This works unless an option of single commands comes
+ * before the verb, because only their declarations say whether the next word is its value.
+ */
+export async function findPlainCommand(
+  entry: CatalogEntry,
+  argv: readonly string[],
+): Promise<{ readonly spec: CommandSpec; readonly rest: readonly string[] } | undefined> {
+  if (entry.verbs.size === 1 && entry.verbs.has(""))
+    return { spec: await loadCommand(entry, ""), rest: argv };
+  let at = 0;
+  while (EVERYWHERE_WITH_VALUE.includes(argv[at] ?? "")) at += 2;
+  const verb = argv[at] ?? "";
+  if (argv[at] === "" || !entry.verbs.has(verb)) return undefined;
+  return { spec: await loadCommand(entry, verb), rest: argv.toSpliced(at, 1) };
 }
 
 /** Parses the verb of a noun, then its options and arguments. */
@@ -70,23 +89,22 @@ function parseWithin(
   argv: readonly string[],
 ): Parsed {
   const alone = specs.find((spec) => spec.name === entry.word);
-  if (alone !== undefined && specs.length === 1) return parseFor(alone, argv);
   const verb = firstWord(
     argv,
     specs.flatMap(({ options }) => options),
   );
   if (verb === undefined) {
     if (argv.some((arg) => VERSION_FLAGS.has(arg))) return { kind: "version" };
-    if (alone !== undefined && !isOverview(alone, argv)) return parseFor(alone, argv);
+    if (alone !== undefined && !argv.some((arg) => HELP_FLAGS.has(arg)))
+      return parseFor(alone, argv);
     const [flag] = argv.filter((arg) => !HELP_FLAGS.has(arg));
     if (flag === undefined || argv.some((arg) => HELP_FLAGS.has(arg))) {
       return { kind: "help", topic: { kind: "noun", entry, specs } };
     }
     throw usageProblem(`"moldau ${entry.word}" needs a verb: ${verbsOf(specs).join(", ")}`);
   }
-  const spec = specOf(entry, specs, verb.word);
+  const spec = commandOfVerb(entry, specs, verb.word);
   if (spec !== undefined) return parseFor(spec, argv.toSpliced(verb.at, 1));
-  if ((alone?.args ?? []).length > 0) return parseFor(alone!, argv);
   const near = nearest(verb.word, verbsOf(specs));
   throw usageProblem(
     `there is no "moldau ${entry.word} ${verb.word}"`,
@@ -96,12 +114,7 @@ function parseWithin(
   );
 }
 
-/** Whether the help of a noun is wanted, whose command without a verb takes no arguments. */
-function isOverview({ args = [] }: CommandSpec, argv: readonly string[]): boolean {
-  return args.length === 0 && argv.some((arg) => HELP_FLAGS.has(arg));
-}
-
-function specOf(
+function commandOfVerb(
   entry: CatalogEntry,
   specs: readonly CommandSpec[],
   verb: string,
@@ -136,10 +149,11 @@ async function helpTopic(words: readonly string[]): Promise<HelpTopic> {
   if (page !== undefined) return { kind: "page", page };
   const entry = entryOf(first);
   if (entry === undefined) throw unknownCommand(first);
-  const specs = await entry.load();
+  const specs = await loadCommands(entry);
   const alone = specs.find(({ name }) => name === entry.word);
-  const isNoun = specs.length > 1 && (alone?.args ?? []).length === 0;
-  const spec = second === undefined ? (isNoun ? undefined : alone) : specOf(entry, specs, second);
+  const isNoun = specs.length > 1;
+  const spec =
+    second === undefined ? (isNoun ? undefined : alone) : commandOfVerb(entry, specs, second);
   if (spec !== undefined) return { kind: "command", spec };
   return { kind: "noun", entry, specs };
 }

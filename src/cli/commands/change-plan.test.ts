@@ -3,7 +3,7 @@ import { Readable, Writable } from "node:stream";
 import { test } from "node:test";
 import { clientError } from "../../client/errors.ts";
 import { carryOut } from "./change-plan.ts";
-import type { ChangeOptions } from "../specs/common.ts";
+import type { ChangeOptions } from "../command-line/common-options.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem } from "../terminal/problem.ts";
 import { offlinePlatform } from "../terminal/terminal.fixture.ts";

@@ -1,10 +1,9 @@
 import { largest } from "../../core/lists.ts";
 import { canAsk, confirm } from "../terminal/prompt.ts";
-import type { ChangeOptions } from "../specs/common.ts";
+import type { ChangeOptions } from "../command-line/common-options.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { printItems, readByPeople, type Listing } from "../output/listing.ts";
 import { printProblem, problemOf, usageProblem, type Problem } from "../terminal/problem.ts";
-import type { ChangeItem, ChangeResult } from "../shapes/change.ts";
 import { displayWidth } from "../output/table.ts";
 import { paintFor, write, type Paint, type Terminal } from "../terminal/terminal.ts";
 import { noteDryRun } from "../terminal/dry-run.ts";
@@ -14,12 +13,47 @@ import {
   notesOf,
   openChanges,
   warningsOf,
+  CHANGE_ACTIONS,
   type Change,
   type Outcome,
   type Plan,
   type ChangeAction,
   type Difference,
 } from "../../changes/plan.ts";
+import { shape, field, nullable, optional, type ItemOf } from "../output/shape.ts";
+
+const CHANGE_RESULTS = ["planned", "done", "unchanged", "failed"] as const;
+type ChangeResult = (typeof CHANGE_RESULTS)[number];
+
+/** The output of every command that changes something: one item per changed thing. */
+export const changeShape = shape("Change", "one change, done or planned", {
+  kind: field.text("topic, group, partition, config, …"),
+  name: field.text("name of the changed thing"),
+  action: field.choice(CHANGE_ACTIONS, "the requested change"),
+  result: field.choice(
+    CHANGE_RESULTS,
+    "planned with --dry-run; unchanged if there was nothing to do",
+  ),
+  differences: field.list(
+    field.object(
+      {
+        field: field.text("such as partitions, or the name of a setting"),
+        before: nullable(field.text("null if there was no value")),
+        after: nullable(field.text("null if there is no value any more")),
+      },
+      "",
+    ),
+    "changed fields",
+  ),
+  copyBytes: optional(nullable(field.integer("the bytes that a move copies; null if unknown"))),
+  undoCommands: optional(
+    field.list(field.text(""), "the commands that undo the change from the backup"),
+  ),
+  error: optional(field.text("why it failed")),
+  code: optional(field.text("the code of the error")),
+});
+
+type ChangeItem = ItemOf<typeof changeShape>;
 
 /** A plan with the details of its presentation in a terminal. */
 export interface CommandPlan<C extends Change = Change> extends Plan<C> {
@@ -135,13 +169,13 @@ function listingOf(items: readonly ChangeItem[], empty: string): Listing<ChangeI
     id: ({ name }) => name,
     empty,
     columns: [
-      { title: "kind", of: ({ kind }) => kind },
-      { title: "name", of: ({ name }) => name },
-      { title: "action", of: ({ action }) => action },
-      { title: "result", of: ({ result }) => result },
+      { field: "kind" },
+      { field: "name" },
+      { field: "action" },
+      { field: "result" },
       { title: "differences", of: ({ differences }) => differences.map(differenceText).join("; ") },
-      { title: "error", of: ({ error }) => error },
-      { title: "code", of: ({ code }) => code },
+      { field: "error" },
+      { field: "code" },
     ],
   };
 }

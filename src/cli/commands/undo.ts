@@ -8,13 +8,13 @@ import {
 } from "../../changes/undo.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { readByPeople } from "../output/listing.ts";
-import type { ChangeOptions } from "../specs/common.ts";
+import type { ChangeOptions } from "../command-line/common-options.ts";
 import { escapeMessage } from "../terminal/control-characters.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
 import { canAsk, confirm } from "../terminal/prompt.ts";
 import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
 import { carryOut, type CommandPlan } from "./change-plan.ts";
-import { type Plan, applyPlan, type Result, openChanges, type Change } from "../../changes/plan.ts";
+import { applyPlan, openChanges, type Plan, type Result, type Change } from "../../changes/plan.ts";
 
 const CENTURY_MS = 100 * 365 * 86_400_000;
 

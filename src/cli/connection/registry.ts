@@ -1,5 +1,5 @@
 import { RegistryClient, type RegistryOptions } from "../../schemas/registry-client.ts";
-import type { ConnectionOptions } from "../specs/common.ts";
+import type { ConnectionOptions } from "../command-line/common-options.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { completeLogin } from "./secure.ts";

@@ -1,7 +1,7 @@
 import type { ClusterOptions } from "../../client/cluster/cluster.ts";
 import { mskIamTokenSource } from "../../security/sasl/msk-iam.ts";
 import { askSecret } from "../terminal/prompt.ts";
-import type { ConnectionOptions } from "../specs/common.ts";
+import type { ConnectionOptions } from "../command-line/common-options.ts";
 import { readInput, readText } from "../files/read-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";

@@ -1,5 +1,5 @@
-import type { ConnectionOptions } from "../specs/common.ts";
-import { givenOf } from "../specs/option.ts";
+import type { ConnectionOptions } from "../command-line/common-options.ts";
+import { givenOf } from "../command-line/option.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { loginOfJaasFile, referredValues } from "./external-values.ts";
 import { ProfileStore } from "./profile-store.ts";

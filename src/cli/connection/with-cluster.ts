@@ -6,7 +6,9 @@ import {
 } from "../../client/cluster/cluster.ts";
 import { withHooks } from "../../client/cluster/connection-hooks.ts";
 import { createLogger, type Logger } from "../../logging/logger.ts";
-import type { ConnectionOptions } from "../specs/common.ts";
+import type { ConnectionOptions } from "../command-line/common-options.ts";
+import type { Call } from "../command-line/command.ts";
+import type { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { wantsColors, type Terminal } from "../terminal/terminal.ts";
 import { connectionSettings, type ConnectionSettings } from "./settings.ts";
@@ -32,20 +34,54 @@ export async function withCluster<T>(
   terminal: Terminal,
   options: ConnectionOptions,
   use: (cluster: Cluster, properties: ReadonlyMap<string, string>) => Promise<T>,
-  call: ConnectCall = connectCall(options),
+  call?: ConnectCall,
 ): Promise<T> {
   const settings = connectionSettings(terminal, options);
-  const isOfControllers = options["bootstrap-controller"] !== undefined;
-  const ofAnyNode = { ...options, "bootstrap-controller": undefined };
-  const client = await clusterOptions(terminal, ofAnyNode, settings);
-  const cluster = await (isOfControllers
-    ? Cluster.connectToControllers(client, call)
-    : Cluster.connect(client, call));
+  const cluster = await connectCluster(terminal, options, settings, call);
   try {
     return await use(cluster, settings.properties);
   } finally {
     cluster.close();
   }
+}
+
+/** What the action of a command for a cluster receives. */
+export interface ClusterCall<T> extends Call<T> {
+  /** Check the arguments before you call this, so that a usage error needs no broker. */
+  readonly connect: () => Promise<Cluster>;
+}
+
+/** Runs an action that may connect as `connection` says, and closes its connections afterwards. */
+export async function runWithCluster<T>(
+  action: { run(call: ClusterCall<T>): Promise<ExitCode> },
+  call: Call<T>,
+  connection: ConnectionOptions,
+): Promise<ExitCode> {
+  const opened: Cluster[] = [];
+  const connect = async (): Promise<Cluster> => {
+    const settings = connectionSettings(call.terminal, connection);
+    const cluster = await connectCluster(call.terminal, connection, settings);
+    opened.push(cluster);
+    return cluster;
+  };
+  try {
+    return await action.run({ ...call, connect });
+  } finally {
+    for (const cluster of opened) cluster.close();
+  }
+}
+
+async function connectCluster(
+  terminal: Terminal,
+  options: ConnectionOptions,
+  settings: ConnectionSettings,
+  call: ConnectCall = connectCall(options),
+): Promise<Cluster> {
+  const ofAnyNode = { ...options, "bootstrap-controller": undefined };
+  const client = await clusterOptions(terminal, ofAnyNode, settings);
+  return options["bootstrap-controller"] === undefined
+    ? Cluster.connect(client, call)
+    : Cluster.connectToControllers(client, call);
 }
 
 /** The options of the client, from the properties of the connection. */

@@ -1,9 +1,9 @@
 import { Masks } from "../../console/messages/masks.ts";
 import type { ConsoleMasks } from "../../host/console/console-options.ts";
 import { readText } from "../files/read-file.ts";
-import type { Values } from "../specs/option.ts";
+import type { Values } from "../command-line/option.ts";
 import { usageProblem } from "../terminal/problem.ts";
-import type { maskOptions } from "../specs/mask-options.ts";
+import type { maskOptions } from "./mask-options.ts";
 
 type MaskFlags = Partial<Values<ReturnType<typeof maskOptions>>>;
 

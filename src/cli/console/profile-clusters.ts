@@ -3,9 +3,7 @@ import { ProfileStore } from "../connection/profile-store.ts";
 import { registryAccessOf } from "../connection/registry.ts";
 import { connectionSettings } from "../connection/settings.ts";
 import { clusterOptions } from "../connection/with-cluster.ts";
-import type { Options } from "../specs/command-spec.ts";
-import { givenOf } from "../specs/option.ts";
-import type { consoleCommand } from "../specs/tools.ts";
+import { givenOf } from "../command-line/option.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { clientAccess, describeConnection, type ConsoleExposure } from "./client-access.ts";
@@ -13,6 +11,16 @@ import { connectClusterOf } from "./connect-cluster.ts";
 import { readIdentityProvider } from "./identity-provider-file.ts";
 import { parseLogin } from "./sharing-options.ts";
 import type { NamedCluster } from "../../host/console/console-options.ts";
+import type { ConnectionOptions } from "../command-line/common-options.ts";
+
+/** The options of `moldau console` that can name profiles. */
+interface ProfileOptions extends Omit<ConnectionOptions, "profile"> {
+  readonly profile: readonly string[];
+  readonly "all-profiles": boolean;
+  readonly connect: readonly string[];
+  readonly oidc: readonly string[];
+  readonly login: readonly string[];
+}
 
 /** How long a browser waits for a cluster that is unavailable. */
 const CONNECT_MAX_MS = 5000;
@@ -37,7 +45,7 @@ const ONE_CONNECTION = [
 /** The names of the profiles whose clusters a console shows; `undefined` for one cluster without a name. */
 export function profilesOf(
   terminal: Terminal,
-  options: Options<typeof consoleCommand>,
+  options: ProfileOptions,
 ): readonly string[] | undefined {
   const store = new ProfileStore(terminal);
   const given = [...new Set(options.profile)];
@@ -57,7 +65,7 @@ export function profilesOf(
 /** How the console reaches the clusters of profiles. It connects to each when a browser opens it. */
 export async function clustersOfProfiles(
   terminal: Terminal,
-  options: Options<typeof consoleCommand>,
+  options: ProfileOptions,
   names: readonly string[],
   exposure: ConsoleExposure,
 ): Promise<NamedCluster[]> {

@@ -5,8 +5,6 @@ import type { ConsolePlan } from "./process/console-plan.ts";
 import type { Listen } from "./process/http-ports.ts";
 import { LagLimits } from "../../console/state/lag-limits.ts";
 import type { Logger } from "../../logging/logger.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { start } from "../specs/start.ts";
 import {
   consoleAccess,
   type AccessDecision,
@@ -25,6 +23,7 @@ import { parseListenAddress } from "../start/listen-address.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { readSharing } from "./sharing-options.ts";
+import type { StartOptions } from "../start/start-options.ts";
 
 /** The record of changes made with the console. */
 export const AUDIT_FILE = "console-audit.jsonl";
@@ -54,10 +53,7 @@ export function parseConsoleAddress(
 }
 
 /** Throws for wrong options, before a node is started that would have to be stopped. */
-export function checkConsoleOptions(
-  { platform, env }: Terminal,
-  options: Options<typeof start>,
-): void {
+export function checkConsoleOptions({ platform, env }: Terminal, options: StartOptions): void {
   parseConsoleAddress(options.console ?? "off", ANY_PORT);
   masksOf(maskRulesOf(options));
   connectClusterOf(platform, options["console-connect"]);
@@ -66,18 +62,18 @@ export function checkConsoleOptions(
   }
 }
 
-function readNodeSharing(options: Options<typeof start>, env: Terminal["env"]): Sharing {
+function readNodeSharing(options: StartOptions, env: Terminal["env"]): Sharing {
   const { "console-url": url, "console-login": login, "console-allow-http": allowsHttp } = options;
   return readSharing({ url, login, allowsHttp }, env);
 }
 
-function maskRulesOf(options: Options<typeof start>): MaskRules | undefined {
+function maskRulesOf(options: StartOptions): MaskRules | undefined {
   const { "console-mask": mask, "console-mask-file": file, "console-unmask-for": users } = options;
   return readMaskRules({ mask, "mask-file": file, "unmask-for": users }, "console-");
 }
 
 export interface NodeConsole {
-  readonly options: Options<typeof start>;
+  readonly options: StartOptions;
   readonly env: Terminal["env"];
   readonly logger: Logger;
   /** The address that the console shows for clients, `host:port`. */

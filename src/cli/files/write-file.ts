@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import { canAsk, confirm } from "../terminal/prompt.ts";
-import type { ChangeOptions } from "../specs/common.ts";
+import type { ChangeOptions } from "../command-line/common-options.ts";
 import { messageOf } from "../../core/errors.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";

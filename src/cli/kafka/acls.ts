@@ -1,4 +1,11 @@
 import {
+  aclOperation,
+  type AclOperationWord,
+  type AclResourceWord,
+} from "../../apply/acl-words.ts";
+import { orUnknown } from "../../changes/risks/optional-reads.ts";
+import { planAclChange } from "../../changes/security/acl-change.ts";
+import {
   deleteAcls,
   describeAcls,
   type AclBinding,
@@ -7,22 +14,16 @@ import {
 } from "../../client/admin/acls.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import { pushAll } from "../../core/lists.ts";
-import {
-  aclOperation,
-  type AclOperationWord,
-  type AclResourceWord,
-} from "../../apply/acl-words.ts";
-import { confirm } from "../terminal/prompt.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { kafkaAcls } from "../specs/kafka-tools.ts";
+import type { Options } from "../command-line/command.ts";
+import { dryRunOption } from "../command-line/common-options.ts";
+import { flag, text, texts } from "../command-line/option.ts";
+import { noteDryRun } from "../terminal/dry-run.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
+import { confirm } from "../terminal/prompt.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { refuseFlags, oneAction, withKafkaCluster } from "./options.ts";
-import { noteDryRun } from "../terminal/dry-run.ts";
-import { orUnknown } from "../../changes/risks/optional-reads.ts";
 import { printWarnings } from "../terminal/warnings.ts";
-import { planAclChange } from "../../changes/security/acl-change.ts";
+import { kafkaCommand, kafkaOptions, oneAction, refuseFlags } from "./options.ts";
 import { runPlan, showPlan, throwFirstError } from "./plans.ts";
 
 type Pattern = "literal" | "prefixed" | "any" | "match";
@@ -35,17 +36,43 @@ interface Resource {
 const UNKNOWN_REMOVAL =
   "The ACLs cannot be listed, so it is unknown which clients lose permissions.";
 
-/** `moldau kafka-acls`: prints the same text as Kafka's tool. */
-export function run(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaAcls>,
-): Promise<ExitCode> {
-  const action = oneAction(options, ["add", "remove", "list"]);
-  // --principal filters only the printed list, so alone it would remove the ACLs of all principals.
-  if (!hasPrincipals(options)) refuseFlags(options, "remove", ["principal"]);
-  if (action !== "list") refuseIgnoredOperations(options);
-  return withKafkaCluster(terminal, options, async (cluster) => {
+/** Prints the same text as Kafka's tool. */
+export const kafkaAcls = kafkaCommand({
+  name: "kafka-acls",
+  options: {
+    ...kafkaOptions,
+    add: flag({ about: "add ACLs" }),
+    remove: flag({ about: "remove ACLs" }),
+    list: flag({ about: "list ACLs" }),
+    "allow-principal": texts({ takes: "User:name", about: "principal to allow" }),
+    "deny-principal": texts({ takes: "User:name", about: "principal to deny" }),
+    "allow-host": texts({ takes: "address", about: "address to connect from (default: any)" }),
+    "deny-host": texts({ takes: "address", about: "address to connect from (default: any)" }),
+    operation: texts({ takes: "name", about: "operation (default: All)" }),
+    topic: texts({ takes: "name", about: "a topic; * for all", completes: "topics" }),
+    group: texts({ takes: "name", about: "a group", completes: "groups" }),
+    cluster: flag({ about: "the cluster" }),
+    "transactional-id": texts({ takes: "id", about: "a transactional id" }),
+    "delegation-token": texts({ takes: "id", about: "a delegation token" }),
+    "user-principal": texts({ takes: "name", about: "a user" }),
+    producer: flag({ about: "all ACLs that a producer needs" }),
+    consumer: flag({ about: "all ACLs that a consumer needs" }),
+    idempotent: flag({ about: "with --producer: also for an idempotent producer" }),
+    principal: texts({ takes: "User:name", about: "list only ACLs of this principal" }),
+    "resource-pattern-type": text({
+      takes: "type",
+      about: "LITERAL (default), PREFIXED, MATCH or ANY",
+      completes: ["LITERAL", "PREFIXED", "MATCH", "ANY"],
+    }),
+    force: flag({ about: "do not ask for confirmation" }),
+    ...dryRunOption,
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const action = oneAction(options, ["add", "remove", "list"]);
+    // --principal filters only the printed list, so alone it would remove the ACLs of all principals.
+    if (!hasPrincipals(options)) refuseFlags(options, "remove", ["principal"]);
+    if (action !== "list") refuseIgnoredOperations(options);
+    const cluster = await connect();
     const resources = resourcesOf(options);
     if (action === "add") {
       const created = newAcls(options);
@@ -69,8 +96,8 @@ export function run(
     const shown = await listed(cluster, options, resources);
     await write(terminal.stdout, aclsText("Current ACLs", shown));
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 function hasPrincipals(options: Options<typeof kafkaAcls>): boolean {
   return options["allow-principal"].length + options["deny-principal"].length > 0;

@@ -1,42 +1,59 @@
+import { planUnregistration } from "../../changes/cluster/unregistration.ts";
 import { describeCluster } from "../../client/admin/brokers.ts";
 import { largest } from "../../core/lists.ts";
 import { apiOf } from "../../protocol/apis.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type {
-  kafkaBrokerApiVersions,
-  kafkaClusterApiVersions,
-  kafkaClusterClusterId,
-  kafkaClusterListEndpoints,
-  kafkaClusterUnregister,
-  kafkaClusterUnregisterController,
-} from "../specs/kafka-tools.ts";
+import { command } from "../command-line/command.ts";
+import { dryRunOption } from "../command-line/common-options.ts";
+import { flag, text, whole } from "../command-line/option.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
-import { write, type Terminal } from "../terminal/terminal.ts";
-import { needed, kafkaTable, withKafkaCluster } from "./options.ts";
-import { reportDryRun } from "../terminal/dry-run.ts";
-import { planUnregistration } from "../../changes/cluster/unregistration.ts";
+import { write } from "../terminal/terminal.ts";
+import { kafkaCommand, kafkaOptions, kafkaTable, needed } from "./options.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
 
-/** `moldau kafka-cluster cluster-id`. */
-export function runClusterId(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaClusterClusterId>,
-): Promise<ExitCode> {
-  return withKafkaCluster(terminal, options, async (cluster) => {
+/** The old name of `--command-config` in some of the tools. */
+const oldConfig = text({
+  takes: "file",
+  about: "the old name of --command-config",
+  hidden: true,
+  completes: "files",
+});
+
+/** kafka-cluster.sh has short flags, unlike the others. */
+const clusterFlags = {
+  "bootstrap-server": text({ short: "b", takes: "host:port,…", about: "addresses of brokers" }),
+  "command-config": text({
+    short: "c",
+    takes: "file",
+    about: "properties file of a client",
+    completes: "files",
+  }),
+  "bootstrap-controller": text({
+    short: "C",
+    takes: "host:port,…",
+    about: "addresses of controllers, in place of brokers",
+  }),
+  config: oldConfig,
+};
+
+export const kafkaClusterClusterId = kafkaCommand({
+  name: "kafka-cluster cluster-id",
+  about: "Show the id of the cluster",
+  options: clusterFlags,
+  async run({ terminal, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     await write(terminal.stdout, `Cluster ID: ${cluster.clusterId ?? "(none)"}\n`);
     return ExitCode.ok;
-  });
-}
+  },
+});
 
-/** `moldau kafka-cluster list-endpoints`. */
-export function runListEndpoints(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaClusterListEndpoints>,
-): Promise<ExitCode> {
-  return withKafkaCluster(terminal, options, async (cluster) => {
+export const kafkaClusterListEndpoints = kafkaCommand({
+  name: "kafka-cluster list-endpoints",
+  about: "List the addresses of the brokers",
+  options: { ...clusterFlags, "include-fenced-brokers": flag({ about: "include fenced brokers" }) },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const includeFencedBrokers = options["include-fenced-brokers"];
     const { isOfControllers } = cluster;
     if (includeFencedBrokers && isOfControllers) {
@@ -67,43 +84,54 @@ export function runListEndpoints(
     ]);
     await write(terminal.stdout, kafkaTable(columns, rows));
     return ExitCode.ok;
-  });
-}
+  },
+});
 
-/** `moldau kafka-cluster unregister`. */
-export function runUnregister(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaClusterUnregister>,
-): Promise<ExitCode> {
-  const id = needed(options, "id");
-  const kind = options.controller ? "controller" : "broker";
-  return withKafkaCluster(terminal, options, async (cluster) => {
+export const kafkaClusterUnregister = kafkaCommand({
+  name: "kafka-cluster unregister",
+  about: "Unregister a broker that will not return",
+  options: {
+    ...clusterFlags,
+    id: whole({ short: "i", takes: "id", min: 0, about: "id of the broker" }),
+    controller: flag({ about: "unregister a controller instead" }),
+    ...dryRunOption,
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const id = needed(options, "id");
+    const kind = options.controller ? "controller" : "broker";
+    const cluster = await connect();
     const plan = await planUnregistration(cluster, kind, id);
     throwFirstError(await runPlan(terminal, cluster, plan, options));
     if (options["dry-run"]) return reportDryRun(terminal, [`unregister ${kind} ${id}`]);
     const noun = options.controller ? "Controller" : "Broker";
     await write(terminal.stdout, `${noun} ${id} is no longer registered.\n`);
     return ExitCode.ok;
-  });
-}
+  },
+});
 
-/** `moldau kafka-cluster unregister-controller`. */
-export function runUnregisterController(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof kafkaClusterUnregisterController>,
-): Promise<ExitCode> {
-  return runUnregister(terminal, args, { ...options, controller: true });
-}
+export const kafkaClusterUnregisterController = command({
+  name: "kafka-cluster unregister-controller",
+  about: "Unregister a controller that will not return",
+  options: {
+    ...clusterFlags,
+    id: whole({ short: "i", takes: "id", min: 0, about: "id of the controller" }),
+    ...dryRunOption,
+  },
+  run({ terminal, args, options }): Promise<ExitCode> {
+    return kafkaClusterUnregister.run({
+      terminal,
+      args,
+      options: { ...options, controller: true },
+    });
+  },
+});
 
-/** `moldau kafka-broker-api-versions`: prints the APIs of each broker; many health checks run it. */
-export function runApiVersions(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaBrokerApiVersions | typeof kafkaClusterApiVersions>,
-): Promise<ExitCode> {
-  return withKafkaCluster(terminal, options, async (cluster) => {
+/** Prints the APIs of each broker; many health checks run it. */
+export const kafkaBrokerApiVersions = kafkaCommand({
+  name: "kafka-broker-api-versions",
+  options: kafkaOptions,
+  async run({ terminal, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     for (const [id, { host, port, rack }] of cluster.brokers) {
       const connection = await cluster.connectionTo(id, cluster.deadline());
       const lines = [...connection.versions].map(([key, [min, max]]) => {
@@ -122,5 +150,12 @@ export function runApiVersions(
       );
     }
     return ExitCode.ok;
-  });
-}
+  },
+});
+
+export const kafkaClusterApiVersions = command({
+  name: "kafka-cluster api-versions",
+  about: "Show the APIs that each broker serves",
+  options: clusterFlags,
+  run: (call) => kafkaBrokerApiVersions.run(call),
+});

@@ -1,14 +1,18 @@
+import { planQuotaChange } from "../../changes/security/quota-change.ts";
+import { planUserChange } from "../../changes/security/user-change.ts";
+import { ownSource } from "../../changes/settings/present-settings.ts";
+import { planSettings } from "../../changes/settings/setting-change.ts";
+import {
+  ConfigResourceType,
+  type ConfigEntry,
+  type ConfigSource,
+} from "../../client/admin/config-values.ts";
 import {
   describeConfigs,
   listConfigResources,
   type ConfigChange,
   type ConfigResource,
 } from "../../client/admin/configs.ts";
-import {
-  ConfigResourceType,
-  type ConfigEntry,
-  type ConfigSource,
-} from "../../client/admin/config-values.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import {
   describeClientQuotas,
@@ -21,18 +25,15 @@ import {
   type ScramMechanism,
 } from "../../client/admin/scram-users.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { kafkaConfigs } from "../specs/kafka.ts";
-import { ExitCode } from "../terminal/exit-code.ts";
+import type { Options } from "../command-line/command.ts";
+import { dryRunOption } from "../command-line/common-options.ts";
+import { flag, text, texts } from "../command-line/option.ts";
 import { readProperties } from "../files/read-file.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
+import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { oneAction, withKafkaCluster } from "./options.ts";
-import { reportDryRun } from "../terminal/dry-run.ts";
-import { ownSource } from "../../changes/settings/present-settings.ts";
-import { planSettings } from "../../changes/settings/setting-change.ts";
-import { planQuotaChange } from "../../changes/security/quota-change.ts";
-import { planUserChange } from "../../changes/security/user-change.ts";
+import { kafkaCommand, kafkaOptions, oneAction } from "./options.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
 
 /** Types of entities with settings, by their names in this tool. */
@@ -70,17 +71,66 @@ interface Entity {
   readonly name: string | null | undefined;
 }
 
-/** `moldau kafka-configs`: prints the same text as Kafka's tool. */
-export function run(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaConfigs>,
-): Promise<ExitCode> {
-  const action = oneAction(options, ["describe", "alter"]);
-  const entities = entitiesOf(options);
-  const [first] = entities;
-  if (first === undefined) throw usageProblem("--entity-type is missing");
-  return withKafkaCluster(terminal, options, async (cluster) => {
+function namedEntity(type: string) {
+  return text({ takes: "name", about: `short for --entity-type ${type} --entity-name` });
+}
+
+function defaultEntity(type: string) {
+  return flag({ about: `short for --entity-type ${type} --entity-default` });
+}
+
+/** Prints the same text as Kafka's tool. */
+export const kafkaConfigs = kafkaCommand({
+  name: "kafka-configs",
+  options: {
+    ...kafkaOptions,
+    describe: flag({ about: "show changed settings" }),
+    alter: flag({ about: "change settings" }),
+    all: flag({ about: "also show the defaults" }),
+    "entity-type": texts({
+      takes: "type",
+      about: "topics, brokers, broker-loggers, groups, client-metrics, users, clients or ips",
+      completes: [
+        "topics",
+        "brokers",
+        "broker-loggers",
+        "groups",
+        "client-metrics",
+        "users",
+        "clients",
+        "ips",
+      ],
+    }),
+    "entity-name": texts({ takes: "name", about: "name of the topic, broker, user …" }),
+    // Its place among the names decides to which type it belongs.
+    "entity-default": flag({ about: "the default for all", sameAs: "entity-name", implies: "" }),
+    topic: namedEntity("topics"),
+    broker: namedEntity("brokers"),
+    "broker-logger": namedEntity("broker-loggers"),
+    group: namedEntity("groups"),
+    "client-metrics": namedEntity("client-metrics"),
+    user: namedEntity("users"),
+    client: namedEntity("clients"),
+    ip: namedEntity("ips"),
+    "broker-defaults": defaultEntity("brokers"),
+    "user-defaults": defaultEntity("users"),
+    "client-defaults": defaultEntity("clients"),
+    "ip-defaults": defaultEntity("ips"),
+    "add-config": texts({ takes: "name=value,…", about: "set settings; lists go in [brackets]" }),
+    "add-config-file": text({
+      takes: "file",
+      about: "set the settings of a properties file",
+      completes: "files",
+    }),
+    "delete-config": texts({ takes: "name,…", about: "reset settings to their defaults" }),
+    ...dryRunOption,
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const action = oneAction(options, ["describe", "alter"]);
+    const entities = entitiesOf(options);
+    const [first] = entities;
+    if (first === undefined) throw usageProblem("--entity-type is missing");
+    const cluster = await connect();
     const call = { terminal, cluster, options };
     const type = RESOURCE_TYPES[first.type];
     if (type === undefined) {
@@ -92,8 +142,8 @@ export function run(
       await alterResource(call, type, first);
     }
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 interface Call {
   readonly terminal: Terminal;

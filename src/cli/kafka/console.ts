@@ -1,20 +1,27 @@
-import type { Options } from "../specs/command-spec.ts";
-import { oneOf } from "../specs/option.ts";
-import type { kafkaConsoleConsumer, kafkaConsoleProducer } from "../specs/kafka.ts";
-import type { SendingOptions } from "../commands/records/produce.ts";
+import type { Options } from "../command-line/command.ts";
+import { dryRunOption, groupDryRunOption } from "../command-line/common-options.ts";
+import { flag, oneOf, optionalText, pairs, text, texts, whole } from "../command-line/option.ts";
+import { nearestProperty } from "../connection/property-file.ts";
+import { readProperties } from "../files/read-file.ts";
 import { COMPRESSIONS } from "../parsing/choices.ts";
 import { unescapeText } from "../parsing/escapes.ts";
-import { nearestProperty } from "../connection/property-file.ts";
-import { ExitCode } from "../terminal/exit-code.ts";
-import { readProperties } from "../files/read-file.ts";
-import { usageProblem } from "../terminal/problem.ts";
 import { InputPosition, recordRunsIn } from "../records/input.ts";
 import type { PrintableRecord } from "../records/printable.ts";
 import { PLAIN_INPUT, type InputOptions } from "../records/record-maker.ts";
 import type { RecordPrinter } from "../records/record-printer.ts";
 import { decoderOf, type Decoder } from "../records/types.ts";
-import { write, type Terminal } from "../terminal/terminal.ts";
-import { commitsOffsets, clientProperties, connectionOptions, needed } from "./options.ts";
+import { ExitCode } from "../terminal/exit-code.ts";
+import { usageProblem } from "../terminal/problem.ts";
+import { write } from "../terminal/terminal.ts";
+import type { SendingOptions } from "../commands/records/produce.ts";
+import {
+  clientProperties,
+  commitsOffsets,
+  connectionOptions,
+  kafkaCommand,
+  kafkaOptions,
+  needed,
+} from "./options.ts";
 
 /** Properties from a file, overridden by those of the command line. */
 function propertiesOf(path: string | undefined, entries: readonly string[]): Map<string, string> {
@@ -47,45 +54,116 @@ const PROPERTIES: ReadonlySet<string> = new Set(
     .split(/\s+/),
 );
 
-/** `moldau kafka-console-producer`: sends lines of stdin, parsed like Kafka's LineMessageReader. */
-export async function runProducer(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaConsoleProducer>,
-): Promise<ExitCode> {
-  const topic = needed(options, "topic");
-  const lineReader = options["line-reader"];
-  if (lineReader !== undefined && !lineReader.endsWith("LineMessageReader")) {
-    throw usageProblem(`--line-reader ${lineReader} needs Java`, "use: moldau produce -f ndjson");
-  }
-  const reader = propertiesOf(options["reader-config"], [
-    `topic=${topic}`,
-    ...options.property,
-    ...options["reader-property"],
-  ]);
-  const codec = options["compression-codec"] === true ? "gzip" : options["compression-codec"];
-  const lingerMs = options.sync ? 0 : options.timeout;
-  const sending = {
-    ...connectionOptions(options, options["producer-property"], options["command-property"]),
-    compression: codec === undefined ? undefined : oneOf(COMPRESSIONS, codec, "compression-codec"),
-    acks: options["request-required-acks"],
-    // On a terminal each line is sent at once; lines from a pipe form batches anyway.
-    lingerMs: terminal.stdin.isTTY === true ? undefined : lingerMs,
-    // As in Kafka's tool, the broker may create the topic.
-    create: true,
-    "dry-run": options["dry-run"],
-  } satisfies SendingOptions;
-  const { produce } = await import("../commands/records/produce.ts");
-  const position = new InputPosition();
-  const runs = recordRunsIn(terminal, [], readerOptions(reader), position);
-  const howToContinue = (line: number): string => `continue with line ${line}: tail -n +${line}`;
-  return produce(terminal, reader.get("topic") ?? topic, sending, {
-    runs,
-    position,
-    count: Infinity,
-    howToContinue,
-  });
+const readerProperties = {
+  "reader-property": texts({
+    takes: "name=value",
+    about:
+      "parse.key, key.separator, parse.headers, headers.delimiter, headers.separator, headers.key.separator, null.marker, " +
+      "ignore.error",
+  }),
+  "reader-config": text({ takes: "file", about: "the same, from a file", completes: "files" }),
+  property: texts({
+    takes: "name=value",
+    about: "the old name of --reader-property",
+    hidden: true,
+  }),
+};
+
+function withoutEffect(takes: string) {
+  return text({ takes, about: "accepted without effect", hidden: true });
 }
+
+/** Flags of Kafka's producer that have no effect here: this client tunes batches, waits and retries by itself. */
+const unneeded = {
+  "batch-size": withoutEffect("bytes"),
+  "max-block-ms": withoutEffect("ms"),
+  "max-memory-bytes": withoutEffect("bytes"),
+  "max-partition-memory-bytes": withoutEffect("bytes"),
+  "message-send-max-retries": withoutEffect("count"),
+  "metadata-expiry-ms": withoutEffect("ms"),
+  "request-timeout-ms": withoutEffect("ms"),
+  "retry-backoff-ms": withoutEffect("ms"),
+  "socket-buffer-size": withoutEffect("bytes"),
+};
+
+/** Sends lines of stdin, parsed like Kafka's LineMessageReader. */
+export const kafkaConsoleProducer = kafkaCommand({
+  name: "kafka-console-producer",
+  options: {
+    ...kafkaOptions,
+    topic: text({ takes: "name", about: "topic to write to", completes: "topics" }),
+    ...readerProperties,
+    "command-property": pairs({
+      takes: "name=value",
+      about: "acks, compression.type, linger.ms and connection properties",
+    }),
+    "producer-property": pairs({
+      takes: "name=value",
+      about: "the old name of --command-property",
+      hidden: true,
+    }),
+    "producer.config": text({
+      takes: "file",
+      about: "the old name of --command-config",
+      hidden: true,
+      completes: "files",
+    }),
+    "compression-codec": optionalText({
+      takes: "codec",
+      about: "none, gzip (default), snappy, lz4, zstd",
+      completes: ["none", "gzip", "snappy", "lz4", "zstd"],
+    }),
+    "request-required-acks": text({
+      takes: "acks",
+      about: "all, -1, 1 or 0",
+      completes: ["all", "1", "0"],
+    }),
+    sync: flag({ about: "send each record by itself" }),
+    timeout: whole({ takes: "ms", min: 0, about: "how long a batch may wait for more records" }),
+    "line-reader": text({
+      takes: "class",
+      about: "only LineMessageReader is supported",
+      hidden: true,
+    }),
+    ...unneeded,
+    ...dryRunOption,
+  },
+  async run({ terminal, options }): Promise<ExitCode> {
+    const topic = needed(options, "topic");
+    const lineReader = options["line-reader"];
+    if (lineReader !== undefined && !lineReader.endsWith("LineMessageReader")) {
+      throw usageProblem(`--line-reader ${lineReader} needs Java`, "use: moldau produce -f ndjson");
+    }
+    const reader = propertiesOf(options["reader-config"], [
+      `topic=${topic}`,
+      ...options.property,
+      ...options["reader-property"],
+    ]);
+    const codec = options["compression-codec"] === true ? "gzip" : options["compression-codec"];
+    const lingerMs = options.sync ? 0 : options.timeout;
+    const sending = {
+      ...connectionOptions(options, options["producer-property"], options["command-property"]),
+      compression:
+        codec === undefined ? undefined : oneOf(COMPRESSIONS, codec, "compression-codec"),
+      acks: options["request-required-acks"],
+      // On a terminal each line is sent at once; lines from a pipe form batches anyway.
+      lingerMs: terminal.stdin.isTTY === true ? undefined : lingerMs,
+      // As in Kafka's tool, the broker may create the topic.
+      create: true,
+      "dry-run": options["dry-run"],
+    } satisfies SendingOptions;
+    const { produce } = await import("../commands/records/produce.ts");
+    const position = new InputPosition();
+    const runs = recordRunsIn(terminal, [], readerOptions(reader), position);
+    const howToContinue = (line: number): string => `continue with line ${line}: tail -n +${line}`;
+    return produce(terminal, reader.get("topic") ?? topic, sending, {
+      runs,
+      position,
+      count: Infinity,
+      howToContinue,
+    });
+  },
+});
 
 function readerOptions(properties: ReadonlyMap<string, string>): InputOptions {
   const isOn = (name: string): boolean => properties.get(name)?.trim().toLowerCase() === "true";
@@ -105,44 +183,110 @@ function readerOptions(properties: ReadonlyMap<string, string>): InputOptions {
   };
 }
 
-/** `moldau kafka-console-consumer`. */
-export async function runConsumer(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaConsoleConsumer>,
-): Promise<ExitCode> {
-  const include = options.include;
-  const topic = include ?? needed(options, "topic");
-  if (include !== undefined && options.topic !== undefined) {
-    throw usageProblem("only one of --topic and --include");
-  }
-  const single = [options["consumer-property"], options["command-property"]];
-  const client = clientProperties(terminal, options, ...single);
-  const connection = connectionOptions(options, ...single);
-  const { partition } = options;
-  if (options.offset !== undefined && partition === undefined)
-    throw usageProblem("--offset takes --partition");
-  const isolation = options["isolation-level"] ?? client.get("isolation.level");
-  const { consume, readingOf } = await import("../commands/records/consume.ts");
-  const reading = readingOf(
-    terminal,
-    [topic],
-    {
-      group: partition === undefined ? (options.group ?? client.get("group.id")) : undefined,
-      "dry-run": options["dry-run"],
-      partition,
-      regex: include !== undefined,
-      count: options["max-messages"] === -1 ? undefined : options["max-messages"],
-      idle: options["timeout-ms"],
-      uncommitted: isolation !== "read_committed",
-    },
-    startOf(options, client),
-  );
-  const commits = commitsOffsets(client) ? "all" : "none";
-  const printed = await consume(terminal, connection, { ...reading, commits }, printerOf(options));
-  await write(terminal.stderr, `Processed a total of ${printed} messages\n`);
-  return ExitCode.ok;
-}
+export const kafkaConsoleConsumer = kafkaCommand({
+  name: "kafka-console-consumer",
+  options: {
+    ...kafkaOptions,
+    topic: text({ takes: "name", about: "topic to read", completes: "topics" }),
+    include: text({ takes: "regex", about: "topics that match a regular expression" }),
+    "from-beginning": flag({ about: "start with the first record" }),
+    group: text({ takes: "name", about: "read as a member of this group", completes: "groups" }),
+    partition: text({ takes: "number", about: "read only this partition" }),
+    offset: text({
+      takes: "position",
+      about: "start at earliest, latest or an offset; needs --partition",
+    }),
+    "max-messages": whole({
+      takes: "count",
+      min: -1,
+      about: "stop after this many records; -1 for no limit",
+    }),
+    "timeout-ms": whole({
+      takes: "ms",
+      min: 0,
+      about: "stop when no record has arrived for this long",
+    }),
+    "isolation-level": text({
+      takes: "level",
+      about: "read_uncommitted (default) or read_committed",
+      completes: ["read_uncommitted", "read_committed"],
+    }),
+    "formatter-property": texts({
+      takes: "name=value",
+      about:
+        "print.timestamp, print.key, print.offset, print.epoch, print.partition, print.headers, print.value, key.separator, " +
+        "line.separator, headers.separator, null.literal",
+    }),
+    "formatter-config": text({ takes: "file", about: "the same, from a file", completes: "files" }),
+    property: texts({
+      takes: "name=value",
+      about: "the old name of --formatter-property",
+      hidden: true,
+    }),
+    formatter: text({
+      takes: "class",
+      about: "DefaultMessageFormatter (default), or NoOpMessageFormatter",
+    }),
+    "key-deserializer": text({ takes: "class", about: "such as …LongDeserializer" }),
+    "value-deserializer": text({ takes: "class", about: "such as …StringDeserializer" }),
+    "command-property": pairs({
+      takes: "name=value",
+      about: "group.id, auto.offset.reset, enable.auto.commit and connection properties",
+    }),
+    "consumer-property": pairs({
+      takes: "name=value",
+      about: "the old name of --command-property",
+      hidden: true,
+    }),
+    "consumer.config": text({
+      takes: "file",
+      about: "the old name of --command-config",
+      hidden: true,
+      completes: "files",
+    }),
+    "skip-message-on-error": flag({ about: "accepted without effect", hidden: true }),
+    "enable-systest-events": flag({ about: "accepted without effect", hidden: true }),
+    ...groupDryRunOption,
+  },
+  async run({ terminal, options }): Promise<ExitCode> {
+    const include = options.include;
+    const topic = include ?? needed(options, "topic");
+    if (include !== undefined && options.topic !== undefined) {
+      throw usageProblem("only one of --topic and --include");
+    }
+    const single = [options["consumer-property"], options["command-property"]];
+    const client = clientProperties(terminal, options, ...single);
+    const connection = connectionOptions(options, ...single);
+    const { partition } = options;
+    if (options.offset !== undefined && partition === undefined)
+      throw usageProblem("--offset takes --partition");
+    const isolation = options["isolation-level"] ?? client.get("isolation.level");
+    const { consume, readingOf } = await import("../commands/records/consume.ts");
+    const reading = readingOf(
+      terminal,
+      [topic],
+      {
+        group: partition === undefined ? (options.group ?? client.get("group.id")) : undefined,
+        "dry-run": options["dry-run"],
+        partition,
+        regex: include !== undefined,
+        count: options["max-messages"] === -1 ? undefined : options["max-messages"],
+        idle: options["timeout-ms"],
+        uncommitted: isolation !== "read_committed",
+      },
+      startOf(options, client),
+    );
+    const commits = commitsOffsets(client) ? "all" : "none";
+    const printed = await consume(
+      terminal,
+      connection,
+      { ...reading, commits },
+      printerOf(options),
+    );
+    await write(terminal.stderr, `Processed a total of ${printed} messages\n`);
+    return ExitCode.ok;
+  },
+});
 
 function startOf(
   options: Options<typeof kafkaConsoleConsumer>,
@@ -228,14 +372,16 @@ function defaultFormatter(
   };
   const parts: ((record: PrintableRecord) => Buffer)[] = [
     ...(isOn("print.timestamp", false) ? [timestampPart] : []),
-    ...(isOn("print.partition", false) ? [text(({ partition }) => `Partition:${partition}`)] : []),
-    ...(isOn("print.offset", false) ? [text(({ offset }) => `Offset:${offset}`)] : []),
+    ...(isOn("print.partition", false)
+      ? [textBytes(({ partition }) => `Partition:${partition}`)]
+      : []),
+    ...(isOn("print.offset", false) ? [textBytes(({ offset }) => `Offset:${offset}`)] : []),
     ...(isOn("print.epoch", false)
-      ? [text(({ leaderEpoch }) => `Epoch:${leaderEpoch < 0 ? "NOT_PRESENT" : leaderEpoch}`)]
+      ? [textBytes(({ leaderEpoch }) => `Epoch:${leaderEpoch < 0 ? "NOT_PRESENT" : leaderEpoch}`)]
       : []),
     ...(isOn("print.headers", false)
       ? [
-          text(({ headers }) => {
+          textBytes(({ headers }) => {
             const texts = Array.from(
               headers,
               ({ key, value }) => `${key}:${decoded(value, headerDecoder).toString()}`,
@@ -252,18 +398,18 @@ function defaultFormatter(
       : []),
   ];
   return (record) => {
-    const pieces = parts.flatMap((part, index) =>
+    const chunks = parts.flatMap((part, index) =>
       index === 0 ? [part(record)] : [separator, part(record)],
     );
-    return Buffer.concat([...pieces, end]);
+    return Buffer.concat([...chunks, end]);
   };
 }
 
-function text(of: (record: PrintableRecord) => string): (record: PrintableRecord) => Buffer {
+function textBytes(of: (record: PrintableRecord) => string): (record: PrintableRecord) => Buffer {
   return (record) => Buffer.from(of(record));
 }
 
-const timestampPart = text(({ timestamp, timestampType }) =>
+const timestampPart = textBytes(({ timestamp, timestampType }) =>
   timestamp < 0 || timestampType === "NoTimestampType"
     ? "NO_TIMESTAMP"
     : `${timestampType}:${timestamp}`,

@@ -3,28 +3,29 @@ import type { ConsumerGroupMember, GroupMember } from "../../client/admin/group-
 import { listGroupOffsets } from "../../client/admin/group-offsets.ts";
 import { listGroups, type GroupListing } from "../../client/admin/groups.ts";
 import { groupLagOf, type GroupLag } from "../../client/admin/lag.ts";
+import { assignmentText } from "../../client/admin/names/assignment-text.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import type { TopicPartition } from "../../core/topic-partition.ts";
 import { messageOf } from "../../core/errors.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { kafkaConsumerGroups } from "../specs/kafka.ts";
-import { ExitCode } from "../terminal/exit-code.ts";
+import type { TopicPartition } from "../../core/topic-partition.ts";
+import type { Options } from "../command-line/command.ts";
+import { flag, optionalText, text, texts, whole } from "../command-line/option.ts";
 import { groupFilter } from "../resources/group-filter.ts";
+import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { deleteAll } from "./group-deletion.ts";
-import { deleteOffsets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
+import { deleteOffsets, offsetResets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
 import {
-  refuseFlags,
   column,
+  kafkaCommand,
+  kafkaOptions,
   kafkaTable,
   oneAction,
   onlyOne,
+  refuseFlags,
   warn,
-  withKafkaCluster,
   type KafkaColumn,
 } from "./options.ts";
-import { assignmentText } from "../../client/admin/names/assignment-text.ts";
 
 const ACTIONS = [
   "list",
@@ -38,17 +39,49 @@ const ACTIONS = [
 /** Leaves out share groups, streams groups and the workers of Kafka Connect. */
 const CONSUMER_GROUPS = { protocolTypes: ["consumer", ""] };
 
-/** `moldau kafka-consumer-groups`: prints the same text as Kafka's tool, because scripts parse it. */
-export async function run(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaConsumerGroups>,
-): Promise<ExitCode> {
-  const action = oneAction(options, ACTIONS);
-  if (action === "validate-regex") return validateRegex(terminal, options["validate-regex"] ?? "");
-  refuseFlags(options, "delete", ["topic"]);
-  if (action !== "list" && action !== "describe") refuseFlags(options, "all-groups", ["group"]);
-  return withKafkaCluster(terminal, options, async (cluster) => {
+/** Prints the same text as Kafka's tool, because scripts parse it. */
+export const kafkaConsumerGroups = kafkaCommand({
+  name: "kafka-consumer-groups",
+  options: {
+    ...kafkaOptions,
+    list: flag({ about: "list the names, one per line" }),
+    describe: flag({ about: "show offsets and lag" }),
+    delete: flag({ about: "delete groups without members" }),
+    "reset-offsets": flag({ about: "reset the offsets of a group without members" }),
+    "delete-offsets": flag({ about: "delete the committed offsets of topics" }),
+    "validate-regex": text({
+      takes: "regex",
+      about: "check a regular expression for subscriptions (RE2)",
+    }),
+    group: texts({ takes: "name", about: "name of the group", completes: "groups" }),
+    "all-groups": flag({ about: "all groups" }),
+    members: flag({ about: "describe the members instead of the offsets" }),
+    offsets: flag({ about: "describe the offsets (default)" }),
+    state: optionalText({
+      takes: "state,…",
+      about: "describe the state, or list groups with their state; list only these states",
+    }),
+    type: optionalText({
+      takes: "type,…",
+      about: "list groups with their type; list only these types",
+    }),
+    verbose: flag({ about: "also describe epochs and assignments" }),
+    topic: texts({
+      takes: "name[:partition,…]",
+      about: "topic or partitions to reset or delete",
+      completes: "topics",
+    }),
+    "all-topics": flag({ about: "all topics with committed offsets" }),
+    ...offsetResets,
+    timeout: whole({ takes: "ms", min: 1, about: "time to wait, in milliseconds" }),
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const action = oneAction(options, ACTIONS);
+    if (action === "validate-regex")
+      return validateRegex(terminal, options["validate-regex"] ?? "");
+    refuseFlags(options, "delete", ["topic"]);
+    if (action !== "list" && action !== "describe") refuseFlags(options, "all-groups", ["group"]);
+    const cluster = await connect();
     if (action === "list") {
       await list(terminal, cluster, options);
       return ExitCode.ok;
@@ -72,8 +105,8 @@ export async function run(
       case "reset-offsets":
         return resetOffsets(terminal, cluster, groups, options, topicsOf(options));
     }
-  });
-}
+  },
+});
 
 /** Checks a regular expression with RE2, as group coordinators do. */
 async function validateRegex(terminal: Terminal, regex: string): Promise<ExitCode> {
@@ -153,7 +186,7 @@ function missing(group: string): Problem {
   return new Problem("MLD3011", `Group ${group} not found.`, { exitCode: ExitCode.notFound });
 }
 
-function text(value: number | string | null | undefined): string {
+function cellText(value: number | string | null | undefined): string {
   return value === null || value === undefined || value === "" ? "-" : String(value);
 }
 
@@ -182,13 +215,13 @@ async function offsetsTable(
     group,
     row.topic,
     String(row.partition),
-    ...(verbose ? [text(epochOf(row))] : []),
-    text(row.committed),
-    text(row.end),
-    text(row.lag),
-    text(row.member?.memberId),
+    ...(verbose ? [cellText(epochOf(row))] : []),
+    cellText(row.committed),
+    cellText(row.end),
+    cellText(row.lag),
+    cellText(row.member?.memberId),
     row.member === null ? "-" : `/${row.member.host}`,
-    text(row.member?.clientId),
+    cellText(row.member?.clientId),
   ]);
   return kafkaTable(columns, rows);
 }
@@ -215,9 +248,9 @@ function stateTable(description: AnyGroupDescription, verbose: boolean): string 
   const row = [
     group,
     `${coordinator}  (${coordinatorId})`,
-    text(assignor),
+    cellText(assignor),
     state,
-    ...(verbose ? [text(epochs.group), text(epochs.target)] : []),
+    ...(verbose ? [cellText(epochs.group), cellText(epochs.target)] : []),
     String(members.length),
   ];
   return kafkaTable(columns, [row]);
@@ -248,16 +281,16 @@ function membersTable(description: AnyGroupDescription, verbose: boolean): strin
   const rows = members.map((member: GroupMember & Partial<ConsumerGroupMember>) => [
     group,
     member.memberId,
-    ...(withInstance ? [text(member.instanceId)] : []),
+    ...(withInstance ? [cellText(member.instanceId)] : []),
     `/${member.host}`,
     member.clientId,
     String(member.assignment.length),
     ...(verbose
       ? [
-          text(member.memberEpoch),
-          text(assignmentText(member.assignment)),
-          text(epochsOf(description).target),
-          text(assignmentText(member.targetAssignment ?? [])),
+          cellText(member.memberEpoch),
+          cellText(assignmentText(member.assignment)),
+          cellText(epochsOf(description).target),
+          cellText(assignmentText(member.targetAssignment ?? [])),
         ]
       : [""]),
   ]);

@@ -1,6 +1,10 @@
+import { planFeatureUpdate } from "../../changes/cluster/feature-update.ts";
+import { planUnregistration } from "../../changes/cluster/unregistration.ts";
+import { planUncheckedVoterRemoval } from "../../changes/cluster/voter-change.ts";
 import { describeFeatures, type FeatureUpdate } from "../../client/admin/features.ts";
 import { describeLogDirs } from "../../client/admin/log-dirs.ts";
 import { describeMetadataQuorum } from "../../client/admin/quorum.ts";
+import { messageOf } from "../../core/errors.ts";
 import {
   defaultFeatureLevel,
   features,
@@ -9,40 +13,32 @@ import {
   metadataVersionOfLevel,
   metadataVersionOfName,
 } from "../../metadata/features.ts";
-import { quorumItem } from "../commands/cluster/quorum.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type {
-  kafkaFeaturesDescribe,
-  kafkaFeaturesDisable,
-  kafkaFeaturesDowngrade,
-  kafkaFeaturesUpgrade,
-  kafkaFeaturesVersionMapping,
-  kafkaLogDirs,
-  kafkaMetadataQuorumDescribe,
-  kafkaMetadataQuorumRemoveController,
-} from "../specs/kafka-tools.ts";
-import { ExitCode } from "../terminal/exit-code.ts";
+import { command, type Options } from "../command-line/command.ts";
+import { flag, pairs, text, texts, whole } from "../command-line/option.ts";
 import { stringifyJson } from "../output/listing.ts";
 import { parseNumbers } from "../parsing/name-patterns.ts";
+import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
-import type { QuorumReplicaRow } from "../shapes/cluster.ts";
-import { write, type Terminal } from "../terminal/terminal.ts";
-import { needed, tabTable, withKafkaCluster } from "./options.ts";
-import { planUnregistration } from "../../changes/cluster/unregistration.ts";
-import { planUncheckedVoterRemoval } from "../../changes/cluster/voter-change.ts";
+import { write } from "../terminal/terminal.ts";
+import { quorumItem, type QuorumReplicaRow } from "../commands/cluster/quorum.ts";
+import { kafkaCommand, kafkaOptions, needed, tabTable, validationFlag } from "./options.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
-import { planFeatureUpdate } from "../../changes/cluster/feature-update.ts";
-import { messageOf } from "../../core/errors.ts";
+import type { ClusterCall } from "../connection/with-cluster.ts";
 
-/** `moldau kafka-log-dirs --describe`. */
-export function runLogDirs(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaLogDirs>,
-): Promise<ExitCode> {
-  const listed = options["broker-list"];
-  const topics = new Set((options["topic-list"] ?? "").split(",").filter((topic) => topic !== ""));
-  return withKafkaCluster(terminal, options, async (cluster) => {
+export const kafkaLogDirs = kafkaCommand({
+  name: "kafka-log-dirs",
+  options: {
+    ...kafkaOptions,
+    describe: flag({ about: "show the contents of log directories" }),
+    "broker-list": text({ takes: "ids", about: "only these brokers" }),
+    "topic-list": text({ takes: "names", about: "only these topics" }),
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const listed = options["broker-list"];
+    const topics = new Set(
+      (options["topic-list"] ?? "").split(",").filter((topic) => topic !== ""),
+    );
+    const cluster = await connect();
     const known = [...cluster.brokers.keys()].sort((a, b) => a - b);
     const ids = listed === undefined || listed === "" ? known : parseNumbers(listed);
     const missing = ids.filter((id) => !known.includes(id));
@@ -78,8 +74,8 @@ export function runLogDirs(
     );
     await write(terminal.stdout, `${stringifyJson(json)}\n`);
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 /** Formats the level of a feature like Kafka's tool. */
 function levelText(feature: string, level: number | null): string {
@@ -88,13 +84,15 @@ function levelText(feature: string, level: number | null): string {
   return metadataVersionOfLevel(level)?.version ?? `UNKNOWN ${level}`;
 }
 
-/** `moldau kafka-features describe`. */
-export function runFeatures(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaFeaturesDescribe>,
-): Promise<ExitCode> {
-  return withKafkaCluster(terminal, options, async (cluster) => {
+export const kafkaFeaturesDescribe = kafkaCommand({
+  name: "kafka-features describe",
+  about: "Show features and their levels",
+  options: {
+    ...kafkaOptions,
+    "node-id": text({ takes: "id", about: "accepted without effect", hidden: true }),
+  },
+  async run({ terminal, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const described = await describeFeatures(cluster);
     const lines = described.features.map(({ name, level, minSupported, maxSupported }) =>
       [
@@ -107,37 +105,58 @@ export function runFeatures(
     );
     await write(terminal.stdout, lines.map((line) => `${line}\n`).join(""));
     return ExitCode.ok;
-  });
-}
+  },
+});
 
-/** `moldau kafka-features upgrade`. */
-export function runUpgrade(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaFeaturesUpgrade>,
-): Promise<ExitCode> {
-  return update(terminal, options, "upgrade", updatesOf(options, "upgrade"));
-}
+const feature = pairs({ takes: "name=level", about: "feature and its new level" });
+const release = text({ takes: "release", about: "the feature levels of a release" });
 
-/** `moldau kafka-features downgrade`. */
-export function runDowngrade(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaFeaturesDowngrade>,
-): Promise<ExitCode> {
-  return update(terminal, options, "downgrade", updatesOf(options, downgradeOf(options)));
-}
+export const kafkaFeaturesUpgrade = kafkaCommand({
+  name: "kafka-features upgrade",
+  about: "Upgrade features",
+  options: {
+    ...kafkaOptions,
+    feature,
+    "release-version": release,
+    metadata: text({ takes: "release", about: "metadata.version alone" }),
+    "dry-run": validationFlag,
+  },
+  run(call): Promise<ExitCode> {
+    return update(call, "upgrade", updatesOf(call.options, "upgrade"));
+  },
+});
 
-/** `moldau kafka-features disable`. */
-export function runDisable(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaFeaturesDisable>,
-): Promise<ExitCode> {
-  const change = downgradeOf(options);
-  const updates = options.feature.map((feature) => ({ feature, level: 0, change }));
-  return update(terminal, options, "disable", updates);
-}
+export const kafkaFeaturesDowngrade = kafkaCommand({
+  name: "kafka-features downgrade",
+  about: "Downgrade features",
+  options: {
+    ...kafkaOptions,
+    feature,
+    "release-version": release,
+    metadata: text({ takes: "release", about: "metadata.version alone" }),
+    unsafe: flag({ about: "even if metadata is lost" }),
+    "dry-run": validationFlag,
+  },
+  run(call): Promise<ExitCode> {
+    return update(call, "downgrade", updatesOf(call.options, downgradeOf(call.options)));
+  },
+});
+
+export const kafkaFeaturesDisable = kafkaCommand({
+  name: "kafka-features disable",
+  about: "Disable features",
+  options: {
+    ...kafkaOptions,
+    feature: texts({ takes: "name", about: "name of the feature" }),
+    unsafe: flag({ about: "even if metadata is lost" }),
+    "dry-run": validationFlag,
+  },
+  run(call): Promise<ExitCode> {
+    const change = downgradeOf(call.options);
+    const updates = call.options.feature.map((feature) => ({ feature, level: 0, change }));
+    return update(call, "disable", updates);
+  },
+});
 
 function downgradeOf({ unsafe }: { readonly unsafe: boolean }): FeatureChange {
   return unsafe ? "unsafeDowngrade" : "safeDowngrade";
@@ -145,36 +164,34 @@ function downgradeOf({ unsafe }: { readonly unsafe: boolean }): FeatureChange {
 
 type FeatureChange = NonNullable<FeatureUpdate["change"]>;
 
-function update(
-  terminal: Terminal,
-  options: Options<typeof kafkaFeaturesUpgrade | typeof kafkaFeaturesDisable>,
+async function update(
+  { terminal, options, connect }: ClusterCall<{ readonly "dry-run": boolean }>,
   change: "upgrade" | "downgrade" | "disable",
   updates: readonly FeatureUpdate[],
 ): Promise<ExitCode> {
   if (updates.length === 0)
     throw usageProblem("name the features: --feature name=level, or --release-version");
-  return withKafkaCluster(terminal, options, async (cluster) => {
-    const validateOnly = options["dry-run"];
-    const plan = await planFeatureUpdate(cluster, updates, { validates: validateOnly });
-    const outcomes = await runPlan(terminal, cluster, plan, options);
-    let failed = 0;
-    for (const [index, { change: feature, error }] of outcomes.entries()) {
-      const { name } = feature;
-      const level = levelText(name, updates[index]?.level ?? 0);
-      const could = validateOnly ? "can be" : "was";
-      if (error === undefined) {
-        await write(terminal.stdout, `${name} ${could} ${change}d to ${level}.\n`);
-      } else {
-        failed++;
-        await write(
-          terminal.stdout,
-          `Could not ${change} ${name} to ${level}. ${messageOf(error)}\n`,
-        );
-      }
+  const cluster = await connect();
+  const validateOnly = options["dry-run"];
+  const plan = await planFeatureUpdate(cluster, updates, { validates: validateOnly });
+  const outcomes = await runPlan(terminal, cluster, plan, options);
+  let failed = 0;
+  for (const [index, { change: feature, error }] of outcomes.entries()) {
+    const { name } = feature;
+    const level = levelText(name, updates[index]?.level ?? 0);
+    const could = validateOnly ? "can be" : "was";
+    if (error === undefined) {
+      await write(terminal.stdout, `${name} ${could} ${change}d to ${level}.\n`);
+    } else {
+      failed++;
+      await write(
+        terminal.stdout,
+        `Could not ${change} ${name} to ${level}. ${messageOf(error)}\n`,
+      );
     }
-    if (failed === 0) return ExitCode.ok;
-    return failed < outcomes.length ? ExitCode.partial : ExitCode.failed;
-  });
+  }
+  if (failed === 0) return ExitCode.ok;
+  return failed < outcomes.length ? ExitCode.partial : ExitCode.failed;
 }
 
 function updatesOf(
@@ -214,32 +231,37 @@ function levelsOf(release: string): (readonly [name: string, level: number])[] {
   ];
 }
 
-/** `moldau kafka-features version-mapping`; does not need a cluster. */
-export async function runVersionMapping(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaFeaturesVersionMapping>,
-): Promise<ExitCode> {
-  const release = options["release-version"] ?? String(METADATA_VERSION_LATEST);
-  const lines = levelsOf(release).map(([name, level]) =>
-    name === METADATA_VERSION
-      ? `${name}=${level} (${levelText(name, level)})\n`
-      : `${name}=${level}\n`,
-  );
-  await write(terminal.stdout, lines.join(""));
-  return ExitCode.ok;
-}
+/** Does not need a cluster. */
+export const kafkaFeaturesVersionMapping = command({
+  name: "kafka-features version-mapping",
+  about: "Show the feature levels of a release",
+  options: { ...kafkaOptions, "release-version": release },
+  async run({ terminal, options }): Promise<ExitCode> {
+    const release = options["release-version"] ?? String(METADATA_VERSION_LATEST);
+    const lines = levelsOf(release).map(([name, level]) =>
+      name === METADATA_VERSION
+        ? `${name}=${level} (${levelText(name, level)})\n`
+        : `${name}=${level}\n`,
+    );
+    await write(terminal.stdout, lines.join(""));
+    return ExitCode.ok;
+  },
+});
 
-/** `moldau kafka-metadata-quorum describe`. */
-export function runQuorum(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaMetadataQuorumDescribe>,
-): Promise<ExitCode> {
-  if (options.status === options.replication) {
-    throw usageProblem("choose one of --status and --replication");
-  }
-  return withKafkaCluster(terminal, options, async (cluster) => {
+export const kafkaMetadataQuorumDescribe = kafkaCommand({
+  name: "kafka-metadata-quorum describe",
+  about: "Show the quorum of controllers",
+  options: {
+    ...kafkaOptions,
+    status: flag({ about: "show leader, voters and observers" }),
+    replication: flag({ about: "show the lag of each replica" }),
+    "human-readable": flag({ about: "print times as ages" }),
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    if (options.status === options.replication) {
+      throw usageProblem("choose one of --status and --replication");
+    }
+    const cluster = await connect();
     const item = quorumItem(await describeMetadataQuorum(cluster), cluster.clusterId);
     const nodes = (rows: readonly QuorumReplicaRow[]): string =>
       `[${rows.map(nodeText).join(", ")}]`;
@@ -266,8 +288,8 @@ export function runQuorum(
       await write(terminal.stdout, tabTable(REPLICATION_HEADER, rows));
     }
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 const REPLICATION_HEADER = [
   "NodeId",
@@ -303,16 +325,25 @@ function replicationRow(row: QuorumReplicaRow, isForPeople: boolean, nowMs: numb
   ];
 }
 
-/** `moldau kafka-metadata-quorum remove-controller`. */
-export function runRemoveController(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaMetadataQuorumRemoveController>,
-): Promise<ExitCode> {
-  const voterId = options["controller-id"];
-  if (voterId === undefined) throw usageProblem("--controller-id is missing");
-  const directoryId = needed(options, "controller-directory-id");
-  return withKafkaCluster(terminal, options, async (cluster) => {
+export const kafkaMetadataQuorumRemoveController = kafkaCommand({
+  name: "kafka-metadata-quorum remove-controller",
+  about: "Remove a controller from the voters",
+  options: {
+    ...kafkaOptions,
+    "controller-id": whole({ short: "i", takes: "id", min: 0, about: "id of the controller" }),
+    "controller-directory-id": text({
+      short: "d",
+      takes: "id",
+      about: "id of its metadata directory",
+    }),
+    unregister: flag({ about: "also unregister the controller" }),
+    "dry-run": validationFlag,
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const voterId = options["controller-id"];
+    if (voterId === undefined) throw usageProblem("--controller-id is missing");
+    const directoryId = needed(options, "controller-directory-id");
+    const cluster = await connect();
     const what = `controller ${voterId} with directory id ${directoryId}`;
     const isDryRun = options["dry-run"];
     const removal = await planUncheckedVoterRemoval(cluster, { voterId, directoryId });
@@ -326,5 +357,5 @@ export function runRemoveController(
     const verb = isDryRun ? "DRY RUN of unregistering" : "Unregistered";
     await write(terminal.stdout, `${verb} KRaft controller ${voterId}\n`);
     return ExitCode.ok;
-  });
-}
+  },
+});

@@ -1,9 +1,7 @@
-import type { Options } from "../specs/command-spec.ts";
-import { givenOf } from "../specs/option.ts";
-import type { kafkaDumpLog } from "../specs/kafka-tools.ts";
+import { flag, givenOf, text } from "../command-line/option.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
-import type { Terminal } from "../terminal/terminal.ts";
-import { needed } from "./options.ts";
+import { logDump } from "../commands/nodes/log-dump.ts";
+import { kafkaCommand, needed } from "./options.ts";
 
 const WITH_RECORDS = [
   "print-data-log",
@@ -14,14 +12,33 @@ const WITH_RECORDS = [
   "share-group-state-decoder",
 ] as const;
 
-/** `moldau kafka-dump-log`: prints the same as `moldau log dump`. */
-export async function run(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaDumpLog>,
-): Promise<ExitCode> {
-  const files = needed(options, "files").split(",");
-  const records = givenOf(options, WITH_RECORDS).length > 0;
-  const { run: dump } = await import("../commands/nodes/log-dump.ts");
-  return dump(terminal, files, { records, output: "table", from: undefined, count: undefined });
-}
+/** Prints the same as `moldau log dump`. */
+export const kafkaDumpLog = kafkaCommand({
+  name: "kafka-dump-log",
+  options: {
+    files: text({
+      takes: "files",
+      about: "files of a data folder, separated by commas",
+      completes: "files",
+    }),
+    "print-data-log": flag({ about: "include the records" }),
+    "deep-iteration": flag({ about: "include the records" }),
+    "cluster-metadata-decoder": flag({ about: "include the records, decoded" }),
+    "offsets-decoder": flag({ about: "include the records, decoded" }),
+    "transaction-log-decoder": flag({ about: "include the records, decoded" }),
+    "share-group-state-decoder": flag({ about: "include the records, decoded" }),
+    "index-sanity-check": flag({ about: "accepted without effect", hidden: true }),
+    "verify-index-only": flag({ about: "accepted without effect", hidden: true }),
+    "skip-record-metadata": flag({ about: "accepted without effect", hidden: true }),
+    "max-message-size": text({ takes: "bytes", about: "accepted without effect", hidden: true }),
+  },
+  run({ terminal, options }): Promise<ExitCode> {
+    const files = needed(options, "files").split(",");
+    const records = givenOf(options, WITH_RECORDS).length > 0;
+    return logDump.run({
+      terminal,
+      args: files,
+      options: { records, output: "table", from: undefined, count: undefined },
+    });
+  },
+});

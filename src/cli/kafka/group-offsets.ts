@@ -8,8 +8,7 @@ import { noOffsets } from "../files/offsets-csv.ts";
 import { readText } from "../files/read-file.ts";
 import { parseIsoDuration } from "../parsing/duration.ts";
 import { parseTime } from "../parsing/log-position.ts";
-import type { offsetResets } from "../specs/kafka-common.ts";
-import type { Values } from "../specs/option.ts";
+import { flag, whole, text, type Values } from "../command-line/option.ts";
 import { partitionsOf } from "../resources/topics.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
@@ -31,8 +30,6 @@ import {
 import { internalTopicsOfGroup } from "../../changes/groups/internal-topics.ts";
 import { kafkaError } from "../../client/errors.ts";
 import { pushAll } from "../../core/lists.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { kafkaStreamsGroups } from "../specs/kafka-tools.ts";
 import { reportKeptTopics } from "./group-deletion.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -47,6 +44,39 @@ export interface NamedTopics {
   /** The flags, for a command line that has none of them. */
   readonly flags: string;
 }
+
+/** The new offsets of `--reset-offsets`. */
+export const offsetResets = {
+  "to-earliest": flag({ about: "reset to the first record" }),
+  "to-latest": flag({ about: "reset to the end of the log" }),
+  "to-current": flag({ about: "keep the committed offsets" }),
+  "to-offset": whole({
+    takes: "offset",
+    min: -Number.MAX_SAFE_INTEGER,
+    about: "reset to this offset",
+  }),
+  "shift-by": whole({
+    takes: "count",
+    min: -Number.MAX_SAFE_INTEGER,
+    about: "move by this many records; negative is back",
+  }),
+  "to-datetime": text({
+    takes: "time",
+    about: "reset to the first record after a time: YYYY-MM-DDThh:mm:ss.sss",
+  }),
+  "by-duration": text({
+    takes: "duration",
+    about: "reset to the first record of the last PnDTnHnMnS",
+  }),
+  "from-file": text({
+    takes: "file",
+    about: "reset to offsets from a file of topic,partition,offset lines",
+    completes: "files",
+  }),
+  execute: flag({ about: "make the change; without it, the new offsets are only shown" }),
+  "dry-run": flag({ about: "only show the new offsets, or what would be deleted" }),
+  export: flag({ about: "print the new offsets as lines for --from-file" }),
+};
 
 /** Deletes committed offsets of topics. */
 export async function deleteOffsets(
@@ -116,10 +146,10 @@ const DRY_RUN_WARNING =
   "WARN: No action will be performed as the --execute option is missing. You should add the --dry-run option " +
   "explicitly if you are scripting this command.";
 
-type ResetOptions = Values<typeof offsetResets> &
-  Partial<
-    Pick<Options<typeof kafkaStreamsGroups>, "delete-all-internal-topics" | "delete-internal-topic">
-  >;
+type ResetOptions = Values<typeof offsetResets> & {
+  readonly "delete-all-internal-topics"?: boolean;
+  readonly "delete-internal-topic"?: readonly string[];
+};
 
 /** Plans new offsets of groups, and sets them with `--execute`. A group with members does not prevent the reset of the others. */
 export async function resetOffsets(

@@ -1,11 +1,11 @@
-import type { GroupType } from "../../client/admin/names/group-types.ts";
 import { listGroups } from "../../client/admin/groups.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { kafkaGroups } from "../specs/kafka-tools.ts";
+import type { GroupType } from "../../client/admin/names/group-types.ts";
+import type { Options } from "../command-line/command.ts";
+import { flag, text } from "../command-line/option.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
-import { write, type Terminal } from "../terminal/terminal.ts";
-import { kafkaTable, withKafkaCluster } from "./options.ts";
+import { write } from "../terminal/terminal.ts";
+import { kafkaCommand, kafkaOptions, kafkaTable } from "./options.ts";
 
 const COLUMNS = [
   { title: "GROUP", width: 20 },
@@ -13,15 +13,26 @@ const COLUMNS = [
   { title: "PROTOCOL", width: 20 },
 ] as const;
 
-/** `moldau kafka-groups`: lists groups of all types. */
-export function run(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaGroups>,
-): Promise<ExitCode> {
-  if (!options.list) throw usageProblem("the action is missing: --list");
-  const types = typesOf(options);
-  return withKafkaCluster(terminal, options, async (cluster) => {
+/** Lists groups of all types. */
+export const kafkaGroups = kafkaCommand({
+  name: "kafka-groups",
+  options: {
+    ...kafkaOptions,
+    list: flag({ about: "list groups of every type" }),
+    "group-type": text({
+      takes: "type",
+      about: "only groups of this type",
+      completes: ["classic", "consumer", "share", "streams"],
+    }),
+    protocol: text({ takes: "name", about: "only groups with this protocol" }),
+    consumer: flag({ about: "only groups of consumers" }),
+    share: flag({ about: "only share groups" }),
+    streams: flag({ about: "only streams groups" }),
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    if (!options.list) throw usageProblem("the action is missing: --list");
+    const types = typesOf(options);
+    const cluster = await connect();
     const protocol = options.protocol;
     const groups = await listGroups(cluster, {
       ...(types === undefined ? {} : { types }),
@@ -32,8 +43,8 @@ export function run(
       .map(({ group, type, protocolType }) => [group, type, protocolType]);
     await write(terminal.stdout, kafkaTable(COLUMNS, rows));
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 const TYPES: readonly GroupType[] = ["Classic", "Consumer", "Share", "Streams"];
 

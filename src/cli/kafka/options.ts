@@ -1,16 +1,31 @@
-import type { Cluster } from "../../client/cluster/cluster.ts";
 import { largest } from "../../core/lists.ts";
-import type { ConnectionOptions } from "../specs/common.ts";
-import type { common } from "../specs/kafka-common.ts";
-import { givenOf, type Values } from "../specs/option.ts";
+import type { Command } from "../command-line/command.ts";
+import type { ConnectionOptions } from "../command-line/common-options.ts";
+import { givenOf, text, flag, type Declarations, type Values } from "../command-line/option.ts";
 import { withReferredValues } from "../connection/external-values.ts";
 import { readClientProperties } from "../connection/property-file.ts";
-import { withCluster } from "../connection/with-cluster.ts";
+import { runWithCluster, type ClusterCall } from "../connection/with-cluster.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 
+/** Flags of nearly all of Kafka's tools. */
+export const kafkaOptions = {
+  "bootstrap-server": text({ takes: "host:port,…", about: "addresses of brokers" }),
+  "command-config": text({
+    takes: "file",
+    about: "properties file of a client",
+    completes: "files",
+  }),
+  "bootstrap-controller": text({
+    takes: "host:port,…",
+    about: "addresses of controllers, in place of brokers",
+  }),
+};
+
+export const validationFlag = flag({ about: "check the change without making it" });
+
 /** The flags for the connection. Each of Kafka's tools has some of them. */
-type KafkaConnection = Partial<Values<typeof common>> & {
+type KafkaConnection = Partial<Values<typeof kafkaOptions>> & {
   /** Former names of `--command-config`. In one tool `--config` has settings of a topic instead of a file. */
   readonly "producer.config"?: string | undefined;
   readonly "consumer.config"?: string | undefined;
@@ -105,13 +120,19 @@ export function connectionOptions(
   };
 }
 
-/** Connects with Kafka's flags. */
-export function withKafkaCluster<T>(
-  terminal: Terminal,
-  options: KafkaConnection & { readonly timeout?: number | undefined },
-  use: (cluster: Cluster) => Promise<T>,
-): Promise<T> {
-  return withCluster(terminal, { ...connectionOptions(options), timeout: options.timeout }, use);
+/** Declares one of Kafka's tools, which connects with Kafka's flags. A tool without verbs needs no `about`. */
+export function kafkaCommand<O extends Declarations>(
+  declared: Omit<Command<O, ClusterCall<Values<O>>>, "about"> & { readonly about?: string },
+): Command<O> {
+  return {
+    about: `With the flags of ${declared.name}.sh`,
+    ...declared,
+    run(call) {
+      const options: KafkaConnection & Pick<ConnectionOptions, "timeout"> = call.options;
+      const connection = { ...connectionOptions(options), timeout: options.timeout };
+      return runWithCluster(declared, call, connection);
+    },
+  };
 }
 
 /** A column in the output of Kafka's tools. */

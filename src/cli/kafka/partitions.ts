@@ -1,52 +1,77 @@
+import { planElection } from "../../changes/cluster/election.ts";
+import { planReassignment, type ReplicaChange } from "../../changes/placement/reassignment.ts";
+import { throttleLogDirs, throttleMoves } from "../../changes/placement/replication-throttle.ts";
+import { applyPlan, type Result } from "../../changes/plan.ts";
+import { orUnknown } from "../../changes/risks/optional-reads.ts";
+import { registeredBrokerIds } from "../../client/admin/brokers.ts";
 import { describeTopics, type TopicDescription } from "../../client/admin/describe-topics.ts";
 import { describeLogDirs, type ReplicaMove } from "../../client/admin/log-dirs.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
-import { throttleLogDirs, throttleMoves } from "../../changes/placement/replication-throttle.ts";
+import { withTargets } from "../../client/admin/placement/target-replicas.ts";
 import {
   alterPartitionReassignments,
   listPartitionReassignments,
   type Reassignment,
 } from "../../client/admin/reassignments.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
+import { placeReplicas } from "../../controller/rules/replica-placer.ts";
+import { messageOf } from "../../core/errors.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { kafkaLeaderElection, kafkaReassignPartitions } from "../specs/kafka-tools.ts";
-import { ExitCode } from "../terminal/exit-code.ts";
-import { readText } from "../files/read-file.ts";
+import type { Options } from "../command-line/command.ts";
+import { dryRunOption } from "../command-line/common-options.ts";
+import { flag, text, whole } from "../command-line/option.ts";
 import { entriesIn, partitionsIn } from "../files/partitions-json.ts";
+import { readText } from "../files/read-file.ts";
 import { parseNumbers } from "../parsing/name-patterns.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
+import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { findLogDirReversals, logDirMoveLines, moveLogDirs } from "./log-dir-moves.ts";
-import { refuseFlags, warn, needed, oneAction, withKafkaCluster } from "./options.ts";
-import { clearThrottles } from "./reassignment-throttles.ts";
-import { reportDryRun } from "../terminal/dry-run.ts";
-import { withTargets } from "../../client/admin/placement/target-replicas.ts";
-import { planElection } from "../../changes/cluster/election.ts";
-import { planReassignment, type ReplicaChange } from "../../changes/placement/reassignment.ts";
-import { applyPlan, type Result } from "../../changes/plan.ts";
-import { orUnknown } from "../../changes/risks/optional-reads.ts";
-import { registeredBrokerIds } from "../../client/admin/brokers.ts";
-import { placeReplicas } from "../../controller/rules/replica-placer.ts";
 import { printWarnings } from "../terminal/warnings.ts";
+import { findLogDirReversals, logDirMoveLines, moveLogDirs } from "./log-dir-moves.ts";
+import { kafkaCommand, kafkaOptions, needed, oneAction, refuseFlags, warn } from "./options.ts";
 import { runPlan, showPlan, throwFirstError } from "./plans.ts";
-import { messageOf } from "../../core/errors.ts";
+import { clearThrottles } from "./reassignment-throttles.ts";
 
 /** How long moves between directories may wait for their replicas, as in Kafka's tool. */
 const MOVE_TIMEOUT_MS = 10_000;
 
-/** `moldau kafka-leader-election`. */
-export function runElection(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaLeaderElection>,
-): Promise<ExitCode> {
-  const asked = needed(options, "election-type").toLowerCase();
-  if (asked !== "preferred" && asked !== "unclean") {
-    throw usageProblem(`there is no --election-type "${asked}"`, "use preferred or unclean");
-  }
-  const partitions = electionPartitions(options);
-  return withKafkaCluster(terminal, options, async (cluster) => {
+export const kafkaLeaderElection = kafkaCommand({
+  name: "kafka-leader-election",
+  options: {
+    ...kafkaOptions,
+    "election-type": text({
+      takes: "type",
+      about: "preferred or unclean",
+      completes: ["preferred", "unclean"],
+    }),
+    topic: text({
+      takes: "name",
+      about: "elect a leader for a partition of this topic; needs --partition",
+      completes: "topics",
+    }),
+    partition: whole({ takes: "number", min: 0, about: "partition of --topic" }),
+    "all-topic-partitions": flag({ about: "elect leaders for all partitions" }),
+    "path-to-json-file": text({
+      takes: "file",
+      about: "elect leaders for the partitions in a JSON file",
+      completes: "files",
+    }),
+    "admin.config": text({
+      takes: "file",
+      about: "the old name of --command-config",
+      hidden: true,
+      completes: "files",
+    }),
+    ...dryRunOption,
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const asked = needed(options, "election-type").toLowerCase();
+    if (asked !== "preferred" && asked !== "unclean") {
+      throw usageProblem(`there is no --election-type "${asked}"`, "use preferred or unclean");
+    }
+    const partitions = electionPartitions(options);
+    const cluster = await connect();
     const plan = await planElection(cluster, asked, partitions, { validates: options["dry-run"] });
     throwFirstError(await runPlan(terminal, cluster, plan, options));
     if (options["dry-run"]) {
@@ -77,8 +102,8 @@ export function runElection(
     }
     if (failed.length === 0) return ExitCode.ok;
     return failed.length < outcomes.length ? ExitCode.partial : ExitCode.failed;
-  });
-}
+  },
+});
 
 function electionPartitions(options: Options<typeof kafkaLeaderElection>): TopicPartition[] | null {
   const file = options["path-to-json-file"];
@@ -109,14 +134,42 @@ function electionPartitions(options: Options<typeof kafkaLeaderElection>): Topic
 const REASSIGN_EXAMPLE =
   '{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,2]}]}';
 
-/** `moldau kafka-reassign-partitions`. */
-export function runReassign(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaReassignPartitions>,
-): Promise<ExitCode> {
-  const action = oneAction(options, ["generate", "execute", "verify", "cancel", "list"]);
-  return withKafkaCluster(terminal, options, async (cluster) => {
+export const kafkaReassignPartitions = kafkaCommand({
+  name: "kafka-reassign-partitions",
+  options: {
+    ...kafkaOptions,
+    generate: flag({ about: "propose an assignment" }),
+    execute: flag({ about: "start the reassignment" }),
+    verify: flag({ about: "show the progress" }),
+    cancel: flag({ about: "cancel the reassignment" }),
+    list: flag({ about: "list current reassignments" }),
+    "reassignment-json-file": text({
+      takes: "file",
+      about: "the new assignment",
+      completes: "files",
+    }),
+    "topics-to-move-json-file": text({
+      takes: "file",
+      about: "for --generate",
+      completes: "files",
+    }),
+    "broker-list": text({ takes: "ids", about: "for --generate" }),
+    additional: flag({ about: "add to the current reassignments" }),
+    "disallow-replication-factor-change": flag({ about: "keep the number of replicas" }),
+    "disable-rack-aware": flag({ about: "for --generate: ignore the racks of brokers" }),
+    throttle: whole({ takes: "rate", min: -1, about: "bytes per second between brokers" }),
+    "replica-alter-log-dirs-throttle": whole({
+      takes: "rate",
+      min: -1,
+      about: "bytes per second between directories",
+    }),
+    "preserve-throttles": flag({ about: "keep throttles with --verify and --cancel" }),
+    timeout: whole({ takes: "ms", min: 1, about: "time to wait, in milliseconds" }),
+    ...dryRunOption,
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const action = oneAction(options, ["generate", "execute", "verify", "cancel", "list"]);
+    const cluster = await connect();
     const call = { terminal, cluster, options };
     switch (action) {
       case "generate":
@@ -132,8 +185,8 @@ export function runReassign(
       case "cancel":
         return cancel(call, wantedIn(options));
     }
-  });
-}
+  },
+});
 
 interface Call {
   readonly terminal: Terminal;

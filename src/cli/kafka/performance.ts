@@ -1,22 +1,29 @@
 import { Consumer } from "../../client/consumer/consumer.ts";
-import { Producer } from "../../client/producer/producer.ts";
 import { RateLimit } from "../../client/producer/copying/rate-limit.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { ConnectionOptions } from "../specs/common.ts";
-import { pairsOf } from "../specs/option.ts";
-import type { kafkaConsumerPerfTest, kafkaProducerPerfTest } from "../specs/kafka-performance.ts";
-import { withCluster } from "../connection/with-cluster.ts";
-import { ExitCode } from "../terminal/exit-code.ts";
-import { readText } from "../files/read-file.ts";
-import { usageProblem } from "../terminal/problem.ts";
-import { fetchingOf, sendingOf } from "../records/client-properties.ts";
-import { withStop } from "../terminal/stop-signal.ts";
-import { write, type Terminal } from "../terminal/terminal.ts";
-import { commitsOffsets, refuseFlags, connectionOptions, needed, warn } from "./options.ts";
+import { Producer } from "../../client/producer/producer.ts";
 import type { Random } from "../../platform/random.ts";
-import { reportDryRun } from "../terminal/dry-run.ts";
+import type { Options } from "../command-line/command.ts";
+import { dryRunOption, type ConnectionOptions } from "../command-line/common-options.ts";
+import { flag, pairs, pairsOf, text, whole } from "../command-line/option.ts";
+import { withCluster } from "../connection/with-cluster.ts";
+import { readText } from "../files/read-file.ts";
 import { wholeName } from "../parsing/name-patterns.ts";
+import { fetchingOf, sendingOf } from "../records/client-properties.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
+import { ExitCode } from "../terminal/exit-code.ts";
+import { usageProblem } from "../terminal/problem.ts";
+import { withStop } from "../terminal/stop-signal.ts";
+import { write } from "../terminal/terminal.ts";
 import { commitPositions } from "../commands/records/consume.ts";
+import {
+  commitsOffsets,
+  connectionOptions,
+  kafkaCommand,
+  kafkaOptions,
+  needed,
+  refuseFlags,
+  warn,
+} from "./options.ts";
 
 const MB = 1024 * 1024;
 const REPORT_EVERY_MS = 5000;
@@ -64,66 +71,109 @@ class Latencies {
   }
 }
 
-/** `moldau kafka-producer-perf-test`. */
-export async function runProducerTest(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof kafkaProducerPerfTest>,
-): Promise<ExitCode> {
-  const { clock, random } = terminal.platform;
-  const topic = needed(options, "topic");
-  const count = needed(options, "num-records");
-  const throughput = Number(needed(options, "throughput"));
-  const payloads = payloadsOf(options, random);
-  if (options["dry-run"]) return reportDryRun(terminal, [`send ${count} records to ${topic}`]);
-  const everyMs = options["reporting-interval"] ?? REPORT_EVERY_MS;
-  return withStop((stop) =>
-    withCluster(terminal, connectionOf(options, args), async (cluster, properties) => {
-      const { transactionTimeoutMs: _timeout, ...sending } = sendingOf(properties);
-      if (properties.has("transactional.id"))
-        await warn(
-          terminal,
-          "WARNING: transactional.id is ignored. This test uses no transactions.",
-        );
-      const producer = new Producer(cluster, { ...sending, createTopics: true });
-      const rate = new RateLimit(clock, throughput > 0 ? throughput : Infinity);
-      const total = new Latencies();
-      const startedMs = clock.monotonicMs();
-      let window = { latencies: new Latencies(), bytes: 0, startedMs };
-      let bytes = 0;
-      let failure: unknown;
-      for (let index = 0; index < count && !stop.aborted && failure === undefined; index++) {
-        const value = payloads(index);
-        const sentMs = clock.monotonicMs();
-        producer.send(topic, { value }).then(
-          () => {
-            const elapsedMs = clock.monotonicMs() - sentMs;
-            total.add(elapsedMs);
-            window.latencies.add(elapsedMs);
-            window.bytes += value.length;
-          },
-          (thrown: unknown) => (failure ??= thrown),
-        );
-        bytes += value.length;
-        if (sentMs - window.startedMs >= everyMs) {
-          const { latencies, bytes: sent, startedMs: since } = window;
-          window = { latencies: new Latencies(), bytes: 0, startedMs: sentMs };
-          await write(terminal.stdout, `${latencies.text(sent, sentMs - since, 1)}.\n`);
-        }
-        await producer.ready();
-        await rate.next(stop);
-      }
-      await producer.flush();
-      await producer.close();
-      if (failure !== undefined) throw failure;
-      const at = (share: number): number => total.percentile(share);
-      const percentiles = `${at(0.5)} ms 50th, ${at(0.95)} ms 95th, ${at(0.99)} ms 99th, ${at(0.999)} ms 99.9th`;
-      const summary = total.text(bytes, clock.monotonicMs() - startedMs, 2);
-      await write(terminal.stdout, `${summary}, ${percentiles}.\n`);
-      return ExitCode.ok;
+const RECORD_BYTES_MAX = 100 * 1024 * 1024;
+
+const propertyOptions = {
+  "command-property": pairs({ takes: "name=value", about: "a property of the client" }),
+  "print-metrics": flag({ about: "accepted without effect", hidden: true }),
+  "reporting-interval": whole({
+    takes: "ms",
+    min: 1,
+    about: "time between progress lines (default: 5000)",
+  }),
+};
+
+const propertyArguments = [
+  { name: "[name=value...]", about: "more properties of the client" },
+] as const;
+
+export const kafkaProducerPerfTest = kafkaCommand({
+  name: "kafka-producer-perf-test",
+  args: propertyArguments,
+  options: {
+    ...kafkaOptions,
+    ...propertyOptions,
+    topic: text({ takes: "name", about: "topic to write to", completes: "topics" }),
+    "num-records": whole({ takes: "count", min: 1, about: "number of records" }),
+    throughput: text({ takes: "rate", about: "maximum records per second; -1 for no limit" }),
+    "record-size": whole({
+      takes: "bytes",
+      min: 1,
+      max: RECORD_BYTES_MAX,
+      about: "size of each record",
     }),
-  );
-}
+    "payload-file": text({
+      takes: "file",
+      about: "send lines of this file, chosen at random",
+      completes: "files",
+    }),
+    "payload-delimiter": text({ takes: "text", about: "text between records in the file" }),
+    "payload-monotonic": flag({ about: "send increasing numbers" }),
+    "producer-props": pairs({ takes: "name=value", about: "the old name of --command-property" }),
+    "producer.config": text({
+      takes: "file",
+      about: "the old name of --command-config",
+      hidden: true,
+      completes: "files",
+    }),
+    ...dryRunOption,
+  },
+  async run({ terminal, args, options }): Promise<ExitCode> {
+    const { clock, random } = terminal.platform;
+    const topic = needed(options, "topic");
+    const count = needed(options, "num-records");
+    const throughput = Number(needed(options, "throughput"));
+    const payloads = payloadsOf(options, random);
+    if (options["dry-run"]) return reportDryRun(terminal, [`send ${count} records to ${topic}`]);
+    const everyMs = options["reporting-interval"] ?? REPORT_EVERY_MS;
+    return withStop((stop) =>
+      withCluster(terminal, connectionOf(options, args), async (cluster, properties) => {
+        const { transactionTimeoutMs: _timeout, ...sending } = sendingOf(properties);
+        if (properties.has("transactional.id"))
+          await warn(
+            terminal,
+            "WARNING: transactional.id is ignored. This test uses no transactions.",
+          );
+        const producer = new Producer(cluster, { ...sending, createTopics: true });
+        const rate = new RateLimit(clock, throughput > 0 ? throughput : Infinity);
+        const total = new Latencies();
+        const startedMs = clock.monotonicMs();
+        let window = { latencies: new Latencies(), bytes: 0, startedMs };
+        let bytes = 0;
+        let failure: unknown;
+        for (let index = 0; index < count && !stop.aborted && failure === undefined; index++) {
+          const value = payloads(index);
+          const sentMs = clock.monotonicMs();
+          producer.send(topic, { value }).then(
+            () => {
+              const elapsedMs = clock.monotonicMs() - sentMs;
+              total.add(elapsedMs);
+              window.latencies.add(elapsedMs);
+              window.bytes += value.length;
+            },
+            (thrown: unknown) => (failure ??= thrown),
+          );
+          bytes += value.length;
+          if (sentMs - window.startedMs >= everyMs) {
+            const { latencies, bytes: sent, startedMs: since } = window;
+            window = { latencies: new Latencies(), bytes: 0, startedMs: sentMs };
+            await write(terminal.stdout, `${latencies.text(sent, sentMs - since, 1)}.\n`);
+          }
+          await producer.ready();
+          await rate.next(stop);
+        }
+        await producer.flush();
+        await producer.close();
+        if (failure !== undefined) throw failure;
+        const at = (share: number): number => total.percentile(share);
+        const percentiles = `${at(0.5)} ms 50th, ${at(0.95)} ms 95th, ${at(0.99)} ms 99th, ${at(0.999)} ms 99.9th`;
+        const summary = total.text(bytes, clock.monotonicMs() - startedMs, 2);
+        await write(terminal.stdout, `${summary}, ${percentiles}.\n`);
+        return ExitCode.ok;
+      }),
+    );
+  },
+});
 
 /** Creates the values of records: random letters, lines of a file, or numbers. */
 function payloadsOf(
@@ -150,73 +200,107 @@ function payloadsOf(
   return () => value;
 }
 
-/** `moldau kafka-consumer-perf-test`. */
-export async function runConsumerTest(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof kafkaConsumerPerfTest>,
-): Promise<ExitCode> {
-  const { clock, random } = terminal.platform;
-  refuseFlags(options, "include", ["topic"]);
-  const topic = options.include ?? needed(options, "topic");
-  const count = options["num-records"] ?? needed(options, "messages");
-  if (options["dry-run"])
-    return reportDryRun(terminal, [`read ${count} records of ${topic} and commit their offsets`]);
-  const idleMs = options.timeout ?? IDLE_MS;
-  const everyMs = options["reporting-interval"] ?? REPORT_EVERY_MS;
-  const isDetailed = options["show-detailed-stats"];
-  if (!options["hide-header"]) {
-    const columns = isDetailed ? ["time", "threadId"] : ["start.time", "end.time"];
-    await write(terminal.stdout, `${[...columns, ...FIGURES].join(", ")}\n`);
-  }
-  return withStop((stop) =>
-    withCluster(terminal, connectionOf(options, args), async (cluster, properties) => {
-      const consumer = new Consumer(cluster, topic === options.topic ? topic : wholeName(topic), {
-        ...fetchingOf(properties, true),
-        group: options.group ?? `perf-consumer-${random.bytes(4).readUInt32BE()}`,
-        from: options["from-latest"] ? "latest" : "earliest",
-        commit: commitsOffsets(properties) ? "processed" : "manual",
-        signal: stop,
-      });
-      const startedMs = clock.monotonicMs();
-      const startedAt = clock.nowMs();
-      await consumer.ready();
-      const joinMs = clock.monotonicMs() - startedMs;
-      const read = { records: 0, bytes: 0 };
-      let window = { ...read, atMs: startedMs };
-      const figures = (since: typeof window, nowMs: number): string =>
-        figuresOf(read, since, nowMs, since.atMs === startedMs ? joinMs : 0);
-      let lastMs = clock.monotonicMs();
-      while (read.records < count && clock.monotonicMs() - lastMs < idleMs && !stop.aborted) {
-        const batch = await consumer.poll(100, { max: Math.min(2000, count - read.records) });
-        for (const { key, value } of batch) read.bytes += (key?.length ?? 0) + (value?.length ?? 0);
-        read.records += batch.length;
-        const nowMs = clock.monotonicMs();
-        if (batch.length > 0) lastMs = nowMs;
-        if (isDetailed && nowMs - window.atMs >= everyMs) {
-          await write(
-            terminal.stdout,
-            `${timeText(clock.nowMs())}, 0, ${figures(window, nowMs)}\n`,
-          );
-          window = { ...read, atMs: nowMs };
-        }
-      }
-      if (read.records < count) {
-        await warn(terminal, `WARNING: Exiting before consuming the expected number of records.`);
-      }
-      if (!isDetailed) {
-        const whole = figures({ records: 0, bytes: 0, atMs: startedMs }, clock.monotonicMs());
-        const times = `${timeText(startedAt)}, ${timeText(clock.nowMs())}`;
-        await write(terminal.stdout, `${times}, ${whole}\n`);
-      }
-      if (commitsOffsets(properties) && !stop.aborted) await commitPositions(consumer);
-      await consumer.close();
-      return ExitCode.ok;
+export const kafkaConsumerPerfTest = kafkaCommand({
+  name: "kafka-consumer-perf-test",
+  args: propertyArguments,
+  options: {
+    ...kafkaOptions,
+    ...propertyOptions,
+    topic: text({ takes: "name", about: "topic to read", completes: "topics" }),
+    include: text({ takes: "regex", about: "topics that match a regular expression" }),
+    "num-records": whole({ takes: "count", min: 1, about: "number of records" }),
+    messages: whole({
+      takes: "count",
+      min: 1,
+      about: "the old name of --num-records",
+      hidden: true,
     }),
-  );
-}
+    group: text({ takes: "name", about: "group to read as (default: a new one)" }),
+    "from-latest": flag({ about: "start at the end if the group has no committed offsets" }),
+    timeout: whole({
+      takes: "ms",
+      min: 1,
+      about: "stop when no record has arrived for this long (default: 10000)",
+    }),
+    "show-detailed-stats": flag({ about: "print a line per interval" }),
+    "hide-header": flag({ about: "leave out the names of the columns" }),
+    "fetch-size": text({ takes: "bytes", about: "accepted without effect", hidden: true }),
+    "socket-buffer-size": text({ takes: "bytes", about: "accepted without effect", hidden: true }),
+    "consumer.config": text({
+      takes: "file",
+      about: "the old name of --command-config",
+      hidden: true,
+      completes: "files",
+    }),
+    ...dryRunOption,
+  },
+  async run({ terminal, args, options }): Promise<ExitCode> {
+    const { clock, random } = terminal.platform;
+    refuseFlags(options, "include", ["topic"]);
+    const topic = options.include ?? needed(options, "topic");
+    const count = options["num-records"] ?? needed(options, "messages");
+    if (options["dry-run"])
+      return reportDryRun(terminal, [`read ${count} records of ${topic} and commit their offsets`]);
+    const idleMs = options.timeout ?? IDLE_MS;
+    const everyMs = options["reporting-interval"] ?? REPORT_EVERY_MS;
+    const isDetailed = options["show-detailed-stats"];
+    if (!options["hide-header"]) {
+      const columns = isDetailed ? ["time", "threadId"] : ["start.time", "end.time"];
+      await write(terminal.stdout, `${[...columns, ...METRIC_COLUMNS].join(", ")}\n`);
+    }
+    return withStop((stop) =>
+      withCluster(terminal, connectionOf(options, args), async (cluster, properties) => {
+        const consumer = new Consumer(cluster, topic === options.topic ? topic : wholeName(topic), {
+          ...fetchingOf(properties, true),
+          group: options.group ?? `perf-consumer-${random.bytes(4).readUInt32BE()}`,
+          from: options["from-latest"] ? "latest" : "earliest",
+          commit: commitsOffsets(properties) ? "processed" : "manual",
+          signal: stop,
+        });
+        const startedMs = clock.monotonicMs();
+        const startedAt = clock.nowMs();
+        await consumer.ready();
+        const joinMs = clock.monotonicMs() - startedMs;
+        const read = { records: 0, bytes: 0 };
+        let window = { ...read, atMs: startedMs };
+        const formatMetrics = (since: typeof window, nowMs: number): string =>
+          formatMetricsOf(read, since, nowMs, since.atMs === startedMs ? joinMs : 0);
+        let lastMs = clock.monotonicMs();
+        while (read.records < count && clock.monotonicMs() - lastMs < idleMs && !stop.aborted) {
+          const batch = await consumer.poll(100, { max: Math.min(2000, count - read.records) });
+          for (const { key, value } of batch)
+            read.bytes += (key?.length ?? 0) + (value?.length ?? 0);
+          read.records += batch.length;
+          const nowMs = clock.monotonicMs();
+          if (batch.length > 0) lastMs = nowMs;
+          if (isDetailed && nowMs - window.atMs >= everyMs) {
+            await write(
+              terminal.stdout,
+              `${timeText(clock.nowMs())}, 0, ${formatMetrics(window, nowMs)}\n`,
+            );
+            window = { ...read, atMs: nowMs };
+          }
+        }
+        if (read.records < count) {
+          await warn(terminal, `WARNING: Exiting before consuming the expected number of records.`);
+        }
+        if (!isDetailed) {
+          const whole = formatMetrics(
+            { records: 0, bytes: 0, atMs: startedMs },
+            clock.monotonicMs(),
+          );
+          const times = `${timeText(startedAt)}, ${timeText(clock.nowMs())}`;
+          await write(terminal.stdout, `${times}, ${whole}\n`);
+        }
+        if (commitsOffsets(properties) && !stop.aborted) await commitPositions(consumer);
+        await consumer.close();
+        return ExitCode.ok;
+      }),
+    );
+  },
+});
 
-const FIGURES = [
+const METRIC_COLUMNS = [
   "data.consumed.in.MB",
   "MB.sec",
   "data.consumed.in.nMsg",
@@ -233,7 +317,7 @@ interface Read {
 }
 
 /** Formats the total that was read, and the rate since a time. */
-function figuresOf(
+function formatMetricsOf(
   read: Read,
   since: Read & { readonly atMs: number },
   nowMs: number,

@@ -1,19 +1,20 @@
+import { planRecordDeletion } from "../../changes/topics/record-deletion.ts";
 import { listTopics, type TopicDescription } from "../../client/admin/describe-topics.ts";
 import { listOffsets, type OffsetPlace, type OffsetQuery } from "../../client/admin/offsets.ts";
+import { messageOf } from "../../core/errors.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
-import { parseOffsetsJson } from "../commands/records/record-delete.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { kafkaDeleteRecords, kafkaGetOffsets } from "../specs/kafka-tools.ts";
-import { ExitCode } from "../terminal/exit-code.ts";
+import type { Options } from "../command-line/command.ts";
+import { dryRunOption } from "../command-line/common-options.ts";
+import { flag, text } from "../command-line/option.ts";
 import { readText } from "../files/read-file.ts";
 import { parseNumbers, wholeName } from "../parsing/name-patterns.ts";
-import { Problem, usageProblem } from "../terminal/problem.ts";
-import { write, type Terminal } from "../terminal/terminal.ts";
-import { needed, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
-import { planRecordDeletion } from "../../changes/topics/record-deletion.ts";
+import { ExitCode } from "../terminal/exit-code.ts";
+import { Problem, usageProblem } from "../terminal/problem.ts";
+import { write } from "../terminal/terminal.ts";
+import { parseOffsetsJson } from "../commands/records/record-delete.ts";
+import { kafkaCommand, kafkaOptions, needed } from "./options.ts";
 import { runPlan, showPlan } from "./plans.ts";
-import { messageOf } from "../../core/errors.ts";
 
 const TIMES: Readonly<Record<string, OffsetPlace>> = {
   latest: "latest",
@@ -33,22 +34,38 @@ const TIMES: Readonly<Record<string, OffsetPlace>> = {
 /** Selects partitions. */
 type Wants = (topic: string, partition: number) => boolean;
 
-/** `moldau kafka-get-offsets`. */
-export function runGetOffsets(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaGetOffsets>,
-): Promise<ExitCode> {
-  const time = options.time ?? "latest";
-  const at = TIMES[time] ?? (/^\d+$/.test(time) ? { timestamp: Number(time) } : undefined);
-  if (at === undefined) {
-    throw usageProblem(
-      `--time does not understand "${time}"`,
-      `use a timestamp, or one of ${Object.keys(TIMES).join(", ")}`,
-    );
-  }
-  const wants = wantsOf(options);
-  return withKafkaCluster(terminal, options, async (cluster) => {
+export const kafkaGetOffsets = kafkaCommand({
+  name: "kafka-get-offsets",
+  options: {
+    ...kafkaOptions,
+    topic: text({
+      takes: "regex",
+      about: "topics that match a regular expression",
+      completes: "topics",
+    }),
+    "topic-partitions": text({
+      takes: "list",
+      about: "topic1:1,topic2:0-3,topic3,topic4:5-,topic5:-3",
+    }),
+    partitions: text({ takes: "ids", about: "only these partitions" }),
+    time: text({
+      takes: "time",
+      about:
+        "a timestamp, latest (default), earliest, max-timestamp, earliest-local, latest-tiered, earliest-pending-upload; or -1 to -6",
+    }),
+    "exclude-internal-topics": flag({ about: "leave out internal topics" }),
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const time = options.time ?? "latest";
+    const at = TIMES[time] ?? (/^\d+$/.test(time) ? { timestamp: Number(time) } : undefined);
+    if (at === undefined) {
+      throw usageProblem(
+        `--time does not understand "${time}"`,
+        `use a timestamp, or one of ${Object.keys(TIMES).join(", ")}`,
+      );
+    }
+    const wants = wantsOf(options);
+    const cluster = await connect();
     const includeInternal = !options["exclude-internal-topics"];
     const topics = await listTopics(cluster, { includeInternal });
     const queries = topics.flatMap((topic) => queriesOf(topic, wants, at));
@@ -72,8 +89,8 @@ export function runGetOffsets(
       }
     }
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 function queriesOf(
   { name, partitions }: TopicDescription,
@@ -117,15 +134,21 @@ function ruleOf(text: string): Wants {
   return (name, partition) => (pattern?.test(name) ?? true) && isWanted(partition);
 }
 
-/** `moldau kafka-delete-records`. */
-export function runDeleteRecords(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaDeleteRecords>,
-): Promise<ExitCode> {
-  const file = needed(options, "offset-json-file");
-  const wanted = parseOffsetsJson(readText(file), file);
-  return withKafkaCluster(terminal, options, async (cluster) => {
+export const kafkaDeleteRecords = kafkaCommand({
+  name: "kafka-delete-records",
+  options: {
+    ...kafkaOptions,
+    "offset-json-file": text({
+      takes: "file",
+      about: '{"partitions":[{"topic":"orders","partition":0,"offset":120}],"version":1}',
+      completes: "files",
+    }),
+    ...dryRunOption,
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const file = needed(options, "offset-json-file");
+    const wanted = parseOffsetsJson(readText(file), file);
+    const cluster = await connect();
     const deletions = wanted.map(({ topic, partition, at }) => {
       const before = at.kind === "offset" ? at.offset : ("end" as const);
       return { topic, partition, before };
@@ -152,5 +175,5 @@ export function runDeleteRecords(
     const failed = outcomes.filter(({ error }) => error !== undefined).length;
     if (failed === 0) return ExitCode.ok;
     return failed < outcomes.length ? ExitCode.partial : ExitCode.failed;
-  });
-}
+  },
+});

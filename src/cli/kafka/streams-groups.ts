@@ -1,3 +1,4 @@
+import type { FoundGroup } from "../../changes/groups/read-groups.ts";
 import { describeGroups } from "../../client/admin/describe-groups.ts";
 import { listGroupOffsets } from "../../client/admin/group-offsets.ts";
 import { listGroups } from "../../client/admin/groups.ts";
@@ -9,39 +10,70 @@ import type {
   StreamsTasks,
 } from "../../client/admin/streams-groups.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { kafkaStreamsGroups } from "../specs/kafka-tools.ts";
+import type { TopicPartition } from "../../core/topic-partition.ts";
+import type { Options } from "../command-line/command.ts";
+import { flag, optionalText, texts, whole } from "../command-line/option.ts";
 import { groupFilter } from "../resources/group-filter.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { deleteAll } from "./group-deletion.ts";
-import { deleteOffsets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
+import { deleteOffsets, offsetResets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
 import {
-  refuseFlags,
   column,
+  kafkaCommand,
+  kafkaOptions,
   kafkaTable,
   oneAction,
   onlyOne,
+  refuseFlags,
   warn,
-  withKafkaCluster,
 } from "./options.ts";
-import type { FoundGroup } from "../../changes/groups/read-groups.ts";
-import type { TopicPartition } from "../../core/topic-partition.ts";
 
 const ACTIONS = ["list", "describe", "delete", "reset-offsets", "delete-offsets"] as const;
 
-/** `moldau kafka-streams-groups`: prints the same text as Kafka's tool, because scripts parse it. */
-export function run(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaStreamsGroups>,
-): Promise<ExitCode> {
-  const action = oneAction(options, ACTIONS);
-  refuseFlags(options, "delete", ["input-topic", "delete-internal-topic"]);
-  refuseFlags(options, "delete-offsets", ["delete-all-internal-topics", "delete-internal-topic"]);
-  if (action !== "list" && action !== "describe") refuseFlags(options, "all-groups", ["group"]);
-  return withKafkaCluster(terminal, options, async (cluster) => {
+/** Prints the same text as Kafka's tool, because scripts parse it. */
+export const kafkaStreamsGroups = kafkaCommand({
+  name: "kafka-streams-groups",
+  options: {
+    ...kafkaOptions,
+    list: flag({ about: "list the names, one per line" }),
+    describe: flag({ about: "show offsets and lag" }),
+    delete: flag({ about: "delete groups without members" }),
+    "reset-offsets": flag({ about: "reset the offsets of a group without members" }),
+    "delete-offsets": flag({ about: "delete the committed offsets of topics" }),
+    group: texts({ takes: "name", about: "name of the group", completes: "groups" }),
+    "all-groups": flag({ about: "all streams groups" }),
+    "input-topic": texts({
+      takes: "name[:partition,…]",
+      about: "topic or partitions to reset or delete",
+      completes: "topics",
+    }),
+    "all-input-topics": flag({ about: "all source topics with committed offsets" }),
+    ...offsetResets,
+    "delete-all-internal-topics": flag({
+      about: "with --delete or --reset-offsets: also delete the program's state",
+    }),
+    "delete-internal-topic": texts({
+      takes: "name",
+      about: "with --reset-offsets: also delete this topic",
+      completes: "topics",
+    }),
+    members: flag({ about: "describe the members and their tasks instead of the offsets" }),
+    offsets: flag({ about: "describe the offsets (default)" }),
+    state: optionalText({
+      takes: "state,…",
+      about: "describe the state, or list groups with their state; list only these states",
+    }),
+    verbose: flag({ about: "also describe epochs and target assignments" }),
+    timeout: whole({ takes: "ms", min: 1, about: "time to wait, in milliseconds" }),
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const action = oneAction(options, ACTIONS);
+    refuseFlags(options, "delete", ["input-topic", "delete-internal-topic"]);
+    refuseFlags(options, "delete-offsets", ["delete-all-internal-topics", "delete-internal-topic"]);
+    if (action !== "list" && action !== "describe") refuseFlags(options, "all-groups", ["group"]);
+    const cluster = await connect();
     if (action === "list") {
       await list(terminal, cluster, options);
       return ExitCode.ok;
@@ -70,8 +102,8 @@ export function run(
       return deleteOffsets(terminal, cluster, onlyOne(groups), options, named);
     for (const group of groups) await describe(terminal, cluster, group, options);
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 /** The partitions with committed offsets in the source topics of the group's topology. */
 function inputPartitionsOf({ name, description, positions }: FoundGroup): TopicPartition[] {

@@ -1,5 +1,8 @@
-import { describeConfigs } from "../../client/admin/configs.ts";
+import { planTopicAlteration } from "../../changes/topics/topic-alteration.ts";
+import { planTopicCreation } from "../../changes/topics/topic-creation.ts";
+import { planTopicDeletion } from "../../changes/topics/topic-deletion.ts";
 import { ConfigResourceType, type ConfigEntry } from "../../client/admin/config-values.ts";
+import { describeConfigs } from "../../client/admin/configs.ts";
 import {
   describeTopics,
   listTopics,
@@ -7,25 +10,22 @@ import {
   type TopicDescription,
 } from "../../client/admin/describe-topics.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
-import type { Cluster } from "../../client/cluster/cluster.ts";
-import type { Options } from "../specs/command-spec.ts";
-import { givenOf } from "../specs/option.ts";
-import type { kafkaTopics } from "../specs/kafka.ts";
-import { ExitCode } from "../terminal/exit-code.ts";
-import { wholeName } from "../parsing/name-patterns.ts";
-import { Problem, usageProblem } from "../terminal/problem.ts";
-import { write, type Terminal } from "../terminal/terminal.ts";
-import { refuseFlags, needed, oneAction, warn, withKafkaCluster } from "./options.ts";
-import { reportDryRun } from "../terminal/dry-run.ts";
 import {
   withTargets,
   type TargetedPartition,
   type TargetedTopic,
 } from "../../client/admin/placement/target-replicas.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import type { Options } from "../command-line/command.ts";
+import { dryRunOption } from "../command-line/common-options.ts";
+import { flag, givenOf, pairs, text, texts, whole } from "../command-line/option.ts";
+import { wholeName } from "../parsing/name-patterns.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
+import { ExitCode } from "../terminal/exit-code.ts";
+import { Problem, usageProblem } from "../terminal/problem.ts";
+import { write, type Terminal } from "../terminal/terminal.ts";
 import { printWarnings } from "../terminal/warnings.ts";
-import { planTopicCreation } from "../../changes/topics/topic-creation.ts";
-import { planTopicDeletion } from "../../changes/topics/topic-deletion.ts";
-import { planTopicAlteration } from "../../changes/topics/topic-alteration.ts";
+import { kafkaCommand, kafkaOptions, needed, oneAction, refuseFlags, warn } from "./options.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
 
 /** Filters of `--describe`. */
@@ -37,15 +37,56 @@ const FILTERS = [
   "topics-with-overrides",
 ] as const;
 
-/** `moldau kafka-topics`: prints the same text as Kafka's tool, because scripts parse it. */
-export function run(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof kafkaTopics>,
-): Promise<ExitCode> {
-  const action = oneAction(options, ["list", "describe", "create", "delete", "alter"]);
-  check(options, action);
-  return withKafkaCluster(terminal, options, async (cluster) => {
+/** Prints the same text as Kafka's tool, because scripts parse it. */
+export const kafkaTopics = kafkaCommand({
+  name: "kafka-topics",
+  options: {
+    ...kafkaOptions,
+    list: flag({ about: "list the names, one per line" }),
+    describe: flag({ about: "show partitions and settings" }),
+    create: flag({ about: "create a topic" }),
+    delete: flag({ about: "delete topics" }),
+    alter: flag({ about: "add partitions" }),
+    topic: texts({ takes: "name", about: "name or regular expression", completes: "topics" }),
+    "topic-id": text({ takes: "id", about: "describe the topic with this id" }),
+    partitions: whole({ takes: "count", min: 1, about: "number of partitions" }),
+    "replication-factor": whole({ takes: "count", min: 1, about: "number of replicas" }),
+    "replica-assignment": text({
+      takes: "brokers",
+      about:
+        "assign partitions to brokers: 1:2,2:3 (commas between partitions, colons between replicas)",
+    }),
+    config: pairs({
+      takes: "name=value",
+      about: "a setting of the new topic",
+      completes: "topic-configs",
+    }),
+    "delete-config": text({ takes: "name", about: "removed in Kafka 4.0", hidden: true }),
+    "if-exists": flag({ about: "ignore topics that do not exist" }),
+    "if-not-exists": flag({ about: "ignore a topic that already exists" }),
+    "exclude-internal": flag({ about: "leave out internal topics" }),
+    "under-replicated-partitions": flag({
+      about: "describe only partitions with replicas out of sync",
+    }),
+    "unavailable-partitions": flag({ about: "describe only partitions without a leader" }),
+    "under-min-isr-partitions": flag({
+      about: "describe only partitions with fewer replicas in sync than min.insync.replicas",
+    }),
+    "at-min-isr-partitions": flag({
+      about: "describe only partitions with exactly min.insync.replicas in sync",
+    }),
+    "topics-with-overrides": flag({ about: "describe only topics with changed settings" }),
+    "partition-size-limit-per-response": whole({
+      takes: "count",
+      min: 1,
+      about: "maximum partitions per response of a broker",
+    }),
+    ...dryRunOption,
+  },
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const action = oneAction(options, ["list", "describe", "create", "delete", "alter"]);
+    check(options, action);
+    const cluster = await connect();
     if (options["delete-config"] !== undefined)
       await printWarnings(terminal, ["--delete-config has no effect. Use kafka-configs instead."]);
     switch (action) {
@@ -65,8 +106,8 @@ export function run(
         await alter(terminal, cluster, options);
     }
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 function check(options: Options<typeof kafkaTopics>, action: string): void {
   if (action === "create" && new Set(options.topic).size > 1)

@@ -1,6 +1,6 @@
 import { BYTE_ORDER_MARK, spreadsheetField } from "../../core/csv.ts";
 import { bytesText } from "../../core/quantity-text.ts";
-import type { OutputOptions } from "../specs/common.ts";
+import type { OutputOptions } from "../command-line/common-options.ts";
 import type { OUTPUT_FORMATS } from "../parsing/choices.ts";
 import { renderCsv, renderTable, type Column } from "./table.ts";
 import { write, writeUnescaped, type Terminal } from "../terminal/terminal.ts";

@@ -1,5 +1,5 @@
 import type { Listing } from "./listing.ts";
-import type { Column } from "./table.ts";
+import { columnName, columnValue, type Column } from "./table.ts";
 
 export interface NestedItems<Item, Row> {
   readonly items: readonly Item[];
@@ -25,13 +25,13 @@ export function nestedListing<Item, Row>({
     empty: "",
     columns: [
       { title: name.title, of: ({ item }) => name.of(item) },
-      ...columns.map(({ title, field = title, of }) => ({
-        title: field,
-        of: ({ row }: { readonly row: Row }) => of(row),
+      ...columns.map((column) => ({
+        title: columnName(column),
+        of: ({ row }: { readonly row: Row }) => columnValue(column, row),
       })),
-      ...facts.map(({ title, field = title, of }) => ({
-        title: field,
-        of: ({ item }: { readonly item: Item }) => of(item),
+      ...facts.map((column) => ({
+        title: columnName(column),
+        of: ({ item }: { readonly item: Item }) => columnValue(column, item),
       })),
     ],
   };

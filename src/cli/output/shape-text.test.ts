@@ -1,29 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  choice,
-  integer,
-  list,
-  map,
-  nullable,
-  object,
-  optional,
-  shape,
-  text,
-} from "../shapes/shape.ts";
+import { nullable, optional, shape, field } from "./shape.ts";
 import { jsonSchemaOf, shapeText } from "./shape-text.ts";
 
 const thing = shape("Thing", "one of them", {
-  name: text("what it is called"),
-  size: nullable(integer("null: not known")),
-  state: choice(["ok", "failed"], "how it is"),
-  tags: list(text(""), "a few"),
-  parts: list(
-    object({ id: integer("its number"), "max.bytes": text("") }, ""),
+  name: field.text("what it is called"),
+  size: nullable(field.integer("null: not known")),
+  state: field.choice(["ok", "failed"], "how it is"),
+  tags: field.list(field.text(""), "a few"),
+  parts: field.list(
+    field.object({ id: field.integer("its number"), "max.bytes": field.text("") }, ""),
     "what it is made of",
   ),
-  more: map(object({ value: nullable(text("")) }, ""), "by name"),
-  note: optional(text("may be missing")),
+  more: field.map(field.object({ value: nullable(field.text("")) }, ""), "by name"),
+  note: optional(field.text("may be missing")),
 });
 
 test("a shape is printed as a TypeScript interface", () => {

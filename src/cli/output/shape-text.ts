@@ -1,6 +1,6 @@
 import { largest } from "../../core/lists.ts";
 import { stringifyJson, type OutputFormat } from "./listing.ts";
-import type { Field, Fields, Shape } from "../shapes/shape.ts";
+import type { Field, Fields, Shape } from "./shape.ts";
 import { stringifyYaml } from "./yaml.ts";
 import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
 

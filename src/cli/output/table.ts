@@ -5,16 +5,27 @@ import { paintFor, widthOf, type Paint, type Terminal } from "../terminal/termin
 
 export type Cell = string | number | boolean | null | undefined;
 
-/** A column of a table. */
-export interface Column<T> {
-  /** The heading, which tables print in capitals; also the name in CSV, unless there is a `field`. */
+/** A column of a table and of CSV. It shows a field of the items, or computes its value. */
+export type Column<T> = FieldColumn<T> | ComputedColumn<T>;
+
+interface FieldColumn<T> extends ColumnStyle<T> {
+  /** A field with a string, a number or a boolean. For a list or an object, compute the value. */
+  readonly field: keyof T & string;
+  /** The heading, which tables print in capitals. The default is the name of the field. */
+  readonly title?: string;
+  readonly of?: undefined;
+}
+
+interface ComputedColumn<T> extends ColumnStyle<T> {
   readonly title: string;
-  /** The value in CSV, and in tables without a `text`. */
-  readonly of: (item: T) => Cell;
-  /** The value in tables. */
-  readonly text?: (item: T) => Cell;
-  /** The name in CSV, which has to be that of the field in JSON. */
+  /** The name in CSV, which has to be that of the field in JSON. The default is the title. */
   readonly field?: string;
+  readonly of: (item: T) => Cell;
+}
+
+interface ColumnStyle<T> {
+  /** Replaces the value in tables, but not in CSV. */
+  readonly text?: (item: T) => Cell;
   readonly color?: (item: T) => keyof Paint | undefined;
   /** Only in wide tables, and in CSV. */
   readonly wide?: boolean;
@@ -23,12 +34,22 @@ export interface Column<T> {
   /** Only in CSV. */
   readonly programsOnly?: boolean;
   readonly right?: boolean;
-  /** Cut if the terminal is too narrow; never in wide tables. */
+  /** Truncated if the terminal is too narrow; never in wide tables. */
   readonly shrinks?: boolean;
 }
 
+/** The name of a column in CSV. */
+export function columnName<T>(column: Column<T>): string {
+  return column.of === undefined ? column.field : (column.field ?? column.title);
+}
+
+/** The value of a column in CSV, and in tables unless the column has a `text`. */
+export function columnValue<T>(column: Column<T>, item: T): Cell {
+  return column.of === undefined ? (item[column.field] as Cell) : column.of(item);
+}
+
 const GAP = 2;
-/** Columns are not cut to less than this. */
+/** Columns are not truncated to less than this. */
 const SHRUNK_WIDTH_MIN = 12;
 
 /** Renders aligned columns with headings in capitals. */
@@ -42,9 +63,9 @@ export function renderTable<T>(
   );
   const paint = paintFor(terminal, terminal.stdout);
   const rows = items.map((item) =>
-    columns.map((column) => cellText((column.text ?? column.of)(item))),
+    columns.map((column) => cellText(column.text ? column.text(item) : columnValue(column, item))),
   );
-  const titles = columns.map((column) => column.title.toUpperCase());
+  const titles = columns.map((column) => (column.title ?? columnName(column)).toUpperCase());
   const widths = columns.map((_, index) =>
     largest(
       rows.map((row) => displayWidth(row[index]!)),
@@ -58,7 +79,7 @@ export function renderTable<T>(
   ): string => {
     const padded = cells.map((whole, index) => {
       const column = columns[index]!;
-      const cell = cutTo(whole, widths[index]!);
+      const cell = truncate(whole, widths[index]!);
       const name = color(column);
       const painted = name === undefined ? cell : paint[name](cell);
       const space = " ".repeat(widths[index]! - displayWidth(cell));
@@ -71,31 +92,31 @@ export function renderTable<T>(
   return line(titles, () => "dim") + body.join("");
 }
 
-/** Narrows the columns that can be cut until the table fits, the last one first. */
+/** Narrows the columns that can be truncated until the table fits, the last one first. */
 function shrink<T>(columns: readonly Column<T>[], widths: number[], available: number): void {
   const total = widths.reduce((sum, width) => sum + width, 0) + GAP * (widths.length - 1);
   let tooMuch = total - available;
   for (let index = columns.length - 1; index >= 0 && tooMuch > 0; index--) {
     if (columns[index]?.shrinks !== true) continue;
-    const cut = Math.min(tooMuch, Math.max(0, widths[index]! - SHRUNK_WIDTH_MIN));
-    widths[index]! -= cut;
-    tooMuch -= cut;
+    const removed = Math.min(tooMuch, Math.max(0, widths[index]! - SHRUNK_WIDTH_MIN));
+    widths[index]! -= removed;
+    tooMuch -= removed;
   }
 }
 
-/** Created on first use: it takes a millisecond, and most tables cut nothing. */
+/** Created on first use: it takes a millisecond, and most tables truncate nothing. */
 let segmenter: Intl.Segmenter | undefined;
 
-function cutTo(text: string, width: number): string {
+function truncate(text: string, width: number): string {
   if (displayWidth(text) <= width) return text;
-  let cut = "";
-  let cutWidth = 0;
+  let kept = "";
+  let keptWidth = 0;
   for (const { segment } of (segmenter ??= new Intl.Segmenter()).segment(text)) {
-    cutWidth += displayWidth(segment);
-    if (cutWidth >= width) break;
-    cut += segment;
+    keptWidth += displayWidth(segment);
+    if (keptWidth >= width) break;
+    kept += segment;
   }
-  return `${cut}…`;
+  return `${kept}…`;
 }
 
 function cellText(value: Cell): string {
@@ -133,10 +154,10 @@ export function renderCsv<T>(
   formatCell: typeof csvField = csvField,
 ): string {
   const columns = listing.columns.filter((column) => column.peopleOnly !== true);
-  const header = columns.map(({ title, field }) => csvField(field ?? title));
+  const header = columns.map((column) => csvField(columnName(column)));
   const lines = [
     ...(listing.isContinued === true ? [] : [header]),
-    ...listing.items.map((item) => columns.map((column) => formatCell(column.of(item)))),
+    ...listing.items.map((item) => columns.map((column) => formatCell(columnValue(column, item)))),
   ];
   return lines.map((line) => `${line.join(",")}\r\n`).join("");
 }

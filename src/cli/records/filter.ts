@@ -1,11 +1,9 @@
-import type { Options } from "../specs/command-spec.ts";
-import type { consume } from "../specs/record.ts";
 import type { Decoder } from "./types.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import type { Matches } from "./reader.ts";
 import { headerText, type PrintableRecord } from "./printable.ts";
 
-type FilterOptions = Partial<Pick<Options<typeof consume>, "grep" | "key-is">>;
+export type FilterOptions = Partial<Record<"grep" | "key-is", string | undefined>>;
 
 export function isFiltered(options: FilterOptions): boolean {
   return options.grep !== undefined || options["key-is"] !== undefined;

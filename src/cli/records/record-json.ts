@@ -3,8 +3,52 @@ import type { PrintableRecord } from "./printable.ts";
 import type { Decoder } from "./types.ts";
 import type { SchemaLabel } from "../../console/shared/schema-api.ts";
 import { jsonChecksum } from "../../console/shared/schema-label.ts";
+import { field, nullable, optional, shape } from "../output/shape.ts";
 
-/** A record as `consume -o ndjson` prints it and `produce -f ndjson` reads it: see shapes/record.ts. */
+const headerFields = {
+  key: field.text("name of the header; names can repeat"),
+  value: optional(nullable(field.text("value as text"))),
+  valueBase64: optional(field.text("instead of value if it is not UTF-8")),
+};
+
+const schemaFields = {
+  format: field.text("AVRO, PROTOBUF or JSON"),
+  id: optional(field.integer("id in the registry")),
+  guid: optional(field.text("if the record names its schema by a GUID")),
+  subject: optional(field.text("a subject with this schema, if possible that of the topic")),
+  version: optional(field.integer("version in that subject")),
+  messageIndexes: optional(
+    field.list(field.integer(""), "message type of Protobuf, unless it is the first"),
+  ),
+};
+
+export const recordShape = shape("Record", "one record, as produce -f ndjson reads it", {
+  topic: field.text("name of the topic"),
+  partition: field.integer("number of the partition"),
+  offset: field.integer("offset in the partition"),
+  timestamp: field.integer("milliseconds since 1970; -1 for none"),
+  key: optional(field.any("text or null; another type with --decode")),
+  keyBase64: optional(
+    field.text("instead of key if it is not UTF-8; beside it if it has a schema"),
+  ),
+  keyError: optional(field.text("why decoding failed")),
+  keySchema: optional(field.object(schemaFields, "the schema that key was decoded with")),
+  keyChecksum: optional(
+    field.text("checksum of the decoded key, so that produce notices a change"),
+  ),
+  value: optional(field.any("text, or null for a tombstone; another type with --decode")),
+  valueBase64: optional(
+    field.text("instead of value if it is not UTF-8; beside it if it has a schema"),
+  ),
+  valueError: optional(field.text("why decoding failed")),
+  valueSchema: optional(field.object(schemaFields, "the schema that value was decoded with")),
+  valueChecksum: optional(
+    field.text("checksum of the decoded value, so that produce notices a change"),
+  ),
+  headers: field.list(field.object(headerFields, ""), "headers in order"),
+});
+
+/** A record as `consume -o ndjson` prints it and `produce -f ndjson` reads it. */
 export interface RecordJson {
   readonly topic?: string;
   readonly partition?: number;

@@ -142,7 +142,7 @@ function timeText(timestamp: number, wide: boolean, nowMs: number): string {
   return `${time.getFullYear()}-${two(time.getMonth() + 1)}-${two(time.getDate())} ${clock}`;
 }
 
-/** Text without control characters; other bytes as hex, cut after {@link SHOWN_BYTES_MAX}. */
+/** Text without control characters; other bytes as hex, truncated after {@link SHOWN_BYTES_MAX}. */
 function shown(bytes: Buffer, decoder: Decoder | undefined): string {
   const text = decoder === undefined ? utf8Text(bytes) : decodedText(bytes, decoder);
   return text === undefined ? hexOf(bytes) : printable(text);

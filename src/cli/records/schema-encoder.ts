@@ -5,14 +5,22 @@ import { readFrame, readMessageIndexes, writeFrame } from "../../schemas/wire-fo
 import { SchemaSerde, type WritingSchema } from "../../schemas/schema-serde.ts";
 import { subjectName } from "../../schemas/subject-names.ts";
 import { registryOf } from "../connection/registry.ts";
-import type { Options } from "../specs/command-spec.ts";
-import { givenOf } from "../specs/option.ts";
-import type { produce } from "../specs/record.ts";
+import { givenOf } from "../command-line/option.ts";
 import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { userFiles } from "../files/read-file.ts";
 import { schemaInFile } from "../../schemas/schema-files.ts";
 import type { Encoder } from "./types.ts";
+import type { ConnectionOptions } from "../command-line/common-options.ts";
+
+/** The options of `moldau produce` that choose the schemas. */
+interface SchemaOptions extends ConnectionOptions {
+  readonly "key-schema": string | undefined;
+  readonly "value-schema": string | undefined;
+  readonly message: string | undefined;
+  readonly format: string | undefined;
+  readonly "dry-run": boolean;
+}
 
 /** The newest versions of a subject, whose records are copied byte for byte. Older ones are encoded again. */
 const KEPT_VERSIONS_MAX = 100;
@@ -30,7 +38,7 @@ export interface Encoders {
 export async function withSchemas(
   terminal: Terminal,
   topic: string,
-  options: Options<typeof produce>,
+  options: SchemaOptions,
   encoders: Encoders,
 ): Promise<Encoders> {
   const client = await registryOf(terminal, options);

@@ -1,7 +1,19 @@
-import { type AclResource } from "../../apply/acl-words.ts";
+import type { AclResource } from "../../apply/acl-words.ts";
 import type { AclBinding, AclFilter } from "../../client/admin/acls.ts";
-import type { AclRow } from "../shapes/security.ts";
 import { operationText, resourceTypeText } from "../../client/admin/names/acl-text.ts";
+import { shape, field, type ItemOf } from "../output/shape.ts";
+
+export const aclShape = shape("Acl", "one ACL", {
+  principal: field.text("such as User:ada; User:* for all users"),
+  permission: field.text("allow or deny"),
+  operation: field.text("such as read"),
+  resourceType: field.text("topic, group, cluster, txn, token or user"),
+  resourceName: field.text("name or prefix; * for any"),
+  patternType: field.choice(["literal", "prefixed", "unknown"], "prefixed if the name is a prefix"),
+  host: field.text("address of the client; * for any"),
+});
+
+export type AclRow = ItemOf<typeof aclShape>;
 
 /** An ACL as a row of the output. */
 export function aclRow(acl: AclBinding): AclRow {

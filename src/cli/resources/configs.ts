@@ -8,11 +8,11 @@ import { valueOf } from "../../client/admin/outcome.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { KafkaError } from "../../client/errors.ts";
 import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
-import type { ConfigRow } from "../shapes/config.ts";
 import { CONFIG_TYPES } from "../parsing/choices.ts";
 import { nearest } from "../../core/nearest-word.ts";
 import { valueWithout } from "../../changes/settings/present-settings.ts";
 import type { Change, Plan } from "../../changes/plan.ts";
+import { shape, field, nullable, type ItemOf } from "../output/shape.ts";
 
 const sources: Readonly<Partial<Record<ConfigSource, string>>> = {
   brokerDefault: "all brokers",
@@ -56,6 +56,28 @@ export function configResource(type: ConfigTypeWord, name: string): ConfigResour
   }
   return { type: types[type], name };
 }
+
+export const configShape = shape("Config", "one setting of a topic, broker, group …", {
+  type: field.text("topic, broker, broker-logger, group or client-metrics"),
+  name: field.text("name of the topic, broker …; empty for all brokers"),
+  setting: field.text("name of the setting"),
+  value: nullable(field.text("null if it is secret or not set")),
+  source: field.text("where it is set: topic, broker, all brokers, file, group, default, …"),
+  default: nullable(field.text("value without this setting; null if unknown")),
+  kind: field.text("boolean, string, int, list, …; empty if unknown"),
+  readOnly: field.boolean("whether changing it needs a restart"),
+  sensitive: field.boolean("whether the value is secret"),
+  synonyms: field.list(
+    field.object(
+      { setting: field.text(""), value: nullable(field.text("")), source: field.text("") },
+      "",
+    ),
+    "all places where it is set; the first one takes precedence",
+  ),
+  documentation: nullable(field.text("Kafka's documentation")),
+});
+
+export type ConfigRow = ItemOf<typeof configShape>;
 
 /** The settings of one resource as rows of the output. */
 export async function configRows(

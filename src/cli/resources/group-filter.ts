@@ -1,6 +1,4 @@
 import type { ListGroupsOptions } from "../../client/admin/groups.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { kafkaConsumerGroups } from "../specs/kafka.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { nearest } from "../../core/nearest-word.ts";
 import type { Paint } from "../terminal/terminal.ts";
@@ -46,7 +44,7 @@ function plain(word: string): string {
 
 /** The filter of `--state` and `--type`. */
 export function groupFilter(
-  options: Partial<Pick<Options<typeof kafkaConsumerGroups>, "state" | "type">>,
+  options: Partial<Record<"state" | "type", string | true | undefined>>,
 ): ListGroupsOptions {
   return {
     states: wordsOf(options.state, states, "state"),

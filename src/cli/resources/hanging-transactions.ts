@@ -7,13 +7,31 @@ import {
 } from "../../client/admin/transactions.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
-import type { HangingRow } from "../shapes/transaction.ts";
+import { shape, field, nullable, type ItemOf } from "../output/shape.ts";
 
 /** An open transaction in one partition. */
 interface OpenTransaction extends TopicPartition {
   readonly producer: ProducerState;
   readonly startOffset: number;
 }
+
+export const hangingShape = shape(
+  "HangingTransaction",
+  "an open transaction that no coordinator will end",
+  {
+    topic: field.text("name of the topic"),
+    partition: field.integer("number of the partition"),
+    startOffset: field.integer("first offset; read_committed consumers stop here"),
+    producerId: field.integer("producer id"),
+    producerEpoch: field.integer("producer epoch"),
+    coordinatorEpoch: nullable(field.integer("epoch of the coordinator that started it")),
+    lastTimestamp: field.integer("time of the last record in milliseconds since 1970"),
+    transactionalId: nullable(field.text("null if no coordinator knows the producer")),
+    reason: field.text("why the transaction is hanging"),
+  },
+);
+
+export type HangingRow = ItemOf<typeof hangingShape>;
 
 /**
  * Finds hanging transactions (KIP-664): they have been open in a partition for too long, and no coordinator knows that

@@ -1,7 +1,7 @@
 /** Plans a new host or port for the nodes of one machine. */
 import { EVERY_INTERFACE, LOCAL_HOSTS } from "../../config/listeners.ts";
 import { addressText, type BrokerAddress } from "../../wire/address.ts";
-import { BROKERS_MAX } from "../specs/start.ts";
+import { BROKERS_MAX } from "../start/start-options.ts";
 import { isLoopback } from "../start/advertised-addresses.ts";
 import { Problem } from "../terminal/problem.ts";
 import { editClientFiles, type ClientFile } from "./client-addresses.ts";

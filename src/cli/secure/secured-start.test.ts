@@ -8,13 +8,13 @@ import type { LoadedConfig } from "../../config/load-broker-config.ts";
 import { writeProtection } from "../../controller/protection-file.ts";
 import { configuredProtection } from "../../server/security/protection-guard.ts";
 import { parseCommandLine } from "../command-line/parse.ts";
-import { readOptions } from "../specs/option.ts";
-import { start } from "../specs/start.ts";
+import { readOptions } from "../command-line/option.ts";
 import { offlinePlatform } from "../terminal/terminal.fixture.ts";
 import { renewAuthority } from "./authority.ts";
 import { SecureFolder } from "./secure-folder.ts";
 import { readSecuredConfiguration } from "./secured-start.ts";
 import { settingsText } from "./settings-text.ts";
+import { startOptions } from "../start/start-options.ts";
 
 const root = fs.mkdtempSync(join(fs.realpathSync(tmpdir()), "moldau-test-")).replaceAll(sep, "/");
 after(() => fs.rmSync(root, { recursive: true }));
@@ -49,7 +49,7 @@ async function load(line: string): Promise<LoadedConfig> {
   const { configuration } = readSecuredConfiguration(
     terminal,
     parsed.args[0],
-    readOptions(start.options, parsed.given),
+    readOptions(startOptions, parsed.given),
   );
   return configuration.loaded;
 }

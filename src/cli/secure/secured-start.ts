@@ -1,8 +1,6 @@
 /** Decides which files of `moldau secure` apply to the start of a node. */
 import { resolve } from "node:path";
 import type { ProtectionOverride } from "../../metadata/protection-decision.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { start } from "../specs/start.ts";
 import {
   DATA_FOLDER,
   givenSettings,
@@ -14,8 +12,7 @@ import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { checkFolderProtection } from "./folder-protection.ts";
 import { SecureFolder } from "./secure-folder.ts";
-
-type StartOptions = Options<typeof start>;
+import type { StartOptions } from "../start/start-options.ts";
 
 export interface SecuredConfiguration {
   readonly configuration: NodeConfiguration;

@@ -2,8 +2,7 @@ import { parseCommandLine } from "../command-line/parse.ts";
 import { FiguresSource } from "../../host/console/insight/figures-source.ts";
 import { saveCompiledCode } from "../../platform/node/code-cache/save-code.ts";
 import { hasOwnAddress, namedFolder, protectionOverrideOf } from "../secure/secured-start.ts";
-import { readOptions } from "../specs/option.ts";
-import { start } from "../specs/start.ts";
+import { readOptions } from "../command-line/option.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { problemOf } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -14,6 +13,7 @@ import { factsOf } from "./node-facts.ts";
 import { makeLogger } from "./node-logger.ts";
 import { startOwnNode } from "./own-node.ts";
 import { readStartDeclaration } from "./start-declaration.ts";
+import { startOptions } from "./start-options.ts";
 
 /**
  * One node of `moldau start --brokers`, in a process of its own. It stops when the starting process says so or ends; a
@@ -23,10 +23,10 @@ export async function runClusterNode(
   terminal: Terminal,
   argv: readonly string[],
 ): Promise<ExitCode> {
-  const parsed = await parseCommandLine([start.name, ...argv]);
+  const parsed = await parseCommandLine(["start", ...argv]);
   if (parsed.kind !== "run") return ExitCode.usage;
   const { args } = parsed;
-  const options = readOptions(start.options, parsed.given);
+  const options = readOptions(startOptions, parsed.given);
   const ending = new Ending(terminal.platform.clock, ["SIGTERM"]);
   for (const signal of ["SIGINT", "SIGHUP"] as const) process.on(signal, () => undefined);
   process.on("disconnect", () => ending.stop());

@@ -4,12 +4,11 @@ import { moldauVersion } from "../../core/version.ts";
 import type { ConsoleNodes, ServersPlan } from "../console/process/console-plan.ts";
 import { HttpPorts } from "../console/process/http-ports.ts";
 import { startConsole, type NodeConsole } from "../console/start-console.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { start } from "../specs/start.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { NodeFacts } from "./banner.ts";
 import { logSettings } from "./node-logger.ts";
 import { startRegistry } from "./start-registry.ts";
+import type { StartOptions } from "./start-options.ts";
 
 /** The HTTP servers beside a node or a cluster: its console and its schema registry. */
 export interface HttpServers {
@@ -20,7 +19,7 @@ export interface HttpServers {
 /** Opens the ports that the options ask for; a child process serves them. Throws if the registry cannot start. */
 export async function openHttpServers(
   terminal: Terminal,
-  options: Options<typeof start>,
+  options: StartOptions,
   cluster: Omit<NodeConsole, "options" | "env" | "listen"> & { readonly nodes: ConsoleNodes },
 ): Promise<HttpServers> {
   // Both read topics from a broker.

@@ -1,5 +1,5 @@
 import type { Address } from "../../host/hosted-node.ts";
-import { PORT_MAX } from "../specs/common.ts";
+import { PORT_MAX } from "../command-line/common-options.ts";
 
 /** Parses a port, `host:port` or `[IPv6 address]:port`; `undefined` for any other text. */
 export function parseListenAddress(text: string, defaultHost: string): Address | undefined {

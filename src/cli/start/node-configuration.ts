@@ -12,14 +12,13 @@ import { loadNodeConfig } from "../../config/node-config.ts";
 import { isQuoted, parseProperties } from "../../config/properties.ts";
 import { TIER } from "../../config/tiering/tier-setting.ts";
 import { isFolderPath } from "../../core/bucket-location.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { start } from "../specs/start.ts";
 import { readPropertiesText } from "../files/read-file.ts";
 import { valueSourcesOf } from "../files/value-sources.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { withPresentPaths } from "../secure/moved-folder.ts";
 import { SecureFolder } from "../secure/secure-folder.ts";
+import type { StartOptions } from "./start-options.ts";
 
 /** Default data folder. */
 export const DATA_FOLDER = "moldau-data";
@@ -43,7 +42,7 @@ export function readNodeConfiguration(
   given: string | SettingsFile | undefined,
   options: Partial<
     Pick<
-      Options<typeof start>,
+      StartOptions,
       "data" | "port" | "advertised" | "tier" | "set" | "secure-folder" | "development"
     >
   > & {

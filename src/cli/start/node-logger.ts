@@ -6,10 +6,9 @@ import {
   type Logger,
   type LoggerOptions,
 } from "../../logging/logger.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { start } from "../specs/start.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { wantsColors, type Terminal } from "../terminal/terminal.ts";
+import type { StartOptions } from "./start-options.ts";
 
 /** Levels from `KAFKA_LOG4J_LOGGERS`, by the module that corresponds to the Java logger. */
 function levelsOfModules({ loggers }: LogLevels): Record<string, LogLevel> {
@@ -40,7 +39,7 @@ function moduleOfLogger(name: string): string | undefined {
 }
 
 /** Text on a terminal, else JSON, unless `--log-format` says otherwise. */
-export function logFormat(options: Options<typeof start>, forPeople: boolean): "json" | "text" {
+export function logFormat(options: StartOptions, forPeople: boolean): "json" | "text" {
   return options["log-format"] ?? (forPeople ? "text" : "json");
 }
 
@@ -50,7 +49,7 @@ export type LogSettings = Omit<LoggerOptions, "sink" | "nowMs">;
 /** The logger of a node, by the flags and the variables of Kafka's image. */
 export function makeLogger(
   terminal: Terminal,
-  options: Options<typeof start>,
+  options: StartOptions,
   forPeople: boolean,
   levels: LogLevels,
 ): Logger {
@@ -68,7 +67,7 @@ export function makeLogger(
 
 export function logSettings(
   terminal: Terminal,
-  options: Options<typeof start>,
+  options: StartOptions,
   forPeople: boolean,
   levels: LogLevels,
 ): LogSettings {

@@ -2,12 +2,9 @@
 import type { Declaration } from "../../apply/declaration.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { MoldauError } from "../../core/errors.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { start } from "../specs/start.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
-
-type StartOptions = Options<typeof start>;
+import type { StartOptions } from "./start-options.ts";
 
 export const BROKERS_VARIABLE = "MOLDAU_APPLY_BROKERS";
 /** With these variables and without `--apply`, a node creates nothing. */

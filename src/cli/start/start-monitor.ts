@@ -2,7 +2,7 @@ import { addressText } from "../../host/console/node-addresses.ts";
 import type { Address } from "../../host/hosted-node.ts";
 import type { MonitorHost, MonitorOptions } from "../../host/monitor/monitor-host.ts";
 import { NetworkError } from "../../platform/network.ts";
-import { PORT_MAX } from "../specs/common.ts";
+import { PORT_MAX } from "../command-line/common-options.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { parseListenAddress } from "./listen-address.ts";

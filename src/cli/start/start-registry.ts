@@ -3,10 +3,9 @@ import { urlOf } from "../../host/console/console-host.ts";
 import { NetworkError } from "../../platform/network.ts";
 import type { OpenPort } from "../console/process/console-plan.ts";
 import type { Listen } from "../console/process/http-ports.ts";
-import type { Options } from "../specs/command-spec.ts";
-import type { start } from "../specs/start.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { parseListenAddress } from "./listen-address.ts";
+import type { StartOptions } from "./start-options.ts";
 
 /** Where the schema registry listens by default: the port of Confluent's registry, for this machine alone. */
 const REGISTRY_HOST = "127.0.0.1";
@@ -30,7 +29,7 @@ export function parseRegistryAddress(
  * login if the broker has a listener without one; others log in as users of the broker.
  */
 export async function startRegistry(
-  options: Options<typeof start>,
+  options: StartOptions,
   source: AccessSource,
   listen: Listen,
 ): Promise<OpenPort | undefined> {

@@ -2,11 +2,13 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { kafkaCommands } from "../../../src/cli/loaders/kafka.ts";
-import { parseFlags, type CommandSpec } from "../../../src/cli/specs/command-spec.ts";
+import { allCommands } from "../../../src/cli/command-line/catalog.ts";
+import { parseFlags, type CommandSpec } from "../../../src/cli/command-line/command.ts";
 import { root } from "../cache.ts";
 import type { KafkaTools } from "../kafka-tools.ts";
 import { wordsOf, type Case } from "./comparison.ts";
+
+const kafkaCommands = (await allCommands()).filter(({ name }) => name.startsWith("kafka-"));
 
 /** `test/dry-run` checks that exactly the commands with this flag change something. */
 export const changingCommands: readonly CommandSpec[] = kafkaCommands.filter(({ options }) =>

@@ -11,8 +11,8 @@ import {
   STOP_MS_MAX,
 } from "../../../src/cli/console/process/console-process.ts";
 import { RESTART_MS, WAITING_MAX } from "../../../src/cli/console/process/console-supervisor.ts";
-import { readOptions } from "../../../src/cli/specs/option.ts";
-import { start } from "../../../src/cli/specs/start.ts";
+import { readOptions } from "../../../src/cli/command-line/option.ts";
+import { start } from "../../../src/cli/commands/nodes/start.ts";
 import { openHttpServers } from "../../../src/cli/start/http-servers.ts";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
 import { silentLogger, type LogFields } from "../../../src/logging/logger.ts";

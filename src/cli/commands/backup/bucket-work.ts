@@ -6,8 +6,8 @@ import type { BucketLocation } from "../../../core/bucket-location.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import { countText } from "../../../core/quantity-text.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
-import type { DamageRow } from "../../shapes/backup-verification.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
+import { field, nullable, type ValueOfField } from "../../output/shape.ts";
 
 const SHOWN_DAMAGE_MAX = 20;
 const SHOWN_POINTS_MAX = 5;
@@ -40,6 +40,20 @@ export async function withProgress<T>(
     show(`${verb} ${done} of ${total}`);
   }).finally(() => show(""));
 }
+
+export const damageField = field.list(
+  field.object(
+    {
+      problem: field.text("names the object, and says what is wrong with it"),
+      records: nullable(field.text("the offsets and the partition of a tiered segment")),
+      points: field.list(field.text(""), "the recovery points that need the object"),
+    },
+    "",
+  ),
+  "the missing and damaged objects; a tiered segment counts once",
+);
+
+type DamageRow = ValueOfField<typeof damageField>[number];
 
 export function damageRows(pass: Pass): DamageRow[] {
   return pass.damaged.map((item) => ({

@@ -1,29 +1,39 @@
+import { difference, type Difference } from "../../../changes/plan.ts";
 import { requestBackup } from "../../../client/admin/backup.ts";
 import { countText } from "../../../core/quantity-text.ts";
 import { BackupAction, type DescribedPoint } from "../../../protocol/backup-request.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
+import type { Options } from "../../command-line/command.ts";
+import { flag, text } from "../../command-line/option.ts";
 import { readPastTime } from "../../parsing/past-time.ts";
-import type { backupForget } from "../../specs/backup.ts";
-import type { Options } from "../../specs/command-spec.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
+import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
-import { difference, type Difference } from "../../../changes/plan.ts";
 
 type ForgetOptions = Options<typeof backupForget>;
 
-/** `moldau backup forget`. It exits with `partial` if deleted records have to stay in the bucket. */
-export function run(
-  terminal: Terminal,
-  points: readonly string[],
-  options: ForgetOptions,
-): Promise<ExitCode> {
-  const request = readRequest(points, options, terminal);
-  const warn = async (warnings: readonly string[]): Promise<void> => {
-    for (const warning of warnings) await write(terminal.stderr, `warning: ${warning}\n`);
-  };
-  return withCluster(terminal, options, async (cluster) => {
+/** It exits with `partial` if deleted records have to stay in the bucket. */
+export const backupForget = changeCommand({
+  name: "backup forget",
+  about: "Erase the past of topics, or whole recovery points, from the bucket",
+  args: [{ name: "[point...]", about: "such as 1.42" }],
+  options: {
+    topic: text({ takes: "name,…", about: "erase these topics from all earlier points" }),
+    before: text({ takes: "time", about: "all points before 2026-01-31T12:00, or 2d (ago)" }),
+    unused: flag({ about: "erase only leftover bytes that no point uses" }),
+    damaged: flag({ about: "accept a loss: the topics or points that cannot be restored in full" }),
+  },
+  examples: [
+    ["moldau backup forget --topic customers", "erase the records that were deleted from it"],
+    ["moldau backup forget --before 2d", "keep only the last two days"],
+  ],
+  async run({ terminal, args: points, options, connect }): Promise<ExitCode> {
+    const request = readRequest(points, options, terminal);
+    const warn = async (warnings: readonly string[]): Promise<void> => {
+      for (const warning of warnings) await write(terminal.stderr, `warning: ${warning}\n`);
+    };
+    const cluster = await connect();
     const planned = await requestBackup(cluster, { ...request, isDryRun: true });
     await warn(planned.warnings);
     const name = nameOfErased(options, planned.damagedTopics);
@@ -44,8 +54,8 @@ export function run(
     });
     await warn(remaining.filter((warning) => !planned.warnings.includes(warning)));
     return remaining.length > 0 ? ExitCode.partial : exitCode;
-  });
-}
+  },
+});
 
 function nameOfErased(
   { topic, unused, damaged }: ForgetOptions,

@@ -1,33 +1,37 @@
 import { notInBackup } from "../../../backup/history/history.ts";
+import { difference } from "../../../changes/plan.ts";
 import { requestBackup } from "../../../client/admin/backup.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { BackupAction } from "../../../protocol/backup-request.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
+import { duration, text } from "../../command-line/option.ts";
 import { durationText } from "../../parsing/duration.ts";
-import type { backupHold, backupRelease } from "../../specs/backup.ts";
-import type { Options } from "../../specs/command-spec.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
-import { difference } from "../../../changes/plan.ts";
 
 const DEFAULT_NAME = "manual";
 const HOLD_MS_MAX = 36_500 * 24 * 3_600_000;
 
-/** `moldau backup hold`. */
-export function runHold(
-  terminal: Terminal,
-  [named]: readonly string[],
-  options: Options<typeof backupHold>,
-): Promise<ExitCode> {
-  const { name = DEFAULT_NAME, for: holdMs = 0 } = options;
-  if (options.for === 0 || holdMs > HOLD_MS_MAX)
-    throw usageProblem(
-      "--for must be above 0 and at most 100 years",
-      "leave it out for a hold that never expires",
-    );
-  return withCluster(terminal, options, async (cluster) => {
+const holdName = text({ takes: "name", about: "the name of the hold (default: manual)" });
+
+export const backupHold = changeCommand({
+  name: "backup hold",
+  about: "Keep a recovery point beyond its retention",
+  args: [{ name: "[point]", about: "such as 1.42 (default: the newest complete one)" }],
+  options: {
+    name: holdName,
+    for: duration({ takes: "duration", about: "end the hold after this time (default: never)" }),
+  },
+  examples: [["moldau backup hold 1.42 --name audit --for 90d", "keep a point for 90 days"]],
+  async run({ terminal, args: [named], options, connect }): Promise<ExitCode> {
+    const { name = DEFAULT_NAME, for: holdMs = 0 } = options;
+    if (options.for === 0 || holdMs > HOLD_MS_MAX)
+      throw usageProblem(
+        "--for must be above 0 and at most 100 years",
+        "leave it out for a hold that never expires",
+      );
+    const cluster = await connect();
     const point = named ?? (await newestCompletePoint(cluster));
     const request = {
       action: BackupAction.HOLD,
@@ -46,17 +50,18 @@ export function runHold(
       changes: [{ kind: "hold", name, action: "set", differences, loss }],
       apply: () => requestBackup(cluster, request).then(() => [{}]),
     });
-  });
-}
+  },
+});
 
-/** `moldau backup release`. */
-export function runRelease(
-  terminal: Terminal,
-  [point = ""]: readonly string[],
-  options: Options<typeof backupRelease>,
-): Promise<ExitCode> {
-  const { name = DEFAULT_NAME } = options;
-  return withCluster(terminal, options, async (cluster) => {
+export const backupRelease = changeCommand({
+  name: "backup release",
+  about: "Release the hold of a recovery point",
+  args: [{ name: "<point>", about: "such as 1.42" }],
+  options: { name: holdName },
+  examples: [["moldau backup release 1.42 --name audit", "let the point expire"]],
+  async run({ terminal, args: [point = ""], options, connect }): Promise<ExitCode> {
+    const { name = DEFAULT_NAME } = options;
+    const cluster = await connect();
     const request = { action: BackupAction.RELEASE, points: [point], holdName: name };
     await requestBackup(cluster, { ...request, isDryRun: true });
     return carryOut(terminal, options, {
@@ -66,8 +71,8 @@ export function runRelease(
       question: `Release the hold ${name}? Recovery point ${point} may then be deleted within minutes.`,
       apply: () => requestBackup(cluster, request).then(() => [{}]),
     });
-  });
-}
+  },
+});
 
 async function newestCompletePoint(cluster: Cluster): Promise<string> {
   const { points } = await requestBackup(cluster, { action: BackupAction.DESCRIBE });

@@ -4,31 +4,57 @@ import { requestBackup } from "../../../client/admin/backup.ts";
 import { BackupAction, type DescribedPoint } from "../../../protocol/backup-request.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { printItems } from "../../output/listing.ts";
+import { field, shape, type ItemOf } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
 import { durationText } from "../../parsing/duration.ts";
-import type { PointRow } from "../../shapes/backup.ts";
-import type { backupList } from "../../specs/backup.ts";
-import type { Options } from "../../specs/command-spec.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { queryCommand } from "../query-command.ts";
 
-/** `moldau backup list`. */
-export async function run(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof backupList>,
-): Promise<ExitCode> {
-  const { points } = await withCluster(terminal, options, (cluster) =>
-    requestBackup(cluster, { action: BackupAction.DESCRIBE }),
-  );
-  await printItems<PointRow>(terminal, options, {
-    items: points.map(toRow),
-    id: ({ point }) => point,
-    empty: "There are no recovery points.",
-    columns,
-  });
-  return ExitCode.ok;
-}
+const pointShape = shape("RecoveryPoint", "one recovery point", {
+  point: field.text("its name, such as 1.42"),
+  time: field.text("it has everything that was committed before this time; ISO 8601"),
+  complete: field.boolean("whether it has every partition, and only whole transactions"),
+  expiring: field.boolean("whether it leaves the bucket with the next point"),
+  remainingMs: field.integer(
+    "what is left of its retention; without events or a request it may be thinned out earlier",
+  ),
+  events: field.list(
+    field.object(
+      {
+        reason: field.text("such as topic-deleted"),
+        topics: field.list(field.text(""), "the first ten topics"),
+        topicCount: field.integer("number of all topics"),
+      },
+      "",
+    ),
+    "what happened between this point and the next",
+  ),
+  holds: field.list(field.text(""), "the names of its holds"),
+  reasons: field.list(field.text(""), "why it is kept, such as hourly; empty for older brokers"),
+});
+
+type PointRow = ItemOf<typeof pointShape>;
+
+export const backupList = queryCommand({
+  name: "backup list",
+  about: "List the recovery points, and why each is kept",
+  args: [],
+  options: {},
+  examples: [["moldau backup list", "the points of the running cluster"]],
+  shape: pointShape,
+  async run({ terminal, options }): Promise<ExitCode> {
+    const { points } = await withCluster(terminal, options, (cluster) =>
+      requestBackup(cluster, { action: BackupAction.DESCRIBE }),
+    );
+    await printItems<PointRow>(terminal, options, {
+      items: points.map(toRow),
+      id: ({ point }) => point,
+      empty: "There are no recovery points.",
+      columns,
+    });
+    return ExitCode.ok;
+  },
+});
 
 function toRow(point: DescribedPoint): PointRow {
   const {
@@ -53,21 +79,15 @@ function toRow(point: DescribedPoint): PointRow {
 }
 
 const columns: readonly Column<PointRow>[] = [
-  { title: "point", of: ({ point }) => point },
-  { title: "time", of: ({ time }) => time },
+  { field: "point" },
+  { field: "time" },
   {
-    title: "complete",
-    of: ({ complete }) => complete,
+    field: "complete",
     text: ({ complete }) => (complete ? "yes" : "no"),
     color: ({ complete }) => (complete ? undefined : "yellow"),
   },
-  { title: "expiring", of: ({ expiring }) => expiring, programsOnly: true },
-  {
-    title: "kept for",
-    field: "remainingMs",
-    of: ({ remainingMs }) => remainingMs,
-    text: formatRemaining,
-  },
+  { field: "expiring", programsOnly: true },
+  { field: "remainingMs", title: "kept for", text: formatRemaining },
   { title: "holds", of: ({ holds }) => holds.join(", ") },
   {
     title: "last point before",

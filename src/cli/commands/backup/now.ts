@@ -1,21 +1,19 @@
+import { difference } from "../../../changes/plan.ts";
 import { requestBackup } from "../../../client/admin/backup.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import { BackupAction } from "../../../protocol/backup-request.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import type { backupNow } from "../../specs/backup.ts";
-import type { Options } from "../../specs/command-spec.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
-import { difference } from "../../../changes/plan.ts";
 
-/** `moldau backup now`. */
-export function run(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof backupNow>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+export const backupNow = changeCommand({
+  name: "backup now",
+  about: "Make a complete recovery point that is not thinned out",
+  args: [],
+  options: {},
+  examples: [["moldau backup now", "before a risky change or a move"]],
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const request = { action: BackupAction.MAKE_POINT };
     const { bucket } = await requestBackup(cluster, { ...request, isDryRun: true });
     return carryOut(terminal, options, {
@@ -38,5 +36,5 @@ export function run(
         }));
       },
     });
-  });
-}
+  },
+});

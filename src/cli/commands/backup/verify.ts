@@ -15,17 +15,18 @@ import { parseBucketLocation } from "../../../core/bucket-location.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import { bytesText, countText } from "../../../core/quantity-text.ts";
 import { totalBytes } from "../../../tiering/tasks/untiered-segments.ts";
+import { command } from "../../command-line/command.ts";
+import { dryRunOption, outputOptions } from "../../command-line/common-options.ts";
+import { flag, text } from "../../command-line/option.ts";
 import { printItems } from "../../output/listing.ts";
+import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
-import type { VerificationRow } from "../../shapes/backup-verification.ts";
-import type { backupVerify } from "../../specs/backup-verification.ts";
-import type { Options } from "../../specs/command-spec.ts";
 import { noteDryRun } from "../../terminal/dry-run.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
 import {
   damageError,
+  damageField,
   damageRows,
   formatDamage,
   formatPoints,
@@ -33,45 +34,70 @@ import {
   withProgress,
 } from "./bucket-work.ts";
 
-/** `moldau backup verify`. */
-export function run(
-  terminal: Terminal,
-  [place = ""]: readonly string[],
-  options: Options<typeof backupVerify>,
-): Promise<ExitCode> {
-  const share = parseShare(options["read-data"] ?? "0%");
-  const chooseData = (items: readonly DataItem[]): DataItem[] =>
-    sampleItems(terminal.platform.random, items, {
-      bytes: share === 1 ? Infinity : share * totalBytes(items),
-    });
-  return withBucket(terminal, parseBucketLocation(place), async (bucket) => {
-    await requirePoints(bucket.store);
-    const result = await withProgress(terminal, "Read", (onProgress) =>
-      verifyBackup(bucket, { chooseData, onProgress }),
-    );
-    const row = toRow(result);
-    await printItems(
-      terminal,
-      options,
-      { items: [row], single: true, columns, id: () => bucket.store.url, empty: "" },
-      (isWide) => formatRow(row, isWide),
-    );
-    const lostTimes = await verifyTimeline(bucket.store);
-    if (lostTimes.length > 0)
-      terminal.stderr.write(
-        `warning: the timeline has lost ${countText(lostTimes.length, "object")}, such as ${lostTimes[0]}. No point needs them, but --at is less exact around their times.\n`,
+const verificationShape = shape("BackupVerification", "the result of a verification", {
+  points: field.list(field.text(""), "the recovery points that were checked, newest first"),
+  damagedPoints: field.list(field.text(""), "the points that need a missing or damaged object"),
+  restorablePoint: nullable(field.text("the newest complete point in which no damage was found")),
+  restorableTime: nullable(field.text("the time of that point; ISO 8601")),
+  segments: field.integer("number of tiered segments"),
+  packs: field.integer("number of objects with records that are not tiered"),
+  sizeBytes: field.integer("size of the segments and packs"),
+  readBytes: field.integer("size of the objects whose records were checked"),
+  damage: damageField,
+});
+
+type VerificationRow = ItemOf<typeof verificationShape>;
+
+export const backupVerify = command({
+  name: "backup verify",
+  about: "Check that a bucket has all objects of its recovery points",
+  args: [{ name: "<bucket>", about: "a folder, or s3://bucket/prefix" }],
+  options: {
+    "read-data": text({
+      takes: "percent",
+      about: "also check a random share of the records, such as 5%",
+    }),
+    mark: flag({ about: "mark damaged records in the bucket, so that brokers repair them" }),
+    ...dryRunOption,
+    ...outputOptions,
+  },
+  examples: [["moldau backup verify s3://logs/shop --read-data 5%", "a nightly check"]],
+  shape: verificationShape,
+  run({ terminal, args: [place = ""], options }): Promise<ExitCode> {
+    const share = parseShare(options["read-data"] ?? "0%");
+    const chooseData = (items: readonly DataItem[]): DataItem[] =>
+      sampleItems(terminal.platform.random, items, {
+        bytes: share === 1 ? Infinity : share * totalBytes(items),
+      });
+    return withBucket(terminal, parseBucketLocation(place), async (bucket) => {
+      await requirePoints(bucket.store);
+      const result = await withProgress(terminal, "Read", (onProgress) =>
+        verifyBackup(bucket, { chooseData, onProgress }),
       );
-    if (options["dry-run"]) await noteDryRun(terminal);
-    else if (options.mark) await addMarks(bucket, result);
-    if (result.damaged.length > 0)
-      throw damageError(bucket, result, "See docs/operate/backup.md#repair.");
-    if (row.restorablePoint !== null) return ExitCode.ok;
-    throw new MoldauError(`${bucket.store.url} has no recovery point that is complete`, {
-      code: "BACKUP_NOT_WHOLE",
-      remedy: 'Run "moldau cluster health" to see why partitions are not backed up.',
+      const row = toRow(result);
+      await printItems(
+        terminal,
+        options,
+        { items: [row], single: true, columns, id: () => bucket.store.url, empty: "" },
+        (isWide) => formatRow(row, isWide),
+      );
+      const lostTimes = await verifyTimeline(bucket.store);
+      if (lostTimes.length > 0)
+        terminal.stderr.write(
+          `warning: the timeline has lost ${countText(lostTimes.length, "object")}, such as ${lostTimes[0]}. No point needs them, but --at is less exact around their times.\n`,
+        );
+      if (options["dry-run"]) await noteDryRun(terminal);
+      else if (options.mark) await addMarks(bucket, result);
+      if (result.damaged.length > 0)
+        throw damageError(bucket, result, "See docs/operate/backup.md#repair.");
+      if (row.restorablePoint !== null) return ExitCode.ok;
+      throw new MoldauError(`${bucket.store.url} has no recovery point that is complete`, {
+        code: "BACKUP_NOT_WHOLE",
+        remedy: 'Run "moldau cluster health" to see why partitions are not backed up.',
+      });
     });
-  });
-}
+  },
+});
 
 function parseShare(text: string): number {
   const percent = Number(/^(\d*\.?\d+) ?%$/.exec(text.trim())?.[1]);

@@ -5,13 +5,12 @@ import { registryOf } from "../../connection/registry.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { readBytes } from "../../files/read-file.ts";
 import { makeFolder, writeText } from "../../files/write-file.ts";
-import type { apply } from "../../specs/apply.ts";
-import type { Options } from "../../specs/command-spec.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
 import { carryOut } from "../change-plan.ts";
 import type { Change } from "../../../changes/plan.ts";
+import type { ConnectionOptions, ChangeOptions } from "../../command-line/common-options.ts";
 
 interface Writing extends Change {
   readonly text: string;
@@ -21,7 +20,7 @@ interface Writing extends Change {
 export async function runExport(
   terminal: Terminal,
   file: string,
-  options: Options<typeof apply>,
+  options: ConnectionOptions & ChangeOptions,
 ): Promise<ExitCode> {
   const registry = await registryOf(terminal, options);
   const { files, omissions } = await withCluster(terminal, options, (cluster) =>

@@ -1,13 +1,11 @@
 import { isBroker } from "../../../changes/placement/loop/decide-job.ts";
 import { Observer } from "../../../changes/placement/loop/observer.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
+import { waitOptions } from "../../command-line/common-options.ts";
 import { notFound } from "../../parsing/name-patterns.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { brokerAdd, brokerRemove, clusterBalance } from "../../specs/cluster.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { changeCommand } from "../change-command.ts";
 import { runJob } from "./move-replicas.ts";
 
 /** The ids of the brokers that the arguments name. */
@@ -26,13 +24,17 @@ async function find(cluster: Cluster, args: readonly string[]): Promise<number[]
   );
 }
 
-/** `moldau broker add`: a broker that has just joined gets its share of the replicas. */
-export function runAdd(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof brokerAdd>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+export const brokerAdd = changeCommand({
+  name: "broker add",
+  about: "Move an equal share of the replicas to brokers that have joined",
+  args: [{ name: "<id...>", about: "ids of brokers", completes: "brokers" }],
+  options: waitOptions,
+  examples: [
+    ["moldau broker add 4 --dry-run", "show what would move to a new broker"],
+    ["moldau broker add 4", "move it, and wait"],
+  ],
+  async run({ terminal, args, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const brokers = await find(cluster, args);
     return runJob(
       terminal,
@@ -41,16 +43,17 @@ export function runAdd(
       { kind: "add", brokers },
       "No move would distribute the replicas more evenly.",
     );
-  });
-}
+  },
+});
 
-/** `moldau broker remove`: moves all replicas to the other brokers, and unregisters a broker that has stopped. */
-export function runRemove(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof brokerRemove>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+export const brokerRemove = changeCommand({
+  name: "broker remove",
+  about: "Move all replicas to the other brokers, and unregister a broker that has stopped",
+  args: [{ name: "<id...>", about: "ids of brokers", completes: "brokers" }],
+  options: waitOptions,
+  examples: [["moldau broker remove 4", "before it is stopped, and once more after that"]],
+  async run({ terminal, args, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const brokers = await find(cluster, args);
     return runJob(
       terminal,
@@ -59,16 +62,25 @@ export function runRemove(
       { kind: "remove", brokers },
       `No partition has a replica on ${args.join(", ")}.`,
     );
-  });
-}
+  },
+});
 
-/** `moldau cluster balance`: evens out bytes, replicas and leaders over brokers and log directories. */
-export function runBalance(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof clusterBalance>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, (cluster) =>
-    runJob(terminal, options, cluster, { kind: "balance" }, "No move would improve the balance."),
-  );
-}
+export const clusterBalance = changeCommand({
+  name: "cluster balance",
+  about: "Even out bytes, replicas and leaders over brokers and log directories",
+  options: waitOptions,
+  examples: [
+    ["moldau cluster balance --dry-run", "show the moves and their bytes"],
+    ["moldau cluster balance --throttle 10MiB", "move slowly, and wait"],
+  ],
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
+    return runJob(
+      terminal,
+      options,
+      cluster,
+      { kind: "balance" },
+      "No move would improve the balance.",
+    );
+  },
+});

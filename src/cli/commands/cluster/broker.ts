@@ -5,19 +5,17 @@ import { listTopics, type TopicDescription } from "../../../client/admin/describ
 import { describeLogDirs, type BrokerLogDirs } from "../../../client/admin/log-dirs.ts";
 import { valueOf } from "../../../client/admin/outcome.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { brokerDescribe, brokerList } from "../../specs/cluster.ts";
-import { sourceText } from "../../resources/configs.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { activeController, controllerText } from "../../resources/active-controller.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import { freeText, printItems, type Listing } from "../../output/listing.ts";
 import { bytesText, countText } from "../../../core/quantity-text.ts";
-import { notFound } from "../../parsing/name-patterns.ts";
-import { optionalResponse, usageProblem } from "../../terminal/problem.ts";
-import type { BrokerDescriptionItem, BrokerRow } from "../../shapes/cluster.ts";
+import { freeText, printItems, type Listing } from "../../output/listing.ts";
+import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import { renderTable } from "../../output/table.ts";
+import { notFound } from "../../parsing/name-patterns.ts";
+import { activeController, controllerText } from "../../resources/active-controller.ts";
+import { sourceText } from "../../resources/configs.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { optionalResponse, usageProblem } from "../../terminal/problem.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
+import { queryCommand } from "../query-command.ts";
 
 /** Everything that is known about the brokers. */
 interface BrokerFacts {
@@ -44,6 +42,20 @@ async function factsOf(cluster: Cluster): Promise<BrokerFacts> {
   };
 }
 
+const brokerShape = shape("Broker", "one broker", {
+  id: field.integer("node id"),
+  host: field.text("advertised host"),
+  port: field.integer("advertised port"),
+  rack: nullable(field.text("broker.rack")),
+  controller: nullable(field.boolean("whether it is also the active controller; null if unknown")),
+  fenced: field.boolean("registered, but not in service"),
+  leaders: field.integer("partitions that it leads"),
+  replicas: field.integer("partitions that it has a replica of"),
+  sizeBytes: nullable(field.integer("size of its replicas")),
+});
+
+type BrokerRow = ItemOf<typeof brokerShape>;
+
 function rowOf(
   broker: BrokerDescription,
   { controllerId, topics, logDirs }: BrokerFacts,
@@ -64,19 +76,20 @@ function rowOf(
   };
 }
 
-/** `moldau broker list`. */
-export function runList(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof brokerList>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+export const brokerList = queryCommand({
+  name: "broker list",
+  about: "List the brokers, with address, rack, partitions and size",
+  options: {},
+  examples: [["moldau broker list", "all brokers"]],
+  shape: brokerShape,
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const facts = await factsOf(cluster);
     const rows = facts.brokers.map((broker) => rowOf(broker, facts));
     await printItems(terminal, options, brokerListing(rows));
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 function brokerListing(items: readonly BrokerRow[]): Listing<BrokerRow> {
   return {
@@ -84,34 +97,28 @@ function brokerListing(items: readonly BrokerRow[]): Listing<BrokerRow> {
     id: ({ id }) => String(id),
     empty: "There are no brokers.",
     columns: [
-      { title: "broker", field: "id", of: ({ id }) => id, right: true },
+      { field: "id", title: "broker", right: true },
       {
         title: "address",
         of: () => null,
         text: ({ host, port }) => `${host}:${port}`,
         peopleOnly: true,
       },
-      { title: "host", of: ({ host }) => host, programsOnly: true },
-      { title: "port", of: ({ port }) => port, programsOnly: true },
-      { title: "rack", of: ({ rack }) => rack },
+      { field: "host", programsOnly: true },
+      { field: "port", programsOnly: true },
+      { field: "rack" },
+      { field: "controller", text: ({ controller }) => controllerText(controller) },
       {
-        title: "controller",
-        of: ({ controller }) => controller,
-        text: ({ controller }) => controllerText(controller),
-      },
-      {
-        title: "state",
         field: "fenced",
-        of: ({ fenced }) => fenced,
+        title: "state",
         text: ({ fenced }) => (fenced ? "fenced" : "in service"),
         color: ({ fenced }) => (fenced ? "yellow" : "green"),
       },
-      { title: "leads", field: "leaders", of: ({ leaders }) => leaders, right: true },
-      { title: "replicas", of: ({ replicas }) => replicas, right: true },
+      { field: "leaders", title: "leads", right: true },
+      { field: "replicas", right: true },
       {
-        title: "size",
         field: "sizeBytes",
-        of: ({ sizeBytes }) => sizeBytes,
+        title: "size",
         text: ({ sizeBytes }) => (sizeBytes === null ? null : bytesText(sizeBytes)),
         right: true,
       },
@@ -119,16 +126,41 @@ function brokerListing(items: readonly BrokerRow[]): Listing<BrokerRow> {
   };
 }
 
-/** `moldau broker describe`. */
-export function runDescribe(
-  terminal: Terminal,
-  [idText = ""]: readonly string[],
-  options: Options<typeof brokerDescribe>,
-): Promise<ExitCode> {
-  if (!/^\d+$/.test(idText))
-    throw usageProblem(`"${idText}" is not a broker id`, "see: moldau broker list");
-  const id = Number(idText);
-  return withCluster(terminal, options, async (cluster) => {
+const directoryFields = {
+  path: field.text(""),
+  replicas: field.integer("number of replicas"),
+  sizeBytes: field.integer("size of the replicas"),
+  totalBytes: nullable(field.integer("size of the volume")),
+  usableBytes: nullable(field.integer("free space of the volume")),
+  error: nullable(field.text("why the directory is offline")),
+};
+
+const brokerDescriptionShape = shape("BrokerDescription", "one broker in detail", {
+  ...brokerShape.fields,
+  directories: field.list(field.object(directoryFields, ""), "log directories"),
+  configs: field.list(
+    field.object(
+      { setting: field.text(""), value: nullable(field.text("")), source: field.text("") },
+      "",
+    ),
+    "changed settings",
+  ),
+});
+
+type BrokerDescriptionItem = ItemOf<typeof brokerDescriptionShape>;
+
+export const brokerDescribe = queryCommand({
+  name: "broker describe",
+  about: "Show a broker: address, leaders, replicas, directories, changed settings",
+  args: [{ name: "<id>", about: "id of the broker", completes: "brokers" }],
+  options: {},
+  examples: [["moldau broker describe 1", "broker 1"]],
+  shape: brokerDescriptionShape,
+  async run({ terminal, args: [idText = ""], options, connect }): Promise<ExitCode> {
+    if (!/^\d+$/.test(idText))
+      throw usageProblem(`"${idText}" is not a broker id`, "see: moldau broker list");
+    const id = Number(idText);
+    const cluster = await connect();
     const facts = await factsOf(cluster);
     const broker = facts.brokers.find((one) => one.id === id);
     if (broker === undefined)
@@ -146,8 +178,8 @@ export function runDescribe(
     };
     await printItems(terminal, options, listing, (wide) => inWords(terminal, item, wide));
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 async function describe(
   cluster: Cluster,
@@ -191,7 +223,7 @@ function inWords(terminal: Terminal, item: BrokerDescriptionItem, wide: boolean)
       items: directories,
       columns: [
         { title: "directory", of: ({ path }) => path },
-        { title: "replicas", of: (dir) => dir.replicas, right: true },
+        { field: "replicas", right: true },
         { title: "size", of: ({ sizeBytes }) => bytesText(sizeBytes), right: true },
         { title: "free", of: (dir) => freeText(dir), right: true },
         { title: "state", of: ({ error }) => error ?? "online" },
@@ -204,8 +236,8 @@ function inWords(terminal: Terminal, item: BrokerDescriptionItem, wide: boolean)
     {
       items: configs,
       columns: [
-        { title: "setting", of: ({ setting }) => setting },
-        { title: "value", of: ({ value }) => value, shrinks: true },
+        { field: "setting" },
+        { field: "value", shrinks: true },
         { title: "set by", of: ({ source }) => source },
       ],
     },

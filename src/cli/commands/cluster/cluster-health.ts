@@ -1,3 +1,5 @@
+import { leftoversOf } from "../../../changes/placement/leftovers.ts";
+import { isTransientFailure, Observer } from "../../../changes/placement/loop/observer.ts";
 import {
   ANSWER_MS_MAX,
   clusterFacts,
@@ -11,84 +13,107 @@ import {
   type HealthProblem,
 } from "../../../client/admin/health/health-check.ts";
 import { strayHealth } from "../../../client/admin/health/stray-health.ts";
-import { leftoversOf } from "../../../changes/placement/leftovers.ts";
-import { isTransientFailure, Observer } from "../../../changes/placement/loop/observer.ts";
 import { expectedError } from "../../../client/admin/requests/settle.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { KafkaError } from "../../../client/errors.ts";
 import { largest } from "../../../core/lists.ts";
 import { sleep } from "../../../platform/waiting.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { clusterHealth } from "../../specs/cluster.ts";
+import { duration, flag } from "../../command-line/option.ts";
 import { connectCall, timeoutMsOf, withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
 import { printItems } from "../../output/listing.ts";
-import type { HealthItem } from "../../shapes/cluster.ts";
+import { field, shape, type ItemOf } from "../../output/shape.ts";
 import { wrap } from "../../output/wrap.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
+import { queryCommand } from "../query-command.ts";
 
 /** Time between two checks with `--wait`. */
 const CHECK_EVERY_MS = 500;
 const LEFTOVERS = "moves-left";
+
+const healthShape = shape("Health", "the result of one check", {
+  check: field.text("such as leaders, replicas, directories"),
+  status: field.choice(
+    ["ok", "warning", "failed", "unknown"],
+    "unknown if brokers do not report it",
+  ),
+  detail: field.text("the result in words"),
+  items: field.list(field.text(""), "affected partitions, brokers or directories"),
+  problems: field.list(field.text(""), "each problem with its reason and its remedy"),
+});
+
+type HealthItem = ItemOf<typeof healthShape>;
 
 interface Findings {
   readonly items: readonly HealthItem[];
   readonly nodes: readonly NodeFacts[];
 }
 
-/** `moldau cluster health`. */
-export function run(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof clusterHealth>,
-): Promise<ExitCode> {
-  const waitMs = options.wait ?? 0;
-  const { clock } = terminal.platform;
-  const untilMs = clock.monotonicMs() + waitMs;
-  // The broker at the bootstrap address may be the one that restarts.
-  const call =
-    waitMs > (options.timeout ?? 0)
-      ? { timeoutMs: Math.max(waitMs, timeoutMsOf(options)), patienceMs: waitMs }
-      : connectCall(options);
-  const report = async (cluster: Cluster): Promise<ExitCode> => {
-    const fails = ({ items }: Findings): boolean =>
-      isBroken(items) || (options.strict && items.some(failsIfStrict));
-    let findings = await examine(cluster, waitMs > 0);
-    while (fails(findings) && clock.monotonicMs() < untilMs) {
-      await sleep(clock, CHECK_EVERY_MS);
-      findings = await examine(cluster, true);
-    }
-    const items = [...findings.items, ...(await strayHealth(cluster, findings.nodes)).map(itemOf)];
-    const listing = {
-      // A script that expects only "ok" must keep passing with a broker that cannot report stray folders.
-      items: items.filter(
-        ({ check, status }) => options.strict || check !== "strays" || status !== "unknown",
-      ),
-      id: ({ check }: HealthItem) => check,
-      empty: "",
-      columns: [
-        { title: "check", of: ({ check }: HealthItem) => check },
-        { title: "status", of: ({ status }: HealthItem) => status },
-        { title: "detail", of: ({ detail }: HealthItem) => detail },
-        { title: "items", of: ({ items: of }: HealthItem) => of.join(" ") },
-      ],
+export const clusterHealth = queryCommand({
+  name: "cluster health",
+  about: "Check leaders, replicas, directories, controllers and damage",
+  options: {
+    wait: duration({ takes: "duration", about: "wait this long for the cluster to be healthy" }),
+    strict: flag({ about: "fail on warnings too, such as an outdated backup" }),
+  },
+  examples: [
+    ["moldau cluster health", "exit code 0 if healthy, 1 if not"],
+    ["moldau cluster health --wait 2m", "for scripts that restart brokers"],
+    ["moldau cluster health --strict --wait 5m", "for cron jobs"],
+  ],
+  shape: healthShape,
+  run({ terminal, options }): Promise<ExitCode> {
+    const waitMs = options.wait ?? 0;
+    const { clock } = terminal.platform;
+    const untilMs = clock.monotonicMs() + waitMs;
+    // The broker at the bootstrap address may be the one that restarts.
+    const call =
+      waitMs > (options.timeout ?? 0)
+        ? { timeoutMs: Math.max(waitMs, timeoutMsOf(options)), patienceMs: waitMs }
+        : connectCall(options);
+    const report = async (cluster: Cluster): Promise<ExitCode> => {
+      const fails = ({ items }: Findings): boolean =>
+        isBroken(items) || (options.strict && items.some(failsIfStrict));
+      let findings = await examine(cluster, waitMs > 0);
+      while (fails(findings) && clock.monotonicMs() < untilMs) {
+        await sleep(clock, CHECK_EVERY_MS);
+        findings = await examine(cluster, true);
+      }
+      const items = [
+        ...findings.items,
+        ...(await strayHealth(cluster, findings.nodes)).map(itemOf),
+      ];
+      const listing = {
+        // A script that expects only "ok" must keep passing with a broker that cannot report stray folders.
+        items: items.filter(
+          ({ check, status }) => options.strict || check !== "strays" || status !== "unknown",
+        ),
+        id: ({ check }: HealthItem) => check,
+        empty: "",
+        columns: [
+          { title: "check", of: ({ check }: HealthItem) => check },
+          { title: "status", of: ({ status }: HealthItem) => status },
+          { title: "detail", of: ({ detail }: HealthItem) => detail },
+          { title: "items", of: ({ items: of }: HealthItem) => of.join(" ") },
+        ],
+      };
+      await printItems(
+        terminal,
+        options,
+        listing,
+        (wide) => inWords(terminal, items, wide) + `${verdict(terminal, items, options.strict)}\n`,
+      );
+      return fails(findings) ? ExitCode.failed : ExitCode.ok;
     };
-    await printItems(
+    // A connection to a node that hangs would otherwise keep the process alive after the report.
+    return withCluster(
       terminal,
-      options,
-      listing,
-      (wide) => inWords(terminal, items, wide) + `${verdict(terminal, items, options.strict)}\n`,
+      { ...options, timeout: options.timeout ?? ANSWER_MS_MAX },
+      report,
+      call,
     );
-    return fails(findings) ? ExitCode.failed : ExitCode.ok;
-  };
-  // A connection to a node that hangs would otherwise keep the process alive after the report.
-  return withCluster(
-    terminal,
-    { ...options, timeout: options.timeout ?? ANSWER_MS_MAX },
-    report,
-    call,
-  );
-}
+  },
+});
 
 function isBroken(items: readonly HealthItem[]): boolean {
   return items.some(({ status }) => status === "failed");

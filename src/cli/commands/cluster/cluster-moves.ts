@@ -1,5 +1,4 @@
-import { movesUnderWay } from "../../../changes/placement/partition-moves.ts";
-import { brokersText, named } from "../../../client/admin/health/health-check.ts";
+import { planCancellation } from "../../../changes/placement/cancellation.ts";
 import { leftoversOf } from "../../../changes/placement/leftovers.ts";
 import {
   nameOf,
@@ -7,26 +6,42 @@ import {
   type Observation,
 } from "../../../changes/placement/loop/observation.ts";
 import { Observer } from "../../../changes/placement/loop/observer.ts";
+import { movesUnderWay } from "../../../changes/placement/partition-moves.ts";
 import { MoveThrottles } from "../../../changes/placement/throttles/move-throttles.ts";
-import { topicPartitionName } from "../../../core/topic-partition.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { printItems } from "../../output/listing.ts";
+import { brokersText, named } from "../../../client/admin/health/health-check.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { clusterCancel, clusterMoves } from "../../specs/cluster.ts";
-import type { PartitionMoveRow } from "../../shapes/cluster.ts";
+import { topicPartitionName } from "../../../core/topic-partition.ts";
+import { printItems } from "../../output/listing.ts";
+import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
+import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
-import { planCancellation } from "../../../changes/placement/cancellation.ts";
+import { queryCommand } from "../query-command.ts";
 
-/** `moldau cluster moves`. */
-export function runMoves(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof clusterMoves>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+const partitionMoveShape = shape("PartitionMove", "a partition that is moving", {
+  topic: field.text(""),
+  partition: field.integer(""),
+  adding: field.list(field.integer(""), "brokers that get a replica"),
+  removing: field.list(field.integer(""), "brokers that lose their replica"),
+  copiedBytes: nullable(field.integer("size of the new replicas; null if unknown")),
+  totalBytes: nullable(
+    field.integer("size of the new replicas when they are complete; null if unknown"),
+  ),
+});
+
+type PartitionMoveRow = ItemOf<typeof partitionMoveShape>;
+
+export const clusterMoves = queryCommand({
+  name: "cluster moves",
+  about: "Show the partitions that are moving to other brokers, with their progress",
+  options: {},
+  examples: [
+    ["moldau cluster moves", "including the moves of broker add, topic move and the console"],
+  ],
+  shape: partitionMoveShape,
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const items = (await movesUnderWay(cluster)).map((move): PartitionMoveRow => ({
       topic: move.topic,
       partition: move.partition,
@@ -40,8 +55,8 @@ export function runMoves(
       id: ({ topic, partition }) => topicPartitionName(topic, partition),
       empty: "No partition is moving.",
       columns: [
-        { title: "topic", of: ({ topic }) => topic, shrinks: true },
-        { title: "partition", of: ({ partition }) => partition, right: true },
+        { field: "topic", shrinks: true },
+        { field: "partition", right: true },
         { title: "to", field: "adding", of: ({ adding }) => adding.join(",") },
         { title: "from", field: "removing", of: ({ removing }) => removing.join(",") },
         {
@@ -53,14 +68,14 @@ export function runMoves(
               : `${bytesText(copiedBytes)} of ${bytesText(totalBytes)}`,
           peopleOnly: true,
         },
-        { title: "copiedBytes", of: ({ copiedBytes }) => copiedBytes, programsOnly: true },
-        { title: "totalBytes", of: ({ totalBytes }) => totalBytes, programsOnly: true },
+        { field: "copiedBytes", programsOnly: true },
+        { field: "totalBytes", programsOnly: true },
       ],
     });
     if (!cluster.isOfControllers) await printRest(terminal, await new Observer(cluster).observe());
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 /** Prints the moves between log directories, and the throttles and cordons that no move needs. */
 async function printRest(terminal: Terminal, observed: Observation): Promise<void> {
@@ -82,13 +97,15 @@ async function printRest(terminal: Terminal, observed: Observation): Promise<voi
   }
 }
 
-/** `moldau cluster cancel`: partitions that are moving keep their old replicas and directories. */
-export function runCancel(
-  terminal: Terminal,
-  topics: readonly string[],
-  options: Options<typeof clusterCancel>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+/** Partitions that are moving keep their old replicas and directories. */
+export const clusterCancel = changeCommand({
+  name: "cluster cancel",
+  about: "Cancel moves, and remove the throttles of moves that have ended",
+  args: [{ name: "[topic...]", about: "only the moves of these topics", completes: "topics" }],
+  options: {},
+  examples: [["moldau cluster cancel", "all moves in progress"]],
+  async run({ terminal, args: topics, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     // Controllers list neither topics nor log directories.
     const observer = cluster.isOfControllers ? undefined : new Observer(cluster);
     const local = (await observer?.observe())?.partitions.flatMap(runningLogDirMoves) ?? [];
@@ -111,5 +128,5 @@ export function runCancel(
     }
     await printRest(terminal, await observer.observe());
     return code;
-  });
-}
+  },
+});

@@ -1,25 +1,46 @@
 import { clusterFacts } from "../../../client/admin/health/cluster-facts.ts";
-import { nodesOf } from "../../../client/admin/placement/nodes.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { printItems, type Listing } from "../../output/listing.ts";
-import { bytesText } from "../../../core/quantity-text.ts";
-import { controllerText } from "../../resources/active-controller.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { clusterNodes } from "../../specs/cluster.ts";
-import type { ClusterNodeRow } from "../../shapes/cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
 import { voterStateOf } from "../../../client/admin/health/quorum-health.ts";
+import { nodesOf } from "../../../client/admin/placement/nodes.ts";
+import { bytesText } from "../../../core/quantity-text.ts";
+import { printItems, type Listing } from "../../output/listing.ts";
+import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
+import { controllerText } from "../../resources/active-controller.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { queryCommand } from "../query-command.ts";
 
 const VOTER_TEXTS = { "in-sync": "", behind: "behind", "lost-disk": "new disk, no vote" } as const;
 
-/** `moldau cluster`: each node with its roles, and how far its replicas are behind. */
-export function run(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof clusterNodes>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+const clusterNodeShape = shape("ClusterNode", "one node of the cluster", {
+  id: field.integer("node id"),
+  roles: field.list(field.choice(["broker", "controller"], ""), "process.roles"),
+  host: nullable(field.text("null if it is not known")),
+  port: nullable(field.integer("null if it is not known")),
+  rack: nullable(field.text("broker.rack")),
+  active: nullable(field.boolean("whether it is the active controller; null if unknown")),
+  fenced: nullable(field.boolean("registered, but not in service; null for a controller")),
+  leaders: field.integer("partitions that it leads"),
+  replicas: field.integer("partitions that it has a replica of"),
+  outOfSync: field.integer("those replicas that are behind their leaders"),
+  behindBytes: nullable(field.integer("how much smaller they are than their leaders")),
+  metadataLag: nullable(field.integer("records behind in the metadata log")),
+  voter: nullable(
+    field.choice(
+      ["in-sync", "behind", "lost-disk"],
+      "its state in the quorum; null if it is not a voter",
+    ),
+  ),
+});
+
+type ClusterNodeRow = ItemOf<typeof clusterNodeShape>;
+
+export const clusterNodes = queryCommand({
+  name: "cluster",
+  about: "Show the nodes, with roles, racks and the lag of their replicas",
+  options: {},
+  examples: [["moldau cluster", "all brokers and controllers"]],
+  shape: clusterNodeShape,
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const facts = await clusterFacts(cluster, { withReplicas: true });
     const { nodes, quorum } = nodesOf(facts);
     const silent = new Set(nodes.filter(({ isSilent }) => isSilent).map(({ id }) => id));
@@ -45,8 +66,8 @@ export function run(
       "No active controller answers. For a diagnosis run: moldau cluster health\n",
     );
     return ExitCode.failed;
-  });
-}
+  },
+});
 
 function listing(
   items: readonly ClusterNodeRow[],
@@ -62,7 +83,7 @@ function listing(
     id: ({ id }) => String(id),
     empty: "",
     columns: [
-      { title: "node", field: "id", of: ({ id }) => id, right: true },
+      { field: "id", title: "node", right: true },
       { title: "roles", of: ({ roles }) => roles.join(", ") },
       {
         title: "address",
@@ -70,37 +91,34 @@ function listing(
         text: ({ host, port }) => (host === null ? null : `${host}:${port}`),
         peopleOnly: true,
       },
-      { title: "host", of: ({ host }) => host, programsOnly: true },
-      { title: "port", of: ({ port }) => port, programsOnly: true },
-      { title: "rack", of: ({ rack }) => rack },
+      { field: "host", programsOnly: true },
+      { field: "port", programsOnly: true },
+      { field: "rack" },
       {
-        title: "controller",
         field: "active",
-        of: ({ active }) => active,
+        title: "controller",
         text: ({ active, voter }) =>
           active === false ? VOTER_TEXTS[voter ?? "in-sync"] : controllerText(active),
         color: ({ active }) => (active === false ? "yellow" : undefined),
       },
       {
-        title: "state",
         field: "fenced",
-        of: ({ fenced }) => fenced,
+        title: "state",
         text: ({ id, fenced }) =>
           fenced === true ? "fenced" : silent.has(id) ? "no answer" : "in service",
         color: ({ id, fenced }) => (fenced === true || silent.has(id) ? "yellow" : "green"),
       },
-      { title: "leads", field: "leaders", of: ({ leaders }) => leaders, right: true },
-      { title: "replicas", of: ({ replicas }) => replicas, right: true },
+      { field: "leaders", title: "leads", right: true },
+      { field: "replicas", right: true },
       {
-        title: "lag",
         field: "outOfSync",
-        of: ({ outOfSync }) => outOfSync,
+        title: "lag",
         text: lag,
         color: ({ id, outOfSync }) => (outOfSync === 0 && !silent.has(id) ? "green" : "yellow"),
       },
-      { title: "behindBytes", of: ({ behindBytes }) => behindBytes, programsOnly: true },
-      { title: "metadataLag", of: ({ metadataLag }) => metadataLag, programsOnly: true },
-      { title: "voter", of: ({ voter }) => voter, programsOnly: true },
+      { field: "behindBytes", programsOnly: true },
+      { field: "metadataLag", programsOnly: true },
+      { field: "voter", programsOnly: true },
     ],
   };
 }

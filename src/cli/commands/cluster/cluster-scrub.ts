@@ -5,25 +5,52 @@ import { askScrubber, scrubNode, type NodeScrub } from "../../../client/admin/sc
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { bytesText, durationText } from "../../../core/quantity-text.ts";
 import type { DamageReport } from "../../../protocol/damage-report.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
+import { dryRunOption } from "../../command-line/common-options.ts";
+import { flag, whole } from "../../command-line/option.ts";
 import { printItems } from "../../output/listing.ts";
+import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
-import type { ScrubRow } from "../../shapes/cluster.ts";
-import type { clusterScrub } from "../../specs/cluster.ts";
-import type { Options } from "../../specs/command-spec.ts";
 import { reportDryRun } from "../../terminal/dry-run.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { printProblem, Problem } from "../../terminal/problem.ts";
 import { drawProgress, progressBar } from "../../terminal/progress.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
+import { queryCommand } from "../query-command.ts";
 
-/** `moldau cluster scrub`. */
-export function run(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof clusterScrub>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+const scrubShape = shape("Scrub", "the running or last scrub of one node", {
+  nodeId: field.integer("id of the node"),
+  state: field.choice(
+    ["running", "complete", "never run", "unknown"],
+    "unknown if the node does not report it",
+  ),
+  scrubbedBytes: nullable(field.integer("bytes of partitions that the scrub has verified")),
+  totalBytes: nullable(field.integer("bytes that it has to verify")),
+  found: nullable(field.integer("damaged files that it has found, even if they are repaired now")),
+  damaged: nullable(field.list(field.text(""), "up to 100 partitions that are damaged now")),
+  repairs: nullable(field.integer("repairs since the start of the node")),
+  completeAgeMs: nullable(field.integer("time since the last complete scrub ended")),
+  intervalMs: nullable(field.integer("time between scheduled scrubs; 0 if they are off")),
+  error: nullable(field.text("why the state is unknown")),
+});
+
+type ScrubRow = ItemOf<typeof scrubShape>;
+
+export const clusterScrub = queryCommand({
+  name: "cluster scrub",
+  about: "Verify all stored records now, so that damaged files are found and repaired",
+  options: {
+    broker: whole({ takes: "id", min: 0, about: "only this node", completes: "brokers" }),
+    status: flag({ about: "show the running or last scrub without starting one" }),
+    "no-wait": flag({ about: "do not wait for the end of the scrub" }),
+    ...dryRunOption,
+  },
+  examples: [
+    ["moldau cluster scrub", "all brokers; exit code 1 if damage remains"],
+    ["moldau cluster scrub --status", "progress, and the age of the last complete scrub"],
+  ],
+  shape: scrubShape,
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const nodes = await chosenNodes(cluster, options.broker);
     const startsScrub = !options.status && !options["dry-run"];
     const results = await (startsScrub && !options["no-wait"]
@@ -47,8 +74,8 @@ export function run(
     const known = results.filter(({ report }) => report !== undefined);
     if (known.length === 0 || known.flatMap(problemsOf).length > 0) return ExitCode.failed;
     return known.length < items.length ? ExitCode.partial : ExitCode.ok;
-  });
-}
+  },
+});
 
 async function chosenNodes(
   cluster: Cluster,
@@ -134,12 +161,11 @@ function scrubRow({ nodeId, report, error }: NodeScrub): ScrubRow {
 }
 
 const columns: readonly Column<ScrubRow>[] = [
-  { title: "node", field: "nodeId", of: ({ nodeId }) => nodeId, right: true },
-  { title: "state", of: ({ state }) => state },
+  { field: "nodeId", title: "node", right: true },
+  { field: "state" },
   {
-    title: "verified",
     field: "scrubbedBytes",
-    of: ({ scrubbedBytes }) => scrubbedBytes,
+    title: "verified",
     text: ({ state, scrubbedBytes, totalBytes }) =>
       scrubbedBytes === null
         ? null
@@ -147,8 +173,8 @@ const columns: readonly Column<ScrubRow>[] = [
           (state === "running" ? ` of ${bytesText(totalBytes ?? 0)}` : ""),
     right: true,
   },
-  { title: "totalBytes", of: ({ totalBytes }) => totalBytes, programsOnly: true },
-  { title: "found", of: ({ found }) => found, right: true },
+  { field: "totalBytes", programsOnly: true },
+  { field: "found", right: true },
   {
     title: "still damaged",
     field: "damaged",
@@ -156,19 +182,17 @@ const columns: readonly Column<ScrubRow>[] = [
     text: ({ damaged }) => (damaged === null ? "unknown" : named(damaged) || "none"),
     color: ({ damaged }) => (damaged !== null && damaged.length > 0 ? "red" : undefined),
   },
-  { title: "repairs", of: ({ repairs }) => repairs, right: true, wide: true },
+  { field: "repairs", right: true, wide: true },
   {
-    title: "last complete",
     field: "completeAgeMs",
-    of: ({ completeAgeMs }) => completeAgeMs,
+    title: "last complete",
     text: ({ completeAgeMs }) =>
       completeAgeMs === null ? null : `${durationText(completeAgeMs)} ago`,
   },
   {
-    title: "interval",
     field: "intervalMs",
-    of: ({ intervalMs }) => intervalMs,
+    title: "interval",
     text: ({ intervalMs }) => (intervalMs === 0 ? "off" : intervalMs && durationText(intervalMs)),
   },
-  { title: "error", of: ({ error }) => error, programsOnly: true },
+  { field: "error", programsOnly: true },
 ];

@@ -3,32 +3,58 @@ import { listTopics } from "../../../client/admin/describe-topics.ts";
 import { describeFeatures, type FeatureDescription } from "../../../client/admin/features.ts";
 import { listGroups } from "../../../client/admin/groups.ts";
 import { replicaSizes } from "../../../client/admin/log-dirs.ts";
-import { apiOf } from "../../../protocol/apis.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { clusterApiVersions, clusterDescribe, clusterFeatures } from "../../specs/cluster.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import { activeController, controllerText } from "../../resources/active-controller.ts";
-import { printItems } from "../../output/listing.ts";
 import { bytesText, countText } from "../../../core/quantity-text.ts";
-import { optionalResponse, usageProblem } from "../../terminal/problem.ts";
 import { metadataVersionOfLevel } from "../../../metadata/features.ts";
-import type { ClusterItem } from "../../shapes/cluster.ts";
+import { apiOf } from "../../../protocol/apis.ts";
+import { whole } from "../../command-line/option.ts";
+import { printItems } from "../../output/listing.ts";
+import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import { renderTable, type Column } from "../../output/table.ts";
+import { activeController, controllerText } from "../../resources/active-controller.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { optionalResponse, usageProblem } from "../../terminal/problem.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
+import { queryCommand } from "../query-command.ts";
 
 /** The release of a level of metadata.version, such as `4.4-IV2`; null if it is newer than this program. */
 function releaseOf(level: number): string | null {
   return metadataVersionOfLevel(level)?.version ?? null;
 }
 
-/** `moldau cluster describe`. */
-export function runDescribe(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof clusterDescribe>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+const clusterShape = shape("Cluster", "one cluster", {
+  clusterId: nullable(field.text("22 characters")),
+  controllerId: nullable(field.integer("id of the active controller; null if unknown")),
+  brokers: field.list(
+    field.object(
+      {
+        id: field.integer(""),
+        host: field.text(""),
+        port: field.integer(""),
+        rack: nullable(field.text("")),
+      },
+      "",
+    ),
+    "brokers in service",
+  ),
+  controllers: nullable(field.list(field.integer(""), "ids of the controllers; null if unknown")),
+  version: nullable(field.text("Kafka release of metadata.version")),
+  metadataVersion: nullable(field.integer("feature level of metadata.version")),
+  topics: field.integer("without internal topics"),
+  partitions: field.integer("including internal topics"),
+  groups: nullable(field.integer("null without authorization")),
+  sizeBytes: nullable(field.integer("size of all replicas")),
+});
+
+type ClusterItem = ItemOf<typeof clusterShape>;
+
+export const clusterDescribe = queryCommand({
+  name: "cluster describe",
+  about: "Show id, controller, brokers and version, and count topics, partitions and groups",
+  options: {},
+  examples: [["moldau cluster describe", "the cluster at a glance"]],
+  shape: clusterShape,
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     if (cluster.isOfControllers) {
       throw usageProblem(
         "cluster describe counts topics and groups, which only brokers describe",
@@ -66,19 +92,19 @@ export function runDescribe(
     };
     await printItems(terminal, options, listing, (wide) => inWords(terminal, item, wide));
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 const factColumns: readonly Column<ClusterItem>[] = [
-  { title: "clusterId", of: ({ clusterId }) => clusterId },
-  { title: "controllerId", of: ({ controllerId }) => controllerId },
+  { field: "clusterId" },
+  { field: "controllerId" },
   { title: "brokers", of: ({ brokers }) => brokers.length },
-  { title: "version", of: ({ version }) => version },
-  { title: "topics", of: ({ topics }) => topics },
-  { title: "partitions", of: ({ partitions }) => partitions },
-  { title: "groups", of: ({ groups }) => groups },
-  { title: "sizeBytes", of: ({ sizeBytes }) => sizeBytes },
-  { title: "metadataVersion", of: ({ metadataVersion }) => metadataVersion },
+  { field: "version" },
+  { field: "topics" },
+  { field: "partitions" },
+  { field: "groups" },
+  { field: "sizeBytes" },
+  { field: "metadataVersion" },
 ];
 
 function inWords(terminal: Terminal, item: ClusterItem, wide: boolean): string {
@@ -98,7 +124,7 @@ function inWords(terminal: Terminal, item: ClusterItem, wide: boolean): string {
       columns: [
         { title: "broker", of: ({ id }) => id, right: true },
         { title: "address", of: ({ host, port }) => `${host}:${port}` },
-        { title: "rack", of: ({ rack }) => rack },
+        { field: "rack" },
         {
           title: "controller",
           of: ({ id }) => controllerText(controllerId === null ? null : id === controllerId),
@@ -113,13 +139,21 @@ function inWords(terminal: Terminal, item: ClusterItem, wide: boolean): string {
   return `${bold(`cluster ${clusterId ?? "without an id"}`)}  ${facts}  ${metadata}\n${quorum}\n${table}`;
 }
 
-/** `moldau cluster features`. */
-export function runFeatures(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof clusterFeatures>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+const featureShape = shape("Feature", "one feature of the cluster", {
+  feature: field.text("such as metadata.version"),
+  level: nullable(field.integer("level in use; null if disabled")),
+  minSupported: nullable(field.integer("lowest level that the broker supports")),
+  maxSupported: nullable(field.integer("highest level that the broker supports")),
+});
+
+export const clusterFeatures = queryCommand({
+  name: "cluster features",
+  about: "Show the features of the cluster, with supported levels and the level in use",
+  options: {},
+  examples: [["moldau cluster features", "metadata.version and the others"]],
+  shape: featureShape,
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const { features } = await describeFeatures(cluster);
     const items = features.map(({ name, level, minSupported, maxSupported }) => ({
       feature: name,
@@ -135,22 +169,17 @@ export function runFeatures(
       id: ({ feature }) => feature,
       empty: "The cluster has no features.",
       columns: [
-        { title: "feature", of: ({ feature }) => feature },
-        {
-          title: "level",
-          of: ({ level }) => level,
-          text: ({ level }) => level ?? "off",
-          right: true,
-        },
+        { field: "feature" },
+        { field: "level", text: ({ level }) => level ?? "off", right: true },
         { title: "supported", of: () => null, text: supported, peopleOnly: true },
         { title: "release", of: () => null, text: featureRelease, peopleOnly: true },
-        { title: "minSupported", of: ({ minSupported }) => minSupported, programsOnly: true },
-        { title: "maxSupported", of: ({ maxSupported }) => maxSupported, programsOnly: true },
+        { field: "minSupported", programsOnly: true },
+        { field: "maxSupported", programsOnly: true },
       ],
     });
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 function featureRelease({
   feature,
@@ -171,14 +200,28 @@ interface ApiRow {
   readonly used: number | null;
 }
 
-/** `moldau cluster api-versions`. */
-export function runApiVersions(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof clusterApiVersions>,
-): Promise<ExitCode> {
-  const only = options.broker;
-  return withCluster(terminal, options, async (cluster) => {
+const apiVersionsShape = shape("ApiVersion", "one API of a broker", {
+  brokerId: field.integer("id of the broker"),
+  apiKey: field.integer("number of the API"),
+  api: field.text("name of the API; UNKNOWN if it is newer than this client"),
+  min: field.integer("lowest version that the broker supports"),
+  max: field.integer("highest version that the broker supports"),
+  used: nullable(field.integer("version that this client uses; null if it has none in common")),
+});
+
+export const clusterApiVersions = queryCommand({
+  name: "cluster api-versions",
+  about: "Show the APIs that each broker serves, with their versions",
+  options: {
+    broker: whole({ takes: "id", min: 0, about: "only this broker", completes: "brokers" }),
+  },
+  examples: [
+    ["moldau cluster api-versions --broker 1 -o spreadsheet", "one broker, for a spreadsheet"],
+  ],
+  shape: apiVersionsShape,
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const only = options.broker;
+    const cluster = await connect();
     const ids = only === undefined ? [...cluster.brokers.keys()].sort((a, b) => a - b) : [only];
     const items: ApiRow[] = [];
     for (const brokerId of ids) {
@@ -202,20 +245,20 @@ export function runApiVersions(
       id: ({ api }) => api,
       empty: "",
       columns: [
-        { title: "broker", field: "brokerId", of: ({ brokerId }) => brokerId, right: true },
-        { title: "key", field: "apiKey", of: ({ apiKey }) => apiKey, right: true },
-        { title: "api", of: ({ api }) => api },
+        { field: "brokerId", title: "broker", right: true },
+        { field: "apiKey", title: "key", right: true },
+        { field: "api" },
         {
           title: "versions",
           of: () => null,
           text: ({ min, max }) => (min === max ? `${min}` : `${min} to ${max}`),
           peopleOnly: true,
         },
-        { title: "min", of: ({ min }) => min, programsOnly: true },
-        { title: "max", of: ({ max }) => max, programsOnly: true },
-        { title: "used", of: ({ used }) => used, right: true },
+        { field: "min", programsOnly: true },
+        { field: "max", programsOnly: true },
+        { field: "used", right: true },
       ],
     });
     return ExitCode.ok;
-  });
-}
+  },
+});

@@ -1,3 +1,5 @@
+import { ownSource } from "../../../changes/settings/present-settings.ts";
+import { planSettings } from "../../../changes/settings/setting-change.ts";
 import {
   listConfigResources,
   type ConfigChange,
@@ -5,53 +7,104 @@ import {
 } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { pushAll } from "../../../core/lists.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { ChangeOptions, ConnectionOptions } from "../../specs/common.ts";
-import type { brokerConfigs } from "../../specs/cluster.ts";
-import type { configDescribe, configSet, configUnset } from "../../specs/config.ts";
+import type { ArgumentSpec, Options } from "../../command-line/command.ts";
+import type { ChangeOptions, ConnectionOptions } from "../../command-line/common-options.ts";
+import { flag } from "../../command-line/option.ts";
+import type { ClusterCall } from "../../connection/with-cluster.ts";
+import { isForPeople, outputFormat, printItems, type Listing } from "../../output/listing.ts";
+import type { Column } from "../../output/table.ts";
+import { wrap } from "../../output/wrap.ts";
+import { CONFIG_TYPES } from "../../parsing/choices.ts";
+import { matching, notFound } from "../../parsing/name-patterns.ts";
 import {
   configResource,
   configRows,
+  configShape,
   configType,
   sourceText,
-  type ConfigTypeWord,
   withSettingHints,
+  type ConfigRow,
+  type ConfigTypeWord,
 } from "../../resources/configs.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { wrap } from "../../output/wrap.ts";
-import { isForPeople, outputFormat, printItems, type Listing } from "../../output/listing.ts";
-import type { Column } from "../../output/table.ts";
-import { matching, notFound } from "../../parsing/name-patterns.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import type { ConfigRow } from "../../shapes/config.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
+import { changeCommand } from "../change-command.ts";
+import { queryCommand } from "../query-command.ts";
 import { carryOutWithUndo } from "../undo.ts";
-import { ownSource } from "../../../changes/settings/present-settings.ts";
-import { planSettings } from "../../../changes/settings/setting-change.ts";
 
-/** `moldau config describe`. */
-export function runDescribe(
-  terminal: Terminal,
-  [typeText = "", name, ...patterns]: readonly string[],
-  options: Options<typeof configDescribe>,
-): Promise<ExitCode> {
-  const type = configType(typeText);
-  return withCluster(terminal, options, async (cluster) => {
+const typeArgument: ArgumentSpec = {
+  name: "<type>",
+  about: `${CONFIG_TYPES.join(", ")}`,
+  completes: CONFIG_TYPES,
+};
+
+const nameArgument: ArgumentSpec = {
+  name: "<name>",
+  about: "topic, broker id (default: settings of all brokers), group, or metrics subscription",
+  completes: "topics",
+};
+
+export const configDescribe = queryCommand({
+  name: "config describe",
+  about: "Show settings: value, where it is set, default, documentation",
+  args: [
+    typeArgument,
+    { ...nameArgument, name: "[name]" },
+    {
+      name: "[setting...]",
+      about: "regular expressions that match whole names",
+    },
+  ],
+  options: {
+    set: flag({ about: "only settings that differ from their defaults" }),
+    doc: flag({ about: "include the documentation (json, ndjson and yaml always have it)" }),
+  },
+  examples: [
+    ["moldau config describe topic orders", "all settings of a topic"],
+    [
+      "moldau config describe topic orders 'retention.*' --doc",
+      "some settings, with their documentation",
+    ],
+    ["moldau config describe broker 1 --set", "changed settings of a broker"],
+    ["moldau config describe broker default", "settings of all brokers"],
+    ["moldau config describe topic", "changed settings of all topics"],
+  ],
+  shape: configShape,
+  async run({
+    terminal,
+    args: [typeText = "", name, ...patterns],
+    options,
+    connect,
+  }): Promise<ExitCode> {
+    const type = configType(typeText);
+    const cluster = await connect();
     if (name === undefined) return describeAll(terminal, options, cluster, type);
     const resource = configResource(type, name);
     return describeOne(terminal, options, cluster, { type, resource, patterns });
-  });
-}
+  },
+});
 
-/** `moldau broker configs`. */
-export function runBroker(
-  terminal: Terminal,
-  [id = "", ...patterns]: readonly string[],
-  options: Options<typeof brokerConfigs>,
-): Promise<ExitCode> {
-  return runDescribe(terminal, ["broker", id, ...patterns], options);
-}
+export const brokerConfigs = queryCommand({
+  name: "broker configs",
+  about: "Show the settings of a broker",
+  args: [
+    { name: "<id>", about: "id of the broker, or default", completes: "brokers" },
+    {
+      name: "[setting...]",
+      about: "regular expressions that match whole names",
+    },
+  ],
+  options: {
+    set: flag({ about: "only settings that differ from their defaults" }),
+    doc: flag({ about: "include the documentation" }),
+  },
+  examples: [
+    ["moldau broker configs 1 'log.*'", "settings of the log; change them with config set"],
+  ],
+  shape: configShape,
+  run: (call) => configDescribe.run({ ...call, args: ["broker", ...call.args] }),
+});
 
 interface Described {
   readonly type: ConfigTypeWord;
@@ -128,32 +181,25 @@ async function printRows(
 
 function columnsFor(several: boolean): readonly Column<ConfigRow>[] {
   return [
-    { title: "type", of: ({ type }) => type, programsOnly: true },
-    { title: "name", of: ({ name }) => name, programsOnly: !several },
-    { title: "setting", of: ({ setting }) => setting },
+    { field: "type", programsOnly: true },
+    { field: "name", programsOnly: !several },
+    { field: "setting" },
     {
-      title: "value",
-      of: ({ value }) => value,
+      field: "value",
       text: ({ value, sensitive }) => (sensitive ? "(secret)" : value),
       shrinks: true,
     },
+    { field: "source", title: "set by", color: (row) => (isSet(row) ? "cyan" : "dim") },
     {
-      title: "set by",
-      field: "source",
-      of: ({ source }) => source,
-      color: (row) => (isSet(row) ? "cyan" : "dim"),
-    },
-    {
-      title: "default",
-      of: (row) => row.default,
+      field: "default",
       text: (row) => (isSet(row) && row.default !== null ? row.default || '""' : ""),
       color: () => "dim",
       shrinks: true,
     },
-    { title: "type", field: "kind", of: ({ kind }) => kind, wide: true },
-    { title: "read only", field: "readOnly", of: ({ readOnly }) => readOnly, wide: true },
-    { title: "documentation", of: ({ documentation }) => documentation, programsOnly: true },
-    { title: "sensitive", of: ({ sensitive }) => sensitive, programsOnly: true },
+    { field: "kind", title: "type", wide: true },
+    { field: "readOnly", title: "read only", wide: true },
+    { field: "documentation", programsOnly: true },
+    { field: "sensitive", programsOnly: true },
   ];
 }
 
@@ -176,29 +222,46 @@ function inWords(terminal: Terminal, row: ConfigRow): string {
   return `${head}  ${dim(`${facts.filter((fact) => fact !== "").join(", ")}${other}`)}\n${lines.join("")}`;
 }
 
-/** `moldau config set`. */
-export function runSet(
-  terminal: Terminal,
-  [type = "", name = "", ...assignments]: readonly string[],
-  options: Options<typeof configSet>,
-): Promise<ExitCode> {
-  return change(terminal, options, type, name, assignments.map(parseAssignment));
-}
+export const configSet = changeCommand({
+  name: "config set",
+  about: "Change settings; all others stay as they are",
+  args: [
+    typeArgument,
+    nameArgument,
+    {
+      name: "<setting=value...>",
+      about: "name=value; for lists, name+=value adds and name-=value removes",
+      completes: "topic-configs",
+    },
+  ],
+  options: {},
+  examples: [
+    ["moldau config set topic orders retention.ms=86400000", "keep records for a day"],
+    ["moldau config set topic orders cleanup.policy+=compact", "add to a list"],
+    ["moldau config set broker default log.cleaner.threads=2 --dry-run", "for all brokers"],
+  ],
+  run(call): Promise<ExitCode> {
+    const [type = "", name = "", ...assignments] = call.args;
+    return change(call, type, name, assignments.map(parseAssignment));
+  },
+});
 
-/** `moldau config unset`. */
-export function runUnset(
-  terminal: Terminal,
-  [type = "", name = "", ...settings]: readonly string[],
-  options: Options<typeof configUnset>,
-): Promise<ExitCode> {
-  return change(
-    terminal,
-    options,
-    type,
-    name,
-    settings.map((setting) => ({ name: setting, value: null })),
-  );
-}
+export const configUnset = changeCommand({
+  name: "config unset",
+  about: "Reset settings to their defaults",
+  args: [
+    typeArgument,
+    nameArgument,
+    { name: "<setting...>", about: "settings", completes: "topic-configs" },
+  ],
+  options: {},
+  examples: [["moldau config unset topic orders retention.ms", "back to the default"]],
+  run(call): Promise<ExitCode> {
+    const [type = "", name = "", ...settings] = call.args;
+    const removals = settings.map((setting) => ({ name: setting, value: null }));
+    return change(call, type, name, removals);
+  },
+});
 
 /** Parses `name=value`, `name+=value` or `name-=value`. */
 export function parseAssignment(text: string): ConfigChange {
@@ -214,28 +277,26 @@ export function parseAssignment(text: string): ConfigChange {
   return { name, value, operation };
 }
 
-function change(
-  terminal: Terminal,
-  options: ChangeOptions & ConnectionOptions,
+async function change(
+  { terminal, options, connect }: ClusterCall<ChangeOptions & ConnectionOptions>,
   typeText: string,
   name: string,
   changes: readonly ConfigChange[],
 ): Promise<ExitCode> {
   const type = configType(typeText);
   const resource = configResource(type, name);
-  return withCluster(terminal, options, async (cluster) => {
-    const plan = await planSettings(cluster, [{ resource, changes }], {
-      validates: options["dry-run"],
-      skipsUnchanged: true,
-    });
-    const { present, readError } = plan.changes[0]!;
-    if (readError !== undefined) throw readError;
-    const asked = changes.map((setting) => setting.name);
-    return carryOutWithUndo(
-      terminal,
-      options,
-      cluster,
-      await withSettingHints(plan, asked, () => present.keys()),
-    );
+  const cluster = await connect();
+  const plan = await planSettings(cluster, [{ resource, changes }], {
+    validates: options["dry-run"],
+    skipsUnchanged: true,
   });
+  const { present, readError } = plan.changes[0]!;
+  if (readError !== undefined) throw readError;
+  const asked = changes.map((setting) => setting.name);
+  return carryOutWithUndo(
+    terminal,
+    options,
+    cluster,
+    await withSettingHints(plan, asked, () => present.keys()),
+  );
 }

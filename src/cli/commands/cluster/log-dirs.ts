@@ -1,27 +1,60 @@
 import { describeLogDirs, type BrokerLogDirs } from "../../../client/admin/log-dirs.ts";
 import { valueOf } from "../../../client/admin/outcome.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { logDirs } from "../../specs/cluster.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import { freeText, printItems } from "../../output/listing.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
+import { choice, text } from "../../command-line/option.ts";
+import { freeText, printItems } from "../../output/listing.ts";
+import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
 import { matching, parseNumbers } from "../../parsing/name-patterns.ts";
-import type { LogDirRow } from "../../shapes/cluster.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { queryCommand } from "../query-command.ts";
 
-/** `moldau log-dirs`. */
-export function run(
-  terminal: Terminal,
-  patterns: readonly string[],
-  options: Options<typeof logDirs>,
-): Promise<ExitCode> {
-  const only = options.broker;
-  const brokers = only === undefined ? undefined : parseNumbers(only);
-  const asked = options.by;
-  const by = asked ?? (patterns.length > 0 ? "topic" : "directory");
-  return withCluster(terminal, options, async (cluster) => {
+const logDirShape = shape("LogDir", "disk usage of replicas", {
+  brokerId: nullable(field.integer("null with --by topic")),
+  path: nullable(field.text("log directory; null with --by topic")),
+  topic: nullable(field.text("null with --by directory")),
+  partition: nullable(field.integer("only with --by replica")),
+  replicas: field.integer("number of replicas"),
+  sizeBytes: field.integer("size of the replicas"),
+  offsetLag: nullable(field.integer("lag of the replica in records, with --by replica")),
+  future: nullable(field.boolean("whether the replica is being moved here, with --by replica")),
+  totalBytes: nullable(field.integer("size of the volume, with --by directory")),
+  usableBytes: nullable(field.integer("free space of the volume, with --by directory")),
+  error: nullable(field.text("why the directory is offline")),
+});
+
+type LogDirRow = ItemOf<typeof logDirShape>;
+
+export const logDirs = queryCommand({
+  name: "log-dirs",
+  about: "Show the disk usage of replicas in the data directories of brokers",
+  args: [
+    {
+      name: "[topic...]",
+      about: "regular expressions that match whole names",
+      completes: "topics",
+    },
+  ],
+  options: {
+    broker: text({ takes: "id,…", about: "only these brokers", completes: "brokers" }),
+    by: choice({
+      takes: "what",
+      of: ["directory", "topic", "replica"],
+      about: "one row per directory (default), topic or replica",
+    }),
+  },
+  examples: [
+    ["moldau log-dirs", "each directory, with its free space"],
+    ["moldau log-dirs --by topic", "the largest topics first"],
+    ["moldau log-dirs orders --by replica", "each replica of a topic"],
+  ],
+  shape: logDirShape,
+  async run({ terminal, args: patterns, options, connect }): Promise<ExitCode> {
+    const only = options.broker;
+    const brokers = only === undefined ? undefined : parseNumbers(only);
+    const asked = options.by;
+    const by = asked ?? (patterns.length > 0 ? "topic" : "directory");
+    const cluster = await connect();
     const outcomes = await describeLogDirs(cluster, brokers ?? null);
     const found = outcomes.map(valueOf);
     const rows = rowsBy[by](found, patterns);
@@ -32,8 +65,8 @@ export function run(
       columns: columnsBy[by],
     });
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 type By = "directory" | "topic" | "replica";
 
@@ -102,19 +135,13 @@ function compare(a: string, b: string): number {
   return a === b ? 0 : a < b ? -1 : 1;
 }
 
-const broker: Column<LogDirRow> = {
-  title: "broker",
-  field: "brokerId",
-  of: ({ brokerId }) => brokerId,
-  right: true,
-};
-const path: Column<LogDirRow> = { title: "directory", field: "path", of: (row) => row.path };
-const topic: Column<LogDirRow> = { title: "topic", of: (row) => row.topic };
-const replicas: Column<LogDirRow> = { title: "replicas", of: (row) => row.replicas, right: true };
+const broker: Column<LogDirRow> = { field: "brokerId", title: "broker", right: true };
+const path: Column<LogDirRow> = { field: "path", title: "directory" };
+const topic: Column<LogDirRow> = { field: "topic" };
+const replicas: Column<LogDirRow> = { field: "replicas", right: true };
 const size: Column<LogDirRow> = {
-  title: "size",
   field: "sizeBytes",
-  of: ({ sizeBytes }) => sizeBytes,
+  title: "size",
   text: ({ sizeBytes }) => bytesText(sizeBytes),
   right: true,
 };
@@ -126,12 +153,11 @@ const columnsBy: Readonly<Record<By, readonly Column<LogDirRow>[]>> = {
     replicas,
     size,
     { title: "free", of: () => null, text: freeText, right: true, peopleOnly: true },
-    { title: "totalBytes", of: ({ totalBytes }) => totalBytes, programsOnly: true },
-    { title: "usableBytes", of: ({ usableBytes }) => usableBytes, programsOnly: true },
+    { field: "totalBytes", programsOnly: true },
+    { field: "usableBytes", programsOnly: true },
     {
-      title: "state",
       field: "error",
-      of: ({ error }) => error,
+      title: "state",
       text: ({ error }) => error ?? "online",
       color: ({ error }) => (error === null ? "green" : "red"),
     },
@@ -139,16 +165,11 @@ const columnsBy: Readonly<Record<By, readonly Column<LogDirRow>[]>> = {
   topic: [topic, replicas, size],
   replica: [
     topic,
-    { title: "partition", of: ({ partition }) => partition, right: true },
+    { field: "partition", right: true },
     broker,
     size,
-    { title: "lag", field: "offsetLag", of: ({ offsetLag }) => offsetLag, right: true },
-    {
-      title: "moves",
-      field: "future",
-      of: ({ future }) => future,
-      text: ({ future }) => (future === true ? "to here" : ""),
-    },
+    { field: "offsetLag", title: "lag", right: true },
+    { field: "future", title: "moves", text: ({ future }) => (future === true ? "to here" : "") },
     { ...path, wide: true },
     { ...replicas, programsOnly: true },
   ],

@@ -5,8 +5,8 @@ import { stepsOf, type Job, type Step } from "../../../changes/placement/loop/jo
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { parseBytes } from "../../../core/byte-units.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
-import type { ChangeOptions, waitOptions } from "../../specs/common.ts";
-import type { Values } from "../../specs/option.ts";
+import type { ChangeOptions, waitOptions } from "../../command-line/common-options.ts";
+import type { Values } from "../../command-line/option.ts";
 import { escapeMessage } from "../../terminal/control-characters.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";

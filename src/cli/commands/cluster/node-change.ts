@@ -1,52 +1,78 @@
 import type { Job, JoiningNode } from "../../../changes/placement/loop/job.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import type { nodeAdd } from "../../specs/cluster.ts";
-import type { Options } from "../../specs/command-spec.ts";
+import type { Options } from "../../command-line/command.ts";
+import { waitOptions } from "../../command-line/common-options.ts";
+import type { ClusterCall } from "../../connection/with-cluster.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { changeCommand } from "../change-command.ts";
 import { runJob } from "./move-replicas.ts";
 import { addressOf } from "./quorum-change.ts";
 
-type NodeOptions = Options<typeof nodeAdd>;
+type NodeCall = ClusterCall<Options<typeof nodeAdd>>;
 
 const NODE_ID_MAX = 2 ** 31 - 1;
 
-/** `moldau node add`: a controller becomes a voter, and a broker gets its share of the replicas. */
-export function runAdd(
-  terminal: Terminal,
-  [node = ""]: readonly string[],
-  options: NodeOptions,
-): Promise<ExitCode> {
-  return run(terminal, options, { kind: "nodes", joining: parseNode(node) });
-}
+export const nodeAdd = changeCommand({
+  name: "node add",
+  about: "Give a node that has joined its vote and its share of the replicas",
+  args: [
+    {
+      name: "<id>",
+      about: "id of the node; id@host:port for a dedicated controller",
+      completes: "brokers",
+    },
+  ],
+  options: waitOptions,
+  examples: [
+    ["moldau node add 4", "in all roles that node 4 has"],
+    ["moldau node add 5@five:9093", "a dedicated controller"],
+  ],
+  run(call): Promise<ExitCode> {
+    const [node = ""] = call.args;
+    return changeNodes(call, { kind: "nodes", joining: parseNode(node) });
+  },
+});
 
-/** `moldau node remove`: a node gives up its replicas and its vote, and is unregistered once it has stopped. */
-export function runRemove(
-  terminal: Terminal,
-  [node = ""]: readonly string[],
-  options: NodeOptions,
-): Promise<ExitCode> {
-  return run(terminal, options, { kind: "nodes", leaving: parseId(node) });
-}
+export const nodeRemove = changeCommand({
+  name: "node remove",
+  about: "Take the replicas and the vote from a node, and unregister it once it has stopped",
+  args: [{ name: "<id>", about: "id of the node", completes: "brokers" }],
+  options: waitOptions,
+  examples: [["moldau node remove 4", "before it is stopped, and once more after that"]],
+  run(call): Promise<ExitCode> {
+    const [node = ""] = call.args;
+    return changeNodes(call, { kind: "nodes", leaving: parseId(node) });
+  },
+});
 
-/** `moldau node replace`: another node, or the same one with a new disk, takes over the replicas and the vote. */
-export function runReplace(
-  terminal: Terminal,
-  [old = "", successor]: readonly string[],
-  options: NodeOptions,
-): Promise<ExitCode> {
-  return run(terminal, options, {
-    kind: "nodes",
-    leaving: parseNode(old).id,
-    joining: parseNode(successor ?? old),
-  });
-}
+export const nodeReplace = changeCommand({
+  name: "node replace",
+  about: "Give the replicas and the vote of a node to its successor",
+  args: [
+    { name: "<old>", about: "id of the node to replace", completes: "brokers" },
+    {
+      name: "[new]",
+      about: "its successor, as in node add (default: the same id)",
+      completes: "brokers",
+    },
+  ],
+  options: waitOptions,
+  examples: [
+    ["moldau node replace 3 4", "node 4 takes over from node 3"],
+    ["moldau node replace 3", "node 3 has started with a new disk"],
+  ],
+  run(call): Promise<ExitCode> {
+    const [old = "", successor] = call.args;
+    return changeNodes(call, {
+      kind: "nodes",
+      leaving: parseNode(old).id,
+      joining: parseNode(successor ?? old),
+    });
+  },
+});
 
-function run(terminal: Terminal, options: NodeOptions, job: Job): Promise<ExitCode> {
-  return withCluster(terminal, options, (cluster) =>
-    runJob(terminal, options, cluster, job, "There is nothing to change."),
-  );
+async function changeNodes({ terminal, options, connect }: NodeCall, job: Job): Promise<ExitCode> {
+  return runJob(terminal, options, await connect(), job, "There is nothing to change.");
 }
 
 function parseNode(text: string): JoiningNode {

@@ -1,3 +1,5 @@
+import { planVoterAddition, planVoterRemoval } from "../../../changes/cluster/voter-change.ts";
+import { isSilent } from "../../../client/admin/health/quorum-health.ts";
 import {
   describeMetadataQuorum,
   latestObserver,
@@ -7,29 +9,28 @@ import {
 } from "../../../client/admin/quorum.ts";
 import type { QuorumVoter } from "../../../config/listeners.ts";
 import { ZERO_UUID } from "../../../core/uuid.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { quorumAdd, quorumRemove } from "../../specs/cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
-import { isSilent } from "../../../client/admin/health/quorum-health.ts";
-import { planVoterAddition, planVoterRemoval } from "../../../changes/cluster/voter-change.ts";
 
-/** `moldau quorum add`: controllers that follow the metadata log become voters, also in place of their lost disks. */
-export function runAdd(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof quorumAdd>,
-): Promise<ExitCode> {
-  const added = args.map(addressOf);
-  return withCluster(terminal, options, async (cluster) => {
+export const quorumAdd = changeCommand({
+  name: "quorum add",
+  about: "Make controllers that follow the metadata log voters of the quorum",
+  args: [{ name: "<id@host:port...>", about: "as in controller.quorum.voters" }],
+  options: {},
+  examples: [
+    ["moldau quorum add 4@four:9093", "controller 4 votes from now on"],
+    ["moldau quorum add 3@three:9093", "voter 3 has a new disk, which replaces the lost one"],
+  ],
+  async run({ terminal, args, options, connect }): Promise<ExitCode> {
+    const added = args.map(addressOf);
+    const cluster = await connect();
     const quorum = await describeMetadataQuorum(cluster);
     const replicas = added.map((address) => findReplica(quorum, address));
     return carryOut(terminal, options, planVoterAddition(cluster, quorum, replicas));
-  });
-}
+  },
+});
 
 /** The replica of the metadata log that an argument means. After the loss of a disk, that is the new one. */
 function findReplica(quorum: QuorumDescription, { id, host, port }: QuorumVoter): QuorumReplica {
@@ -81,14 +82,16 @@ export function addressOf(text: string): QuorumVoter {
   );
 }
 
-/** `moldau quorum remove`: voters go on as observers. */
-export function runRemove(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof quorumRemove>,
-): Promise<ExitCode> {
-  const ids = idsOf(args);
-  return withCluster(terminal, options, async (cluster) => {
+/** Voters go on as observers. */
+export const quorumRemove = changeCommand({
+  name: "quorum remove",
+  about: "Remove controllers from the voters of the quorum",
+  args: [{ name: "<id...>", about: "ids of the controllers" }],
+  options: {},
+  examples: [["moldau quorum remove 3", "controller 3 only follows the log from now on"]],
+  async run({ terminal, args, options, connect }): Promise<ExitCode> {
+    const ids = idsOf(args);
+    const cluster = await connect();
     const quorum = await describeMetadataQuorum(cluster);
     const { voters } = quorum;
     const removed = ids.map((id): QuorumReplica => {
@@ -105,8 +108,8 @@ export function runRemove(
       return voter;
     });
     return carryOut(terminal, options, await planVoterRemoval(cluster, quorum, removed));
-  });
-}
+  },
+});
 
 function staticVoters(): Problem {
   return new Problem("MLD3004", "the voters are static: controller.quorum.voters names them", {

@@ -1,47 +1,65 @@
-import type { PartitionFates } from "../../../server/recovered-metadata.ts";
+import { difference, type Change } from "../../../changes/plan.ts";
+import { countText } from "../../../core/quantity-text.ts";
+import { DryRunDisk } from "../../../platform/dry-run-disk.ts";
 import { withQuorumRecovery, type RecoveryPlan } from "../../../server/quorum-recovery.ts";
+import type { PartitionFates } from "../../../server/recovered-metadata.ts";
+import { command } from "../../command-line/command.ts";
+import { changeOptions, outputOptions } from "../../command-line/common-options.ts";
+import { text, texts } from "../../command-line/option.ts";
 import { loggerFor } from "../../connection/with-cluster.ts";
 import { readByPeople } from "../../output/listing.ts";
-import { countText } from "../../../core/quantity-text.ts";
-import type { quorumRecover } from "../../specs/cluster.ts";
-import type { Options } from "../../specs/command-spec.ts";
 import { readNodeConfiguration } from "../../start/node-configuration.ts";
 import { startProblem } from "../../start/start-problem.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { write, type Terminal } from "../../terminal/terminal.ts";
-import { carryOut } from "../change-plan.ts";
-import { DryRunDisk } from "../../../platform/dry-run-disk.ts";
-import { difference, type Change } from "../../../changes/plan.ts";
+import { write } from "../../terminal/terminal.ts";
+import { carryOut, changeShape } from "../change-plan.ts";
 
 /** Partitions that are named for people; the others are counted. */
 const NAMED_MAX = 10;
 
-/** `moldau quorum recover`: the stopped controller becomes the only voter of its cluster. */
-export async function run(
-  terminal: Terminal,
-  [file]: readonly string[],
-  options: Options<typeof quorumRecover>,
-): Promise<ExitCode> {
-  const { config } = readNodeConfiguration(terminal, file, options).loaded;
-  const { platform } = terminal;
-  // Opening the metadata log repairs it, which a dry run must not do on the real disk.
-  const disk = options["dry-run"] ? new DryRunDisk(platform.disk) : platform.disk;
-  const recovery = { platform: { ...platform, disk }, config, logger: loggerFor(terminal, {}) };
-  const exitCode = await withQuorumRecovery(recovery, (plan, recover) =>
-    carryOut(terminal, options, {
-      changes: [changeOf(plan, config.nodeId)],
-      question: `Make node ${config.nodeId} the only voter, and give up what only the others have?`,
-      view: (wide) => inWords(plan, config.nodeId, wide),
-      apply: () => recover().then(() => [{}]),
+export const quorumRecover = command({
+  name: "quorum recover",
+  about: "Make a stopped controller the only voter, when the majority of the voters is gone",
+  args: [{ name: "[file]", about: "its server.properties", completes: "files" }],
+  options: {
+    data: text({
+      short: "d",
+      takes: "folder",
+      about: "data folder (default: ./moldau-data)",
+      completes: "files",
     }),
-  ).catch((thrown: unknown) => {
-    throw startProblem(thrown, config, platform);
-  });
-  if (exitCode === ExitCode.ok && !options["dry-run"] && readByPeople(terminal, options)) {
-    await write(terminal.stderr, NEXT_STEPS);
-  }
-  return exitCode;
-}
+    set: texts({ short: "s", takes: "name=value", about: "a setting, by its name in Kafka" }),
+    ...changeOptions,
+    ...outputOptions,
+  },
+  examples: [
+    ["moldau quorum recover server.properties --dry-run", "what is kept, and what may be lost"],
+    ["moldau quorum recover server.properties", "then start the node"],
+  ],
+  changes: true,
+  shape: changeShape,
+  async run({ terminal, args: [file], options }): Promise<ExitCode> {
+    const { config } = readNodeConfiguration(terminal, file, options).loaded;
+    const { platform } = terminal;
+    // Opening the metadata log repairs it, which a dry run must not do on the real disk.
+    const disk = options["dry-run"] ? new DryRunDisk(platform.disk) : platform.disk;
+    const recovery = { platform: { ...platform, disk }, config, logger: loggerFor(terminal, {}) };
+    const exitCode = await withQuorumRecovery(recovery, (plan, recover) =>
+      carryOut(terminal, options, {
+        changes: [changeOf(plan, config.nodeId)],
+        question: `Make node ${config.nodeId} the only voter, and give up what only the others have?`,
+        view: (wide) => inWords(plan, config.nodeId, wide),
+        apply: () => recover().then(() => [{}]),
+      }),
+    ).catch((thrown: unknown) => {
+      throw startProblem(thrown, config, platform);
+    });
+    if (exitCode === ExitCode.ok && !options["dry-run"] && readByPeople(terminal, options)) {
+      await write(terminal.stderr, NEXT_STEPS);
+    }
+    return exitCode;
+  },
+});
 
 const NEXT_STEPS = `Start this node, then the brokers that are not controllers.
 Start new controllers with controller.quorum.bootstrap.servers, and make them voters with: moldau quorum add

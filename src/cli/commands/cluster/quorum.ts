@@ -4,16 +4,29 @@ import {
   type QuorumReplica,
 } from "../../../client/admin/quorum.ts";
 import { largest } from "../../../core/lists.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { quorumDescribe, quorumReplication } from "../../specs/cluster.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
+import { countText } from "../../../core/quantity-text.ts";
+import { printItems } from "../../output/listing.ts";
+import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
+import { renderTable, type Column } from "../../output/table.ts";
 import { durationText } from "../../parsing/duration.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { printItems } from "../../output/listing.ts";
-import { countText } from "../../../core/quantity-text.ts";
-import type { QuorumItem, QuorumReplicaRow } from "../../shapes/cluster.ts";
-import { renderTable, type Column } from "../../output/table.ts";
-import { paintFor, type Terminal } from "../../terminal/terminal.ts";
+import { paintFor } from "../../terminal/terminal.ts";
+import { queryCommand } from "../query-command.ts";
+
+const replicaFields = {
+  id: field.integer("node id"),
+  role: field.choice(["leader", "voter", "observer"], "role in the quorum"),
+  directoryId: nullable(field.text("null for static voters")),
+  endpoints: field.list(field.text(""), "as NAME://host:port"),
+  logEndOffset: field.integer("end of its metadata log"),
+  lag: field.integer("records behind the leader"),
+  lastFetchTimestamp: nullable(field.integer("milliseconds since 1970")),
+  lastCaughtUpTimestamp: nullable(field.integer("milliseconds since 1970")),
+};
+
+const replicationShape = shape("QuorumReplica", "one replica of the metadata log", replicaFields);
+
+export type QuorumReplicaRow = ItemOf<typeof replicationShape>;
 
 function rowsOf(quorum: QuorumDescription): QuorumReplicaRow[] {
   const row = (replica: QuorumReplica, role: QuorumReplicaRow["role"]): QuorumReplicaRow => ({
@@ -31,6 +44,21 @@ function rowsOf(quorum: QuorumDescription): QuorumReplicaRow[] {
     ...quorum.observers.map((one) => row(one, "observer")),
   ].sort((a, b) => (a.role === "leader" ? -1 : b.role === "leader" ? 1 : a.id - b.id));
 }
+
+const quorumShape = shape("Quorum", "the quorum of controllers", {
+  clusterId: nullable(field.text("22 characters")),
+  leaderId: field.integer("id of the active controller"),
+  leaderEpoch: field.integer("epoch of the leader"),
+  highWatermark: field.integer("high watermark of the metadata log"),
+  maxFollowerLag: field.integer("largest lag of a follower, in records"),
+  maxFollowerLagTimeMs: nullable(
+    field.integer("largest lag of a follower, in milliseconds; null if one never caught up"),
+  ),
+  voters: field.list(field.object(replicaFields, ""), "controllers that vote"),
+  observers: field.list(field.object(replicaFields, ""), "nodes that only replicate"),
+});
+
+type QuorumItem = ItemOf<typeof quorumShape>;
 
 /** The quorum as an item of the output; also for kafka-metadata-quorum. */
 export function quorumItem(quorum: QuorumDescription, clusterId: string | null): QuorumItem {
@@ -63,13 +91,14 @@ export function quorumItem(quorum: QuorumDescription, clusterId: string | null):
   };
 }
 
-/** `moldau quorum describe`. */
-export function runDescribe(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof quorumDescribe>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+export const quorumDescribe = queryCommand({
+  name: "quorum describe",
+  about: "Show leader, voters and observers of the metadata quorum",
+  options: {},
+  examples: [["moldau quorum describe", "leader, epoch, high watermark"]],
+  shape: quorumShape,
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const item = quorumItem(await describeMetadataQuorum(cluster), cluster.clusterId);
     const listing = {
       items: [item],
@@ -101,16 +130,17 @@ export function runDescribe(
       return `${head}\n\n${renderTable(terminal, { items: rows, columns: replicaColumns(terminal.platform.clock.nowMs()) }, wide)}`;
     });
     return ExitCode.ok;
-  });
-}
+  },
+});
 
-/** `moldau quorum replication`. */
-export function runReplication(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof quorumReplication>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+export const quorumReplication = queryCommand({
+  name: "quorum replication",
+  about: "Show how far each voter and observer has replicated the metadata log",
+  options: {},
+  examples: [["moldau quorum replication", "lag and last fetch of each replica"]],
+  shape: replicationShape,
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const items = rowsOf(await describeMetadataQuorum(cluster));
     await printItems(terminal, options, {
       items,
@@ -119,44 +149,28 @@ export function runReplication(
       columns: replicaColumns(terminal.platform.clock.nowMs()),
     });
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 function replicaColumns(nowMs: number): readonly Column<QuorumReplicaRow>[] {
   const ago = (time: number | null): string | null =>
     time === null ? null : `${durationText(Math.max(0, nowMs - time))} ago`;
   return [
-    { title: "node", field: "id", of: ({ id }) => id, right: true },
+    { field: "id", title: "node", right: true },
+    { field: "role", color: ({ role }) => (role === "leader" ? "green" : undefined) },
+    { field: "logEndOffset", title: "log end", right: true },
+    { field: "lag", color: ({ lag }) => (lag > 0 ? "yellow" : undefined), right: true },
     {
-      title: "role",
-      of: ({ role }) => role,
-      color: ({ role }) => (role === "leader" ? "green" : undefined),
-    },
-    {
-      title: "log end",
-      field: "logEndOffset",
-      of: ({ logEndOffset }) => logEndOffset,
-      right: true,
-    },
-    {
-      title: "lag",
-      of: ({ lag }) => lag,
-      color: ({ lag }) => (lag > 0 ? "yellow" : undefined),
-      right: true,
-    },
-    {
-      title: "last fetch",
       field: "lastFetchTimestamp",
-      of: ({ lastFetchTimestamp }) => lastFetchTimestamp,
+      title: "last fetch",
       text: ({ lastFetchTimestamp }) => ago(lastFetchTimestamp),
     },
     {
-      title: "last caught up",
       field: "lastCaughtUpTimestamp",
-      of: ({ lastCaughtUpTimestamp }) => lastCaughtUpTimestamp,
+      title: "last caught up",
       text: ({ lastCaughtUpTimestamp }) => ago(lastCaughtUpTimestamp),
     },
-    { title: "directory", field: "directoryId", of: ({ directoryId }) => directoryId, wide: true },
+    { field: "directoryId", title: "directory", wide: true },
     { title: "endpoints", of: ({ endpoints }) => endpoints.join(" "), wide: true },
   ];
 }

@@ -1,20 +1,3 @@
-import type { Cluster } from "../../../client/cluster/cluster.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { groupDelete, groupDeleteOffsets } from "../../specs/group.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import type { ExitCode } from "../../terminal/exit-code.ts";
-import { groupNames, missingGroup } from "../../resources/groups.ts";
-import { parsePartitions } from "../../parsing/name-patterns.ts";
-import { usageProblem } from "../../terminal/problem.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOutWithUndo } from "../undo.ts";
-import type { ChangeOptions } from "../../specs/common.ts";
-import {
-  isShareGroup,
-  readGroup,
-  type FoundGroup,
-  type GroupChange,
-} from "../../../changes/groups/read-groups.ts";
 import {
   planGroupDeletion,
   type GroupDeletionPlan,
@@ -23,18 +6,37 @@ import {
   planOffsetDeletion,
   planShareOffsetDeletion,
 } from "../../../changes/groups/offset-deletion.ts";
+import {
+  isShareGroup,
+  readGroup,
+  type FoundGroup,
+  type GroupChange,
+} from "../../../changes/groups/read-groups.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import type { Options } from "../../command-line/command.ts";
+import type { ChangeOptions } from "../../command-line/common-options.ts";
+import { flag } from "../../command-line/option.ts";
+import { parsePartitions } from "../../parsing/name-patterns.ts";
+import { groupNames, missingGroup } from "../../resources/groups.ts";
+import type { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+import { changeCommand } from "../change-command.ts";
+import { carryOutWithUndo } from "../undo.ts";
+import { groupArgument, groupsArgument, regex } from "./group-options.ts";
 
-/** `moldau group delete`. */
-export function runDelete(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof groupDelete>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+export const groupDelete = changeCommand({
+  name: "group delete",
+  about: "Delete groups and their committed offsets; they must have no members",
+  args: [groupsArgument],
+  options: { regex, "if-exists": flag({ about: "ignore groups that do not exist" }) },
+  examples: [["moldau group delete -r 'console-.*' --dry-run", "list the groups to be deleted"]],
+  async run({ terminal, args, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const names = await groupNames(cluster, args, options);
     return carryOutDeletion(terminal, options, cluster, await planGroupDeletion(cluster, names));
-  });
-}
+  },
+});
 
 /** Suggests a name for each missing group, or passes over it with `--if-exists`. */
 export async function carryOutDeletion(
@@ -57,14 +59,24 @@ export async function carryOutDeletion(
   return carryOutWithUndo(terminal, options, cluster, { ...plan, changes });
 }
 
-/** `moldau group delete-offsets`. */
-export function runDeleteOffsets(
-  terminal: Terminal,
-  [group = "", ...texts]: readonly string[],
-  options: Options<typeof groupDeleteOffsets>,
-): Promise<ExitCode> {
-  const wanted = texts.map(parsePartitions);
-  return withCluster(terminal, options, async (cluster) => {
+export const groupDeleteOffsets = changeCommand({
+  name: "group delete-offsets",
+  about: "Delete committed offsets of topics that no member of the group reads",
+  args: [
+    groupArgument,
+    {
+      name: "<topic[:partition,…]...>",
+      about: "orders, or orders:0,1",
+      completes: "topics",
+    },
+  ],
+  options: {},
+  examples: [
+    ["moldau group delete-offsets billing old-orders", "for a topic the group no longer reads"],
+  ],
+  async run({ terminal, args: [group = "", ...texts], options, connect }): Promise<ExitCode> {
+    const wanted = texts.map(parsePartitions);
+    const cluster = await connect();
     const found = await readGroup(cluster, group);
     if (isShareGroup(found)) {
       const plan = await planShareOffsetDeletion(cluster, found, wholeTopics(found, wanted));
@@ -77,8 +89,8 @@ export function runDeleteOffsets(
     );
     const plan = await planOffsetDeletion(cluster, found, partitions);
     return carryOutWithUndo(terminal, options, cluster, plan);
-  });
-}
+  },
+});
 
 /** The named topics in which a share group has offsets. */
 function wholeTopics(

@@ -1,63 +1,85 @@
 import type { GroupMember } from "../../../client/admin/group-descriptions.ts";
-import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { GroupPartitionLag } from "../../../client/admin/lag.ts";
-import { failureText } from "../../../client/failures/failure-text.ts";
-import { shellWord } from "../../../core/shell-word.ts";
-import { tasksBySubtopology } from "../../../client/admin/streams-groups.ts";
-import type { TopicPartition } from "../../../core/topic-partition.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { groupDescribe } from "../../specs/group.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import { stateColor } from "../../resources/group-filter.ts";
-import { groupNames, groupsWithLag, totalLag, type GroupWithLag } from "../../resources/groups.ts";
-import { printItems, readByPeople, type Listing } from "../../output/listing.ts";
-import { countText } from "../../../core/quantity-text.ts";
-import { parsePartitions } from "../../parsing/name-patterns.ts";
-import type { GroupDescriptionItem, GroupPartition } from "../../shapes/group.ts";
-import { nestedListing } from "../../output/nested-listing.ts";
-import { type Column, renderTable } from "../../output/table.ts";
-import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
-import { programText } from "./program-text.ts";
-import { lagBound, lagNote } from "../../resources/group-lag.ts";
-import { isCsvFormat } from "../../parsing/choices.ts";
 import { assignmentText } from "../../../client/admin/names/assignment-text.ts";
+import { tasksBySubtopology } from "../../../client/admin/streams-groups.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { failureText } from "../../../client/failures/failure-text.ts";
+import { countText } from "../../../core/quantity-text.ts";
+import { shellWord } from "../../../core/shell-word.ts";
+import type { TopicPartition } from "../../../core/topic-partition.ts";
+import type { Options } from "../../command-line/command.ts";
+import { flag } from "../../command-line/option.ts";
+import type { ClusterCall } from "../../connection/with-cluster.ts";
+import { printItems, readByPeople, type Listing } from "../../output/listing.ts";
+import { nestedListing } from "../../output/nested-listing.ts";
+import { renderTable, type Column } from "../../output/table.ts";
+import { isCsvFormat } from "../../parsing/choices.ts";
+import { parsePartitions } from "../../parsing/name-patterns.ts";
+import { stateColor } from "../../resources/group-filter.ts";
+import { lagBound, lagNote } from "../../resources/group-lag.ts";
+import { groupNames, groupsWithLag, totalLag, type GroupWithLag } from "../../resources/groups.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { queryCommand } from "../query-command.ts";
+import { groupsArgument, regex, topicOption } from "./group-options.ts";
+import {
+  groupDescriptionShape,
+  type GroupDescriptionItem,
+  type GroupPartition,
+} from "./group-shape.ts";
+import { programText } from "./program-text.ts";
 
 type Member = GroupDescriptionItem["members"][number];
 type Subtopology = NonNullable<GroupDescriptionItem["subtopologies"]>[number];
 
+export const groupDescribe = queryCommand({
+  name: "group describe",
+  about: "Show state, members, committed offsets and lag of groups",
+  args: [groupsArgument],
+  options: {
+    regex,
+    members: flag({ about: "show members with their partitions instead of offsets" }),
+    state: flag({ about: "show only state, coordinator and assignor" }),
+    topic: topicOption,
+  },
+  examples: [
+    ["moldau group describe billing", "offsets and lag of each partition"],
+    ["moldau group describe billing --members", "members with their partitions"],
+    ["moldau group describe -r '.*' --state", "all groups, one per line"],
+  ],
+  shape: groupDescriptionShape,
+  run: (call): Promise<ExitCode> => printDescriptions(call, groupItems),
+});
+
 /** `moldau group describe`, and `moldau streams describe` with its own `describe`. */
-export function run(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof groupDescribe>,
-  describe: typeof groupItems = groupItems,
+export async function printDescriptions(
+  { terminal, args, options, connect }: ClusterCall<Options<typeof groupDescribe>>,
+  describe: typeof groupItems,
 ): Promise<ExitCode> {
   const wanted = options.topic.map(parsePartitions);
-  return withCluster(terminal, options, async (cluster) => {
-    const items = await describe(cluster, args, options, wanted);
-    if (options.state) {
-      await printItems(terminal, options, stateListing(items));
-    } else if (isCsvFormat(options.output)) {
-      await printCsv(terminal, options, items);
-    } else {
-      const listing = { ...stateListing(items), items };
-      await printItems(terminal, options, listing, (wide) =>
-        items
-          .map(
-            (item) =>
-              inWords(terminal, item, options.members, wide) +
-              failuresText(terminal, item) +
-              programText(terminal, item.program, wide),
-          )
-          .join("\n"),
-      );
-    }
-    if (readByPeople(terminal, options)) await write(terminal.stderr, lagNote(items));
-    for (const warning of items.flatMap(offsetsBeyondEnd))
-      await write(terminal.stderr, `warning: ${warning}\n`);
-    return ExitCode.ok;
-  });
+  const cluster = await connect();
+  const items = await describe(cluster, args, options, wanted);
+  if (options.state) {
+    await printItems(terminal, options, stateListing(items));
+  } else if (isCsvFormat(options.output)) {
+    await printCsv(terminal, options, items);
+  } else {
+    const listing = { ...stateListing(items), items };
+    await printItems(terminal, options, listing, (wide) =>
+      items
+        .map(
+          (item) =>
+            inWords(terminal, item, options.members, wide) +
+            failuresText(terminal, item) +
+            programText(terminal, item.program, wide),
+        )
+        .join("\n"),
+    );
+  }
+  if (readByPeople(terminal, options)) await write(terminal.stderr, lagNote(items));
+  for (const warning of items.flatMap(offsetsBeyondEnd))
+    await write(terminal.stderr, `warning: ${warning}\n`);
+  return ExitCode.ok;
 }
 
 /** Such a partition has no lag, so nothing else shows that the group will miss records. */
@@ -147,20 +169,20 @@ function stateListing(items: readonly GroupDescriptionItem[]): Listing<GroupDesc
     id: ({ group }) => group,
     empty: "",
     columns: [
-      { title: "group", of: ({ group }) => group },
+      { field: "group" },
       ...groupFacts,
       { title: "members", of: ({ members }) => members.length, right: true },
-      { title: "lag", of: ({ lag }) => lag, right: true },
+      { field: "lag", right: true },
     ],
   };
 }
 
 const groupFacts: readonly Column<GroupDescriptionItem>[] = [
-  { title: "type", of: ({ type }) => type },
-  { title: "state", of: ({ state }) => state, color: ({ state }) => stateColor(state) },
-  { title: "assignor", of: ({ assignor }) => assignor },
-  { title: "coordinator", of: ({ coordinator }) => coordinator },
-  { title: "coordinatorId", of: ({ coordinatorId }) => coordinatorId, programsOnly: true },
+  { field: "type" },
+  { field: "state", color: ({ state }) => stateColor(state) },
+  { field: "assignor" },
+  { field: "coordinator" },
+  { field: "coordinatorId", programsOnly: true },
 ];
 
 /** Prints one row per partition, or per member with `--members`. */
@@ -222,13 +244,12 @@ function failuresText(terminal: Terminal, { group, partitions }: GroupDescriptio
 }
 
 const nameColumns: readonly Column<GroupPartition>[] = [
-  { title: "topic", of: ({ topic }) => topic, shrinks: true },
-  { title: "partition", of: ({ partition }) => partition, right: true },
+  { field: "topic", shrinks: true },
+  { field: "partition", right: true },
 ];
 
 const lagColumn: Column<GroupPartition> = {
-  title: "lag",
-  of: ({ lag }) => lag,
+  field: "lag",
   color: ({ lag, isDeadLetterTopic }) =>
     (lag ?? 0) > 0 && !isDeadLetterTopic ? "yellow" : undefined,
   right: true,
@@ -236,12 +257,12 @@ const lagColumn: Column<GroupPartition> = {
 
 const partitionColumns: readonly Column<GroupPartition>[] = [
   ...nameColumns,
-  { title: "committed", of: ({ committed }) => committed, right: true },
-  { title: "end", of: ({ end }) => end, right: true },
+  { field: "committed", right: true },
+  { field: "end", right: true },
   lagColumn,
-  { title: "client", field: "clientId", of: ({ clientId }) => clientId, shrinks: true },
-  { title: "host", of: ({ host }) => host },
-  { title: "member", field: "memberId", of: ({ memberId }) => memberId, wide: true },
+  { field: "clientId", title: "client", shrinks: true },
+  { field: "host" },
+  { field: "memberId", title: "member", wide: true },
 ];
 
 /** Members of a share group read the same partitions, so a partition has several. */
@@ -252,7 +273,7 @@ function sharedColumns({ members }: GroupDescriptionItem): readonly Column<Group
     );
   return [
     ...nameColumns,
-    { title: "start", field: "committed", of: ({ committed }) => committed, right: true },
+    { field: "committed", title: "start", right: true },
     lagColumn,
     { title: "members", of: (one) => readers(one).length, right: true },
     { title: "clients", of: (one) => clientsText(readers(one)), shrinks: true },
@@ -264,9 +285,9 @@ function clientsText(members: readonly Member[]): string {
 }
 
 const memberColumns: readonly Column<Member>[] = [
-  { title: "client", field: "clientId", of: ({ clientId }) => clientId },
-  { title: "host", of: ({ host }) => host },
-  { title: "instance", field: "instanceId", of: ({ instanceId }) => instanceId },
+  { field: "clientId", title: "client" },
+  { field: "host" },
+  { field: "instanceId", title: "instance" },
   { title: "partitions", of: ({ assignment }) => assignment.length, right: true },
   {
     title: "reads",
@@ -274,16 +295,16 @@ const memberColumns: readonly Column<Member>[] = [
     of: ({ assignment }) => assignmentText(assignment),
     shrinks: true,
   },
-  { title: "member", field: "memberId", of: ({ memberId }) => memberId, wide: true },
+  { field: "memberId", title: "member", wide: true },
 ];
 
 const subtopologyColumns: readonly Column<Subtopology>[] = [
-  { title: "subtopology", field: "subtopologyId", of: ({ subtopologyId }) => subtopologyId },
+  { field: "subtopologyId", title: "subtopology" },
   { title: "reads", field: "sources", of: ({ sources }) => sources.join(" "), shrinks: true },
   { title: "writes", field: "sinks", of: ({ sinks }) => sinks.join(" "), shrinks: true },
   { title: "state", field: "changelogs", of: (one) => one.changelogs.join(" "), shrinks: true },
-  { title: "tasks", field: "active", of: ({ active }) => active, right: true },
-  { title: "standby", of: ({ standby }) => standby, right: true },
+  { field: "active", title: "tasks", right: true },
+  { field: "standby", right: true },
 ];
 
 /** The topology of a streams group, below its partitions or members. */

@@ -1,3 +1,4 @@
+import { checkReaders } from "../../../changes/groups/dead-letters.ts";
 import {
   listDeadLetters,
   type DeadLetterCause,
@@ -9,32 +10,84 @@ import { errorText, failureText } from "../../../client/failures/failure-text.ts
 import { countText, durationText } from "../../../core/quantity-text.ts";
 import { shellWord } from "../../../core/shell-word.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
+import { text } from "../../command-line/option.ts";
 import { printItems, readByPeople } from "../../output/listing.ts";
+import { field, nullable, optional, shape, type ItemOf } from "../../output/shape.ts";
 import { renderTable, type Column } from "../../output/table.ts";
 import { messageLines } from "../../resources/dead-letters.ts";
 import { namingMissingGroup } from "../../resources/groups.ts";
 import { partitionNumbersOf } from "../../resources/topics.ts";
-import type { FailureRow } from "../../shapes/group.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { groupFailures } from "../../specs/group.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { drawProgress, progressBar } from "../../terminal/progress.ts";
-import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { paintFor, write } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
-import { checkReaders } from "../../../changes/groups/dead-letters.ts";
+import { queryCommand } from "../query-command.ts";
+import { groupArgument } from "./group-options.ts";
+import { errorMessage, errorName, heldBy } from "./group-shape.ts";
 
-/** `moldau group failures`. */
-export function run(
-  terminal: Terminal,
-  [group]: readonly string[],
-  options: Options<typeof groupFailures>,
-): Promise<ExitCode> {
-  const { topic } = options;
-  if (group === undefined && topic === undefined)
-    throw usageProblem("name a group, or a dead letter topic with --topic");
-  return withCluster(terminal, options, async (cluster) => {
+const failureShape = shape(
+  "Failure",
+  "a record that fails now, or the dead letters with one cause",
+  {
+    kind: field.choice(
+      ["failing", "dead-letters"],
+      "failing is a record that the group still retries",
+    ),
+    cause: nullable(field.text("id for --cause; null for a failing record")),
+    group: nullable(field.text("the group or connector; null if the letters name none")),
+    name: errorName,
+    message: errorMessage,
+    record: nullable(
+      field.text("the failing record, or that of the newest letter, such as orders-0@17"),
+    ),
+    firstAt: field.integer(
+      "time of the first failure or the oldest letter, in milliseconds since 1970",
+    ),
+    attempts: optional(field.integer("how often the failing record has failed")),
+    heldBy: optional(nullable(heldBy)),
+    lastAt: optional(field.integer("time of the newest letter")),
+    dead: optional(field.integer("letters that are neither queued nor discarded")),
+    queued: optional(
+      nullable(field.integer("letters that wait to run again; null without a group")),
+    ),
+    shortened: optional(
+      field.integer("dead letters that lack their record or origin, and cannot run again"),
+    ),
+    writer: optional(field.text("moldau, broker, connect, kafka-streams or spring")),
+    letter: optional(field.text("position of the newest letter in the dead letter topic")),
+    example: optional(field.text("whole message of the newest letter's error")),
+  },
+);
+
+type FailureRow = ItemOf<typeof failureShape>;
+
+export const groupFailures = queryCommand({
+  name: "group failures",
+  about: "Show the records that a group fails on, and its dead letters by cause",
+  details:
+    "A cause is the name of an error and its message without numbers, ids and quoted strings. With --topic the " +
+    "command also reads the letters of share groups, stream programs, Kafka Connect, Kafka Streams and Spring.",
+  args: [{ ...groupArgument, name: "[group]" }],
+  options: {
+    topic: text({
+      short: "t",
+      takes: "topic",
+      about: "read this dead letter topic",
+      completes: "topics",
+    }),
+  },
+  examples: [
+    ["moldau group failures billing", "errors and dead letters by cause"],
+    ["moldau group failures billing -o wide", "with the whole message of an example"],
+    ["moldau group failures --topic jobs-dead", "the letters of all writers of a topic"],
+  ],
+  shape: failureShape,
+  async run({ terminal, args: [group], options, connect }): Promise<ExitCode> {
+    const { topic } = options;
+    if (group === undefined && topic === undefined)
+      throw usageProblem("name a group, or a dead letter topic with --topic");
+    const cluster = await connect();
     if (topic !== undefined) await partitionNumbersOf(cluster, topic);
     const onProgress = (share: number): void =>
       drawProgress(terminal, `${progressBar(share)}  reading dead letters`);
@@ -67,8 +120,8 @@ export function run(
     if (readByPeople(terminal, options))
       await write(terminal.stderr, `${advice(list, group, topic)}\n`);
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 function differingMessages({ id, messages, dead }: DeadLetterCause): string {
   return messages.length < 2
@@ -123,28 +176,28 @@ function columnsOf(group: string | undefined, nowMs: number): readonly Column<Fa
     wide: field === "firstAt",
   });
   return [
-    { title: "kind", of: ({ kind }) => kind, programsOnly: true },
-    { title: "cause", of: ({ cause }) => cause },
-    { title: "group", of: (row) => row.group, wide: group !== undefined },
-    { title: "dead", of: ({ dead }) => dead, right: true },
-    { title: "queued", of: ({ queued }) => queued, right: true, wide: group === undefined },
-    { title: "shortened", of: ({ shortened }) => shortened, right: true, wide: true },
+    { field: "kind", programsOnly: true },
+    { field: "cause" },
+    { field: "group", wide: group !== undefined },
+    { field: "dead", right: true },
+    { field: "queued", right: true, wide: group === undefined },
+    { field: "shortened", right: true, wide: true },
     time("first", "firstAt"),
     time("last", "lastAt"),
-    { title: "record", of: ({ record }) => record },
+    { field: "record" },
     {
       title: "error",
       of: ({ name, message }) => errorText({ name, message: message ?? undefined }),
       peopleOnly: true,
       shrinks: true,
     },
-    { title: "name", of: ({ name }) => name, programsOnly: true },
-    { title: "message", of: ({ message }) => message, programsOnly: true },
-    { title: "attempts", of: ({ attempts }) => attempts, programsOnly: true },
-    { title: "heldBy", of: ({ heldBy }) => heldBy, programsOnly: true },
-    { title: "writer", of: ({ writer }) => writer, wide: true },
-    { title: "letter", of: ({ letter }) => letter, wide: true },
-    { title: "example", of: ({ example }) => example, wide: true },
+    { field: "name", programsOnly: true },
+    { field: "message", programsOnly: true },
+    { field: "attempts", programsOnly: true },
+    { field: "heldBy", programsOnly: true },
+    { field: "writer", wide: true },
+    { field: "letter", wide: true },
+    { field: "example", wide: true },
   ];
 }
 

@@ -1,65 +1,106 @@
 import { listGroups, type ListGroupsOptions } from "../../../client/admin/groups.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { groupList } from "../../specs/group.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import { groupFilter, healthColor, stateColor } from "../../resources/group-filter.ts";
-import { outputFormat, printItems, readByPeople, type Listing } from "../../output/listing.ts";
-import { matching, noMatch } from "../../parsing/name-patterns.ts";
-import type { GroupRow } from "../../shapes/group.ts";
-import { write, type Terminal } from "../../terminal/terminal.ts";
-import { totalLag } from "../../resources/groups.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import type { ListedGroup } from "../../resources/stream-programs.ts";
-import { lagBound, lagNote, lagsOf, type CountedLag } from "../../resources/group-lag.ts";
+import type { Options } from "../../command-line/command.ts";
+import { text } from "../../command-line/option.ts";
+import type { ClusterCall } from "../../connection/with-cluster.ts";
+import { outputFormat, printItems, readByPeople, type Listing } from "../../output/listing.ts";
+import { field, nullable, optional, shape, type ItemOf } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
+import { GROUP_STATES, GROUP_TYPES } from "../../parsing/choices.ts";
+import { matching, noMatch } from "../../parsing/name-patterns.ts";
+import { groupFilter, healthColor, stateColor } from "../../resources/group-filter.ts";
+import { lagBound, lagNote, lagsOf, type CountedLag } from "../../resources/group-lag.ts";
+import { totalLag } from "../../resources/groups.ts";
+import type { ListedGroup } from "../../resources/stream-programs.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { write } from "../../terminal/terminal.ts";
+import { queryCommand } from "../query-command.ts";
+import { lagIsUpperBound } from "./group-shape.ts";
+import { streamHealth } from "./program-fields.ts";
+
+const groupShape = shape("Group", "one group of moldau group list", {
+  group: field.text("name of the group"),
+  type: field.text("Classic, Consumer, Share or Streams"),
+  state: field.text("Stable, Empty, …"),
+  protocolType: field.text("consumer for groups of consumers"),
+  members: nullable(field.integer("null in a plain table")),
+  lag: nullable(field.integer("uncommitted records of all partitions")),
+  lagIsUpperBound,
+  health: optional(streamHealth),
+});
+
+type GroupRow = ItemOf<typeof groupShape>;
+
+export const groupList = queryCommand({
+  name: "group list",
+  about: "List the groups with type and state; -o wide adds members and lag",
+  args: [
+    {
+      name: "[pattern...]",
+      about: "regular expressions that match whole names",
+      completes: "groups",
+    },
+  ],
+  options: {
+    state: text({
+      takes: "state,…",
+      about: "only groups in these states",
+      completes: GROUP_STATES,
+    }),
+    type: text({ takes: "type,…", about: "only groups of these types", completes: GROUP_TYPES }),
+  },
+  examples: [
+    ["moldau group list", "all groups"],
+    ["moldau group list -o wide", "with members and lag"],
+    ["moldau group list --state empty -o id", "names of groups without members"],
+  ],
+  shape: groupShape,
+  run: (call): Promise<ExitCode> => printGroups(call),
+});
 
 /** `moldau group list`, and `moldau streams list` with its own `list`. */
-export function run(
-  terminal: Terminal,
-  patterns: readonly string[],
-  options: Options<typeof groupList>,
+export async function printGroups(
+  { terminal, args: patterns, options, connect }: ClusterCall<Options<typeof groupList>>,
   list?: (cluster: Cluster, filter: ListGroupsOptions) => Promise<readonly ListedGroup[]>,
 ): Promise<ExitCode> {
   const filter = groupFilter(options);
   // Members and lag need requests for each group, which takes long with thousands of groups.
   const format = outputFormat(terminal, options);
   const withDetails = options.template !== undefined || (format !== "table" && format !== "id");
-  return withCluster(terminal, options, async (cluster) => {
-    const listed = matching<ListedGroup>(
-      await (list ?? listGroups)(cluster, filter),
-      patterns,
-      ({ group }) => group,
-    );
-    const details = new Map<string, CountedLag>();
-    if (withDetails) {
-      const selectors = listed.map(({ group, type }) => ({ group, type }));
-      for (const { name, value } of await lagsOf(cluster, selectors)) {
-        if (value !== undefined) details.set(name, value);
-      }
+  const cluster = await connect();
+  const listed = matching<ListedGroup>(
+    await (list ?? listGroups)(cluster, filter),
+    patterns,
+    ({ group }) => group,
+  );
+  const details = new Map<string, CountedLag>();
+  if (withDetails) {
+    const selectors = listed.map(({ group, type }) => ({ group, type }));
+    for (const { name, value } of await lagsOf(cluster, selectors)) {
+      if (value !== undefined) details.set(name, value);
     }
-    const rows = listed.map(({ group, type, state, protocolType, health }): GroupRow => {
-      const found = details.get(group);
-      const members = found?.description?.members.length ?? null;
-      return {
-        group,
-        type,
-        state,
-        protocolType,
-        members,
-        lag: found === undefined ? null : totalLag(found.partitions),
-        ...lagBound(found?.partitions ?? []),
-        ...(health && { health }),
-      };
-    });
-    await printItems(
-      terminal,
-      options,
-      groupListing(rows, patterns, list !== undefined || isNarrowed(options)),
-    );
-    if (readByPeople(terminal, options)) await write(terminal.stderr, lagNote(rows));
-    return ExitCode.ok;
+  }
+  const rows = listed.map(({ group, type, state, protocolType, health }): GroupRow => {
+    const found = details.get(group);
+    const members = found?.description?.members.length ?? null;
+    return {
+      group,
+      type,
+      state,
+      protocolType,
+      members,
+      lag: found === undefined ? null : totalLag(found.partitions),
+      ...lagBound(found?.partitions ?? []),
+      ...(health && { health }),
+    };
   });
+  await printItems(
+    terminal,
+    options,
+    groupListing(rows, patterns, list !== undefined || isNarrowed(options)),
+  );
+  if (readByPeople(terminal, options)) await write(terminal.stderr, lagNote(rows));
+  return ExitCode.ok;
 }
 
 function isNarrowed(options: Options<typeof groupList>): boolean {
@@ -91,23 +132,16 @@ function groupListing(
         ? noMatch("group", patterns)
         : "There are no groups yet. The first member creates one: moldau consume orders -g billing",
     columns: [
-      { title: "group", of: ({ group }) => group, shrinks: true },
-      { title: "type", of: ({ type }) => type },
+      { field: "group", shrinks: true },
+      { field: "type" },
       {
-        title: "state",
-        of: ({ state }) => state,
+        field: "state",
         color: ({ state, health }) => (health === undefined ? stateColor(state) : undefined),
       },
+      { field: "protocolType", title: "protocol", wide: true },
+      { field: "members", right: true, wide: true },
       {
-        title: "protocol",
-        field: "protocolType",
-        of: ({ protocolType }) => protocolType,
-        wide: true,
-      },
-      { title: "members", of: ({ members }) => members, right: true, wide: true },
-      {
-        title: "lag",
-        of: ({ lag }) => lag,
+        field: "lag",
         color: ({ lag }) => ((lag ?? 0) > 0 ? "yellow" : undefined),
         right: true,
         wide: true,

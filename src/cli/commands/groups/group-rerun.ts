@@ -1,4 +1,10 @@
 import {
+  letterChange,
+  letterWarnings,
+  planLetterAction,
+} from "../../../changes/groups/dead-letters.ts";
+import { applySingle } from "../../../changes/single-change.ts";
+import {
   actOnDeadLetters,
   type LetterAction,
   type RerunCounts,
@@ -9,13 +15,12 @@ import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { isKafkaError } from "../../../client/errors.ts";
 import { countText } from "../../../core/quantity-text.ts";
 import { shellWord } from "../../../core/shell-word.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
+import type { Options } from "../../command-line/command.ts";
+import { flag, givenOf, text } from "../../command-line/option.ts";
+import type { ClusterCall } from "../../connection/with-cluster.ts";
 import { parseCauseId, parseRecordPosition } from "../../parsing/dead-letter-choice.ts";
 import { messageLines } from "../../resources/dead-letters.ts";
 import { namingMissingGroup } from "../../resources/groups.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { groupRerun } from "../../specs/group.ts";
-import { givenOf } from "../../specs/option.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { drawProgress, progressReporter } from "../../terminal/progress.ts";
@@ -23,12 +28,8 @@ import { withStop } from "../../terminal/stop-signal.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { confirmPlan, reportOutcomes } from "../change-plan.ts";
-import {
-  letterChange,
-  letterWarnings,
-  planLetterAction,
-} from "../../../changes/groups/dead-letters.ts";
-import { applySingle } from "../../../changes/single-change.ts";
+import { groupArgument } from "./group-options.ts";
+import { changeCommand } from "../change-command.ts";
 
 type CommandOptions = Options<typeof groupRerun>;
 
@@ -43,51 +44,71 @@ interface Run extends LetterAction {
 const NO_LETTERS: RerunCounts = { letters: 0, shortened: 0, tooLarge: 0 };
 const DONE = { rerun: "queued", discard: "discarded" } as const;
 
-/** `moldau group rerun`. */
-export function runRerun(
-  terminal: Terminal,
-  [group = ""]: readonly string[],
-  options: CommandOptions,
-): Promise<ExitCode> {
-  return runAction(terminal, { action: "rerun", group }, options);
-}
+const letterOptions = {
+  cause: text({ takes: "id", about: "the letters with this cause, from group failures" }),
+  record: text({ takes: "topic-partition@offset", about: "the letter of this record" }),
+  all: flag({ about: "all dead letters of the group" }),
+  topic: text({
+    short: "t",
+    takes: "topic",
+    about: "only in this dead letter topic, if the group has several",
+    completes: "topics",
+  }),
+};
 
-/** `moldau group discard`. */
-export function runDiscard(
-  terminal: Terminal,
-  [group = ""]: readonly string[],
-  options: CommandOptions,
-): Promise<ExitCode> {
-  return runAction(terminal, { action: "discard", group }, options);
-}
+export const groupRerun = changeCommand({
+  name: "group rerun",
+  about: "Run dead letters again, in the group that failed and in no other",
+  details:
+    "The letters are queued in the group's dead letter topic, and its members run them. You can interrupt and " +
+    "repeat the command: no letter is queued twice.",
+  args: [groupArgument],
+  options: letterOptions,
+  examples: [
+    ["moldau group rerun billing --cause 3f2a91c0", "the letters with one cause"],
+    ["moldau group rerun billing --record orders-0@17", "the letter of one record"],
+    ["moldau group rerun billing --all --dry-run", "count the letters"],
+  ],
+  run: (given): Promise<ExitCode> => runAction(given, "rerun"),
+});
 
-function runAction(
-  terminal: Terminal,
-  what: LetterAction,
-  options: CommandOptions,
+export const groupDiscard = changeCommand({
+  name: "group discard",
+  about: "Take dead letters off the list of a group, so that they cannot run again",
+  details:
+    "The letters stay in the dead letter topic until retention deletes them. Queued letters still run.",
+  args: [groupArgument],
+  options: letterOptions,
+  examples: [["moldau group discard billing --cause 3f2a91c0", "the letters with one cause"]],
+  run: (given): Promise<ExitCode> => runAction(given, "discard"),
+});
+
+async function runAction(
+  { terminal, args: [group = ""], options, connect }: ClusterCall<CommandOptions>,
+  action: LetterAction["action"],
 ): Promise<ExitCode> {
+  const what = { action, group };
   const choice = choiceOf(what.group, options);
-  return withCluster(terminal, options, async (cluster) => {
-    const run = { ...what, terminal, options, cluster, counts: NO_LETTERS };
-    const act = (given: RerunOptions): Promise<RerunResult> =>
-      given.dryRun === true
-        ? call(run, given)
-        : withStop((signal) => call(run, { ...given, signal }));
-    // A rerun destroys nothing, so it does not read the topic twice.
-    if (what.action === "rerun" && !options["dry-run"]) return await apply(run, () => act(choice));
-    const plan = await planLetterAction(cluster, what, choice, act);
-    const { messages, letters } = plan.counted;
-    if (plan.question !== undefined && (options["dry-run"] || !options.yes))
-      await write(
-        terminal.stderr,
-        `The chosen letters have these messages:\n${messageLines(messages, letters)}`,
-      );
-    const early = await confirmPlan(terminal, options, plan);
-    if (early !== undefined) return early;
-    return letters === 0
-      ? reportOutcomes(terminal, options, plan, [])
-      : apply(run, () => applySingle(plan));
-  });
+  const cluster = await connect();
+  const run = { ...what, terminal, options, cluster, counts: NO_LETTERS };
+  const act = (given: RerunOptions): Promise<RerunResult> =>
+    given.dryRun === true
+      ? call(run, given)
+      : withStop((signal) => call(run, { ...given, signal }));
+  // A rerun destroys nothing, so it does not read the topic twice.
+  if (what.action === "rerun" && !options["dry-run"]) return await apply(run, () => act(choice));
+  const plan = await planLetterAction(cluster, what, choice, act);
+  const { messages, letters } = plan.counted;
+  if (plan.question !== undefined && (options["dry-run"] || !options.yes))
+    await write(
+      terminal.stderr,
+      `The chosen letters have these messages:\n${messageLines(messages, letters)}`,
+    );
+  const early = await confirmPlan(terminal, options, plan);
+  if (early !== undefined) return early;
+  return letters === 0
+    ? reportOutcomes(terminal, options, plan, [])
+    : apply(run, () => applySingle(plan));
 }
 
 function choiceOf(group: string, options: CommandOptions): RerunOptions {

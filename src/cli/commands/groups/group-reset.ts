@@ -1,43 +1,78 @@
-import { describeGroups } from "../../../client/admin/describe-groups.ts";
-import type { Cluster } from "../../../client/cluster/cluster.ts";
-import type { TopicPartition } from "../../../core/topic-partition.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { ChangeOptions } from "../../specs/common.ts";
-import type { groupReset, groupSeek } from "../../specs/group.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import { readInput } from "../../files/read-file.ts";
-import { countText } from "../../../core/quantity-text.ts";
-import { noOffsets, offsetsCsv, parseOffsetsCsv } from "../../files/offsets-csv.ts";
-import { mayWriteTo, writeText } from "../../files/write-file.ts";
+import { internalTopicsOfGroup } from "../../../changes/groups/internal-topics.ts";
 import type {
   OffsetMove,
   OffsetTarget,
   WantedOffset,
 } from "../../../changes/groups/offset-moves.ts";
-import { missingGroup, refuseOtherTypes } from "../../resources/groups.ts";
-import { parsePosition } from "../../parsing/log-position.ts";
-import { Problem, usageProblem } from "../../terminal/problem.ts";
-import { renderTable } from "../../output/table.ts";
-import { paintFor, type Paint, type Terminal } from "../../terminal/terminal.ts";
-import { partitionsOf } from "../../resources/topics.ts";
-import { carryOutWithUndo } from "../undo.ts";
-import type { Change, Plan } from "../../../changes/plan.ts";
-import { readGroup } from "../../../changes/groups/read-groups.ts";
 import { planOffsetReset } from "../../../changes/groups/offset-reset.ts";
-import { internalTopicsOfGroup } from "../../../changes/groups/internal-topics.ts";
+import { readGroup } from "../../../changes/groups/read-groups.ts";
+import type { Change, Plan } from "../../../changes/plan.ts";
+import { describeGroups } from "../../../client/admin/describe-groups.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { countText } from "../../../core/quantity-text.ts";
+import type { TopicPartition } from "../../../core/topic-partition.ts";
+import type { Options } from "../../command-line/command.ts";
+import type { ChangeOptions } from "../../command-line/common-options.ts";
+import { text, whole } from "../../command-line/option.ts";
+import { noOffsets, offsetsCsv, parseOffsetsCsv } from "../../files/offsets-csv.ts";
+import { readInput } from "../../files/read-file.ts";
+import { mayWriteTo, writeText } from "../../files/write-file.ts";
+import { renderTable } from "../../output/table.ts";
+import { parsePosition } from "../../parsing/log-position.ts";
+import { missingGroup, refuseOtherTypes } from "../../resources/groups.ts";
+import { partitionsOf } from "../../resources/topics.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { Problem, usageProblem } from "../../terminal/problem.ts";
+import { paintFor, type Paint, type Terminal } from "../../terminal/terminal.ts";
+import { changeCommand } from "../change-command.ts";
+import { carryOutWithUndo } from "../undo.ts";
+import { groupArgument, topicOption } from "./group-options.ts";
 
-/** `moldau group reset`. */
-export function runReset(
-  terminal: Terminal,
-  [group = ""]: readonly string[],
-  options: Options<typeof groupReset>,
-): Promise<ExitCode> {
-  const target = targetOf(options, terminal.platform.clock.nowMs());
-  return withCluster(terminal, options, (cluster) =>
-    resetGroup(terminal, options, cluster, group, target),
-  );
-}
+export const groupReset = changeCommand({
+  name: "group reset",
+  about: "Move the committed offsets of a group, for all its topics or some",
+  details:
+    "The group must have no members. The new offsets are shown first; an offset outside of the log becomes its " +
+    "start or its end. The group's dead letter topic moves only if you name it.",
+  args: [groupArgument],
+  options: {
+    to: text({
+      takes: "position",
+      about:
+        "earliest, latest, current, an offset, -10 (ten before the end), a time such as 2026-01-31T12:00, or 15m (ago)",
+      completes: ["earliest", "latest", "current"],
+    }),
+    shift: whole({
+      takes: "count",
+      min: -Number.MAX_SAFE_INTEGER,
+      about: "move by this many records; negative is back",
+    }),
+    "from-file": text({
+      takes: "file",
+      about: "offsets from a file of topic,partition,offset lines, as --to-file writes them",
+      completes: "files",
+    }),
+    "to-file": text({
+      takes: "file",
+      about: "write the new offsets to a file, for --from-file",
+      completes: "files",
+    }),
+    topic: topicOption,
+  },
+  examples: [
+    ["moldau group reset billing --to earliest --dry-run", "show the new offsets"],
+    ["moldau group reset billing --to 2026-01-31T12:00 -t orders", "to a time, for one topic"],
+    [
+      "moldau group reset billing --shift -100 -t orders:0,1",
+      "a hundred records back, for two partitions",
+    ],
+  ],
+  async run({ terminal, args: [group = ""], options, connect }): Promise<ExitCode> {
+    const target = targetOf(options, terminal.platform.clock.nowMs());
+    const cluster = await connect();
+    return resetGroup(terminal, options, cluster, group, target);
+  },
+});
 
 /** With `type` it also deletes the internal topics. */
 export async function resetGroup(
@@ -77,24 +112,32 @@ export function wantedIn(text: string, file: string, group: string): WantedOffse
   }));
 }
 
-/** `moldau group seek`. */
-export function runSeek(
-  terminal: Terminal,
-  [group = "", ...texts]: readonly string[],
-  options: Options<typeof groupSeek>,
-): Promise<ExitCode> {
-  const nowMs = terminal.platform.clock.nowMs();
-  const seeks = texts.map((text) => {
-    const match = /^(.+:[\d,-]+)=(.+)$/.exec(text);
-    if (match === null) {
-      throw usageProblem(
-        `"${text}" has no position`,
-        "write topic:partition=position, such as orders:0=120",
-      );
-    }
-    return { partitions: match[1] ?? "", target: parseTarget(match[2] ?? "", nowMs) };
-  });
-  return withCluster(terminal, options, async (cluster) => {
+export const groupSeek = changeCommand({
+  name: "group seek",
+  about: "Set the committed offsets of single partitions",
+  args: [
+    groupArgument,
+    {
+      name: "<topic:partition=position...>",
+      about: "orders:0=120, orders:1=latest; positions as for group reset --to",
+      completes: "topics",
+    },
+  ],
+  options: {},
+  examples: [["moldau group seek billing orders:0=120 orders:1=earliest", "two partitions"]],
+  async run({ terminal, args: [group = "", ...texts], options, connect }): Promise<ExitCode> {
+    const nowMs = terminal.platform.clock.nowMs();
+    const seeks = texts.map((text) => {
+      const match = /^(.+:[\d,-]+)=(.+)$/.exec(text);
+      if (match === null) {
+        throw usageProblem(
+          `"${text}" has no position`,
+          "write topic:partition=position, such as orders:0=120",
+        );
+      }
+      return { partitions: match[1] ?? "", target: parseTarget(match[2] ?? "", nowMs) };
+    });
+    const cluster = await connect();
     const wanted: WantedOffset[] = [];
     for (const { partitions, target } of seeks) {
       for (const of of await partitionsOf(cluster, [partitions])) wanted.push({ ...of, target });
@@ -102,8 +145,8 @@ export function runSeek(
     const found = await readGroup(cluster, group);
     const plan = await planOffsetReset(cluster, [{ group: found, wanted }], { action: "seek" });
     return carryOutReset(terminal, options, cluster, plan, { group });
-  });
-}
+  },
+});
 
 /** `undefined` with `--from-file`. */
 export function targetOf(
@@ -206,12 +249,12 @@ function movesTable(terminal: Terminal, moves: readonly OffsetMove[], wide: bool
     {
       items: moves,
       columns: [
-        { title: "topic", of: ({ topic }) => topic, shrinks: true },
-        { title: "partition", of: ({ partition }) => partition, right: true },
-        { title: "committed", of: ({ committed }) => committed, right: true },
+        { field: "topic", shrinks: true },
+        { field: "partition", right: true },
+        { field: "committed", right: true },
         { title: "new", of: ({ offset }) => offset, color: colorOf, right: true },
         { title: "change", of: changeText, color: colorOf, right: true },
-        { title: "end", of: ({ end }) => end, right: true },
+        { field: "end", right: true },
         { title: "lag after", of: ({ end, offset }) => end - offset, right: true },
       ],
     },

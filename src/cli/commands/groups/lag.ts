@@ -1,20 +1,17 @@
+import { RecordCounter } from "../../../client/admin/counting/record-counter.ts";
 import { listGroups, type GroupListing } from "../../../client/admin/groups.ts";
 import type { GroupLag, GroupPartitionLag } from "../../../client/admin/lag.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { countText } from "../../../core/quantity-text.ts";
 import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
 import { sleep } from "../../../platform/waiting.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { lag } from "../../specs/tools.ts";
+import { choice, duration, flag } from "../../command-line/option.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import { stateColor } from "../../resources/group-filter.ts";
 import { printItems, readByPeople, type Listing } from "../../output/listing.ts";
-import { countText } from "../../../core/quantity-text.ts";
-import { matching } from "../../parsing/name-patterns.ts";
-import { missingGroup, totalLag } from "../../resources/groups.ts";
-import type { LagRow } from "../../shapes/group.ts";
+import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import { renderTable, type Column } from "../../output/table.ts";
-import { withStop } from "../../terminal/stop-signal.ts";
+import { matching } from "../../parsing/name-patterns.ts";
+import { stateColor } from "../../resources/group-filter.ts";
 import {
   lagBound,
   lagNote,
@@ -22,9 +19,13 @@ import {
   type CountedLag,
   type CountedPartitionLag,
 } from "../../resources/group-lag.ts";
-import { RecordCounter } from "../../../client/admin/counting/record-counter.ts";
-import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { missingGroup, totalLag } from "../../resources/groups.ts";
 import { escapeMessage } from "../../terminal/control-characters.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { withStop } from "../../terminal/stop-signal.ts";
+import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { queryCommand } from "../query-command.ts";
+import { lagIsUpperBound } from "./group-shape.ts";
 
 const DEFAULT_EVERY_MS = 2_000;
 /** Lines below the table, including an empty one. */
@@ -32,41 +33,80 @@ const FOOTER_LINES = 3;
 
 type By = "group" | "topic" | "partition";
 
-/** `moldau lag`: prints once in a pipe, and keeps updating on a terminal. */
-export async function run(
-  terminal: Terminal,
-  patterns: readonly string[],
-  options: Options<typeof lag>,
-): Promise<ExitCode> {
-  const by = options.by ?? "topic";
-  const everyMs = options.every ?? DEFAULT_EVERY_MS;
-  const isLive = readByPeople(terminal, options) && terminal.stdout.isTTY === true;
-  const watches = options.watch || (isLive && !options.once);
-  const screen = watches && isLive ? new Screen(terminal) : undefined;
-  const show = async (cluster: Cluster, stop: AbortSignal): Promise<ExitCode> => {
-    const watch = new LagWatch(cluster, patterns, by, options.behind);
-    for (;;) {
-      const rows = await watch.sample();
-      if (rows.length === 0 && patterns.length > 0 && !watches && watch.groupCount === 0) {
-        throw await missingGroup(cluster, patterns[0] ?? "");
+const lagShape = shape("Lag", "the lag of one group, topic or partition", {
+  at: field.integer("time in milliseconds since 1970"),
+  group: field.text("name of the group"),
+  state: field.text("Stable, Empty, …"),
+  topic: nullable(field.text("null with --by group")),
+  partition: nullable(field.integer("only with --by partition")),
+  members: nullable(field.integer("number of members that read it")),
+  committed: nullable(field.integer("committed offset, with --by partition")),
+  end: nullable(field.integer("end of the log, with --by partition")),
+  lag: nullable(field.integer("uncommitted records; null if unknown")),
+  lagIsUpperBound,
+  rate: nullable(field.integer("change of the lag in records per second; null the first time")),
+});
+
+type LagRow = ItemOf<typeof lagShape>;
+
+export const lag = queryCommand({
+  name: "lag",
+  about: "Show the lag of groups; on a terminal, keep it up to date",
+  args: [
+    {
+      name: "[group...]",
+      about: "regular expressions that match whole names (default: all groups)",
+      completes: "groups",
+    },
+  ],
+  options: {
+    every: duration({ takes: "duration", about: "time between updates (default: 2s)" }),
+    once: flag({ about: "print once (default in a pipe)" }),
+    watch: flag({ about: "keep printing, also in a pipe" }),
+    by: choice({
+      takes: "what",
+      of: ["group", "topic", "partition"],
+      about: "one row per group, topic (default) or partition",
+    }),
+    behind: flag({ about: "only rows with lag" }),
+  },
+  examples: [
+    ["moldau lag", "all groups, live"],
+    ["moldau lag billing --by partition", "each partition of one group"],
+    ["moldau lag --once -o json", "once, for programs"],
+  ],
+  shape: lagShape,
+  async run({ terminal, args: patterns, options }): Promise<ExitCode> {
+    const by = options.by ?? "topic";
+    const everyMs = options.every ?? DEFAULT_EVERY_MS;
+    const isLive = readByPeople(terminal, options) && terminal.stdout.isTTY === true;
+    const watches = options.watch || (isLive && !options.once);
+    const screen = watches && isLive ? new Screen(terminal) : undefined;
+    const show = async (cluster: Cluster, stop: AbortSignal): Promise<ExitCode> => {
+      const watch = new LagWatch(cluster, patterns, by, options.behind);
+      for (;;) {
+        const rows = await watch.sample();
+        if (rows.length === 0 && patterns.length > 0 && !watches && watch.groupCount === 0) {
+          throw await missingGroup(cluster, patterns[0] ?? "");
+        }
+        if (screen === undefined) {
+          await printItems(terminal, options, listingOf(rows, by));
+          if (readByPeople(terminal, options)) await write(terminal.stderr, lagNote(rows));
+        } else screen.show(frame(terminal, rows, by, everyMs), terminal);
+        if (!watches) return ExitCode.ok;
+        await sleep(terminal.platform.clock, everyMs, stop);
+        if (stop.aborted) return ExitCode.ok;
       }
-      if (screen === undefined) {
-        await printItems(terminal, options, listingOf(rows, by));
-        if (readByPeople(terminal, options)) await write(terminal.stderr, lagNote(rows));
-      } else screen.show(frame(terminal, rows, by, everyMs), terminal);
-      if (!watches) return ExitCode.ok;
-      await sleep(terminal.platform.clock, everyMs, stop);
-      if (stop.aborted) return ExitCode.ok;
+    };
+    try {
+      return await withStop((stop) =>
+        withCluster(terminal, options, (cluster) => show(cluster, stop)),
+      );
+    } finally {
+      screen?.close();
     }
-  };
-  try {
-    return await withStop((stop) =>
-      withCluster(terminal, options, (cluster) => show(cluster, stop)),
-    );
-  } finally {
-    screen?.close();
-  }
-}
+  },
+});
 
 /** Samples lags, and calculates how fast they change. */
 class LagWatch {
@@ -202,23 +242,21 @@ function listingOf(items: readonly LagRow[], by: By): Listing<LagRow> {
 
 function columnsFor(by: By): readonly Column<LagRow>[] {
   return [
-    { title: "at", of: ({ at }) => at, programsOnly: true },
-    { title: "group", of: ({ group }) => group, shrinks: true },
-    { title: "state", of: ({ state }) => state, color: ({ state }) => stateColor(state) },
+    { field: "at", programsOnly: true },
+    { field: "group", shrinks: true },
+    { field: "state", color: ({ state }) => stateColor(state) },
     ...(by === "group" ? [] : [topicColumn]),
     ...(by === "partition" ? partitionColumns : []),
-    { title: "members", of: ({ members }) => members, right: true },
+    { field: "members", right: true },
     {
-      title: "lag",
-      of: ({ lag }) => lag,
+      field: "lag",
       text: ({ lag }) => lag ?? "unknown",
       color: ({ lag }) => (lag === 0 ? "green" : "yellow"),
       right: true,
     },
     {
-      title: "per second",
       field: "rate",
-      of: ({ rate }) => rate,
+      title: "per second",
       text: ({ rate }) => (rate === null ? "" : rate > 0 ? `+${rate}` : String(rate)),
       color: ({ rate }) => ((rate ?? 0) > 0 ? "red" : (rate ?? 0) < 0 ? "green" : "dim"),
       right: true,
@@ -226,14 +264,14 @@ function columnsFor(by: By): readonly Column<LagRow>[] {
   ];
 }
 
-const topicColumn: Column<LagRow> = { title: "topic", of: ({ topic }) => topic, shrinks: true };
+const topicColumn: Column<LagRow> = { field: "topic", shrinks: true };
 const partitionColumns: readonly Column<LagRow>[] = [
-  { title: "partition", of: ({ partition }) => partition, right: true },
-  { title: "committed", of: ({ committed }) => committed, right: true },
-  { title: "end", of: ({ end }) => end, right: true },
+  { field: "partition", right: true },
+  { field: "committed", right: true },
+  { field: "end", right: true },
 ];
 
-/** The text of one update, cut to the height of the screen. */
+/** The text of one update, truncated to the height of the screen. */
 function frame(terminal: Terminal, rows: readonly LagRow[], by: By, everyMs: number): string {
   const { dim, bold } = paintFor(terminal, terminal.stdout);
   const rowsMax = Math.max(1, (terminal.stdout.rows ?? Infinity) - FOOTER_LINES - 1);

@@ -6,7 +6,7 @@ import type {
 } from "../../../client/admin/stream-programs/program-types.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
 import { renderTable, type Column } from "../../output/table.ts";
-import type { GroupDescriptionItem } from "../../shapes/group.ts";
+import type { GroupDescriptionItem } from "./group-shape.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import {
   formatStreamTime,
@@ -42,27 +42,27 @@ const figureColumns: readonly FigureColumn[] = [
 
 const stepColumns: readonly Column<Program["steps"][number]>[] = [
   { title: "step", of: ({ id }) => id, shrinks: true },
-  { title: "kind", of: ({ kind }) => kind },
+  { field: "kind" },
   { title: "name", of: ({ name, topic }) => name ?? topic, shrinks: true },
   { title: "after", of: ({ inputs }) => inputs.join(" "), shrinks: true },
   ...figureColumns,
-  { title: "detail", of: ({ detail }) => detail, wide: true },
+  { field: "detail", wide: true },
 ];
 
 const instanceColumns: readonly Column<Instance>[] = [
   { title: "client", of: ({ clientId }) => clientId, shrinks: true },
-  { title: "phase", of: ({ phase }) => phase },
+  { field: "phase" },
   ...["active", "restoring", "standby"].map((title): Column<Instance> => ({
     title,
     of: ({ tasks }) => tasks?.filter(({ role }) => role === title).length,
     right: true,
   })),
   ...figureColumns,
-  { title: "endpoint", of: ({ endpoint }) => endpoint, wide: true },
+  { field: "endpoint", wide: true },
 ];
 
 const timeColumns: readonly Column<StreamTask>[] = [
-  { title: "stage", of: ({ stage }) => stage, shrinks: true },
+  { field: "stage", shrinks: true },
   { title: "slowest task", of: ({ partition }) => partition, right: true },
   { title: "stream time", of: ({ streamTime }) => formatStreamTime(streamTime) },
   {

@@ -1,20 +1,17 @@
-import { withCluster } from "../../connection/with-cluster.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { streamsDelete } from "../../specs/streams.ts";
+import { planProgramDeletion } from "../../../changes/stream-programs/program-deletion.ts";
+import { refuseOtherTypes } from "../../resources/groups.ts";
 import { programsAmong, streamsNames } from "../../resources/stream-programs.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOutDeletion } from "./group-delete.ts";
-import { refuseOtherTypes } from "../../resources/groups.ts";
-import { planProgramDeletion } from "../../../changes/stream-programs/program-deletion.ts";
+import { carryOutDeletion, groupDelete } from "./group-delete.ts";
+import { changeCommand } from "../change-command.ts";
 
-/** `moldau streams delete`. */
-export function runDelete(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof streamsDelete>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+export const streamsDelete = changeCommand({
+  ...groupDelete,
+  name: "streams delete",
+  about: "Delete groups of stopped stream programs, with offsets and internal topics",
+  examples: [["moldau streams delete word-count --dry-run", "show what is deleted"]],
+  async run({ terminal, args, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const names = await streamsNames(cluster, args, options);
     const programs = await programsAmong(cluster, names);
     const others = names.filter((name) => !programs.has(name));
@@ -24,5 +21,5 @@ export function runDelete(
       "Streams",
     );
     return carryOutDeletion(terminal, options, cluster, plan);
-  });
-}
+  },
+});

@@ -1,18 +1,29 @@
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { groupDescribe } from "../../specs/group.ts";
+import type { Options } from "../../command-line/command.ts";
+import { groupDescribe, itemOf, printDescriptions } from "./group-describe.ts";
 import { groupsWithLag, refuseOtherTypes } from "../../resources/groups.ts";
 import type { parsePartitions } from "../../parsing/name-patterns.ts";
-import type { GroupDescriptionItem } from "../../shapes/group.ts";
+import type { GroupDescriptionItem } from "./group-shape.ts";
 import {
   describeFound,
   groupOfProgram,
 } from "../../../client/admin/stream-programs/describe-program.ts";
 import { programsAmong, streamsNames, WITHOUT_GROUP } from "../../resources/stream-programs.ts";
-import { itemOf } from "./group-describe.ts";
+import { queryCommand } from "../query-command.ts";
+
+export const streamsDescribe = queryCommand({
+  ...groupDescribe,
+  name: "streams describe",
+  about: "Show state, topology, tasks, committed offsets and lag of stream programs",
+  examples: [
+    ["moldau streams describe word-count", "offsets, lag and subtopologies"],
+    ["moldau streams describe word-count --members", "members with their partitions"],
+  ],
+  run: (call) => printDescriptions(call, streamsItems),
+});
 
 /** Streams groups, and programs of `moldau/streams`. */
-export async function streamsItems(
+async function streamsItems(
   cluster: Cluster,
   args: readonly string[],
   options: Options<typeof groupDescribe>,

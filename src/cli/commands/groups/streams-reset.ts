@@ -1,27 +1,43 @@
-import type { Cluster } from "../../../client/cluster/cluster.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { streamsReset } from "../../specs/streams.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { readInput } from "../../files/read-file.ts";
-import { noOffsets } from "../../files/offsets-csv.ts";
 import type { OffsetTarget } from "../../../changes/groups/offset-moves.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
-import { partitionsOf } from "../../resources/topics.ts";
-import type { FoundProgram } from "../../../client/admin/stream-programs/find-programs.ts";
-import { programsAmong } from "../../resources/stream-programs.ts";
-import { carryOutReset, resetGroup, targetOf, wantedIn } from "./group-reset.ts";
-import { usageProblem } from "../../terminal/problem.ts";
 import { planProgramReset } from "../../../changes/stream-programs/program-reset.ts";
+import type { FoundProgram } from "../../../client/admin/stream-programs/find-programs.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import type { Options } from "../../command-line/command.ts";
+import { texts } from "../../command-line/option.ts";
+import { noOffsets } from "../../files/offsets-csv.ts";
+import { readInput } from "../../files/read-file.ts";
+import { programsAmong } from "../../resources/stream-programs.ts";
+import { partitionsOf } from "../../resources/topics.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+import { carryOutReset, groupReset, resetGroup, targetOf, wantedIn } from "./group-reset.ts";
+import { changeCommand } from "../change-command.ts";
 
-/** `moldau streams reset`. */
-export function run(
-  terminal: Terminal,
-  [group = ""]: readonly string[],
-  options: Options<typeof streamsReset>,
-): Promise<ExitCode> {
-  const target = targetOf(options, terminal.platform.clock.nowMs());
-  return withCluster(terminal, options, async (cluster) => {
+export const streamsReset = changeCommand({
+  ...groupReset,
+  name: "streams reset",
+  options: {
+    step: texts({
+      takes: "name",
+      about: "rebuild only this step of a moldau/streams program and the steps that depend on it",
+    }),
+    ...groupReset.options,
+  },
+  about: "Move the committed offsets of a stream program, and delete its internal topics",
+  details:
+    "The program must be stopped. It starts without state: the topics that were created for it are deleted. " +
+    "moldau group reset keeps them. A program of moldau/streams reads its tables from the beginning, unless --topic " +
+    "names them. With --step, its other steps keep their state. The plan names each state that the remaining input " +
+    "cannot rebuild. If its reset is interrupted, it does not start until you have repeated the command.",
+  examples: [
+    ["moldau streams reset word-count --to earliest --dry-run", "show what is reset and deleted"],
+    ["moldau streams reset word-count --to current", "only delete the internal topics"],
+    ["moldau streams reset shop --step revenue --to earliest", "compute one total again"],
+  ],
+  async run({ terminal, args: [group = ""], options, connect }): Promise<ExitCode> {
+    const target = targetOf(options, terminal.platform.clock.nowMs());
+    const cluster = await connect();
     const program = (await programsAmong(cluster, [group])).get(group);
     if (program === undefined && options.step.length > 0)
       throw usageProblem(
@@ -31,8 +47,8 @@ export function run(
     return program === undefined
       ? resetGroup(terminal, options, cluster, group, target, "Streams")
       : moveProgram(terminal, options, cluster, program, target);
-  });
-}
+  },
+});
 
 /** Resets a program of `moldau/streams`. */
 async function moveProgram(

@@ -1,44 +1,66 @@
 import { basename, resolve } from "node:path";
 import { messageOf, MoldauError } from "../../../core/errors.ts";
+import { bytesText, countText } from "../../../core/quantity-text.ts";
 import type { Disk } from "../../../platform/disk.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { logDump } from "../../specs/node.ts";
+import { command } from "../../command-line/command.ts";
+import { choice, flag, whole } from "../../command-line/option.ts";
 import type { BatchEntry, DumpOptions, Entry, RecordEntry } from "../../dump/entry.ts";
 import { entriesOf, kindOfFile } from "../../dump/files.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
 import { stringifyJson } from "../../output/listing.ts";
-import { bytesText, countText } from "../../../core/quantity-text.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
 import { printProblem, Problem } from "../../terminal/problem.ts";
 import { paintFor, write, type Paint, type Terminal } from "../../terminal/terminal.ts";
 
-/** `moldau log dump`: prints the entries of files, in words or as ndjson. */
-export async function run(
-  terminal: Terminal,
-  paths: readonly string[],
-  options: Options<typeof logDump>,
-): Promise<ExitCode> {
-  const asked = options.output;
-  const inWords = (asked ?? (terminal.stdout.isTTY === true ? "table" : "ndjson")) === "table";
-  const dump = {
-    withRecords: options.records,
-    fromOffset: options.from ?? 0,
-  };
-  const count = options.count ?? Infinity;
-  const files = paths.flatMap((path) => filesAt(terminal.platform.disk, resolve(path)));
-  let failed = 0;
-  for (const [index, file] of files.entries()) {
-    if (inWords && index > 0) await write(terminal.stdout, "\n");
-    try {
-      await dumpFile(terminal, file, dump, count, inWords);
-    } catch (thrown) {
-      if (!(thrown instanceof MoldauError) && !(thrown instanceof SyntaxError)) throw thrown;
-      failed++;
-      printProblem(terminal, new Problem("MLD4001", `${file}: ${messageOf(thrown)}`), !inWords);
+/** Prints the entries of files, in words or as ndjson. */
+export const logDump = command({
+  name: "log dump",
+  about: "Show the contents of files in a data folder: segments, indexes, snapshots, checkpoints",
+  args: [{ name: "<path...>", about: "files, or folders of partitions", completes: "files" }],
+  options: {
+    records: flag({ about: "include the records of each batch" }),
+    from: whole({ takes: "offset", min: 0, about: "skip batches before this offset" }),
+    count: whole({
+      short: "n",
+      takes: "count",
+      min: 1,
+      about: "stop after this many entries per file",
+    }),
+    output: choice({
+      short: "o",
+      takes: "format",
+      of: ["table", "ndjson"],
+      about: "table or ndjson (default: table; ndjson in a pipe)",
+      section: "output",
+    }),
+  },
+  examples: [
+    ["moldau log dump moldau-data/orders-0 --records", "all files of a partition"],
+    ["moldau log dump moldau-data/__cluster_metadata-0 -o ndjson", "the metadata log, for jq"],
+  ],
+  async run({ terminal, args: paths, options }): Promise<ExitCode> {
+    const asked = options.output;
+    const inWords = (asked ?? (terminal.stdout.isTTY === true ? "table" : "ndjson")) === "table";
+    const dump = {
+      withRecords: options.records,
+      fromOffset: options.from ?? 0,
+    };
+    const count = options.count ?? Infinity;
+    const files = paths.flatMap((path) => filesAt(terminal.platform.disk, resolve(path)));
+    let failed = 0;
+    for (const [index, file] of files.entries()) {
+      if (inWords && index > 0) await write(terminal.stdout, "\n");
+      try {
+        await dumpFile(terminal, file, dump, count, inWords);
+      } catch (thrown) {
+        if (!(thrown instanceof MoldauError) && !(thrown instanceof SyntaxError)) throw thrown;
+        failed++;
+        printProblem(terminal, new Problem("MLD4001", `${file}: ${messageOf(thrown)}`), !inWords);
+      }
     }
-  }
-  if (failed === 0) return ExitCode.ok;
-  return failed < files.length ? ExitCode.partial : ExitCode.failed;
-}
+    if (failed === 0) return ExitCode.ok;
+    return failed < files.length ? ExitCode.partial : ExitCode.failed;
+  },
+});
 
 /** The file at a path, or the files of a folder without its subfolders. */
 function filesAt(disk: Disk, path: string): string[] {

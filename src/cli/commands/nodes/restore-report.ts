@@ -9,13 +9,12 @@ import type { TopicImage } from "../../../metadata/image.ts";
 import type { RestoreDifference } from "../../../protocol/restore-difference.ts";
 import { partitionIdKey } from "../../../tiering/catalogue/remote-segment.ts";
 import { printListing, type OutputFormat } from "../../output/listing.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { restore } from "../../specs/node.ts";
 import { commandOf } from "../../start/banner.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
 import { escapeMessage } from "../../terminal/control-characters.ts";
 import { isProtected } from "../../../metadata/protection.ts";
 import { messagesOf } from "../../../changes/restore/consequences.ts";
+import type { StartOptions } from "../../start/start-options.ts";
 
 const PROGRESS_INTERVAL_MS = 5000;
 
@@ -69,11 +68,7 @@ export async function printPlan(
   if (!listsDifferences) return printTopics(terminal, format, plan);
   await printListing<RestoreDifference>(terminal, format, {
     items: differences,
-    columns: [
-      { title: "kind", of: (row) => row.kind },
-      { title: "subject", of: (row) => row.subject },
-      { title: "message", of: (row) => row.message },
-    ],
+    columns: [{ field: "kind" }, { field: "subject" }, { field: "message" }],
     id: (row) => row.subject,
     empty: "no differences",
   });
@@ -90,20 +85,10 @@ async function printTopics(
       a.topic < b.topic ? -1 : 1,
     ),
     columns: [
-      { title: "topic", of: (row) => row.topic },
-      { title: "up to", field: "upTo", of: (row) => row.upTo },
-      {
-        title: "tiered",
-        field: "tieredBytes",
-        of: (row) => row.tieredBytes,
-        text: (row) => bytesText(row.tieredBytes),
-      },
-      {
-        title: "download",
-        field: "downloadBytes",
-        of: (row) => row.downloadBytes,
-        text: (row) => bytesText(row.downloadBytes),
-      },
+      { field: "topic" },
+      { field: "upTo", title: "up to" },
+      { field: "tieredBytes", title: "tiered", text: (row) => bytesText(row.tieredBytes) },
+      { field: "downloadBytes", title: "download", text: (row) => bytesText(row.downloadBytes) },
     ],
     id: (row) => row.topic,
     empty: "no topics",
@@ -131,7 +116,7 @@ export function progressPrinter({
 interface Invocation {
   readonly tier: string;
   readonly file: string | undefined;
-  readonly options: Options<typeof restore>;
+  readonly options: Pick<StartOptions, "data" | "set"> & { readonly "read-only": boolean };
   readonly hasOtherMachines: boolean;
 }
 
@@ -167,7 +152,7 @@ export function printOutcome(
   return write(terminal.stderr, `${lines.join("\n")}\n`);
 }
 
-function adviseOnSecurity(terminal: Terminal, options: Options<typeof restore>): string[] {
+function adviseOnSecurity(terminal: Terminal, options: Invocation["options"]): string[] {
   const data = options.data === undefined ? "" : ` --data ${shellWord(options.data)}`;
   const fact = "This cluster or its backup has TLS, logins or ACLs.";
   if (!options["read-only"])

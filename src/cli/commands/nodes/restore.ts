@@ -6,6 +6,8 @@ import { planRestore, type RestorePlan } from "../../../backup/restore/restore-p
 import { reviewRestore } from "../../../backup/restore/restore-review.ts";
 import { restore, type RestoreOptions } from "../../../backup/restore/restore.ts";
 import { directoryInUse, type RestoreNode } from "../../../backup/restore/restored-node.ts";
+import { readTopicVersions } from "../../../backup/restore/topic-versions.ts";
+import { clusterConsequences } from "../../../changes/restore/cluster-restore.ts";
 import type { BrokerConfig } from "../../../config/broker-config.ts";
 import { logDirsOf } from "../../../config/config-checks.ts";
 import { isWholeCluster, otherControllerAddresses } from "../../../config/listeners.ts";
@@ -15,20 +17,19 @@ import { brokersIn, newCluster, recordCluster } from "../../../host/cluster/clus
 import type { ObjectStore } from "../../../platform/object-store.ts";
 import type { Platform } from "../../../platform/platform.ts";
 import { readMetaProperties } from "../../../storage/directories/meta-properties.ts";
+import { command, type Options } from "../../command-line/command.ts";
+import { flag, text, whole } from "../../command-line/option.ts";
 import { loggerFor } from "../../connection/with-cluster.ts";
 import { outputFormat } from "../../output/listing.ts";
 import { readPastTime } from "../../parsing/past-time.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { restore as restoreCommand } from "../../specs/node.ts";
 import { readNodeConfiguration } from "../../start/node-configuration.ts";
+import { BROKERS_MAX } from "../../start/start-options.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { canAsk, confirm } from "../../terminal/prompt.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { quorumOf } from "./format.ts";
+import { format, quorumOf } from "./format.ts";
 import { printOutcome, printPlan, printWait, progressPrinter } from "./restore-report.ts";
-import { readTopicVersions } from "../../../backup/restore/topic-versions.ts";
-import { clusterConsequences } from "../../../changes/restore/cluster-restore.ts";
 
 /** The newest points that a restore prints beside its own. A dry run prints all. */
 const LISTED_POINTS = 3;
@@ -37,73 +38,106 @@ type RestoreFlags = Options<typeof restoreCommand>;
 
 type ConfigReader = (data?: string, own?: readonly string[]) => BrokerConfig;
 
-/** `moldau restore`. */
-export async function run(
-  terminal: Terminal,
-  [tier = "", file]: readonly string[],
-  options: RestoreFlags,
-): Promise<ExitCode> {
-  const { platform } = terminal;
-  const { brokers = 1, "read-only": isReadOnly, "skip-damaged": skipsDamaged } = options;
-  const point = wantedPoint(options, terminal);
-  const load = (data = options.data, own: readonly string[] = []) =>
-    readNodeConfiguration(terminal, file, { tier, set: [...options.set, ...own] }, data);
-  const configOf: ConfigReader = (data, own) => load(data, own).loaded.config;
-  const { loaded, environment } = load();
-  const { config } = loaded;
-  const brokerIds = brokerIdsOf(config, options);
-  const quorum = ownQuorum(config, options);
-  const view = { format: outputFormat(terminal, options), listsDifferences: options.differences };
-  const store = openBucket(platform, config, isReadOnly);
-  const reader = { store, clock: platform.clock };
-  const count = async (plan: RestorePlan) =>
-    clusterConsequences(isReadOnly ? [] : await readTopicVersions(reader, plan));
-  try {
-    if (options["dry-run"]) {
-      const plan = await planRestore(store, point);
-      const brokerCount =
-        brokerIds === "same" ? plan.image.brokers.size : (brokerIds?.length ?? brokers);
-      const review = await reviewRestore(reader, plan, { point, isReadOnly, brokerCount });
-      await printPlan(terminal, view, plan, [...(await count(plan)), ...review.differences]);
-      const missing = plan.missingPacks[0] ?? plan.missingKeys[0];
-      if (missing !== undefined && !skipsDamaged) throw damagedPack(store.url, missing);
+export const restoreCommand = command({
+  name: "restore",
+  about: "Make the data folders of a new cluster from the backup in a bucket",
+  args: [
+    { name: "<bucket>", about: "the --tier of the old cluster", completes: "files" },
+    { name: "[file]", about: "the server.properties of the new node", completes: "files" },
+  ],
+  options: {
+    data: format.options.data,
+    brokers: whole({
+      takes: "count",
+      min: 1,
+      max: BROKERS_MAX,
+      about: "restore this many brokers on this machine",
+    }),
+    "broker-ids": text({
+      takes: "id,…",
+      about: "all brokers on several machines (default: as before)",
+    }),
+    standalone: flag({ about: "make this controller the first voter of a dynamic quorum" }),
+    point: text({ takes: "name", about: "a recovery point (default: the newest complete one)" }),
+    at: text({
+      takes: "time",
+      about: "restore the state at 2026-01-31T12:00Z, or 2h (ago)",
+    }),
+    "read-only": flag({ about: "make a copy that never changes the bucket" }),
+    differences: flag({ about: "list what differs after the restore, instead of the topics" }),
+    "skip-damaged": flag({ about: "give up the records of damaged or missing objects" }),
+    set: format.options.set,
+    "dry-run": flag({ about: "show up to which time each topic would be restored" }),
+    yes: flag({ short: "y", about: "do not ask for confirmation on a terminal" }),
+    output: format.options.output,
+  },
+  examples: [
+    ["moldau restore s3://logs/shop --dry-run", "see what would be restored"],
+    ["moldau restore s3://logs/shop --brokers 3", "a cluster on this machine"],
+  ],
+  async run({ terminal, args: [tier = "", file], options }): Promise<ExitCode> {
+    const { platform } = terminal;
+    const { brokers = 1, "read-only": isReadOnly, "skip-damaged": skipsDamaged } = options;
+    const point = wantedPoint(options, terminal);
+    const load = (data = options.data, own: readonly string[] = []) =>
+      readNodeConfiguration(terminal, file, { tier, set: [...options.set, ...own] }, data);
+    const configOf: ConfigReader = (data, own) => load(data, own).loaded.config;
+    const { loaded, environment } = load();
+    const { config } = loaded;
+    const brokerIds = brokerIdsOf(config, options);
+    const quorum = ownQuorum(config, options);
+    const view = { format: outputFormat(terminal, options), listsDifferences: options.differences };
+    const store = openBucket(platform, config, isReadOnly);
+    const reader = { store, clock: platform.clock };
+    const count = async (plan: RestorePlan) =>
+      clusterConsequences(isReadOnly ? [] : await readTopicVersions(reader, plan));
+    try {
+      if (options["dry-run"]) {
+        const plan = await planRestore(store, point);
+        const brokerCount =
+          brokerIds === "same" ? plan.image.brokers.size : (brokerIds?.length ?? brokers);
+        const review = await reviewRestore(reader, plan, { point, isReadOnly, brokerCount });
+        await printPlan(terminal, view, plan, [...(await count(plan)), ...review.differences]);
+        const missing = plan.missingPacks[0] ?? plan.missingKeys[0];
+        if (missing !== undefined && !skipsDamaged) throw damagedPack(store.url, missing);
+        return ExitCode.ok;
+      }
+      const restored = await restore({
+        ...(brokers === 1
+          ? { nodes: [{ platform, config, quorum }] }
+          : localCluster(platform, brokers, configOf)),
+        platform,
+        logger: loggerFor(terminal, {}),
+        store,
+        brokerIds,
+        point,
+        isReadOnly,
+        skipsDamaged,
+        configuredClusterId: environment.clusterId,
+        onWait: (waitMs) => printWait(terminal, waitMs),
+        onPlan: async ({ plan, takesOver, differences, isLate }) => {
+          const points = plan.points.filter(
+            (kept, index) => index < LISTED_POINTS || kept === plan.point,
+          );
+          const counted = isLate ? [] : await count(plan);
+          await printPlan(terminal, view, { ...plan, points }, [...counted, ...differences]);
+          if (takesOver && !options.yes && canAsk(terminal))
+            await confirmTakeover(terminal, store.url);
+        },
+        onProgress: progressPrinter(terminal),
+      });
+      await printOutcome(terminal, restored, {
+        tier,
+        file,
+        options,
+        hasOtherMachines: brokerIds !== undefined,
+      });
       return ExitCode.ok;
+    } finally {
+      store.close();
     }
-    const restored = await restore({
-      ...(brokers === 1
-        ? { nodes: [{ platform, config, quorum }] }
-        : localCluster(platform, brokers, configOf)),
-      platform,
-      logger: loggerFor(terminal, {}),
-      store,
-      brokerIds,
-      point,
-      isReadOnly,
-      skipsDamaged,
-      configuredClusterId: environment.clusterId,
-      onWait: (waitMs) => printWait(terminal, waitMs),
-      onPlan: async ({ plan, takesOver, differences, isLate }) => {
-        const points = plan.points.filter(
-          (kept, index) => index < LISTED_POINTS || kept === plan.point,
-        );
-        const counted = isLate ? [] : await count(plan);
-        await printPlan(terminal, view, { ...plan, points }, [...counted, ...differences]);
-        if (takesOver && !options.yes && canAsk(terminal))
-          await confirmTakeover(terminal, store.url);
-      },
-      onProgress: progressPrinter(terminal),
-    });
-    await printOutcome(terminal, restored, {
-      tier,
-      file,
-      options,
-      hasOtherMachines: brokerIds !== undefined,
-    });
-    return ExitCode.ok;
-  } finally {
-    store.close();
-  }
-}
+  },
+});
 
 function wantedPoint({ point, at }: RestoreFlags, terminal: Terminal): WantedPoint | undefined {
   if (at === undefined) return point;

@@ -26,14 +26,23 @@ import { parseAddresses, VOTERS } from "../../secure/node-settings.ts";
 import { plannedChanges } from "../../secure/planned-changes.ts";
 import { SecureFolder } from "../../secure/secure-folder.ts";
 import { DEFAULT_PORT } from "../../secure/settings-text.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import { PORT_MAX } from "../../specs/common.ts";
-import type { secure } from "../../specs/node.ts";
+import { PORT_MAX } from "../../command-line/common-options.ts";
 import { commandOf } from "../../start/banner.ts";
 import { reportDryRun } from "../../terminal/dry-run.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+
+/** The options of `moldau secure` that apply to several machines. */
+interface MachineOptions {
+  readonly nodes: string | undefined;
+  readonly port: number | undefined;
+  readonly rename: readonly string[];
+  readonly controller: boolean;
+  readonly "cluster-id": string | undefined;
+  readonly "change-address": boolean;
+  readonly "dry-run": boolean;
+}
 
 interface Run {
   readonly terminal: Terminal;
@@ -47,7 +56,7 @@ export async function secureMachines(
   terminal: Terminal,
   folder: SecureFolder,
   users: readonly string[],
-  options: Options<typeof secure>,
+  options: MachineOptions,
 ): Promise<ExitCode> {
   if (folder.exists) {
     const shown = SecureFolder.shown(folder.path);
@@ -73,7 +82,7 @@ export async function secureMachines(
 function readWanted(
   folder: SecureFolder,
   known: readonly string[],
-  options: Options<typeof secure>,
+  options: MachineOptions,
 ): WantedMachines {
   const { nodes, port, rename, controller, "cluster-id": clusterId } = options;
   if (rename.length > 0 && nodes !== undefined)

@@ -1,11 +1,12 @@
 import { existsSync } from "node:fs";
-import { isIPv6 } from "node:net";
 import { hostname } from "node:os";
+import { isIPv6 } from "node:net";
 import { EVERY_INTERFACE } from "../../../config/listeners.ts";
 import { shellWord } from "../../../core/shell-word.ts";
 import { addressText } from "../../../wire/address.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { secure } from "../../specs/node.ts";
+import { command, type Options } from "../../command-line/command.ts";
+import { dryRunOption, PORT_MAX } from "../../command-line/common-options.ts";
+import { flag, text, texts, whole } from "../../command-line/option.ts";
 import { planAddressChange, planRenewal, type AddressChange } from "../../secure/address-change.ts";
 import { renewAuthority, renewNode } from "../../secure/authority.ts";
 import {
@@ -18,16 +19,16 @@ import {
 } from "../../secure/client-files.ts";
 import { saveEdit } from "../../secure/edited-file.ts";
 import { machinesIn } from "../../secure/machine-folders.ts";
+import { originalOf, updatePaths } from "../../secure/moved-folder.ts";
+import { plannedChanges } from "../../secure/planned-changes.ts";
 import { SecureFolder } from "../../secure/secure-folder.ts";
 import { DEFAULT_PORT, settingsText } from "../../secure/settings-text.ts";
-import { DATA_FOLDER } from "../../start/node-configuration.ts";
 import { commandOf } from "../../start/banner.ts";
+import { DATA_FOLDER } from "../../start/node-configuration.ts";
+import { reportDryRun } from "../../terminal/dry-run.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
-import { plannedChanges } from "../../secure/planned-changes.ts";
-import { reportDryRun } from "../../terminal/dry-run.ts";
-import { originalOf, updatePaths } from "../../secure/moved-folder.ts";
 
 const RIGHTS = [
   ["producer topic:orders", "to write"],
@@ -35,38 +36,81 @@ const RIGHTS = [
   ["read topic:_schemas", "to use the schema registry"],
 ] as const;
 
-/** `moldau secure`: everything that TLS and logins need, for the nodes of one data folder. */
-export async function run(
-  terminal: Terminal,
-  users: readonly string[],
-  options: Options<typeof secure>,
-): Promise<ExitCode> {
-  const wrong = users.find((user) => !/^[\w.-]{1,100}$/.test(user));
-  if (wrong !== undefined) {
-    throw usageProblem(`"${wrong}" is not a user name`, "use letters, digits, dots and dashes");
-  }
-  const hasAddress = options.host.length + options.rename.length > 0 || options.port !== undefined;
-  if (options["change-address"] && !hasAddress)
-    throw usageProblem("--change-address needs --host or --port");
-  const folder = SecureFolder.of(options.data ?? DATA_FOLDER);
-  if (options.nodes !== undefined || machinesIn(folder).length > 0) {
-    if (options.host.length > 0) {
+export const secure = command({
+  name: "secure",
+  about: "Create a CA, certificates, users and client files; run it again to renew or change them",
+  args: [{ name: "[user...]", about: "more users besides admin" }],
+  options: {
+    data: text({
+      short: "d",
+      takes: "folder",
+      about: "data folder of the nodes (default: ./moldau-data)",
+      completes: "files",
+    }),
+    host: texts({
+      takes: "name",
+      about: "name of this machine for clients on others (default: only this machine)",
+    }),
+    nodes: text({
+      takes: "host,…",
+      about: "machines of a cluster: makes a folder for each new one, to be copied there",
+    }),
+    controller: flag({ about: "make the added machines controllers as well as brokers" }),
+    "cluster-id": text({
+      takes: "id",
+      about: "cluster id for the added machines, after a restore",
+    }),
+    "change-address": flag({
+      about: "in a later run, write --host and --port into the settings and client files",
+    }),
+    rename: texts({ takes: "old=new", about: "give a machine of --nodes a new name" }),
+    port: whole({
+      short: "p",
+      takes: "port",
+      min: 1,
+      max: PORT_MAX,
+      about: "port for clients (default: 9092)",
+    }),
+    ...dryRunOption,
+  },
+  examples: [
+    ["moldau secure --nodes one,two,three", "a cluster of three machines"],
+    ["moldau secure", "then moldau start runs with TLS and logins"],
+    ["moldau secure shop billing --host kafka.example.com", "two users, on other machines"],
+    [
+      "moldau secure --change-address --host new.example.com --port 9192",
+      "later: a new address for the node",
+    ],
+  ],
+  async run({ terminal, args: users, options }): Promise<ExitCode> {
+    const wrong = users.find((user) => !/^[\w.-]{1,100}$/.test(user));
+    if (wrong !== undefined) {
+      throw usageProblem(`"${wrong}" is not a user name`, "use letters, digits, dots and dashes");
+    }
+    const hasAddress =
+      options.host.length + options.rename.length > 0 || options.port !== undefined;
+    if (options["change-address"] && !hasAddress)
+      throw usageProblem("--change-address needs --host or --port");
+    const folder = SecureFolder.of(options.data ?? DATA_FOLDER);
+    if (options.nodes !== undefined || machinesIn(folder).length > 0) {
+      if (options.host.length > 0) {
+        throw usageProblem(
+          "--host is for one machine, --nodes for several",
+          "add a machine with --nodes NAME, or give one a new name with --rename OLD=NEW",
+        );
+      }
+      const { secureMachines } = await import("./secure-machines.ts");
+      return secureMachines(terminal, folder, users, options);
+    }
+    if (options.rename.length > 0 || options.controller || options["cluster-id"] !== undefined) {
       throw usageProblem(
-        "--host is for one machine, --nodes for several",
-        "add a machine with --nodes NAME, or give one a new name with --rename OLD=NEW",
+        "--rename, --controller and --cluster-id are for a folder that --nodes has made",
+        "give a single machine a new name with --change-address --host NAME",
       );
     }
-    const { secureMachines } = await import("./secure-machines.ts");
-    return secureMachines(terminal, folder, users, options);
-  }
-  if (options.rename.length > 0 || options.controller || options["cluster-id"] !== undefined) {
-    throw usageProblem(
-      "--rename, --controller and --cluster-id are for a folder that --nodes has made",
-      "give a single machine a new name with --change-address --host NAME",
-    );
-  }
-  return secureMachine(terminal, folder, users, options);
-}
+    return secureMachine(terminal, folder, users, options);
+  },
+});
 
 async function secureMachine(
   terminal: Terminal,

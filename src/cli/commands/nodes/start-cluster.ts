@@ -5,8 +5,6 @@ import type { BrokerSettingName } from "../../../config/settings/broker-settings
 import { addressText } from "../../../host/console/node-addresses.ts";
 import type { Logger } from "../../../logging/logger.ts";
 import type { ConsoleNodes } from "../../console/process/console-plan.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { start as startCommand } from "../../specs/start.ts";
 import { announce } from "../../start/announcement.ts";
 import { banner, type NodeFacts } from "../../start/banner.ts";
 import { openClusterFolder, type ClusterFolder } from "../../../host/cluster/cluster-folder.ts";
@@ -25,6 +23,7 @@ import { NodeProcess, type NodeProcessOptions } from "../../start/node-process.t
 import { openHttpServers } from "../../start/http-servers.ts";
 import { BROKERS_VARIABLE, NO_DECLARATION } from "../../start/start-declaration.ts";
 import { monitorAddress, monitorFlagOfNode } from "../../start/start-monitor.ts";
+import type { StartOptions } from "../../start/start-options.ts";
 
 const RACKS = 3;
 
@@ -54,7 +53,7 @@ export interface ClusterStart {
 /** `moldau start --brokers`: a cluster of processes on this machine, which start and stop together. */
 export async function startCluster(
   terminal: Terminal,
-  options: Options<typeof startCommand>,
+  options: StartOptions,
   start: ClusterStart,
 ): Promise<ExitCode> {
   const { platform } = terminal;
@@ -186,7 +185,7 @@ function refuseOwnSettings(config: BrokerConfig): void {
 
 function plansOf(
   terminal: Terminal,
-  options: Options<typeof startCommand>,
+  options: StartOptions,
   { folder, file }: ClusterStart,
   { clusterId, nodes }: ClusterFolder,
   { config, listeners }: { readonly config: BrokerConfig; readonly listeners: NodesListeners },

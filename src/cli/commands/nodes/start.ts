@@ -12,8 +12,6 @@ import type { Disk } from "../../../platform/disk.ts";
 import { saveCompiledCode } from "../../../platform/node/code-cache/save-code.ts";
 import { withoutSyncs } from "../../../platform/unsynced-disk.ts";
 import type { Logger } from "../../../logging/logger.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { dev, start } from "../../specs/start.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import {
   hasOwnAddress,
@@ -34,14 +32,35 @@ import { readStartDeclaration, withNeededRegistry } from "../../start/start-decl
 import { factsOf } from "../../start/node-facts.ts";
 import { logFormat, makeLogger } from "../../start/node-logger.ts";
 import { openHttpServers, type HttpServers } from "../../start/http-servers.ts";
+import { command } from "../../command-line/command.ts";
+import { startOptions, nodeOptions, type StartOptions } from "../../start/start-options.ts";
+import { flag } from "../../command-line/option.ts";
 
-export function run(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof start>,
-): Promise<ExitCode> {
-  return startAndServe(terminal, args[0], options, undefined);
-}
+export const start = command({
+  name: "start",
+  about: "Start a broker, with defaults or with a server.properties",
+  args: [
+    {
+      name: "[file]",
+      about: "a server.properties with any settings of Kafka",
+      completes: "files",
+    },
+  ],
+  options: startOptions,
+  examples: [
+    ["moldau start", "a broker at 127.0.0.1:9092"],
+    [
+      "moldau start --port 0 --ready-file ready.json",
+      "for tests: any free port, written to a file",
+    ],
+    ["moldau start --brokers 3", "a cluster on this machine, at ports 9092 to 9094"],
+    ["moldau start --tier s3://logs/shop", "topics larger than the disk, and a backup"],
+    ["moldau start server.properties --set num.partitions=6", "Kafka's configuration file"],
+  ],
+  run({ terminal, args, options }): Promise<ExitCode> {
+    return startAndServe(terminal, args[0], options, undefined);
+  },
+});
 
 function devFolderPrefix(): string {
   return join(tmpdir(), "moldau-dev-");
@@ -53,32 +72,41 @@ function platformOfNode({ platform }: Terminal, isDevelopment: boolean): Termina
   return { ...platform, disk: withoutSyncs(platform.disk, devFolderPrefix()) };
 }
 
-/** `moldau dev`: starts a broker with a temporary data folder. */
-export async function runDev(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof dev>,
-): Promise<ExitCode> {
-  const folder = fs.mkdtempSync(devFolderPrefix());
-  const remove = (): void => fs.rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
-  process.on("exit", remove);
-  const input = options["stop-with-stdin"] ? terminal.stdin : undefined;
-  try {
-    const set = withDevSettings(options.set, givenSettings(terminal, undefined));
-    const devOptions = { ...options, set, data: folder, development: true };
-    return await startAndServe(terminal, undefined, devOptions, folder, input);
-  } finally {
-    // An open input would keep the process alive after a failed start.
-    input?.destroy();
-    remove();
-    process.off("exit", remove);
-  }
-}
+export const dev = command({
+  name: "dev",
+  about: "Start a temporary broker; its data is deleted when it stops",
+  options: {
+    ...nodeOptions,
+    "stop-with-stdin": flag({
+      about: "stop when standard input closes, as when the test that started it is killed",
+    }),
+  },
+  examples: [
+    ["moldau dev --port 0", "a broker for experiments, at any free port"],
+    ["moldau dev --apply kafka.yaml", "a broker with the topics and schemas of a project"],
+  ],
+  async run({ terminal, options }): Promise<ExitCode> {
+    const folder = fs.mkdtempSync(devFolderPrefix());
+    const remove = (): void => fs.rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    process.on("exit", remove);
+    const input = options["stop-with-stdin"] ? terminal.stdin : undefined;
+    try {
+      const set = withDevSettings(options.set, givenSettings(terminal, undefined));
+      const devOptions = { ...options, set, data: folder, development: true };
+      return await startAndServe(terminal, undefined, devOptions, folder, input);
+    } finally {
+      // An open input would keep the process alive after a failed start.
+      input?.destroy();
+      remove();
+      process.off("exit", remove);
+    }
+  },
+});
 
 async function startAndServe(
   terminal: Terminal,
   file: string | undefined,
-  given: Options<typeof start>,
+  given: StartOptions,
   temporary: string | undefined,
   input?: Readable,
 ): Promise<ExitCode> {
@@ -141,7 +169,7 @@ async function prepareSecuredAddress(
   { platform }: Terminal,
   folder: SecureFolder | undefined,
   config: BrokerConfig,
-  { advertised }: Options<typeof start>,
+  { advertised }: StartOptions,
 ): Promise<readonly string[]> {
   if (folder === undefined) return [];
   const { prepareAddress } = await import("../../secure/start-address.ts");
@@ -149,7 +177,7 @@ async function prepareSecuredAddress(
 }
 
 /** `MOLDAU_SCHEMA_REGISTRY` stands for the flag, which the scripts of the image cannot pass. */
-function withRegistryOf({ env }: Terminal, options: Options<typeof start>): Options<typeof start> {
+function withRegistryOf({ env }: Terminal, options: StartOptions): StartOptions {
   const address =
     options["schema-registry"] ?? (env["MOLDAU_SCHEMA_REGISTRY"]?.trim() || undefined);
   return { ...options, "schema-registry": address };
@@ -158,7 +186,7 @@ function withRegistryOf({ env }: Terminal, options: Options<typeof start>): Opti
 /** The console and the schema registry of a single node. */
 function serversOf(
   terminal: Terminal,
-  options: Options<typeof start>,
+  options: StartOptions,
   { node, config, bootstrap: [first] }: HostedNode,
   logger: Logger,
 ): Promise<HttpServers> {
@@ -181,7 +209,7 @@ function serversOf(
 /** Says in all places that the node is ready. */
 function announceAll(
   terminal: Terminal,
-  options: Options<typeof start>,
+  options: StartOptions,
   facts: NodeFacts,
   logger: Logger,
 ): void {
@@ -202,7 +230,7 @@ function adminConfig(folder: SecureFolder): string {
 function clusterToStart(
   disk: Disk,
   config: BrokerConfig,
-  options: Options<typeof start>,
+  options: StartOptions,
 ): { readonly brokers: number; readonly folder: string } | undefined {
   const asked = options.brokers;
   const [folder = "", ...others] = logDirsOf(config);

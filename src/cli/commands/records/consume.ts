@@ -1,41 +1,47 @@
+import { resolvePositions, type LogPosition } from "../../../client/admin/log-positions.ts";
+import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
+import { findTopicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { ConsumeOptions } from "../../../client/consumer/consumer-options.ts";
 import { Consumer } from "../../../client/consumer/consumer.ts";
 import { KafkaError } from "../../../client/errors.ts";
 import { pushAll } from "../../../core/lists.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { ConnectionOptions } from "../../specs/common.ts";
-import { givenOf } from "../../specs/option.ts";
-import type { consume as consumeCommand, tail } from "../../specs/record.ts";
+import { topicPartitionName } from "../../../core/topic-partition.ts";
+import { command, alias, type Options } from "../../command-line/command.ts";
+import {
+  connectionOptions,
+  groupDryRunOption,
+  shownRegistry,
+  type ConnectionOptions,
+} from "../../command-line/common-options.ts";
+import { choice, flag, givenOf, text, texts } from "../../command-line/option.ts";
 import { hasRegistry } from "../../connection/settings.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import { parseNumbers, wholeName } from "../../parsing/name-patterns.ts";
-import { resolvePositions, type LogPosition } from "../../../client/admin/log-positions.ts";
+import { isCsvFormat, RECORD_FORMATS } from "../../parsing/choices.ts";
 import { parsePosition } from "../../parsing/log-position.ts";
-import { topicPartitionName } from "../../../core/topic-partition.ts";
-import { Problem, usageProblem } from "../../terminal/problem.ts";
+import { parseNumbers, wholeName } from "../../parsing/name-patterns.ts";
 import { fetchingOf } from "../../records/client-properties.ts";
 import { filterOf, grepOf, isFiltered } from "../../records/filter.ts";
+import { readerGone } from "../../records/pipe-reader.ts";
 import type { PrintableRecord } from "../../records/printable.ts";
 import { RecordReader, type Matches, type Prepare, type ReadLimits } from "../../records/reader.ts";
 import { makePrinter, type RecordPrinter } from "../../records/record-printer.ts";
-import { decoderOf, typesOf } from "../../records/types.ts";
 import type { SchemaDecoder } from "../../records/schema-decoder.ts";
-import { readerGone } from "../../records/pipe-reader.ts";
-import { withStop } from "../../terminal/stop-signal.ts";
-import { paintFor, write, writeUnescaped, type Terminal } from "../../terminal/terminal.ts";
+import { decoderOf, typesOf } from "../../records/types.ts";
 import {
   allTopicNames,
   matchingTopics,
   partitionNumbersOf,
   partitionsOf,
 } from "../../resources/topics.ts";
-import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
-import { findTopicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
-import { isCsvFormat } from "../../parsing/choices.ts";
+import { recordShape } from "../../records/record-json.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { Problem, usageProblem } from "../../terminal/problem.ts";
+import { withStop } from "../../terminal/stop-signal.ts";
+import { paintFor, write, writeUnescaped, type Terminal } from "../../terminal/terminal.ts";
+import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
 
-/** Output is written in pieces of this size. */
+/** Output is written in chunks of this size. */
 const WRITE_BYTES = 64 * 1024;
 /** Time between two commits of a group. */
 const COMMIT_INTERVAL_MS = 1_000;
@@ -79,32 +85,127 @@ export interface Reading {
   readonly prepare: Prepare | undefined;
 }
 
-/** `moldau consume`. */
-export async function run(
-  terminal: Terminal,
-  topics: readonly string[],
-  options: Options<typeof consumeCommand>,
-): Promise<ExitCode> {
-  const schemas = await schemaDecoderOf(terminal, options);
-  const reading = readingOf(terminal, topics, options, "earliest", schemas);
-  const printer = await printerOf(terminal, topics, options, schemas);
-  await consume(terminal, options, reading, printer);
-  return ExitCode.ok;
-}
+const recordOutput = {
+  output: choice({
+    short: "o",
+    takes: "format",
+    of: RECORD_FORMATS,
+    about:
+      "table, wide, json, ndjson, yaml, csv, spreadsheet, id or raw: values alone (default: table; ndjson in a pipe)",
+    section: "output",
+  }),
+  template: text({
+    short: "t",
+    takes: "text",
+    about: "such as '%p/%o %k: %v'; see: moldau help template",
+    section: "output",
+  }),
+  format: text({ short: "f", takes: "text", about: "kcat's name of --template", hidden: true }),
+  schema: flag({ about: "print the fields of a record, and exit", section: "output" }),
+};
 
-/** `moldau tail`: prints the last records of all partitions in the order of their timestamps, then new ones. */
-export async function runTail(
-  terminal: Terminal,
-  topics: readonly string[],
-  options: Options<typeof tail>,
-): Promise<ExitCode> {
-  const schemas = await schemaDecoderOf(terminal, options);
-  const reading = tailOf(terminal, topics, options, schemas);
-  const printer = await printerOf(terminal, topics, options, schemas);
-  const { from } = reading;
-  await consume(terminal, options, reading, printer, from.kind === "last" ? from.count : undefined);
-  return ExitCode.ok;
-}
+const decode = texts({
+  short: "d",
+  takes: "[key=|value=]type",
+  about:
+    "read keys or values as int8 … int64, uint8 … uint64, float32, float64 (big endian; int32le), hex, base64, json, uuid, " +
+    "or a pack string as kcat's -s",
+});
+
+const decodeAlias = texts({
+  short: "s",
+  takes: "[key=|value=]type",
+  about: "kcat's name of --decode",
+  hidden: true,
+});
+
+export const consumeCommand = command({
+  name: "consume",
+  about: "Read records, and wait for more",
+  args: [{ name: "<topic...>", about: "topics to read", completes: "topics" }],
+  options: {
+    from: text({ takes: "position", about: `${POSITIONS_HELP} (default: earliest)` }),
+    group: text({
+      short: "g",
+      takes: "group",
+      about: "read as a member of this group, which commits its offsets",
+      completes: "groups",
+    }),
+    regex: flag({ short: "r", about: "take topics as regular expressions" }),
+    ...readingOptions,
+    decode,
+    serdes: decodeAlias,
+    ...recordOutput,
+    ...connectionOptions,
+    ...shownRegistry,
+    ...groupDryRunOption,
+  },
+  examples: [
+    ["moldau consume orders -n 10", "the first ten"],
+    ["moldau consume orders --from -10 -e", "the last ten of each partition"],
+    ["moldau consume orders --from 15m --grep error", "records of the last 15 minutes with a word"],
+    ["moldau consume orders --from latest -g billing", "new records, as a member of a group"],
+    ["moldau consume orders -e -o raw > values.txt", "all values, one per line"],
+    ["moldau consume counts -d key=int64 -d value=json", "keys are numbers, values JSON"],
+  ],
+  shape: recordShape,
+  async run({ terminal, args: topics, options }): Promise<ExitCode> {
+    const schemas = await schemaDecoderOf(terminal, options);
+    const reading = readingOf(terminal, topics, options, "earliest", schemas);
+    const printer = await printerOf(terminal, topics, options, schemas);
+    await consume(terminal, options, reading, printer);
+    return ExitCode.ok;
+  },
+});
+
+export const recordConsume = alias("record consume", consumeCommand);
+
+/** Prints the last records of all partitions in the order of their timestamps, then new ones. */
+export const tail = command({
+  name: "tail",
+  about: "Watch the newest records of topics as they arrive",
+  args: [{ name: "<topic...>", about: "topics to watch", completes: "topics" }],
+  options: {
+    from: text({ takes: "position", about: `${POSITIONS_HELP} (default: -10)` }),
+    regex: flag({
+      short: "r",
+      about: "take topics as regular expressions; new topics are included",
+    }),
+    ...readingOptions,
+    count: {
+      ...readingOptions.count,
+      about:
+        "print this many of the newest records, then stop; with --from, --grep or --key-is the first ones",
+    },
+    decode,
+    serdes: decodeAlias,
+    ...recordOutput,
+    ...connectionOptions,
+    ...shownRegistry,
+  },
+  examples: [
+    ["moldau tail orders", "the last ten, then new ones"],
+    ["moldau tail orders -n 2", "the last two"],
+    ["moldau tail -r 'orders.*' payments --grep error", "records of several topics with a word"],
+  ],
+  shape: recordShape,
+  async run({ terminal, args: topics, options }): Promise<ExitCode> {
+    const schemas = await schemaDecoderOf(terminal, options);
+    const reading = tailOf(terminal, topics, options, schemas);
+    const printer = await printerOf(terminal, topics, options, schemas);
+    const { from } = reading;
+    await consume(
+      terminal,
+      options,
+      reading,
+      printer,
+      from.kind === "last" ? from.count : undefined,
+    );
+    return ExitCode.ok;
+  },
+});
+
+export const recordTail = alias("record tail", tail);
 
 /** Without a position or a filter, `-n` counts from the end, as in the `tail` command for files. */
 function tailOf(

@@ -1,20 +1,27 @@
 import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { Producer } from "../../../client/producer/producer.ts";
 import type {
   RawRecord,
   RecordMetadata,
 } from "../../../client/producer/records/producer-record.ts";
-import { Producer } from "../../../client/producer/producer.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { ConnectionOptions, OutputOptions } from "../../specs/common.ts";
-import { givenOf } from "../../specs/option.ts";
-import type { produce as produceCommand } from "../../specs/record.ts";
+import { countText } from "../../../core/quantity-text.ts";
+import { command, alias, type Options } from "../../command-line/command.ts";
+import {
+  changeOptions,
+  connectionOptionsBesideKey,
+  outputOptions,
+  shownRegistry,
+  type ConnectionOptions,
+  type OutputOptions,
+} from "../../command-line/common-options.ts";
+import { choice, duration, flag, givenOf, text, texts, whole } from "../../command-line/option.ts";
 import { hasRegistry } from "../../connection/settings.ts";
 import { timeoutMsOf, withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
 import { isForPeople, outputFormat, printListing, stringifyJson } from "../../output/listing.ts";
+import { field, shape } from "../../output/shape.ts";
+import { COMPRESSIONS } from "../../parsing/choices.ts";
 import { unescapeText } from "../../parsing/escapes.ts";
-import { countText } from "../../../core/quantity-text.ts";
-import { printProblem, Problem, usageProblem } from "../../terminal/problem.ts";
+import { acksOf, sendingOf } from "../../records/client-properties.ts";
 import {
   checkedRecords,
   Import,
@@ -30,11 +37,12 @@ import {
   type RecordRuns,
 } from "../../records/input.ts";
 import { RecordMaker, type FixedParts, type InputOptions } from "../../records/record-maker.ts";
-import { timestampOf } from "../../records/timestamps.ts";
-import { encoderOf, typesOf } from "../../records/types.ts";
 import type { Encoders } from "../../records/schema-encoder.ts";
 import { unlessStopped } from "../../records/stoppable.ts";
-import { acksOf, sendingOf } from "../../records/client-properties.ts";
+import { timestampOf } from "../../records/timestamps.ts";
+import { encoderOf, typesOf } from "../../records/types.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { printProblem, Problem, usageProblem } from "../../terminal/problem.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 
@@ -66,42 +74,169 @@ export interface Input {
   readonly howToContinue: HowToContinue;
 }
 
-/** `moldau produce`. */
-export async function run(
-  terminal: Terminal,
-  [topic = "", ...values]: readonly string[],
-  options: Options<typeof produceCommand>,
-): Promise<ExitCode> {
-  let encoders: Encoders = typesOf(options.encode, encoderOf);
-  const usesSchemas = givenOf(options, ["key-schema", "value-schema"]).length > 0;
-  if (usesSchemas || hasRegistry(terminal, options)) {
-    const { withSchemas } = await import("../../records/schema-encoder.ts");
-    encoders = await withSchemas(terminal, topic, options, encoders);
-  }
-  const input = inputOptions(options, encoders);
-  refuseUseless(options, input.format, values.length > 0);
-  const position = new InputPosition();
-  const count = options.count ?? Infinity;
-  const given = givenRecords(values, options, input);
-  const files = options.file;
-  if (options.format === undefined && files.some((file) => /\.[ct]sv$/i.test(file))) {
-    const warning =
-      "each line becomes a record, also a header; give -f csv to read columns, or -f lines";
-    await write(
-      terminal.stderr,
-      `${paintFor(terminal, terminal.stderr).yellow("warning:")} ${warning}\n`,
-    );
-  }
-  return produce(terminal, topic, options, {
-    runs: given ?? recordRunsIn(terminal, files, input, position),
-    position,
-    count,
-    check: (check) =>
-      given === undefined ? checkFiles(files, input, { count, check }) : Promise.resolve(),
-    howToContinue: (line, rest) =>
-      `continue with line ${line}: ${rest.map((file) => `-l ${file} `).join("")}--from-line ${line}`,
-  });
-}
+const sentShape = shape("Sent", "one record that was written", {
+  topic: field.text("name of the topic"),
+  partition: field.integer("number of the partition"),
+  offset: field.integer("offset in the partition; -1 with acks 0"),
+  timestamp: field.integer("milliseconds since 1970"),
+});
+
+export const produceCommand = command({
+  name: "produce",
+  about: "Send records: arguments, lines of stdin, files, CSV, or the ndjson that consume prints",
+  args: [
+    { name: "<topic>", about: "topic to write to", completes: "topics" },
+    { name: "[value...]", about: "values (default: one for each line of stdin)" },
+  ],
+  options: {
+    key: text({ short: "k", takes: "key", about: "key of every record without a key of its own" }),
+    "key-separator": text({
+      short: "K",
+      takes: "text",
+      about: "text between key and value in each line",
+    }),
+    delimiter: text({
+      short: "D",
+      takes: "text",
+      about: "text after each record in stdin (default: a new line)",
+    }),
+    header: texts({ short: "H", takes: "name=value", about: "add a header to every record" }),
+    partition: whole({
+      short: "p",
+      takes: "number",
+      min: 0,
+      about: "write every record to this partition",
+    }),
+    timestamp: text({
+      takes: "time",
+      about: "time of every record: milliseconds since 1970, or a date",
+    }),
+    format: choice({
+      short: "f",
+      takes: "format",
+      of: ["lines", "ndjson", "csv", "whole"],
+      about: "lines (default), ndjson, csv with a header, or whole: all of stdin is one value",
+    }),
+    file: texts({
+      short: "l",
+      takes: "file",
+      about: "read this file instead of stdin; with -f whole, each file is one value",
+      completes: "files",
+    }),
+    "key-column": text({ takes: "name", about: "CSV: the column with the keys" }),
+    separator: text({
+      takes: "character",
+      about: "CSV: the character between cells (default: detect comma, semicolon, \\t or |)",
+    }),
+    "header-line": whole({
+      takes: "number",
+      min: 1,
+      about: "CSV: the line with the names of the columns, if a title is above it",
+    }),
+    decimal: choice({
+      takes: "mark",
+      of: ["point", "comma"],
+      about: "CSV: point or comma, for the numbers of a schema",
+    }),
+    "from-line": whole({
+      takes: "number",
+      min: 1,
+      about: "start at this line, to continue an import that stopped",
+    }),
+    encode: texts({
+      takes: "[key=|value=]type",
+      about:
+        "encode keys or values as int32, float64, hex, base64 … (types as for consume --decode)",
+    }),
+    "value-schema": text({
+      takes: "file|id",
+      about:
+        "schema of the values: a file, which is registered, or an id (default: the newest of <topic>-value, if there is one)",
+      completes: "files",
+    }),
+    "key-schema": text({ takes: "file|id", about: "schema of the keys", completes: "files" }),
+    message: text({
+      takes: "name",
+      about: "message type of a Protobuf schema (default: the first)",
+    }),
+    "empty-is-null": flag({ short: "Z", about: "send empty keys and values as null" }),
+    null: text({ takes: "text", about: "send keys and values with this text as null" }),
+    tombstone: flag({ about: "send a null value, which deletes the key in a compacted topic" }),
+    compression: choice({
+      short: "z",
+      takes: "codec",
+      of: COMPRESSIONS,
+      about: "none (default), gzip, snappy, lz4 or zstd",
+    }),
+    acks: text({
+      short: "a",
+      takes: "acks",
+      about: "acknowledgements to wait for: all (default), 1 or 0",
+      completes: ["all", "1", "0"],
+    }),
+    count: whole({ short: "n", takes: "count", min: 1, about: "stop after this many records" }),
+    tee: flag({ short: "T", about: "also print the values to stdout" }),
+    "transactional-id": text({ takes: "id", about: "send all records in one transaction" }),
+    "transaction-timeout": duration({
+      takes: "duration",
+      about: "the broker aborts the transaction after this long (default: 60s)",
+    }),
+    create: flag({ about: "create the topic if it does not exist" }),
+    "dry-run": changeOptions["dry-run"],
+    yes: flag({ short: "y", about: "accepted without effect", hidden: true }),
+    ...outputOptions,
+    output: {
+      ...outputOptions.output,
+      about: "print the offset of each record: table, json, ndjson, yaml, csv, spreadsheet or id",
+    },
+    ...connectionOptionsBesideKey,
+    ...shownRegistry,
+  },
+  examples: [
+    ["echo hello | moldau produce greetings", "one line, one record"],
+    ['moldau produce users -k 42 \'{"name":"Ada"}\'', "with a key"],
+    ["moldau produce users -K : -z zstd < users.txt", "lines such as 42:Ada, compressed"],
+    ["moldau produce users -f csv -l users.csv --key-column id", "one record for each row"],
+    ["moldau consume a -e -o ndjson | moldau produce b -f ndjson", "copy a topic"],
+    ["moldau produce users -k 42 --tombstone", "delete a key from a compacted topic"],
+    ["moldau produce orders --transactional-id import-1 < orders.txt", "all lines or none"],
+  ],
+  changes: true,
+  shape: sentShape,
+  async run({ terminal, args: [topic = "", ...values], options }): Promise<ExitCode> {
+    let encoders: Encoders = typesOf(options.encode, encoderOf);
+    const usesSchemas = givenOf(options, ["key-schema", "value-schema"]).length > 0;
+    if (usesSchemas || hasRegistry(terminal, options)) {
+      const { withSchemas } = await import("../../records/schema-encoder.ts");
+      encoders = await withSchemas(terminal, topic, options, encoders);
+    }
+    const input = inputOptions(options, encoders);
+    refuseUseless(options, input.format, values.length > 0);
+    const position = new InputPosition();
+    const count = options.count ?? Infinity;
+    const given = givenRecords(values, options, input);
+    const files = options.file;
+    if (options.format === undefined && files.some((file) => /\.[ct]sv$/i.test(file))) {
+      const warning =
+        "each line becomes a record, also a header; give -f csv to read columns, or -f lines";
+      await write(
+        terminal.stderr,
+        `${paintFor(terminal, terminal.stderr).yellow("warning:")} ${warning}\n`,
+      );
+    }
+    return produce(terminal, topic, options, {
+      runs: given ?? recordRunsIn(terminal, files, input, position),
+      position,
+      count,
+      check: (check) =>
+        given === undefined ? checkFiles(files, input, { count, check }) : Promise.resolve(),
+      howToContinue: (line, rest) =>
+        `continue with line ${line}: ${rest.map((file) => `-l ${file} `).join("")}--from-line ${line}`,
+    });
+  },
+});
+
+export const recordProduce = alias("record produce", produceCommand);
 
 /** Refuses options that have no effect together with others. */
 function refuseUseless(
@@ -286,10 +421,10 @@ function makeReport(
       id: ({ topic, partition, offset }) => `${topic}-${partition}@${offset}`,
       empty: "",
       columns: [
-        { title: "topic", of: ({ topic }) => topic },
-        { title: "partition", of: ({ partition }) => partition },
-        { title: "offset", of: ({ offset }) => offset },
-        { title: "timestamp", of: ({ timestamp }) => timestamp },
+        { field: "topic" },
+        { field: "partition" },
+        { field: "offset" },
+        { field: "timestamp" },
       ],
     });
 }

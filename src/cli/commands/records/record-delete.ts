@@ -1,34 +1,53 @@
-import { deleteRecords } from "../../../client/admin/offsets.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { recordDelete } from "../../specs/record.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import type { ExitCode } from "../../terminal/exit-code.ts";
-import { readInput } from "../../files/read-file.ts";
-import { partitionsIn } from "../../files/partitions-json.ts";
-import { resolvePositions, type PositionQuery } from "../../../client/admin/log-positions.ts";
-import { parsePosition } from "../../parsing/log-position.ts";
-import { usageProblem } from "../../terminal/problem.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
-import { partitionsOf } from "../../resources/topics.ts";
-import { carryOutWithUndo } from "../undo.ts";
 import { planRecordDeletion } from "../../../changes/topics/record-deletion.ts";
+import { resolvePositions, type PositionQuery } from "../../../client/admin/log-positions.ts";
+import { deleteRecords } from "../../../client/admin/offsets.ts";
+import { text } from "../../command-line/option.ts";
+import { partitionsIn } from "../../files/partitions-json.ts";
+import { readInput } from "../../files/read-file.ts";
+import { parsePosition } from "../../parsing/log-position.ts";
+import { partitionsOf } from "../../resources/topics.ts";
+import type { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import { changeCommand } from "../change-command.ts";
+import { carryOutWithUndo } from "../undo.ts";
 
-/** `moldau record delete`. */
-export function run(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof recordDelete>,
-): Promise<ExitCode> {
-  const file = options["offset-json-file"];
-  const before = options.before;
-  if ((file === undefined) === (before === undefined)) {
-    throw usageProblem("use one of --before and --offset-json-file");
-  }
-  const at =
-    before === undefined
-      ? undefined
-      : parsePosition(before, terminal.platform.clock.nowMs(), "before");
-  return withCluster(terminal, options, async (cluster) => {
+export const recordDelete = changeCommand({
+  name: "record delete",
+  about: "Delete the records of partitions up to an offset",
+  args: [
+    {
+      name: "<topic:partition...>",
+      about: "orders:0, orders:0,1,2 or orders for all its partitions",
+      completes: "topics",
+    },
+  ],
+  options: {
+    before: text({
+      takes: "position",
+      about:
+        "the first offset to keep: a number, latest (delete all), -10 (keep ten), a time, 7d (ago)",
+    }),
+    "offset-json-file": text({
+      takes: "file",
+      about: "offsets, in the format of kafka-delete-records",
+      completes: "files",
+    }),
+  },
+  examples: [
+    ["moldau record delete orders:0 --before 120 --dry-run", "count the records to be deleted"],
+    ["moldau record delete orders --before 7d", "delete records older than a week"],
+  ],
+  async run({ terminal, args, options, connect }): Promise<ExitCode> {
+    const file = options["offset-json-file"];
+    const before = options.before;
+    if ((file === undefined) === (before === undefined)) {
+      throw usageProblem("use one of --before and --offset-json-file");
+    }
+    const at =
+      before === undefined
+        ? undefined
+        : parsePosition(before, terminal.platform.clock.nowMs(), "before");
+    const cluster = await connect();
     const queries: readonly PositionQuery[] =
       at === undefined
         ? parseOffsetsJson(await readInput(terminal, file ?? ""), file ?? "")
@@ -47,8 +66,8 @@ export function run(
         repeated.map((change) => ({ ...change, before: Math.min(change.before, at.offset) })),
       );
     return carryOutWithUndo(terminal, options, cluster, plan);
-  });
-}
+  },
+});
 
 /** Parses `{"partitions":[{"topic":"orders","partition":0,"offset":120}],"version":1}`; -1 is the end. */
 export function parseOffsetsJson(text: string, file: string): PositionQuery[] {

@@ -5,30 +5,42 @@ import { returnDeadLetter } from "../../../client/producer/copying/dead-letter-r
 import { RateLimit } from "../../../client/producer/copying/rate-limit.ts";
 import { headersToWrite } from "../../../client/topics/headers.ts";
 import { carryOut } from "../change-plan.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { replay } from "../../specs/record.ts";
+import type { Options } from "../../command-line/command.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
-import { filterOf, isFiltered } from "../../records/filter.ts";
+import { filterOf, isFiltered, type FilterOptions } from "../../records/filter.ts";
 import { checkedRecords, Import, nothingWritten, prepareTopic } from "../../records/import.ts";
 import { checkFiles, InputPosition, recordRunsIn, type RecordRuns } from "../../records/input.ts";
 import type { PrintableRecord } from "../../records/printable.ts";
 import { PLAIN_INPUT, type InputOptions } from "../../records/record-maker.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { producerOptions } from "./produce.ts";
+import { producerOptions, type produceCommand } from "./produce.ts";
 import { withLetterFilter } from "../../records/letter-filter.ts";
 import { copyReaderWarnings } from "../../../changes/risks/copy-readers.ts";
 import { ExpiringRecords } from "../../../changes/risks/copy-risks.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
+import type { ConnectionOptions, ChangeOptions } from "../../command-line/common-options.ts";
+
+/** The options of `moldau replay` that apply to a file. */
+interface ImportOptions extends ConnectionOptions, ChangeOptions, FilterOptions {
+  readonly cause: string | undefined;
+  readonly count: number | undefined;
+  readonly rate: number | undefined;
+  readonly create: boolean;
+  readonly compression: Options<typeof produceCommand>["compression"];
+  readonly "from-line": number | undefined;
+  readonly "keep-partitions": boolean;
+  readonly "new-timestamps": boolean;
+}
 
 /** `moldau replay --from-file`: sends the records of a file of ndjson to a topic. */
 export function fromFile(
   terminal: Terminal,
   file: string,
   target: string,
-  options: Options<typeof replay>,
+  options: ImportOptions,
 ): Promise<ExitCode> {
   const input: InputOptions = {
     ...PLAIN_INPUT,
@@ -108,7 +120,7 @@ export function changeOf(topic: string, differences: Change["differences"]): Cha
 /** Prints the number of records for `--dry-run`. */
 export function printPlan(
   terminal: Terminal,
-  options: Options<typeof replay>,
+  options: ImportOptions,
   topic: string,
   count: number,
 ): Promise<ExitCode> {
@@ -119,7 +131,7 @@ export function printPlan(
 /** Returns the record to send, or `undefined` to skip it. */
 type Selection = (record: RawRecord) => RawRecord | undefined;
 
-function selectionOf(options: Options<typeof replay>, target: string): Selection {
+function selectionOf(options: ImportOptions, target: string): Selection {
   const matches = withLetterFilter(filterOf(options), { cause: options.cause, target });
   const takesAll = !isFiltered(options) && options.cause === undefined;
   const fresh = options["new-timestamps"];

@@ -1,7 +1,9 @@
+import { difference, type Outcome } from "../../../changes/plan.ts";
+import { copyReaderWarnings } from "../../../changes/risks/copy-readers.ts";
+import { ExpiringRecords, ShiftedOffsets } from "../../../changes/risks/copy-risks.ts";
 import { createTopicLike } from "../../../client/admin/create-topic-like.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { WRITE_LARGE_RECORDS } from "../../../client/options/topic-limits.ts";
-import { Producer } from "../../../client/producer/producer.ts";
 import {
   returnDeadLetter,
   type ReplayTarget,
@@ -9,61 +11,127 @@ import {
 import { RateLimit } from "../../../client/producer/copying/rate-limit.ts";
 import { copyOfRecord } from "../../../client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../../client/producer/copying/topic-writer.ts";
-import { carryOut } from "../change-plan.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import { givenOf } from "../../specs/option.ts";
-import type { replay } from "../../specs/record.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import { stringifyJson } from "../../output/listing.ts";
+import { Producer } from "../../../client/producer/producer.ts";
 import { countText } from "../../../core/quantity-text.ts";
+import { alias, type Options } from "../../command-line/command.ts";
+import { choice, flag, givenOf, text, whole } from "../../command-line/option.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
 import { mayWriteTo, OutputFile } from "../../files/write-file.ts";
-import { usageProblem } from "../../terminal/problem.ts";
-import type { SchemaDecoder } from "../../records/schema-decoder.ts";
-import { recordToJson } from "../../records/record-json.ts";
-import { withStop } from "../../terminal/stop-signal.ts";
-import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
-import { read, readingOf, schemaDecoderOf, type Reading } from "./consume.ts";
-import { producerOptions } from "./produce.ts";
-import { changeOf, fromFile, printPlan } from "./replay-file.ts";
+import { stringifyJson } from "../../output/listing.ts";
+import { COMPRESSIONS } from "../../parsing/choices.ts";
 import { isFiltered } from "../../records/filter.ts";
 import { withLetterFilter } from "../../records/letter-filter.ts";
-import { copyReaderWarnings } from "../../../changes/risks/copy-readers.ts";
-import { ExpiringRecords, ShiftedOffsets } from "../../../changes/risks/copy-risks.ts";
+import { recordToJson } from "../../records/record-json.ts";
+import type { SchemaDecoder } from "../../records/schema-decoder.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import { withStop } from "../../terminal/stop-signal.ts";
+import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
-import { difference, type Outcome } from "../../../changes/plan.ts";
+import { changeCommand } from "../change-command.ts";
+import { carryOut } from "../change-plan.ts";
+import { read, readingOf, schemaDecoderOf, type Reading } from "./consume.ts";
+import { producerOptions } from "./produce.ts";
+import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
+import { changeOf, fromFile, printPlan } from "./replay-file.ts";
 
 /** Flags that only apply to a topic, not to a file. */
 const TOPIC_FLAGS = ["from", "until", "partition", "uncommitted", "follow"] as const;
 
-/** `moldau replay`. */
-export function run(
-  terminal: Terminal,
-  [source = "", target]: readonly string[],
-  options: Options<typeof replay>,
-): Promise<ExitCode> {
-  const file = options["to-file"];
-  if ((target === undefined) === (file === undefined)) {
-    throw usageProblem("name a target: a topic, or --to-file");
-  }
-  if (options["from-file"]) {
-    const wrong = file === undefined ? givenOf(options, TOPIC_FLAGS)[0] : "to-file";
-    if (wrong !== undefined) throw usageProblem(`--${wrong} cannot be used with --from-file`);
-    return fromFile(terminal, source, target ?? "", options);
-  }
-  if (options["from-line"] !== undefined) throw usageProblem("--from-line needs --from-file");
-  return withStop((signal) =>
-    withCluster(terminal, options, async (cluster, properties) => {
-      const schemas = isFiltered(options) ? await schemaDecoderOf(terminal, options) : undefined;
-      const bounded = boundedReading(terminal, source, options, schemas);
-      const matches = withLetterFilter(bounded.matches, { cause: options.cause, target });
-      const reading = { ...bounded, matches };
-      const perSecond = options.rate;
-      const replay = { terminal, options, properties, cluster, source, reading, perSecond, signal };
-      return target === undefined ? toFile(replay, file ?? "") : toTopic(replay, target);
+const { idle: _idle, "until-end": _untilEnd, ...readingToEnd } = readingOptions;
+
+export const replay = changeCommand({
+  name: "replay",
+  about: "Copy records of a topic to another one, or to a file, and back",
+  details:
+    "Keys, values, headers and timestamps are kept. Files have one record per line, in the format of consume " +
+    "-o ndjson.",
+  args: [
+    { name: "<source>", about: "topic, or file with --from-file", completes: "topics" },
+    {
+      name: "[target]",
+      about: "topic to write to, unless --to-file is given",
+      completes: "topics",
+    },
+  ],
+  options: {
+    from: text({ takes: "position", about: `${POSITIONS_HELP} (default: earliest)` }),
+    ...readingToEnd,
+    cause: text({
+      takes: "id",
+      about: "only the dead letters with this cause, from group failures --topic",
     }),
-  );
-}
+    follow: flag({ about: "continue with new records after the end" }),
+    "from-file": flag({ about: "read the source from an ndjson file" }),
+    "from-line": whole({
+      takes: "number",
+      min: 1,
+      about: "start at this line of the file, to continue a replay",
+    }),
+    "to-file": text({
+      takes: "file",
+      about: "write the records to a file; - for stdout",
+      completes: "files",
+    }),
+    "keep-partitions": flag({ about: "write each record to the partition it came from" }),
+    "new-timestamps": flag({ about: "use the current time instead of the records' timestamps" }),
+    rate: whole({ takes: "count", min: 1, about: "maximum records per second" }),
+    create: flag({ about: "create the target with the partitions and settings of the source" }),
+    compression: choice({
+      short: "z",
+      takes: "codec",
+      of: COMPRESSIONS,
+      about: "none (default), gzip, snappy, lz4 or zstd",
+    }),
+  },
+  examples: [
+    ["moldau replay orders orders-copy --create", "copy everything up to the current end"],
+    [
+      "moldau replay orders orders-retry --from 1h --grep timeout",
+      "copy the records of the last hour with a word",
+    ],
+    [
+      "moldau replay jobs-dead jobs --cause 3f2a91c0",
+      "return dead letters to all readers of a topic",
+    ],
+    ["moldau replay orders --to-file orders.ndjson -n 1000", "a fixture for tests"],
+    ["moldau replay --from-file orders.ndjson orders --dry-run", "count the records in the file"],
+  ],
+  run({ terminal, args: [source = "", target], options }): Promise<ExitCode> {
+    const file = options["to-file"];
+    if ((target === undefined) === (file === undefined)) {
+      throw usageProblem("name a target: a topic, or --to-file");
+    }
+    if (options["from-file"]) {
+      const wrong = file === undefined ? givenOf(options, TOPIC_FLAGS)[0] : "to-file";
+      if (wrong !== undefined) throw usageProblem(`--${wrong} cannot be used with --from-file`);
+      return fromFile(terminal, source, target ?? "", options);
+    }
+    if (options["from-line"] !== undefined) throw usageProblem("--from-line needs --from-file");
+    return withStop((signal) =>
+      withCluster(terminal, options, async (cluster, properties) => {
+        const schemas = isFiltered(options) ? await schemaDecoderOf(terminal, options) : undefined;
+        const bounded = boundedReading(terminal, source, options, schemas);
+        const matches = withLetterFilter(bounded.matches, { cause: options.cause, target });
+        const reading = { ...bounded, matches };
+        const perSecond = options.rate;
+        const replay = {
+          terminal,
+          options,
+          properties,
+          cluster,
+          source,
+          reading,
+          perSecond,
+          signal,
+        };
+        return target === undefined ? toFile(replay, file ?? "") : toTopic(replay, target);
+      }),
+    );
+  },
+});
+
+export const recordReplay = alias("record replay", replay);
 
 interface Replay {
   readonly terminal: Terminal;

@@ -7,7 +7,7 @@ import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import type { RegistryClient } from "../../../schemas/registry-client.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
-import type { ChangeOptions, ConnectionOptions } from "../../specs/common.ts";
+import type { ChangeOptions, ConnectionOptions } from "../../command-line/common-options.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";

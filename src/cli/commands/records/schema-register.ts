@@ -1,6 +1,13 @@
+import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
 import { pushAll } from "../../../core/lists.ts";
 import { comparableSchema } from "../../../schemas/compare-schemas.ts";
 import { orMissing, type RegistryClient } from "../../../schemas/registry-client.ts";
+import {
+  inFile,
+  schemaInFile,
+  schemaWithImports,
+  type SchemaFile,
+} from "../../../schemas/schema-files.ts";
 import type {
   ReferencedSchema,
   SchemaReference,
@@ -8,23 +15,17 @@ import type {
 } from "../../../schemas/schema-format.ts";
 import { SchemaSerde } from "../../../schemas/schema-serde.ts";
 import { subjectIncompatibilities } from "../../../schemas/subject-comparison.ts";
+import { command, type ArgumentSpec, type Options } from "../../command-line/command.ts";
+import { changeOptions, outputOptions } from "../../command-line/common-options.ts";
+import { texts } from "../../command-line/option.ts";
 import { neededRegistry } from "../../connection/registry.ts";
 import { userFiles } from "../../files/read-file.ts";
 import { printItems } from "../../output/listing.ts";
-import {
-  inFile,
-  schemaInFile,
-  schemaWithImports,
-  type SchemaFile,
-} from "../../../schemas/schema-files.ts";
-import type { SchemaProblemRow } from "../../shapes/schema.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { schemaCheck, schemaRegister } from "../../specs/schema.ts";
+import { field, shape, type ItemOf } from "../../output/shape.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOut } from "../change-plan.ts";
-import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
+import { carryOut, changeShape } from "../change-plan.ts";
+import { fileOptions, registryOptions, subjectArgument } from "./schema-options.ts";
 
 type FileOptions = Options<typeof schemaCheck | typeof schemaRegister>;
 
@@ -146,67 +147,99 @@ function filesOf(
   });
 }
 
-/** `moldau schema register`. */
-export async function runRegister(
-  terminal: Terminal,
-  [subject = "", file = ""]: readonly string[],
-  options: Options<typeof schemaRegister>,
-): Promise<ExitCode> {
-  const upload = await Upload.of(await neededRegistry(terminal, options), subject, file, options);
-  return carryOut(terminal, options, {
-    changes: upload.entries,
-    async apply(entries) {
-      const outcomes: Outcome[] = [];
-      for (const entry of entries) {
-        // After a failure the files that were registered before it are still shown.
-        const failed = outcomes.find(({ error }) => error !== undefined);
-        if (entries.length === 1) outcomes.push(await upload.register(entry));
-        else
-          outcomes.push(
-            failed ?? (await upload.register(entry).catch((error: unknown) => ({ error }))),
-          );
-      }
-      return outcomes;
-    },
-  });
-}
+const fileArgument: ArgumentSpec = {
+  name: "<file>",
+  about: "file with the schema",
+  completes: "files",
+};
 
-/** `moldau schema check`. */
-export async function runCheck(
-  terminal: Terminal,
-  [subject = "", file = ""]: readonly string[],
-  options: Options<typeof schemaCheck>,
-): Promise<ExitCode> {
-  const client = await neededRegistry(terminal, options);
-  const upload = await Upload.of(client, subject, file, options);
-  const items: SchemaProblemRow[] = [];
-  for (const entry of upload.entries) {
-    if (
-      entry !== upload.entries.at(-1) &&
-      (entry.settled !== undefined || entry.before === undefined)
-    )
-      continue;
-    const text = upload.textOf(entry.file);
-    const problems =
-      text === undefined
-        ? await comparedHere(client, entry, upload)
-        : await client.incompatibilities(entry.name, text);
-    pushAll(
-      items,
-      problems.map((problem) => ({ subject: entry.name, problem })),
-    );
-  }
-  await printItems<SchemaProblemRow>(terminal, options, {
-    items,
-    id: ({ problem }) => problem,
-    empty: `The schema is compatible with ${subject}.`,
-    columns: [
-      { title: "subject", of: (row) => row.subject },
-      { title: "problem", of: ({ problem }) => problem },
+const schemaOptions = {
+  ...fileOptions,
+  reference: texts({
+    takes: "name=subject:version",
+    about: "a registered schema that this one uses, by its name there",
+  }),
+};
+
+export const schemaRegister = command({
+  name: "schema register",
+  about: "Register a schema as the newest version of a subject",
+  args: [subjectArgument, fileArgument],
+  options: { ...schemaOptions, ...changeOptions, ...outputOptions, ...registryOptions },
+  examples: [
+    ["moldau schema register orders-value order.avsc", "a new version, if it is compatible"],
+    ["moldau schema register orders-value order.proto", "with the files that it imports"],
+    [
+      "moldau schema register orders-value order.proto --reference item.proto=item:1",
+      "with an import that is registered",
     ],
-  });
-  return items.length === 0 ? ExitCode.ok : ExitCode.failed;
-}
+  ],
+  changes: true,
+  shape: changeShape,
+  async run({ terminal, args: [subject = "", file = ""], options }): Promise<ExitCode> {
+    const upload = await Upload.of(await neededRegistry(terminal, options), subject, file, options);
+    return carryOut(terminal, options, {
+      changes: upload.entries,
+      async apply(entries) {
+        const outcomes: Outcome[] = [];
+        for (const entry of entries) {
+          // After a failure the files that were registered before it are still shown.
+          const failed = outcomes.find(({ error }) => error !== undefined);
+          if (entries.length === 1) outcomes.push(await upload.register(entry));
+          else
+            outcomes.push(
+              failed ?? (await upload.register(entry).catch((error: unknown) => ({ error }))),
+            );
+        }
+        return outcomes;
+      },
+    });
+  },
+});
+
+const schemaProblemShape = shape("SchemaProblem", "a reason why a schema is not compatible", {
+  subject: field.text("name of the subject"),
+  problem: field.text("the reason, as the registry gives it"),
+});
+
+type SchemaProblemRow = ItemOf<typeof schemaProblemShape>;
+
+export const schemaCheck = command({
+  name: "schema check",
+  about: "Check whether a schema is compatible with a subject; fails with the reasons if not",
+  args: [subjectArgument, fileArgument],
+  options: { ...schemaOptions, ...outputOptions, ...registryOptions },
+  examples: [["moldau schema check orders-value order.avsc", "before a release"]],
+  shape: schemaProblemShape,
+  async run({ terminal, args: [subject = "", file = ""], options }): Promise<ExitCode> {
+    const client = await neededRegistry(terminal, options);
+    const upload = await Upload.of(client, subject, file, options);
+    const items: SchemaProblemRow[] = [];
+    for (const entry of upload.entries) {
+      if (
+        entry !== upload.entries.at(-1) &&
+        (entry.settled !== undefined || entry.before === undefined)
+      )
+        continue;
+      const text = upload.textOf(entry.file);
+      const problems =
+        text === undefined
+          ? await comparedHere(client, entry, upload)
+          : await client.incompatibilities(entry.name, text);
+      pushAll(
+        items,
+        problems.map((problem) => ({ subject: entry.name, problem })),
+      );
+    }
+    await printItems<SchemaProblemRow>(terminal, options, {
+      items,
+      id: ({ problem }) => problem,
+      empty: `The schema is compatible with ${subject}.`,
+      columns: [{ field: "subject" }, { field: "problem" }],
+    });
+    return items.length === 0 ? ExitCode.ok : ExitCode.failed;
+  },
+});
 
 /** A registry can only compare a schema whose imports it has, and a check must not register them. */
 async function comparedHere(

@@ -1,57 +1,74 @@
-import { describeAcls, type AclBinding, type AclFilter } from "../../../client/admin/acls.ts";
-import type { Cluster } from "../../../client/cluster/cluster.ts";
 import {
+  ACL_OPERATIONS,
   aclOperation,
   aclResource,
   CLUSTER_NAME,
   operationsFor,
   principalOf,
 } from "../../../apply/acl-words.ts";
-import { aclRow, filterFor } from "../../resources/acls.ts";
-import { carryOut } from "../change-plan.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { aclCreate, aclDelete, aclList } from "../../specs/security.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import { printItems } from "../../output/listing.ts";
-import { usageProblem } from "../../terminal/problem.ts";
-import type { AclRow } from "../../shapes/security.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { planAclChange } from "../../../changes/security/acl-change.ts";
+import { describeAcls, type AclBinding, type AclFilter } from "../../../client/admin/acls.ts";
 import { aclName, resourceText } from "../../../client/admin/names/acl-text.ts";
 import { listAcls } from "../../../client/admin/requests/list-acls.ts";
-import { planAclChange } from "../../../changes/security/acl-change.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import type { Options } from "../../command-line/command.ts";
+import { flag, text } from "../../command-line/option.ts";
+import { printItems } from "../../output/listing.ts";
+import { aclRow, aclShape, filterFor, type AclRow } from "../../resources/acls.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import { changeCommand } from "../change-command.ts";
+import { carryOut } from "../change-plan.ts";
+import { queryCommand } from "../query-command.ts";
 
-/** `moldau acl list`. */
-export function runList(
-  terminal: Terminal,
-  resources: readonly string[],
-  options: Options<typeof aclList>,
-): Promise<ExitCode> {
-  const filters = filtersOf(resources, options);
-  return withCluster(terminal, options, async (cluster) => {
+const aclFilters = {
+  principal: text({ takes: "name", about: "only for this principal, such as ada or User:ada" }),
+  host: text({ takes: "address", about: "only for connections from this address" }),
+  operation: text({ takes: "name", about: "only for this operation", completes: ACL_OPERATIONS }),
+  deny: flag({ about: "only ACLs that deny" }),
+  allow: flag({ about: "only ACLs that allow" }),
+  match: flag({ about: "take resources as names, and find every pattern that matches them" }),
+};
+
+const resources =
+  "topic:orders, topic:orders-* (a prefix), topic:* (all topics), group:billing, txn:shop-*, cluster, token:…, user:…";
+
+export const aclList = queryCommand({
+  name: "acl list",
+  about: "List ACLs",
+  args: [{ name: "[resource...]", about: resources }],
+  options: aclFilters,
+  examples: [
+    ["moldau acl list", "all ACLs"],
+    ["moldau acl list topic:orders --match", "all ACLs that apply to a topic"],
+    ["moldau acl list --principal ada", "the ACLs of one user"],
+  ],
+  shape: aclShape,
+  async run({ terminal, args: resources, options, connect }): Promise<ExitCode> {
+    const filters = filtersOf(resources, options);
+    const cluster = await connect();
     const items = (await find(cluster, filters)).map(aclRow);
     await printItems<AclRow>(terminal, options, {
       items,
       id: ({ principal }) => principal,
       empty: "There are no such ACLs.",
       columns: [
-        { title: "principal", of: ({ principal }) => principal },
+        { field: "principal" },
         {
-          title: "permission",
-          of: ({ permission }) => permission,
+          field: "permission",
           color: ({ permission }) => (permission === "deny" ? "red" : "green"),
         },
-        { title: "operation", of: ({ operation }) => operation },
+        { field: "operation" },
         { title: "resource", of: () => null, text: rowResource, peopleOnly: true },
-        { title: "resourceType", of: ({ resourceType }) => resourceType, programsOnly: true },
-        { title: "resourceName", of: ({ resourceName }) => resourceName, programsOnly: true },
-        { title: "patternType", of: ({ patternType }) => patternType, programsOnly: true },
-        { title: "host", of: ({ host }) => host },
+        { field: "resourceType", programsOnly: true },
+        { field: "resourceName", programsOnly: true },
+        { field: "patternType", programsOnly: true },
+        { field: "host" },
       ],
     });
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 function rowResource({ resourceType, resourceName, patternType }: AclRow): string {
   if (resourceType === "cluster") return "cluster";
@@ -90,44 +107,74 @@ function sortKey(acl: AclBinding): string {
   return `${acl.principal} ${resourceText(acl)} ${acl.operation} ${acl.host}`;
 }
 
-/** `moldau acl create`. */
-export function runCreate(
-  terminal: Terminal,
-  [who = "", operations = "", ...resources]: readonly string[],
-  options: Options<typeof aclCreate>,
-): Promise<ExitCode> {
-  const principal = principalOf(who);
-  const host = options.host ?? "*";
-  const permission = options.deny ? "deny" : "allow";
-  const wanted = resources.flatMap((text) => {
-    const { resourceName = CLUSTER_NAME, ...resource } = aclResource(text);
-    const rule = { ...resource, resourceName, principal, host, permission } as const;
-    return operationsFor(operations, rule.resourceType).map((operation) => ({
-      ...rule,
-      operation,
-    }));
-  });
-  return withCluster(terminal, options, async (cluster) => {
+export const aclCreate = changeCommand({
+  name: "acl create",
+  about: "Create ACLs that allow or deny operations",
+  args: [
+    { name: "<principal>", about: "ada or User:ada; * for all users" },
+    {
+      name: "<operation,…>",
+      about: `${ACL_OPERATIONS.join(", ")}; or producer or consumer, for all that these need`,
+      completes: [...ACL_OPERATIONS, "producer", "consumer"],
+    },
+    { name: "<resource...>", about: resources },
+  ],
+  options: {
+    deny: flag({ about: "deny instead of allow; takes precedence over any ACL that allows" }),
+    host: text({
+      takes: "address",
+      about: "only for connections from this address (default: any)",
+    }),
+  },
+  examples: [
+    ["moldau acl create ada read,describe topic:orders", "let ada read a topic"],
+    [
+      "moldau acl create billing consumer topic:orders group:billing",
+      "everything a consumer needs",
+    ],
+    ["moldau acl create shop producer 'topic:orders-*' --dry-run", "show what a producer needs"],
+  ],
+  async run({
+    terminal,
+    args: [who = "", operations = "", ...resources],
+    options,
+    connect,
+  }): Promise<ExitCode> {
+    const principal = principalOf(who);
+    const host = options.host ?? "*";
+    const permission = options.deny ? "deny" : "allow";
+    const wanted = resources.flatMap((text) => {
+      const { resourceName = CLUSTER_NAME, ...resource } = aclResource(text);
+      const rule = { ...resource, resourceName, principal, host, permission } as const;
+      return operationsFor(operations, rule.resourceType).map((operation) => ({
+        ...rule,
+        operation,
+      }));
+    });
+    const cluster = await connect();
     const present = await listAcls(cluster);
     return carryOut(terminal, options, await planAclChange(cluster, { created: wanted, present }));
-  });
-}
+  },
+});
 
-/** `moldau acl delete`. */
-export function runDelete(
-  terminal: Terminal,
-  resources: readonly string[],
-  options: Options<typeof aclDelete>,
-): Promise<ExitCode> {
-  const filters = filtersOf(resources, options);
-  const isAll =
-    resources.length === 0 && Object.values(filters[0] ?? {}).every((one) => one === undefined);
-  if (isAll)
-    throw usageProblem(
-      "select ACLs with resources, --principal, --operation, --host, --allow or --deny",
-    );
-  return withCluster(terminal, options, async (cluster) => {
+export const aclDelete = changeCommand({
+  name: "acl delete",
+  about: "Delete ACLs",
+  args: [{ name: "[resource...]", about: resources }],
+  options: aclFilters,
+  examples: [
+    ["moldau acl delete topic:orders --principal ada --dry-run", "list the ACLs to be deleted"],
+  ],
+  async run({ terminal, args: resources, options, connect }): Promise<ExitCode> {
+    const filters = filtersOf(resources, options);
+    const isAll =
+      resources.length === 0 && Object.values(filters[0] ?? {}).every((one) => one === undefined);
+    if (isAll)
+      throw usageProblem(
+        "select ACLs with resources, --principal, --operation, --host, --allow or --deny",
+      );
+    const cluster = await connect();
     const deleted = await find(cluster, filters);
     return carryOut(terminal, options, await planAclChange(cluster, { deleted }));
-  });
-}
+  },
+});

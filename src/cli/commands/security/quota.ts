@@ -1,3 +1,4 @@
+import { entityText, planQuotaChange, readQuotas } from "../../../changes/security/quota-change.ts";
 import {
   describeClientQuotas,
   type ClientQuotas,
@@ -5,19 +6,18 @@ import {
   type QuotaFilter,
 } from "../../../client/admin/quotas.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import { carryOut } from "../change-plan.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { quotaList, quotaSet, quotaUnset } from "../../specs/security.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import { printItems, readByPeople } from "../../output/listing.ts";
-import { bytesText } from "../../../core/quantity-text.ts";
-import { usageProblem } from "../../terminal/problem.ts";
-import type { QuotaRow } from "../../shapes/security.ts";
 import { BYTE_UNITS } from "../../../core/byte-units.ts";
 import { nearest } from "../../../core/nearest-word.ts";
+import { bytesText } from "../../../core/quantity-text.ts";
+import type { ArgumentSpec, Options } from "../../command-line/command.ts";
+import { printItems, readByPeople } from "../../output/listing.ts";
+import { field, shape, type ItemOf } from "../../output/shape.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { entityText, planQuotaChange, readQuotas } from "../../../changes/security/quota-change.ts";
+import { changeCommand } from "../change-command.ts";
+import { carryOut } from "../change-plan.ts";
+import { queryCommand } from "../query-command.ts";
 
 type EntityType = keyof QuotaEntity;
 
@@ -52,15 +52,35 @@ export function splitEntity(words: readonly string[]): {
   return { entity, rest };
 }
 
-/** `moldau quota list`. */
-export function runList(
-  terminal: Terminal,
-  words: readonly string[],
-  options: Options<typeof quotaList>,
-): Promise<ExitCode> {
-  const { entity, rest } = splitEntity(words);
-  if (rest[0] !== undefined) throw notAnEntity(rest[0]);
-  return withCluster(terminal, options, async (cluster) => {
+const entityArgument: ArgumentSpec = {
+  name: "<entity=name...>",
+  about: "user=ada, client=app, both, or ip=10.0.0.1; without a name (user=) the default for all",
+};
+
+const quotaShape = shape("Quota", "the quotas of a user, client or address", {
+  entity: field.map(
+    field.text(""),
+    "names by user, client-id or ip; an empty name is the default for all",
+  ),
+  quotas: field.map(field.number(""), "values by Kafka's names: bytes per second, percent, …"),
+});
+
+type QuotaRow = ItemOf<typeof quotaShape>;
+
+export const quotaList = queryCommand({
+  name: "quota list",
+  about: "List the quotas of users, clients and addresses",
+  args: [{ ...entityArgument, name: "[entity=name...]" }],
+  options: {},
+  examples: [
+    ["moldau quota list", "all quotas"],
+    ["moldau quota list user=ada", "the quotas of one user"],
+  ],
+  shape: quotaShape,
+  async run({ terminal, args: words, options, connect }): Promise<ExitCode> {
+    const { entity, rest } = splitEntity(words);
+    if (rest[0] !== undefined) throw notAnEntity(rest[0]);
+    const cluster = await connect();
     const found = await describeClientQuotas(cluster, filterFor(entity));
     const isProgram = !readByPeople(terminal, options);
     const items = found.map(rowOf).sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
@@ -82,8 +102,8 @@ export function runList(
       ],
     });
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 function wordsOf(entity: QuotaRow["entity"]): string {
   return entityText(
@@ -110,20 +130,32 @@ function notAnEntity(word: string): Error {
   return usageProblem(`"${word}" is not an entity`, "write user=ada, client=app or ip=10.0.0.1");
 }
 
-/** `moldau quota set`. */
-export function runSet(
-  terminal: Terminal,
-  words: readonly string[],
-  options: Options<typeof quotaSet>,
-): Promise<ExitCode> {
-  const { entity, rest } = splitEntity(words);
-  if (Object.keys(entity).length === 0) throw notAnEntity(words[0] ?? "");
-  const quotas = Object.fromEntries(rest.map(parseQuota));
-  if (rest.length === 0) throw usageProblem("the quota is missing", `write ${QUOTAS[0]}=10MiB`);
-  return withCluster(terminal, options, (cluster) =>
-    alter(terminal, options, cluster, entity, quotas),
-  );
-}
+export const quotaSet = changeCommand({
+  name: "quota set",
+  about: "Set quotas of a user, a client or an address",
+  args: [
+    entityArgument,
+    {
+      name: "<quota=value...>",
+      about:
+        "producer_byte_rate, consumer_byte_rate (bytes per second, such as 10MiB), request_percentage, " +
+        "controller_mutation_rate; for an ip connection_creation_rate",
+    },
+  ],
+  options: {},
+  examples: [
+    ["moldau quota set user=ada producer_byte_rate=10MiB", "10 MiB per second for one user"],
+    ["moldau quota set user= client=app request_percentage=50", "for a client, with any user"],
+  ],
+  async run({ terminal, args: words, options, connect }): Promise<ExitCode> {
+    const { entity, rest } = splitEntity(words);
+    if (Object.keys(entity).length === 0) throw notAnEntity(words[0] ?? "");
+    const quotas = Object.fromEntries(rest.map(parseQuota));
+    if (rest.length === 0) throw usageProblem("the quota is missing", `write ${QUOTAS[0]}=10MiB`);
+    const cluster = await connect();
+    return alter(terminal, options, cluster, entity, quotas);
+  },
+});
 
 /** Parses a quota such as `producer_byte_rate=10MiB`. */
 export function parseQuota(text: string): [name: string, value: number] {
@@ -146,21 +178,22 @@ export function parseQuota(text: string): [name: string, value: number] {
   return [known, Number(match[2]) * unit];
 }
 
-/** `moldau quota unset`. */
-export function runUnset(
-  terminal: Terminal,
-  words: readonly string[],
-  options: Options<typeof quotaUnset>,
-): Promise<ExitCode> {
-  const { entity, rest } = splitEntity(words);
-  if (Object.keys(entity).length === 0) throw notAnEntity(words[0] ?? "");
-  return withCluster(terminal, options, async (cluster) => {
+export const quotaUnset = changeCommand({
+  name: "quota unset",
+  about: "Remove quotas",
+  args: [entityArgument, { name: "[quota...]", about: "names of quotas (default: all)" }],
+  options: {},
+  examples: [["moldau quota unset user=ada", "all quotas of one user"]],
+  async run({ terminal, args: words, options, connect }): Promise<ExitCode> {
+    const { entity, rest } = splitEntity(words);
+    if (Object.keys(entity).length === 0) throw notAnEntity(words[0] ?? "");
+    const cluster = await connect();
     const before = await readQuotas(cluster, entity);
     const names = rest.length === 0 ? Object.keys(before) : rest;
     const quotas = Object.fromEntries(names.map((name) => [name.replaceAll("-", "_"), null]));
     return alter(terminal, options, cluster, entity, quotas);
-  });
-}
+  },
+});
 
 async function alter(
   terminal: Terminal,

@@ -1,3 +1,4 @@
+import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
 import {
   createDelegationToken,
   describeDelegationTokens,
@@ -6,16 +7,14 @@ import {
   type DelegationToken,
 } from "../../../client/admin/delegation-tokens.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
+import { duration, text, texts } from "../../command-line/option.ts";
 import { printItems } from "../../output/listing.ts";
+import { field, shape, type ItemOf } from "../../output/shape.ts";
 import { notFound } from "../../parsing/name-patterns.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { tokenCreate, tokenDelete, tokenList, tokenRenew } from "../../specs/security.ts";
-import type { TokenRow } from "../../shapes/security.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
-import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
+import { queryCommand } from "../query-command.ts";
 
 /** A principal; names without a type are users. */
 function principalOf(text: string): string {
@@ -26,13 +25,25 @@ function timeText(timestampMs: number): string {
   return new Date(timestampMs).toISOString();
 }
 
-/** `moldau token list`. */
-export function runList(
-  terminal: Terminal,
-  owners: readonly string[],
-  options: Options<typeof tokenList>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+const tokenShape = shape("Token", "one delegation token, without its password", {
+  id: field.text("the user name for SCRAM"),
+  owner: field.text("such as User:ada"),
+  renewers: field.list(field.text(""), "who may renew it besides the owner"),
+  expires: field.text("when it expires, unless it is renewed"),
+  latestEnd: field.text("when it expires, even if it is renewed"),
+});
+
+type TokenRow = ItemOf<typeof tokenShape>;
+
+export const tokenList = queryCommand({
+  name: "token list",
+  about: "List the delegation tokens",
+  args: [{ name: "[owner...]", about: "names of users" }],
+  options: {},
+  examples: [["moldau token list ada", "the tokens of one user"]],
+  shape: tokenShape,
+  async run({ terminal, args: owners, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const wanted = owners.length === 0 ? {} : { owners: owners.map(principalOf) };
     const items = (await describeDelegationTokens(cluster, wanted)).map(rowOf);
     await printItems<TokenRow>(terminal, options, {
@@ -40,16 +51,16 @@ export function runList(
       id: ({ id }) => id,
       empty: "There are no delegation tokens. Create one with: moldau token create",
       columns: [
-        { title: "id", of: ({ id }) => id },
-        { title: "owner", of: ({ owner }) => owner },
+        { field: "id" },
+        { field: "owner" },
         { title: "renewers", of: ({ renewers }) => renewers.join(", ") },
-        { title: "expires", of: ({ expires }) => expires },
-        { title: "latest end", field: "latestEnd", of: ({ latestEnd }) => latestEnd },
+        { field: "expires" },
+        { field: "latestEnd", title: "latest end" },
       ],
     });
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 /** Without the password. */
 function rowOf({
@@ -69,17 +80,22 @@ function rowOf({
   };
 }
 
-/** `moldau token create`. */
-export function runCreate(
-  terminal: Terminal,
-  _words: readonly string[],
-  options: Options<typeof tokenCreate>,
-): Promise<ExitCode> {
-  const owner = options.owner;
-  const renewers = options.renewer.map(principalOf);
-  const maxLifetimeMs = options.lifetime;
-  return withCluster(terminal, options, (cluster) =>
-    carryOut(terminal, options, {
+export const tokenCreate = changeCommand({
+  name: "token create",
+  about: "Create a delegation token, and print its id and password",
+  args: [],
+  options: {
+    owner: text({ takes: "name", about: "for another user (default: the current user)" }),
+    renewer: texts({ takes: "name", about: "a user who may renew it" }),
+    lifetime: duration({ takes: "duration", about: "such as 8h (default: the broker's longest)" }),
+  },
+  examples: [["moldau token create --lifetime 8h", "a login for a job of one day"]],
+  async run({ terminal, options, connect }): Promise<ExitCode> {
+    const owner = options.owner;
+    const renewers = options.renewer.map(principalOf);
+    const maxLifetimeMs = options.lifetime;
+    const cluster = await connect();
+    return carryOut(terminal, options, {
       changes: [
         {
           kind: "token",
@@ -96,9 +112,9 @@ export function runCreate(
         });
         return [{ differences: secretsOf(token) }];
       },
-    }),
-  );
-}
+    });
+  },
+});
 
 /** What a program needs to log in. The password is shown only here. */
 function secretsOf({ tokenId, hmac, expiryTimestamp }: DelegationToken) {
@@ -126,14 +142,17 @@ async function tokensNamed(cluster: Cluster, ids: readonly string[]): Promise<De
   });
 }
 
-/** `moldau token renew`. */
-export function runRenew(
-  terminal: Terminal,
-  ids: readonly string[],
-  options: Options<typeof tokenRenew>,
-): Promise<ExitCode> {
-  const renewPeriodMs = options.for;
-  return withCluster(terminal, options, async (cluster) => {
+export const tokenRenew = changeCommand({
+  name: "token renew",
+  about: "Renew delegation tokens, so that they expire later",
+  args: [{ name: "<id...>", about: "ids of tokens" }],
+  options: {
+    for: duration({ takes: "duration", about: "from now (default: the broker's period)" }),
+  },
+  examples: [["moldau token renew HHbvO3rRQ4qVEGOsOSsAzw --for 1d", "one more day"]],
+  async run({ terminal, args: ids, options, connect }): Promise<ExitCode> {
+    const renewPeriodMs = options.for;
+    const cluster = await connect();
     const changes = (await tokensNamed(cluster, ids)).map((token): TokenChange => {
       return { kind: "token", name: token.tokenId, action: "alter", differences: [], token };
     });
@@ -147,16 +166,17 @@ export function runRenew(
           return { differences: [difference("expires", before, timeText(end))] };
         }),
     });
-  });
-}
+  },
+});
 
-/** `moldau token delete`. */
-export function runDelete(
-  terminal: Terminal,
-  ids: readonly string[],
-  options: Options<typeof tokenDelete>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+export const tokenDelete = changeCommand({
+  name: "token delete",
+  about: "Delete delegation tokens, which ends their logins",
+  args: [{ name: "<id...>", about: "ids of tokens" }],
+  options: {},
+  examples: [["moldau token delete HHbvO3rRQ4qVEGOsOSsAzw", "asks for confirmation"]],
+  async run({ terminal, args: ids, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const changes = (await tokensNamed(cluster, ids)).map((token): TokenChange => {
       return { kind: "token", name: token.tokenId, action: "delete", differences: [], token };
     });
@@ -169,8 +189,8 @@ export function runDelete(
           return {};
         }),
     });
-  });
-}
+  },
+});
 
 async function each(
   changes: readonly TokenChange[],

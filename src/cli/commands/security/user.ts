@@ -1,39 +1,55 @@
+import { planUserChange } from "../../../changes/security/user-change.ts";
 import {
   describeUserScramCredentials,
   type ScramAlteration,
   type ScramMechanism,
 } from "../../../client/admin/scram-users.ts";
-import { NEW_USER_ITERATIONS } from "../../../core/scram-iterations.ts";
-import { askSecret } from "../../terminal/prompt.ts";
-import { carryOut } from "../change-plan.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { userDelete, userList, userSet } from "../../specs/security.ts";
-import { passwordIn } from "../../connection/secure.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
+import { NEW_USER_ITERATIONS } from "../../../core/scram-iterations.ts";
+import type { Options } from "../../command-line/command.ts";
+import { text, texts, whole } from "../../command-line/option.ts";
+import { passwordIn } from "../../connection/secure.ts";
 import { printItems } from "../../output/listing.ts";
-import { notFound } from "../../parsing/name-patterns.ts";
-import { usageProblem } from "../../terminal/problem.ts";
-import type { UserRow } from "../../shapes/security.ts";
+import { field, shape, type ItemOf } from "../../output/shape.ts";
 import { SCRAM_MECHANISMS } from "../../parsing/choices.ts";
+import { notFound } from "../../parsing/name-patterns.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import { askSecret } from "../../terminal/prompt.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { planUserChange } from "../../../changes/security/user-change.ts";
+import { changeCommand } from "../change-command.ts";
+import { carryOut } from "../change-plan.ts";
+import { queryCommand } from "../query-command.ts";
 
-/** `moldau user list`. */
-export function runList(
-  terminal: Terminal,
-  names: readonly string[],
-  options: Options<typeof userList>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+const userShape = shape("User", "one user with SCRAM credentials", {
+  user: field.text("name of the user"),
+  credentials: field.list(
+    field.object(
+      { mechanism: field.text("SCRAM-SHA-256 or SCRAM-SHA-512"), iterations: field.integer("") },
+      "",
+    ),
+    "one per mechanism",
+  ),
+});
+
+type UserRow = ItemOf<typeof userShape>;
+
+export const userList = queryCommand({
+  name: "user list",
+  about: "List the users with SCRAM credentials",
+  args: [{ name: "[name...]", about: "names of users", completes: "users" }],
+  options: {},
+  examples: [["moldau user list", "names, mechanisms, iterations"]],
+  shape: userShape,
+  async run({ terminal, args: names, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const items = await usersOf(cluster, names);
     await printItems<UserRow>(terminal, options, {
       items,
       id: ({ user }) => user,
       empty: "There are no users with SCRAM credentials. Create one with: moldau user set ada",
       columns: [
-        { title: "user", of: ({ user }) => user },
+        { field: "user" },
         {
           title: "credentials",
           of: ({ credentials }) =>
@@ -44,8 +60,8 @@ export function runList(
       ],
     });
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 async function usersOf(cluster: Cluster, names: readonly string[]): Promise<UserRow[]> {
   const outcomes = await describeUserScramCredentials(cluster, names.length === 0 ? null : names);
@@ -75,23 +91,46 @@ function mechanismsOf(
   });
 }
 
-/** `moldau user set`. */
-export async function runSet(
-  terminal: Terminal,
-  [user = ""]: readonly string[],
-  options: Options<typeof userSet>,
-): Promise<ExitCode> {
-  const iterations = options.iterations ?? NEW_USER_ITERATIONS;
-  const asked = mechanismsOf(options);
-  const mechanisms: readonly ScramMechanism[] = asked.length === 0 ? ["SCRAM-SHA-512"] : asked;
-  const password = options["dry-run"] ? "" : await newPassword(terminal, options, user);
-  return withCluster(terminal, options, async (cluster) => {
+const mechanism = texts({
+  takes: "name",
+  about: "SCRAM-SHA-256 or SCRAM-SHA-512",
+  completes: SCRAM_MECHANISMS,
+});
+
+export const userSet = changeCommand({
+  name: "user set",
+  about: "Create a user with SCRAM credentials, or change a password",
+  args: [{ name: "<name>", about: "name of the user", completes: "users" }],
+  options: {
+    mechanism: { ...mechanism, about: `${mechanism.about} (default: SCRAM-SHA-512)` },
+    iterations: whole({
+      takes: "count",
+      min: 4096,
+      max: 16_384,
+      about: "hash iterations; more make passwords harder to guess (default: 8192; 4096 to 16384)",
+    }),
+    "new-password-file": text({
+      takes: "file",
+      about: "file with the password; - for stdin (default: a prompt)",
+      completes: "files",
+    }),
+  },
+  examples: [
+    ["moldau user set ada", "prompts for the password"],
+    ["pwgen 24 1 | moldau user set ada --new-password-file -", "from another program"],
+  ],
+  async run({ terminal, args: [user = ""], options, connect }): Promise<ExitCode> {
+    const iterations = options.iterations ?? NEW_USER_ITERATIONS;
+    const asked = mechanismsOf(options);
+    const mechanisms: readonly ScramMechanism[] = asked.length === 0 ? ["SCRAM-SHA-512"] : asked;
+    const password = options["dry-run"] ? "" : await newPassword(terminal, options, user);
+    const cluster = await connect();
     // A dry run must fail for a user who has no permissions on the cluster.
     if (options["dry-run"]) await describeUserScramCredentials(cluster, null);
     const alterations = mechanisms.map((mechanism) => ({ user, mechanism, iterations, password }));
     return carryOut(terminal, options, await planUserChange(cluster, alterations));
-  });
-}
+  },
+});
 
 async function newPassword(
   terminal: Terminal,
@@ -113,14 +152,15 @@ async function newPassword(
   return password;
 }
 
-/** `moldau user delete`. */
-export function runDelete(
-  terminal: Terminal,
-  users: readonly string[],
-  options: Options<typeof userDelete>,
-): Promise<ExitCode> {
-  const only = mechanismsOf(options);
-  return withCluster(terminal, options, async (cluster) => {
+export const userDelete = changeCommand({
+  name: "user delete",
+  about: "Delete users, or their credentials for one mechanism",
+  args: [{ name: "<name...>", about: "names of users", completes: "users" }],
+  options: { mechanism: { ...mechanism, about: `only ${mechanism.about}` } },
+  examples: [["moldau user delete ada", "asks for confirmation"]],
+  async run({ terminal, args: users, options, connect }): Promise<ExitCode> {
+    const only = mechanismsOf(options);
+    const cluster = await connect();
     const alterations: ScramAlteration[] = [];
     for (const { user, credentials } of await usersOf(cluster, users)) {
       for (const { mechanism } of credentials) {
@@ -130,5 +170,5 @@ export function runDelete(
       }
     }
     return carryOut(terminal, options, await planUserChange(cluster, alterations));
-  });
-}
+  },
+});

@@ -1,56 +1,84 @@
-import { largest } from "../../../core/lists.ts";
-import { addressText } from "../../../wire/address.ts";
 import {
   parseAddress,
   type BrokerMetadata,
   type ClusterOptions,
 } from "../../../client/cluster/cluster.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { doctor } from "../../specs/tools.ts";
+import { largest } from "../../../core/lists.ts";
+import { countText } from "../../../core/quantity-text.ts";
+import { addressText } from "../../../wire/address.ts";
 import { connectionSettings, type ConnectionSettings } from "../../connection/settings.ts";
 import { bootstrapOf, clusterOptions } from "../../connection/with-cluster.ts";
 import { adviceOnAddress, adviceOnFailure, type Situation } from "../../doctor/advice.ts";
 import { leadsHere } from "../../doctor/host-kind.ts";
 import { probe, type Answer, type Probe } from "../../doctor/probe.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import { wrap } from "../../output/wrap.ts";
 import { printItems, type Listing } from "../../output/listing.ts";
-import { countText } from "../../../core/quantity-text.ts";
-import type { Check } from "../../shapes/doctor.ts";
+import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import { displayWidth } from "../../output/table.ts";
+import { wrap } from "../../output/wrap.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
 import { paintFor, widthOf, type Paint, type Terminal } from "../../terminal/terminal.ts";
+import { queryCommand } from "../query-command.ts";
 
 /** Long enough for a slow network, short enough to be waited for. */
 const DEFAULT_TIMEOUT_MS = 5_000;
 
-/** `moldau doctor`: connects like a client, and explains failures. */
-export async function run(
-  terminal: Terminal,
-  _args: readonly string[],
-  options: Options<typeof doctor>,
-): Promise<ExitCode> {
-  const settings = connectionSettings(terminal, options);
-  const timeoutMs = options.timeout ?? DEFAULT_TIMEOUT_MS;
-  const client = await clusterOptions(terminal, options, settings);
-  const { checks, answer } = await examine(settings, client, timeoutMs);
-  const listing: Listing<Check> = {
-    items: checks,
-    id: ({ target }) => target,
-    empty: "",
-    columns: [
-      { title: "check", of: ({ check }) => check },
-      { title: "target", of: ({ target }) => target },
-      { title: "broker", field: "brokerId", of: ({ brokerId }) => brokerId },
-      { title: "status", of: ({ status }) => status },
-      { title: "elapsed", field: "elapsedMs", of: ({ elapsedMs }) => elapsedMs },
-      { title: "problem", of: ({ problem }) => problem },
-      { title: "fix", of: ({ fix }) => fix },
-      { title: "code", of: ({ code }) => code },
-    ],
-  };
-  await printItems(terminal, options, listing, () => report(terminal, settings, checks, answer));
-  return exitCodeOf(checks);
-}
+const checkShape = shape("Check", "the result of one check of moldau doctor", {
+  check: field.choice(
+    ["bootstrap", "broker", "cluster"],
+    "a given address, an advertised one, or all",
+  ),
+  target: field.text("host:port, or the subject of the check"),
+  brokerId: nullable(field.integer("broker of an advertised address")),
+  status: field.choice(
+    ["ok", "warning", "failed"],
+    "warning if it works, but may not for other clients",
+  ),
+  resolved: field.list(field.text(""), "IP addresses of the host"),
+  elapsedMs: nullable(field.number("time for connection and first responses; null on failure")),
+  problem: nullable(field.text("what is wrong, and why")),
+  code: nullable(field.text("the code of the error")),
+  fix: nullable(field.text("how to fix it")),
+});
+
+type Check = ItemOf<typeof checkShape>;
+
+export const doctor = queryCommand({
+  name: "doctor",
+  about: "Find out why clients cannot reach a cluster",
+  details:
+    "Connects to every address given, then to every address that the brokers advertise, with the same " +
+    "encryption and login. Reports which address fails, why, and which setting to change.",
+  options: {},
+  examples: [
+    ["moldau doctor", "the cluster that other commands use"],
+    ["moldau doctor -b kafka.example:9093 --tls --user ada", "with TLS and a login"],
+    ["moldau doctor -o json", "for programs: every address with its result"],
+  ],
+  shape: checkShape,
+  async run({ terminal, options }): Promise<ExitCode> {
+    const settings = connectionSettings(terminal, options);
+    const timeoutMs = options.timeout ?? DEFAULT_TIMEOUT_MS;
+    const client = await clusterOptions(terminal, options, settings);
+    const { checks, answer } = await examine(settings, client, timeoutMs);
+    const listing: Listing<Check> = {
+      items: checks,
+      id: ({ target }) => target,
+      empty: "",
+      columns: [
+        { field: "check" },
+        { field: "target" },
+        { field: "brokerId", title: "broker" },
+        { field: "status" },
+        { field: "elapsedMs", title: "elapsed" },
+        { field: "problem" },
+        { field: "fix" },
+        { field: "code" },
+      ],
+    };
+    await printItems(terminal, options, listing, () => report(terminal, settings, checks, answer));
+    return exitCodeOf(checks);
+  },
+});
 
 function exitCodeOf(checks: readonly Check[]): ExitCode {
   const failed = checks.filter(({ status }) => status === "failed");

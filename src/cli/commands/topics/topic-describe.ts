@@ -1,40 +1,91 @@
-import { describeConfigs } from "../../../client/admin/configs.ts";
 import { ConfigResourceType, type ConfigEntry } from "../../../client/admin/config-values.ts";
+import { describeConfigs } from "../../../client/admin/configs.ts";
 import { describeTopics, type TopicDescription } from "../../../client/admin/describe-topics.ts";
-import { replicaSizes } from "../../../client/admin/log-dirs.ts";
-import { listLogBounds } from "../../../client/admin/log-positions.ts";
-import { valueOf } from "../../../client/admin/outcome.ts";
-import { describeTiering, type PartitionTiering } from "../../../client/admin/tiered-offsets.ts";
-import type { Cluster } from "../../../client/cluster/cluster.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { topicDescribe } from "../../specs/topic.ts";
-import { sourceText } from "../../resources/configs.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
-import { printItems } from "../../output/listing.ts";
-import { bytesText, countText } from "../../../core/quantity-text.ts";
-import { optionalResponse } from "../../terminal/problem.ts";
-import type { PartitionRow, TopicDescriptionItem } from "../../shapes/topic.ts";
-import { nestedListing } from "../../output/nested-listing.ts";
-import { type Column, renderTable } from "../../output/table.ts";
-import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
-import { missingTopic, topicNames } from "../../resources/topics.ts";
-import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
-import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
-import { isCsvFormat } from "../../parsing/choices.ts";
-import { withTargets } from "../../../client/admin/placement/target-replicas.ts";
 import {
   describeTopicDamage,
   type TopicDamage,
 } from "../../../client/admin/health/topic-damage.ts";
+import { replicaSizes } from "../../../client/admin/log-dirs.ts";
+import { listLogBounds } from "../../../client/admin/log-positions.ts";
+import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
+import { valueOf } from "../../../client/admin/outcome.ts";
+import { withTargets } from "../../../client/admin/placement/target-replicas.ts";
+import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
+import { describeTiering, type PartitionTiering } from "../../../client/admin/tiered-offsets.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { bytesText, countText } from "../../../core/quantity-text.ts";
+import { printItems } from "../../output/listing.ts";
+import { nestedListing } from "../../output/nested-listing.ts";
+import { field, nullable, optional, shape, type ItemOf } from "../../output/shape.ts";
+import { columnName, columnValue, renderTable, type Column } from "../../output/table.ts";
+import { isCsvFormat } from "../../parsing/choices.ts";
+import { sourceText } from "../../resources/configs.ts";
+import { missingTopic, topicNames } from "../../resources/topics.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { optionalResponse } from "../../terminal/problem.ts";
+import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { queryCommand } from "../query-command.ts";
+import { internal, regex, topicsArgument } from "./topic-options.ts";
 
-/** `moldau topic describe`. */
-export function run(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof topicDescribe>,
-): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
+const partitionFields = {
+  partition: field.integer("number of the partition"),
+  leader: nullable(field.integer("broker id of the leader; null without one")),
+  leaderEpoch: nullable(field.integer("epoch of the leader")),
+  replicas: field.list(field.integer(""), "broker ids, preferred leader first"),
+  isr: field.list(field.integer(""), "broker ids of in-sync replicas"),
+  offlineReplicas: field.list(field.integer(""), "broker ids of offline replicas"),
+  eligibleLeaderReplicas: nullable(
+    field.list(field.integer(""), "eligible leader replicas (KIP-966)"),
+  ),
+  lastKnownElr: nullable(field.list(field.integer(""), "last known eligible leader replicas")),
+  firstOffset: nullable(field.integer("offset of the first record")),
+  endOffset: nullable(field.integer("offset of the next record")),
+  sizeBytes: nullable(field.integer("size of the leader's log")),
+  damagedReplicas: nullable(
+    field.list(field.integer(""), "broker ids of damaged replicas; null if unknown"),
+  ),
+  localStartOffset: optional(
+    nullable(field.integer("if tiered: first offset on the leader's disk")),
+  ),
+  lastTieredOffset: optional(nullable(field.integer("if tiered: last offset in the bucket"))),
+  localRecords: optional(nullable(field.integer("if tiered: offsets on the leader's disk"))),
+  tieredRecords: optional(nullable(field.integer("if tiered: offsets in the bucket"))),
+  pendingRecords: optional(nullable(field.integer("if tiered: offsets that are not uploaded yet"))),
+};
+
+const topicDescriptionShape = shape("TopicDescription", "one topic in detail", {
+  topic: field.text("name of the topic"),
+  topicId: nullable(field.text("22 characters")),
+  internal: field.boolean("whether it is an internal topic"),
+  partitions: field.list(field.object(partitionFields, ""), "partitions in order"),
+  configs: field.map(
+    field.object(
+      {
+        value: nullable(field.text("null if it is secret")),
+        source: field.text("where it is set: topic, broker, …"),
+      },
+      "",
+    ),
+    "changed settings; empty with configsError",
+  ),
+  configsError: nullable(field.text("why the settings are unknown")),
+});
+
+type TopicDescriptionItem = ItemOf<typeof topicDescriptionShape>;
+type PartitionRow = TopicDescriptionItem["partitions"][number];
+
+export const topicDescribe = queryCommand({
+  name: "topic describe",
+  about: "Show partitions, replicas, offsets, sizes and settings of topics",
+  args: [topicsArgument],
+  options: { regex, internal },
+  examples: [
+    ["moldau topic describe orders", "partitions and changed settings"],
+    ["moldau topic describe -r 'orders.*' -o csv", "one row per partition"],
+  ],
+  shape: topicDescriptionShape,
+  async run({ terminal, args, options, connect }): Promise<ExitCode> {
+    const cluster = await connect();
     const names = await topicNames(cluster, args, options);
     const items: TopicDescriptionItem[] = [];
     const topics = await describeTopics(cluster, names);
@@ -72,8 +123,8 @@ export function run(
         .join("\n"),
     );
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 /** One row per partition. */
 function csvListing(items: readonly TopicDescriptionItem[]) {
@@ -82,17 +133,13 @@ function csvListing(items: readonly TopicDescriptionItem[]) {
     rowsOf: ({ partitions }) => partitions,
     name: { title: "topic", of: ({ topic }) => topic },
     columns: partitionColumns,
-    facts: [
-      { title: "topicId", of: ({ topicId }) => topicId },
-      { title: "internal", of: ({ internal }) => internal },
-      { title: "configsError", of: ({ configsError }) => configsError },
-    ],
+    facts: [{ field: "topicId" }, { field: "internal" }, { field: "configsError" }],
   });
   if (!items.some(isTiered)) return listing;
   // These come last, so that the other columns have the same places for all topics.
-  const more = tieringColumns.map(({ title, field = title, of }) => ({
-    title: field,
-    of: ({ row }: { readonly row: PartitionRow }) => of(row),
+  const more = tieringColumns.map((column) => ({
+    title: columnName(column),
+    of: ({ row }: { readonly row: PartitionRow }) => columnValue(column, row),
   }));
   return { ...listing, columns: [...listing.columns, ...more] };
 }
@@ -166,28 +213,17 @@ async function itemOf(
   };
 }
 
-const numberColumn: Column<PartitionRow> = {
-  title: "partition",
-  of: ({ partition }) => partition,
-  right: true,
-};
+const numberColumn: Column<PartitionRow> = { field: "partition", right: true };
 
 const partitionColumns: readonly Column<PartitionRow>[] = [
   numberColumn,
   {
-    title: "leader",
-    of: ({ leader }) => leader,
+    field: "leader",
     text: ({ leader }) => leader ?? "none",
     color: ({ leader }) => (leader === null ? "red" : undefined),
     right: true,
   },
-  {
-    title: "epoch",
-    field: "leaderEpoch",
-    of: ({ leaderEpoch }) => leaderEpoch,
-    right: true,
-    wide: true,
-  },
+  { field: "leaderEpoch", title: "epoch", right: true, wide: true },
   { title: "replicas", of: ({ replicas }) => replicas.join(",") },
   {
     title: "in sync",
@@ -207,12 +243,11 @@ const partitionColumns: readonly Column<PartitionRow>[] = [
     of: (row) => row.eligibleLeaderReplicas?.join(","),
     wide: true,
   },
-  { title: "first", field: "firstOffset", of: ({ firstOffset }) => firstOffset, right: true },
-  { title: "end", field: "endOffset", of: ({ endOffset }) => endOffset, right: true },
+  { field: "firstOffset", title: "first", right: true },
+  { field: "endOffset", title: "end", right: true },
   {
-    title: "size",
     field: "sizeBytes",
-    of: ({ sizeBytes }) => sizeBytes,
+    title: "size",
     text: ({ sizeBytes }) => (sizeBytes === null ? null : bytesText(sizeBytes)),
     right: true,
   },
@@ -275,8 +310,8 @@ function inWords(
     {
       items: settings,
       columns: [
-        { title: "setting", of: ({ setting }) => setting },
-        { title: "value", of: ({ value }) => value },
+        { field: "setting" },
+        { field: "value" },
         { title: "set by", of: ({ source }) => source },
       ],
     },

@@ -1,10 +1,21 @@
 import { listTopics, type TopicDescription } from "../../../client/admin/describe-topics.ts";
+import {
+  describeTopicDamage,
+  type TopicDamage,
+} from "../../../client/admin/health/topic-damage.ts";
 import { replicaSizes } from "../../../client/admin/log-dirs.ts";
+import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
+import {
+  withTargets,
+  type TargetedTopic,
+} from "../../../client/admin/placement/target-replicas.ts";
+import {
+  findTopicOwners,
+  type TopicOwners,
+} from "../../../client/admin/stream-programs/topic-owners.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { topicList } from "../../specs/topic.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
+import { bytesText, countText } from "../../../core/quantity-text.ts";
+import { choice, flag } from "../../command-line/option.ts";
 import {
   isForPeople,
   outputFormat,
@@ -12,34 +23,58 @@ import {
   type Listing,
   type OutputFormat,
 } from "../../output/listing.ts";
+import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import { isCsvFormat } from "../../parsing/choices.ts";
-import { bytesText, countText } from "../../../core/quantity-text.ts";
 import { matching, noMatch, wholeName } from "../../parsing/name-patterns.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
 import { optionalResponse } from "../../terminal/problem.ts";
-import type { TopicRow } from "../../shapes/topic.ts";
-import { write, type Terminal } from "../../terminal/terminal.ts";
-import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
-import {
-  findTopicOwners,
-  type TopicOwners,
-} from "../../../client/admin/stream-programs/topic-owners.ts";
-import {
-  withTargets,
-  type TargetedTopic,
-} from "../../../client/admin/placement/target-replicas.ts";
-import {
-  describeTopicDamage,
-  type TopicDamage,
-} from "../../../client/admin/health/topic-damage.ts";
+import { write } from "../../terminal/terminal.ts";
+import { queryCommand } from "../query-command.ts";
 
-/** `moldau topic list`. */
-export function run(
-  terminal: Terminal,
-  patterns: readonly string[],
-  options: Options<typeof topicList>,
-): Promise<ExitCode> {
-  const sort = options.sort ?? "name";
-  return withCluster(terminal, options, async (cluster) => {
+const topicShape = shape("Topic", "one topic of moldau topic list", {
+  topic: field.text("name of the topic"),
+  topicId: nullable(field.text("22 characters; null from old brokers")),
+  partitions: field.integer("number of partitions"),
+  replicas: field.integer("replicas per partition"),
+  internal: field.boolean("whether it is an internal topic"),
+  sizeBytes: nullable(field.integer("size of all replicas; null if unknown")),
+  underReplicated: field.integer("partitions with replicas out of sync"),
+  leaderless: field.integer("partitions without a leader"),
+  damagedPartitions: nullable(
+    field.list(field.integer(""), "partitions with a damaged replica; null if unknown"),
+  ),
+});
+
+type TopicRow = ItemOf<typeof topicShape>;
+
+export const topicList = queryCommand({
+  name: "topic list",
+  about: "List the topics, with partitions, replicas and size",
+  args: [
+    {
+      name: "[pattern...]",
+      about: "regular expressions that match whole names",
+      completes: "topics",
+    },
+  ],
+  options: {
+    internal: flag({ about: "include internal topics" }),
+    unhealthy: flag({ about: "only topics with damaged, leaderless or out-of-sync partitions" }),
+    sort: choice({
+      takes: "column",
+      of: ["name", "size", "partitions"],
+      about: "name (default), size or partitions",
+    }),
+  },
+  examples: [
+    ["moldau topic list", "all topics except internal ones"],
+    ["moldau topic list 'orders.*' -o wide", "topics by prefix, with ids"],
+    ["moldau topic list --sort size -o json", "the largest first, for programs"],
+  ],
+  shape: topicShape,
+  async run({ terminal, args: patterns, options, connect }): Promise<ExitCode> {
+    const sort = options.sort ?? "name";
+    const cluster = await connect();
     // The names of most internal topics begin with an underscore, so such a pattern asks for them.
     const asked = patterns.filter((pattern) => pattern.startsWith("_")).map(wholeName);
     const needsSizes = outputFormat(terminal, options) !== "id" || sort === "size";
@@ -66,8 +101,8 @@ export function run(
     for (const line of listDamageNotes(rows, outputFormat(terminal, options)))
       await write(terminal.stderr, `${line}\n`);
     return ExitCode.ok;
-  });
-}
+  },
+});
 
 /** These lines go to stderr, because scripts rely on the columns of CSV and on the word `ok` in the table. */
 function listDamageNotes(rows: readonly TopicRow[], format: OutputFormat): string[] {
@@ -130,13 +165,12 @@ function topicListing(items: readonly TopicRow[], patterns: readonly string[]): 
         ? noMatch("topic", patterns)
         : "There are no topics yet. Create one with: moldau topic create orders",
     columns: [
-      { title: "topic", of: ({ topic }) => topic, shrinks: true },
-      { title: "partitions", of: ({ partitions }) => partitions, right: true },
-      { title: "replicas", of: ({ replicas }) => replicas, right: true },
+      { field: "topic", shrinks: true },
+      { field: "partitions", right: true },
+      { field: "replicas", right: true },
       {
-        title: "size",
         field: "sizeBytes",
-        of: ({ sizeBytes }) => sizeBytes,
+        title: "size",
         text: ({ sizeBytes }) => (sizeBytes === null ? "unknown" : bytesText(sizeBytes)),
         right: true,
       },
@@ -152,14 +186,10 @@ function topicListing(items: readonly TopicRow[], patterns: readonly string[]): 
               : "green",
         peopleOnly: true,
       },
-      { title: "internal", of: ({ internal }) => internal, wide: true },
-      { title: "id", field: "topicId", of: ({ topicId }) => topicId, wide: true },
-      {
-        title: "underReplicated",
-        of: ({ underReplicated }) => underReplicated,
-        programsOnly: true,
-      },
-      { title: "leaderless", of: ({ leaderless }) => leaderless, programsOnly: true },
+      { field: "internal", wide: true },
+      { field: "topicId", title: "id", wide: true },
+      { field: "underReplicated", programsOnly: true },
+      { field: "leaderless", programsOnly: true },
     ],
   };
 }

@@ -1,48 +1,45 @@
 import type { MoveRequest } from "../../../changes/placement/partition-moves.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
+import type { Options } from "../../command-line/command.ts";
+import { waitOptions } from "../../command-line/common-options.ts";
+import { text } from "../../command-line/option.ts";
+import type { ClusterCall } from "../../connection/with-cluster.ts";
 import { parseNumbers } from "../../parsing/name-patterns.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { topicAlter, topicMove } from "../../specs/topic.ts";
 import { allTopicNames, missingTopic, topicNames } from "../../resources/topics.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { changeCommand } from "../change-command.ts";
 import { runJob } from "../cluster/move-replicas.ts";
+import { internal, regex, topicsArgument } from "./topic-options.ts";
 
-/** `moldau topic move`: moves the replicas of topics to the brokers of `--to`. */
-export function runMove(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof topicMove>,
-): Promise<ExitCode> {
-  const text = options.to;
-  if (text === undefined)
-    throw usageProblem("name the brokers: --to 1,2,3", "see: moldau broker list");
-  const to = parseNumbers(text, text);
-  return move(terminal, args, options, (topics) => ({ kind: "move", topics, to }));
-}
+export const topicMove = changeCommand({
+  name: "topic move",
+  about: "Move the replicas of topics to other brokers",
+  args: [topicsArgument],
+  options: {
+    regex,
+    internal,
+    to: text({ takes: "id,…", about: "the brokers to use", completes: "brokers" }),
+    ...waitOptions,
+  },
+  examples: [["moldau topic move orders --to 2,3,4", "with its progress"]],
+  run(call): Promise<ExitCode> {
+    const brokers = call.options.to;
+    if (brokers === undefined)
+      throw usageProblem("name the brokers: --to 1,2,3", "see: moldau broker list");
+    const to = parseNumbers(brokers, brokers);
+    return moveTopics(call, (topics) => ({ kind: "move", topics, to }));
+  },
+});
 
-/** `moldau topic alter --replicas`: gives each partition of topics so many replicas. */
-export function runResize(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof topicAlter>,
-  replicas: number,
-): Promise<ExitCode> {
-  return move(terminal, args, options, (topics) => ({ kind: "resize", topics, replicas }));
-}
-
-function move(
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options<typeof topicAlter | typeof topicMove>,
+/** Moves the replicas of the named topics, also for `moldau topic alter --replicas`. */
+export async function moveTopics(
+  { terminal, args, options, connect }: ClusterCall<Omit<Options<typeof topicMove>, "to">>,
   requestOf: (topics: readonly string[]) => MoveRequest,
 ): Promise<ExitCode> {
-  return withCluster(terminal, options, async (cluster) => {
-    const names = await topicNames(cluster, args, options);
-    const known = new Set(await allTopicNames(cluster));
-    const missing = names.find((name) => !known.has(name));
-    if (missing !== undefined) throw await missingTopic(cluster, missing);
-    return runJob(terminal, options, cluster, requestOf(names), "All replicas are already there.");
-  });
+  const cluster = await connect();
+  const names = await topicNames(cluster, args, options);
+  const known = new Set(await allTopicNames(cluster));
+  const missing = names.find((name) => !known.has(name));
+  if (missing !== undefined) throw await missingTopic(cluster, missing);
+  return runJob(terminal, options, cluster, requestOf(names), "All replicas are already there.");
 }

@@ -1,40 +1,82 @@
-import { waitForRestore } from "../../../client/admin/restore/restore-wait.ts";
 import { messagesOf, type Consequence } from "../../../changes/restore/consequences.ts";
 import { planTopicRestore } from "../../../changes/restore/topic-restore.ts";
-import { readByPeople } from "../../output/listing.ts";
+import { waitForRestore } from "../../../client/admin/restore/restore-wait.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
 import type { TopicRestorePlan } from "../../../protocol/topic-restore.ts";
-import { withCluster } from "../../connection/with-cluster.ts";
+import { flag, text } from "../../command-line/option.ts";
+import { readByPeople } from "../../output/listing.ts";
+import { field, optional, shape } from "../../output/shape.ts";
 import { readPastTime } from "../../parsing/past-time.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { topicRestore } from "../../specs/topic.ts";
+import { escapeMessage } from "../../terminal/control-characters.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
-import { carryOut } from "../change-plan.ts";
-import { escapeMessage } from "../../terminal/control-characters.ts";
+import { changeCommand } from "../change-command.ts";
+import { carryOut, changeShape } from "../change-plan.ts";
 
-/** `moldau topic restore`. */
-export function run(
-  terminal: Terminal,
-  [topic = ""]: readonly string[],
-  options: Options<typeof topicRestore>,
-): Promise<ExitCode> {
-  const { at, point = "", as: target = topic } = options;
-  if (at !== undefined && point !== "") throw usageProblem("--at cannot be used with --point");
-  const timeMs = at === undefined ? -1 : readPastTime(terminal, at, "at");
-  const choice = {
-    topic,
-    target,
-    point,
-    timeMs,
-    withGroups: options.groups,
-    replace: options.replace,
-    skipDamaged: options["skip-damaged"],
-  };
-  return withCluster(terminal, options, async (cluster) => {
+export const restoreChangeShape = shape("RestoreChange", "one restore, done or planned", {
+  ...changeShape.fields,
+  restoreDifferences: optional(
+    field.list(
+      field.object(
+        {
+          kind: field.text("such as records-missing or more-readers"),
+          subject: field.text("the topic, group, principal, subject or setting that differs"),
+          message: field.text("the difference in words"),
+          count: optional(
+            field.integer("the number of records in the message, or their upper bound"),
+          ),
+          command: optional(field.text("the command that the message advises")),
+          partition: field.integer("-1 unless the difference concerns one partition"),
+          fromOffset: field.integer("the first affected offset, or -1"),
+          toOffset: field.integer("the offset after the last affected one, or -1"),
+          fromMs: field.integer("the start of the affected time, or -1"),
+          toMs: field.integer("the end of the affected time, or -1"),
+        },
+        "",
+      ),
+      "how the result differs from the state at the requested time",
+    ),
+  ),
+});
+
+export const topicRestore = changeCommand({
+  name: "topic restore",
+  about: "Bring a topic back from the backup in the bucket",
+  args: [{ name: "<topic>", about: "name that the topic has in the backup", completes: "topics" }],
+  options: {
+    at: text({
+      takes: "time",
+      about: "restore the state at 2026-01-31T12:00Z, or 2h (ago)",
+    }),
+    point: text({ takes: "name", about: "take this recovery point, such as 1.42" }),
+    as: text({ takes: "name", about: "give the restored topic another name" }),
+    replace: flag({ about: "if a topic has that name, save it in the backup and replace it" }),
+    groups: flag({ about: "also restore the offsets that groups had in the topic" }),
+    "skip-damaged": flag({ about: "leave out the records whose objects are missing or damaged" }),
+  },
+  examples: [
+    ["moldau topic restore orders --groups", "undo a deletion"],
+    ["moldau topic restore orders --at 2h --as orders-old", "as it was two hours ago"],
+    ["moldau topic restore orders --at 2h --groups --replace", "undo a bad write"],
+  ],
+  shape: restoreChangeShape,
+  async run({ terminal, args: [topic = ""], options, connect }): Promise<ExitCode> {
+    const { at, point = "", as: target = topic } = options;
+    if (at !== undefined && point !== "") throw usageProblem("--at cannot be used with --point");
+    const timeMs = at === undefined ? -1 : readPastTime(terminal, at, "at");
+    const choice = {
+      topic,
+      target,
+      point,
+      timeMs,
+      withGroups: options.groups,
+      replace: options.replace,
+      skipDamaged: options["skip-damaged"],
+    };
+    const cluster = await connect();
     const plan = await planTopicRestore(cluster, choice);
     // Every restore suspends these settings, so people see only those for which the topic has its own value.
     const routine = new Set(
@@ -72,8 +114,8 @@ export function run(
         `Cleanup is suspended for ${target}.${keepFirst} When you have checked its records, run:\n  ${command}\n`,
       );
     return exitCode;
-  });
-}
+  },
+});
 
 async function showProgress(
   terminal: Terminal,

@@ -1,22 +1,25 @@
-import { withCluster } from "../../connection/with-cluster.ts";
-import type { Options } from "../../specs/command-spec.ts";
-import type { topicResumeCleanup } from "../../specs/topic.ts";
+import { planCleanupResumption } from "../../../changes/topics/cleanup-resumption.ts";
+import { flag } from "../../command-line/option.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
-import { planCleanupResumption } from "../../../changes/topics/cleanup-resumption.ts";
+import { changeCommand } from "../change-command.ts";
 import { carryOutWithUndo } from "../undo.ts";
+import { topicsArgument } from "./topic-options.ts";
 
-/** `moldau topic resume-cleanup`. */
-export function run(
-  terminal: Terminal,
-  topics: readonly string[],
-  options: Options<typeof topicResumeCleanup>,
-): Promise<ExitCode> {
-  if (options.all === topics.length > 0)
-    throw usageProblem("give either the names of topics or --all");
-  return withCluster(terminal, options, async (cluster) => {
+export const topicResumeCleanup = changeCommand({
+  name: "topic resume-cleanup",
+  about: "Allow retention and compaction again after a restore",
+  args: [{ ...topicsArgument, name: "[topic...]" }],
+  options: { all: flag({ about: "all topics whose cleanup is suspended" }) },
+  examples: [
+    ["moldau topic resume-cleanup orders", "asks for confirmation"],
+    ["moldau topic resume-cleanup --all --dry-run", "list the suspended settings"],
+  ],
+  async run({ terminal, args: topics, options, connect }): Promise<ExitCode> {
+    if (options.all === topics.length > 0)
+      throw usageProblem("give either the names of topics or --all");
+    const cluster = await connect();
     const plan = await planCleanupResumption(cluster, options.all ? "all" : topics);
     return carryOutWithUndo(terminal, options, cluster, plan);
-  });
-}
+  },
+});

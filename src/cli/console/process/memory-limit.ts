@@ -1,5 +1,5 @@
 import { smallest } from "../../../core/lists.ts";
-import { CONSOLE_MEMORY_MB_MIN } from "../../specs/start.ts";
+import { CONSOLE_MEMORY_MB_MIN } from "../../start/start-options.ts";
 
 /** Enough for the console and for both threads of the schema registry at their own limits. */
 const MEMORY_MB = 1024;

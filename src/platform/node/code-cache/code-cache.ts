@@ -6,7 +6,7 @@ const vm = process.getBuiltinModule("node:vm");
 const { crc32 } = process.getBuiltinModule("node:zlib");
 
 /** Each kind of process calls other functions of the same scripts, and so has its own entries. */
-export type ProcessKind = "node" | "console" | "command" | "test";
+export type ProcessKind = "node" | "console" | "command" | "help" | "test";
 
 interface UnsavedScript {
   readonly key: string;

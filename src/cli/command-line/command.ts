@@ -1,5 +1,5 @@
 import type { ExitCode } from "../terminal/exit-code.ts";
-import type { Shape } from "../shapes/shape.ts";
+import type { Shape } from "../output/shape.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import {
   readOptions,
@@ -29,8 +29,18 @@ export interface ArgumentSpec {
 /** A command line and its explanation. */
 export type Example = readonly [command: string, about: string];
 
-/** The declaration of a command. Help, parser, completion and the type of its options all follow from it. */
-export interface Command<O extends Declarations = Declarations> {
+/** What the action of a command receives. The options have been checked. */
+export interface Call<T> {
+  readonly terminal: Terminal;
+  readonly args: readonly string[];
+  readonly options: T;
+}
+
+/**
+ * A command with its flags, its output and its action. Help, parser, completion and the type of its options all follow
+ * from this declaration.
+ */
+export interface Command<O extends Declarations = Declarations, C = Call<Values<O>>> {
   /** Noun and verb, such as `topic list`. */
   readonly name: string;
   /** One sentence. */
@@ -45,7 +55,8 @@ export interface Command<O extends Declarations = Declarations> {
   /** Whether the command changes something, so it has `--dry-run` and `--yes`. */
   readonly changes?: boolean;
   /** The fields of its output, which `--schema` prints. */
-  readonly shape?: () => Promise<Shape>;
+  readonly shape?: Shape;
+  run(call: C): Promise<ExitCode>;
 }
 
 /** Declares a command. */
@@ -53,31 +64,28 @@ export function command<O extends Declarations>(declared: Command<O>): Command<O
   return declared;
 }
 
-/** The options of a command as its code gets them: `Options<typeof topicCreate>`. */
-export type Options<C extends Command> = C extends unknown ? Values<C["options"]> : never;
-
-/** The code of a command. */
-export type Run<T> = (terminal: Terminal, args: readonly string[], options: T) => Promise<ExitCode>;
-
-/** A command with its code. All commands have this type, whatever their options are. */
-export interface CommandSpec extends Omit<Command, "options"> {
-  readonly options: readonly OptionSpec[];
-  /** Checks the values of the options, then loads the code and runs it. */
-  readonly run: Run<ReadonlyMap<string, Given>>;
+/** The same command under another name. */
+export function alias(name: string, original: Command): Command {
+  return { ...original, name };
 }
 
-/** Joins a command and its code, which is loaded only when the command is called. */
-export function withCode<O extends Declarations>(
-  declared: Command<O>,
-  load: () => Promise<Run<Values<NoInfer<O>>>>,
-): CommandSpec {
+/** The options of a command as its action gets them: `Options<typeof topicCreate>`. */
+export type Options<C extends Pick<Command, "options">> = C extends unknown
+  ? Values<C["options"]>
+  : never;
+
+/** A command as help, completion and the parser read it. */
+export interface CommandSpec extends Omit<Command, "options" | "run"> {
+  readonly options: readonly OptionSpec[];
+  /** Checks the values of the options, and runs the action. */
+  readonly run: (call: Call<ReadonlyMap<string, Given>>) => Promise<ExitCode>;
+}
+
+export function specOf(declared: Command): CommandSpec {
   return {
     ...declared,
     options: specsOf(declared.options),
-    async run(terminal, args, given) {
-      const options = readOptions(declared.options, given);
-      return (await load())(terminal, args, options);
-    },
+    run: (call) => declared.run({ ...call, options: readOptions(declared.options, call.options) }),
   };
 }
 

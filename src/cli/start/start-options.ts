@@ -1,14 +1,15 @@
-import { command } from "./command-spec.ts";
-import { choice, flag, text, texts, whole } from "./option.ts";
-import { PORT_MAX } from "./common.ts";
-import { maskOptions } from "./mask-options.ts";
+import { PORT_MAX } from "../command-line/common-options.ts";
+import { choice, flag, text, texts, whole, type Values } from "../command-line/option.ts";
+import { maskOptions } from "../console/mask-options.ts";
 
 export const BROKERS_MAX = 99;
+
 /** With less, the console and the schema registry could not do their ordinary work. */
 export const CONSOLE_MEMORY_MB_MIN = 256;
+
 const masks = maskOptions("the console hides");
 
-const nodeOptions = {
+export const nodeOptions = {
   brokers: whole({
     takes: "count",
     min: 1,
@@ -104,44 +105,10 @@ const nodeOptions = {
   }),
 };
 
-export const start = command({
-  name: "start",
-  about: "Start a broker, with defaults or with a server.properties",
-  args: [
-    {
-      name: "[file]",
-      about: "a server.properties with any settings of Kafka",
-      completes: "files",
-    },
-  ],
-  options: {
-    data: text({ short: "d", takes: "folder", about: "data folder (default: ./moldau-data)" }),
-    development: flag({ about: "marks a node that moldau dev has started", hidden: true }),
-    ...nodeOptions,
-  },
-  examples: [
-    ["moldau start", "a broker at 127.0.0.1:9092"],
-    [
-      "moldau start --port 0 --ready-file ready.json",
-      "for tests: any free port, written to a file",
-    ],
-    ["moldau start --brokers 3", "a cluster on this machine, at ports 9092 to 9094"],
-    ["moldau start --tier s3://logs/shop", "topics larger than the disk, and a backup"],
-    ["moldau start server.properties --set num.partitions=6", "Kafka's configuration file"],
-  ],
-});
+export const startOptions = {
+  data: text({ short: "d", takes: "folder", about: "data folder (default: ./moldau-data)" }),
+  development: flag({ about: "marks a node that moldau dev has started", hidden: true }),
+  ...nodeOptions,
+};
 
-export const dev = command({
-  name: "dev",
-  about: "Start a temporary broker; its data is deleted when it stops",
-  options: {
-    ...nodeOptions,
-    "stop-with-stdin": flag({
-      about: "stop when standard input closes, as when the test that started it is killed",
-    }),
-  },
-  examples: [
-    ["moldau dev --port 0", "a broker for experiments, at any free port"],
-    ["moldau dev --apply kafka.yaml", "a broker with the topics and schemas of a project"],
-  ],
-});
+export type StartOptions = Values<typeof startOptions>;

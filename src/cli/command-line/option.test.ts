@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ExitCode } from "../terminal/exit-code.ts";
-import { command, specsOf, withCode, type Options, type Run } from "./command-spec.ts";
+import { command, specsOf, type Call, type Options } from "./command.ts";
 import {
   choice,
   duration,
@@ -31,6 +31,7 @@ const sample = command({
     wait: duration({ takes: "duration", about }),
     by: choice({ takes: "what", of: ["group", "topic"], about }),
   },
+  run: () => Promise.resolve(ExitCode.ok),
 });
 type Name = keyof typeof sample.options;
 
@@ -128,7 +129,8 @@ test("names and types of options follow from the declaration", () => {
   assert.equal(options.partitions?.length, undefined);
   // @ts-expect-error this word is not among the choices
   assert.equal(options.by === "partition", false);
-  const run: Run<{ readonly replicas: number | undefined }> = () => Promise.resolve(ExitCode.ok);
+  const run = (_call: Call<{ readonly replicas: number | undefined }>) =>
+    Promise.resolve(ExitCode.ok);
   // @ts-expect-error the code reads an option that the command does not declare
-  assert.equal(withCode(sample, () => Promise.resolve(run)).name, "sample");
+  assert.equal(command({ ...sample, run }).name, "sample");
 });

@@ -36,7 +36,7 @@ type OptionalNames<F extends Fields> = {
   [N in keyof F]: F[N] extends { readonly isOptional: true } ? N : never;
 }[keyof F];
 
-type ValueOfField<F> = F extends Field<infer T> ? T : never;
+export type ValueOfField<F> = F extends Field<infer T> ? T : never;
 
 /** An object with the values of fields. */
 export type ValueOf<F extends Fields> = {
@@ -46,31 +46,26 @@ export type ValueOf<F extends Fields> = {
 /** The type of an item with this shape. */
 export type ItemOf<S extends { readonly fields: Fields }> = ValueOf<S["fields"]>;
 
-function field<T>(type: FieldType, about: string): Field<T> {
+function required<T>(type: FieldType, about: string): Field<T> {
   return { type, about, isNullable: false, isOptional: false };
 }
 
-export const text = (about: string): Field<string> => field({ kind: "text" }, about);
-export const integer = (about: string): Field<number> => field({ kind: "integer" }, about);
-export const number = (about: string): Field<number> => field({ kind: "number" }, about);
-export const boolean = (about: string): Field<boolean> => field({ kind: "boolean" }, about);
-export const any = (about: string): Field<unknown> => field({ kind: "any" }, about);
-
-export function choice<const C extends string>(choices: readonly C[], about: string): Field<C> {
-  return field({ kind: "choice", choices }, about);
-}
-
-export function list<T>(of: Field<T>, about: string): Field<readonly T[]> {
-  return field({ kind: "list", of }, about);
-}
-
-export function map<T>(of: Field<T>, about: string): Field<Readonly<Record<string, T>>> {
-  return field({ kind: "map", of }, about);
-}
-
-export function object<const F extends Fields>(fields: F, about: string): Field<ValueOf<F>> {
-  return field({ kind: "object", fields }, about);
-}
+/** The types of fields. */
+export const field = {
+  text: (about: string): Field<string> => required({ kind: "text" }, about),
+  integer: (about: string): Field<number> => required({ kind: "integer" }, about),
+  number: (about: string): Field<number> => required({ kind: "number" }, about),
+  boolean: (about: string): Field<boolean> => required({ kind: "boolean" }, about),
+  any: (about: string): Field<unknown> => required({ kind: "any" }, about),
+  choice: <const C extends string>(choices: readonly C[], about: string): Field<C> =>
+    required({ kind: "choice", choices }, about),
+  list: <T>(of: Field<T>, about: string): Field<readonly T[]> =>
+    required({ kind: "list", of }, about),
+  map: <T>(of: Field<T>, about: string): Field<Readonly<Record<string, T>>> =>
+    required({ kind: "map", of }, about),
+  object: <const F extends Fields>(fields: F, about: string): Field<ValueOf<F>> =>
+    required({ kind: "object", fields }, about),
+};
 
 /** Makes a field nullable. */
 export function nullable<T>(of: Field<T>): Field<T | null> {

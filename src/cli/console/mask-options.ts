@@ -1,4 +1,4 @@
-import { text, texts } from "./option.ts";
+import { text, texts } from "../command-line/option.ts";
 
 /** Options of a console that hides fields of records. `hides` begins the help of the first one. */
 export function maskOptions(hides: string) {

@@ -1,0 +1,14 @@
+import type { ArgumentSpec } from "../../command-line/command.ts";
+import { regexOption } from "../../command-line/common-options.ts";
+import { flag } from "../../command-line/option.ts";
+
+export const PARTITIONS_MAX = 1_000_000;
+
+export const topicsArgument: ArgumentSpec = {
+  name: "<topic...>",
+  about: "names of topics",
+  completes: "topics",
+};
+
+export const regex = regexOption("topic");
+export const internal = flag({ about: "let --regex match internal topics too" });
