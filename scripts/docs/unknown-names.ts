@@ -44,7 +44,7 @@ const MEMBER_ACCESS =
 const FILE_OR_HOST =
   /\.(?:[cm]?[jt]s|jsonl?|ndjson|yaml|md|properties|env|jks|pem|key|crt|conf|log|csv|sh|com)$/;
 
-const GLOBAL_FLAGS = ["--help", "-h", "--version"];
+const GLOBAL_FLAGS = ["--help", "--help-all", "-h", "--version"];
 const allFlags = new Set([...GLOBAL_FLAGS, ...namesOwnedBy(/^moldau /)]);
 
 /** With `publicOnly`, a name that only the implementation has is unknown too. */

@@ -19,7 +19,7 @@ export async function main(
       return await runClusterNode(terminal, argv.slice(1));
     }
     const { parseCommandLine } = await import("./command-line/parse.ts");
-    return await runParsed(terminal, await parseCommandLine(argv));
+    return await runParsed(terminal, await parseCommandLine(argv), argv);
   } catch (thrown) {
     const problem = problemOf(thrown);
     if (problem.exitCode === ExitCode.interrupted) return problem.exitCode;
@@ -54,7 +54,11 @@ async function printCompletion(terminal: Terminal, args: readonly string[]): Pro
   return ExitCode.ok;
 }
 
-async function runParsed(terminal: Terminal, parsed: Parsed): Promise<ExitCode> {
+async function runParsed(
+  terminal: Terminal,
+  parsed: Parsed,
+  argv: readonly string[],
+): Promise<ExitCode> {
   switch (parsed.kind) {
     case "version": {
       const { moldauVersion } = await import("../core/version.ts");
@@ -63,7 +67,8 @@ async function runParsed(terminal: Terminal, parsed: Parsed): Promise<ExitCode> 
     }
     case "help": {
       const { helpText } = await import("./command-line/help.ts");
-      await write(terminal.stdout, await helpText(terminal, parsed.topic));
+      const showsAll = argv.includes("--help-all");
+      await write(terminal.stdout, await helpText(terminal, parsed.topic, showsAll));
       return ExitCode.ok;
     }
     case "run": {

@@ -11,14 +11,46 @@ async function printed(args: readonly string[]): Promise<string> {
   return stdout;
 }
 
-test("moldau without arguments lists all commands", async () => {
+test("the help begins with the commands of a developer, and names all others", async () => {
   const text = await printed([]);
   assert.equal(text, await printed(["--help"]));
+  assert.match(text, /\nDevelop\n {2}dev .*\n {2}produce .*\n {2}consume /);
   for (const { word } of catalog) {
-    if (!word.startsWith("kafka-")) assert.match(text, new RegExp(`^ {2}${word} `, "m"));
+    if (!word.startsWith("kafka-")) assert.match(text, new RegExp(`( {2}|, )${word}( {2}|,|\n)`));
   }
-  assert.match(text, /moldau dev\n/);
+  assert.match(text, /moldau dev\n.*moldau --help-all/s);
   assert.ok(text.split("\n").every((line) => line.length <= 100));
+});
+
+test("--help-all lists every command with its verbs", async () => {
+  const rows = (await printed(["--help-all"]))
+    .split(/\n(?! {3})/)
+    .map((row) => row.trim().split(/[\s,()]+/));
+  for (const { name } of await allCommands()) {
+    const [noun = "", verb = noun] = name.split(" ");
+    if (noun.startsWith("kafka-")) assert.ok(rows.flat().includes(noun), name);
+    else assert.ok(rows.find(([first]) => first === noun)?.includes(verb), name);
+  }
+});
+
+test("rare options are only in the longer help, but are completed and suggested", async () => {
+  assert.doesNotMatch(await printed(["dev", "--help"]), /--console-|protect|--secure-folder/);
+  assert.match(await printed(["__complete", "dev", "--"]), /^--console-oidc\t/m);
+  assert.match((await moldauHere(["dev", "--unprotectd"])).stderr, /did you mean: --unprotected/);
+});
+
+test("of two commands for one job the help teaches one, but both are completed and suggested", async () => {
+  for (const { name, prefer } of await allCommands()) {
+    if (prefer === undefined) continue;
+    const [noun = "", verb = ""] = name.split(" ");
+    const short = await printed([noun, "--help"]);
+    assert.ok(!short.includes(`\n  ${verb} `) && short.includes(`moldau ${prefer}\n`), name);
+    assert.ok((await printed([noun, "--help-all"])).includes(`\n  ${verb} `), name);
+    assert.ok((await printed([noun, verb, "--help"])).includes(`is: moldau ${prefer}\n`), name);
+    await printed([...prefer.split(" "), "--help"]);
+    assert.ok((await printed(["__complete", noun, ""])).includes(`${verb}\t`), name);
+    assert.ok((await moldauHere([noun, `${verb}x`])).stderr.includes(`mean: moldau ${name}`), name);
+  }
 });
 
 test("the catalog has every command that its files declare", async () => {
@@ -35,11 +67,14 @@ test("every command has help with usage, options and examples, in short lines", 
     if (spec.name === "cluster") continue;
     const text = await printed([...spec.name.split(" "), "--help"]);
     assert.match(text, new RegExp(`Usage\n {2}moldau ${spec.name}\\b`), spec.name);
-    for (const { flags, hidden } of spec.options) {
-      if (hidden !== true) assert.ok(text.includes(flags), `${spec.name} ${flags}`);
+    const all = await printed([...spec.name.split(" "), "--help-all"]);
+    assert.equal(text.includes(`moldau ${spec.name} --help-all`), all !== text, spec.name);
+    for (const { flags, hidden, rare } of spec.options) {
+      if (hidden === true) continue;
+      assert.ok(all.includes(flags) && (rare || text.includes(flags)), `${spec.name} ${flags}`);
     }
     for (const [example] of spec.examples ?? []) assert.ok(text.includes(example), spec.name);
-    const long = text.split("\n").find((line) => line.length > 120);
+    const long = all.split("\n").find((line) => line.length > 120);
     assert.equal(long, undefined, spec.name);
   }
 });

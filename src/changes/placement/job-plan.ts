@@ -63,7 +63,7 @@ export function changeOf(step: Step): Change {
 function notesOf(step: Step): string[] {
   if (step.kind === "cordon")
     return [
-      `The plan cordons broker ${step.id}, so that it gets no new replicas. To undo that, run: moldau broker add ${step.id}`,
+      `The plan cordons broker ${step.id}, so that it gets no new replicas. To undo that, run: moldau node add ${step.id}`,
     ];
   if (step.kind === "remove-voter")
     return [

@@ -53,7 +53,7 @@ function leftoverThrottles(observed: Observation): HealthProblem[] {
       severity: "info",
       title: `A throttle on ${brokersText(limited)} belongs to no move`,
       why,
-      remedy: `If you do not want it, find it with "moldau broker configs ${limited[0]} --set", and remove it with "moldau config unset".`,
+      remedy: `If you do not want it, find it with "moldau config describe broker ${limited[0]} --set", and remove it with "moldau config unset".`,
     });
   }
   return problems;

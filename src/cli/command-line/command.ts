@@ -50,8 +50,8 @@ export interface Command<O extends Declarations = Declarations, C = Call<Values<
   readonly args?: readonly ArgumentSpec[];
   readonly options: O;
   readonly examples?: readonly Example[];
-  /** Not shown in the list of commands. */
-  readonly hidden?: boolean;
+  /** The usual command for this job, which the help teaches instead. */
+  readonly prefer?: string;
   /** Whether the command changes something, so it has `--dry-run` and `--yes`. */
   readonly changes?: boolean;
   /** The fields of its output, which `--schema` prints. */
@@ -66,7 +66,7 @@ export function command<O extends Declarations>(declared: Command<O>): Command<O
 
 /** The same command under another name. */
 export function alias(name: string, original: Command): Command {
-  return { ...original, name };
+  return { ...original, name, prefer: original.name };
 }
 
 /** The options of a command as its action gets them: `Options<typeof topicCreate>`. */

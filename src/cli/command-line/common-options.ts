@@ -1,5 +1,5 @@
 import { DEFAULT_BOOTSTRAP, OUTPUT_FORMATS, SASL_MECHANISMS } from "../parsing/choices.ts";
-import { allHidden, choice, duration, flag, pairs, text, type Values } from "./option.ts";
+import { allRare, choice, duration, flag, pairs, text, type Values } from "./option.ts";
 
 export const PORT_MAX = 65_535;
 
@@ -32,7 +32,7 @@ export const shownConnectionOptions = {
   }),
 };
 
-/** Connection options that only `moldau help connection` shows. */
+/** Connection options that only `--help-all` and `moldau help connection` show. */
 export const moreConnectionOptions = {
   "bootstrap-controller": text({
     takes: "host:port,…",
@@ -100,7 +100,7 @@ const keyAlias = text({
 
 export const connectionOptionsBesideKey = {
   ...shownConnectionOptions,
-  ...allHidden(moreConnectionOptions),
+  ...allRare(moreConnectionOptions),
 };
 
 /** Options of every command that connects to a cluster. */

@@ -97,17 +97,21 @@ function optionOf(spec: CommandSpec, word: string): OptionSpec | undefined {
   });
 }
 
-/** Long flags; hidden ones only after their first letter is typed. */
+/** Long flags; rare ones for the connection only after their first letter is typed. */
 function flagsOf(spec: CommandSpec, current: string): Candidate[] {
   const isTyped = current.length > "--".length;
-  const options = spec.options.filter(
-    ({ hidden, section }) => hidden !== true || (isTyped && section === "connection"),
+  const options = spec.options.filter(({ hidden, rare, section }) =>
+    section === "connection" ? isTyped || !(hidden || rare) : !hidden,
   );
   const flags = options.map(({ flags: of, about }) => ({
     word: `--${parseFlags(of).name}`,
     about,
   }));
-  return [...flags, { word: "--help", about: "print help" }];
+  return [
+    ...flags,
+    { word: "--help", about: "print help" },
+    { word: "--help-all", about: "print help with all options" },
+  ];
 }
 
 /** The arguments among complete words; none if the words cannot be parsed yet. */

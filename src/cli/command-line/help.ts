@@ -1,6 +1,6 @@
 import { largest } from "../../core/lists.ts";
 import { moldauVersion } from "../../core/version.ts";
-import { everydayEntries, sections, type CatalogEntry } from "./catalog.ts";
+import { everydayEntries, kafkaTools, sections, type CatalogEntry } from "./catalog.ts";
 import { parseFlags, type CommandSpec, type Example, type OptionSpec } from "./command.ts";
 import { displayWidth } from "../output/table.ts";
 import { usageLine, type HelpPage, type HelpTopic } from "./parse.ts";
@@ -18,25 +18,28 @@ const rootExamples: readonly Example[] = [
   ["moldau topic create orders -p 3", "a topic with three partitions"],
   ["echo hello | moldau produce orders", "one record per line"],
   ["moldau consume orders", "read all records, and wait for more"],
-  ["moldau doctor -b broker:9092", "find out why a client cannot reach it"],
 ];
 
-/** The help about a topic, as text. */
-export async function helpText(terminal: Terminal, topic: HelpTopic): Promise<string> {
+/** The help about a topic. With `showsAll` it includes the rare commands and options. */
+export async function helpText(
+  terminal: Terminal,
+  topic: HelpTopic,
+  showsAll: boolean,
+): Promise<string> {
   const page = new Page(terminal);
   switch (topic.kind) {
     case "root":
-      return rootHelp(page);
+      return rootHelp(page, showsAll);
     case "noun":
-      return nounHelp(page, topic.entry, topic.specs);
+      return nounHelp(page, topic.entry, topic.specs, showsAll);
     case "command":
-      return commandHelp(page, topic.spec);
+      return commandHelp(page, topic.spec, showsAll);
     case "page":
       return pageHelp(page, topic.page);
   }
 }
 
-function rootHelp(page: Page): string {
+function rootHelp(page: Page, showsAll: boolean): string {
   const { bold, dim } = page.paint;
   page.line(
     `${bold("Moldau")} ${moldauVersion}  ${dim("event streaming for every Kafka client, and a command line for Apache Kafka too")}`,
@@ -44,14 +47,12 @@ function rootHelp(page: Page): string {
   page.title("Usage");
   page.line("  moldau <command> [options]");
   page.line(`  moldau <command> --help       ${dim("options and examples of a command")}`);
-  for (const [title, entries] of Object.entries({ Develop: everydayEntries, ...sections })) {
-    page.title(title);
-    page.terms(entries.map(termWithVerbs), ROOT_TERM_WIDTH);
-  }
-  page.examples(rootExamples);
+  if (showsAll) listAllCommands(page);
+  else listEverydayCommands(page);
   page.title("More");
   page.terms(
     [
+      ["moldau --help-all", "all commands with their verbs"],
       ["moldau help connection", "addresses, TLS, SASL, profiles, -X"],
       ["moldau help output", "tables, JSON, YAML, CSV, templates, exit codes"],
       ["moldau kafka-topics …", "Kafka's own tools, with their names and flags"],
@@ -63,13 +64,41 @@ function rootHelp(page: Page): string {
 
 const ROOT_TERM_WIDTH = 12;
 
+function listEverydayCommands(page: Page): void {
+  page.title("Develop");
+  const terms = everydayEntries.map(({ word, about }) => [word, about] as const);
+  page.terms(terms, ROOT_TERM_WIDTH);
+  page.examples(rootExamples);
+  page.title("Other commands");
+  for (const [title, entries] of Object.entries(sections))
+    page.line(`  ${title.padEnd(ROOT_TERM_WIDTH)}  ${page.paint.cyan(joinWords(entries))}`);
+}
+
+function listAllCommands(page: Page): void {
+  for (const [title, entries] of Object.entries({ Develop: everydayEntries, ...sections })) {
+    page.title(title);
+    page.terms(entries.map(termWithVerbs), ROOT_TERM_WIDTH);
+  }
+  page.title("Kafka's own tools");
+  page.paragraphs(joinWords(kafkaTools));
+}
+
+function joinWords(entries: readonly CatalogEntry[]): string {
+  return entries.map(({ word }) => word).join(", ");
+}
+
 function termWithVerbs({ word, about, verbs }: CatalogEntry): [term: string, about: string] {
   const names = [...verbs.keys()].filter((verb) => verb !== "");
   return [word, names.length === 0 ? about : `${about} (${names.join(", ")})`];
 }
 
-function nounHelp(page: Page, entry: CatalogEntry, specs: readonly CommandSpec[]): string {
-  const visible = specs.filter(({ hidden }) => hidden !== true);
+function nounHelp(
+  page: Page,
+  entry: CatalogEntry,
+  specs: readonly CommandSpec[],
+  showsAll: boolean,
+): string {
+  const visible = specs.filter(({ prefer }) => showsAll || prefer === undefined);
   page.title("Usage", true);
   page.line(`  moldau ${entry.word} <verb> [options]`);
   page.title("Verbs");
@@ -79,17 +108,23 @@ function nounHelp(page: Page, entry: CatalogEntry, specs: readonly CommandSpec[]
       about,
     ]),
   );
+  const preferred = specs.flatMap(({ prefer }) => prefer ?? []);
+  if (preferred.length > 0) page.title("See also");
+  for (const name of preferred) page.line(`  moldau ${name}`);
   const examples = visible.flatMap((spec) => (spec.examples ?? []).slice(0, 1));
   page.examples(examples.slice(0, NOUN_EXAMPLES_MAX));
   page.line("");
   page.line(page.paint.dim(`More about a verb: moldau ${entry.word} <verb> --help`));
+  if (visible.length < specs.length)
+    page.line(page.paint.dim(`All verbs: moldau ${entry.word} --help-all`));
   return page.text;
 }
 
 const NOUN_EXAMPLES_MAX = 5;
 
-function commandHelp(page: Page, spec: CommandSpec): string {
+function commandHelp(page: Page, spec: CommandSpec, showsAll: boolean): string {
   page.line(spec.about);
+  if (spec.prefer !== undefined) page.paragraphs(`The usual command is: moldau ${spec.prefer}`);
   if (spec.details !== undefined) page.paragraphs(spec.details);
   page.title("Usage");
   page.line(`  ${usageLine(spec)}`);
@@ -98,13 +133,16 @@ function commandHelp(page: Page, spec: CommandSpec): string {
     page.title("Arguments");
     page.terms(args.map(({ name, about }) => [name, about]));
   }
-  const visible = options.filter(({ hidden }) => hidden !== true);
+  const all = options.filter(({ hidden }) => hidden !== true);
+  const visible = all.filter(({ rare }) => showsAll || rare !== true);
   const of = (section: string): OptionSpec[] =>
     visible.filter((option) => (option.section ?? "options") === section);
   page.options("Options", of("options"));
   page.options("Output", of("output"));
   page.options("Connection", of("connection"), "TLS and SASL: moldau help connection");
   page.examples(examples);
+  if (visible.length < all.length)
+    page.line(`\n${page.paint.dim(`All options: moldau ${spec.name} --help-all`)}`);
   return page.text;
 }
 

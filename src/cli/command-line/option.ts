@@ -23,6 +23,8 @@ export interface Described {
   readonly about: string;
   /** Not shown in the help. */
   readonly hidden?: boolean;
+  /** Shown only by `--help-all`. */
+  readonly rare?: boolean;
   readonly completes?: Completes;
   /** Default `options`. */
   readonly section?: OptionSection;
@@ -154,10 +156,10 @@ function repeated<T>(
   return { ...rest, label: `<${takes}>`, repeatable: true, read };
 }
 
-/** The same options, but not shown in the help. */
-export function allHidden<O extends Declarations>(options: O): O {
-  const hidden = Object.entries(options).map(([name, one]) => [name, { ...one, hidden: true }]);
-  return { ...options, ...Object.fromEntries(hidden) };
+/** The same options, but shown only by `--help-all`. */
+export function allRare<O extends Declarations>(options: O): O {
+  const rare = Object.entries(options).map(([name, option]) => [name, { ...option, rare: true }]);
+  return { ...options, ...Object.fromEntries(rare) };
 }
 
 /** Decodes what a command line has for these options. Throws a usage problem for the first wrong value. */

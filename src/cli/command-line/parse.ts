@@ -35,7 +35,7 @@ export type HelpTopic =
 export const HELP_PAGES = ["connection", "output", "template"] as const;
 export type HelpPage = (typeof HELP_PAGES)[number];
 
-const HELP_FLAGS: ReadonlySet<string> = new Set(["-h", "--help"]);
+const HELP_FLAGS: ReadonlySet<string> = new Set(["-h", "--help", "--help-all"]);
 const VERSION_FLAGS: ReadonlySet<string> = new Set(["-V", "--version"]);
 /** Verbs of other tools. */
 const VERB_ALIASES: Readonly<Record<string, string>> = {
@@ -124,10 +124,10 @@ function commandOfVerb(
   return named(verb) ?? named(VERB_ALIASES[verb] ?? verb);
 }
 
-/** The verbs of commands, without hidden ones. */
+/** The verbs of commands. */
 export function verbsOf(specs: readonly CommandSpec[]): string[] {
   return specs
-    .filter(({ name, hidden }) => hidden !== true && name.includes(" "))
+    .filter(({ name }) => name.includes(" "))
     .map(({ name }) => name.slice(name.indexOf(" ") + 1));
 }
 

@@ -1,5 +1,5 @@
 import { PORT_MAX } from "../command-line/common-options.ts";
-import { choice, flag, text, texts, whole, type Values } from "../command-line/option.ts";
+import { allRare, choice, flag, text, texts, whole, type Values } from "../command-line/option.ts";
 import { maskOptions } from "../console/mask-options.ts";
 
 export const BROKERS_MAX = 99;
@@ -9,7 +9,7 @@ export const CONSOLE_MEMORY_MB_MIN = 256;
 
 const masks = maskOptions("the console hides");
 
-export const nodeOptions = {
+const nodeOptions = {
   brokers: whole({
     takes: "count",
     min: 1,
@@ -27,17 +27,44 @@ export const nodeOptions = {
     takes: "host[:port]",
     about: "address for clients on other machines; listens on all interfaces",
   }),
-  "own-address": flag({ about: "let a read-only copy advertise an address of its original" }),
-  tier: text({
-    takes: "bucket",
-    about: "keep older records and a backup in s3://bucket/prefix, or in a folder",
-  }),
   set: texts({ short: "s", takes: "name=value", about: "a setting, by its name in Kafka" }),
   apply: text({
     takes: "file",
     about: "create the missing topics, schemas and ACLs of a file for moldau apply",
     completes: "files",
   }),
+  "ready-file": text({ takes: "path", about: "write a JSON file once the broker is ready" }),
+  "log-level": text({
+    takes: "level",
+    about: "silent, error, warn, info, debug or trace (default: warn on a terminal, else info)",
+  }),
+  console: text({
+    takes: "address",
+    about: "on (default: 127.0.0.1:8080, or a free port), off, a port, or host:port",
+  }),
+  "schema-registry": text({
+    takes: "address",
+    about: "serve a schema registry: on (127.0.0.1:8081), off (default), a port, or host:port",
+  }),
+};
+
+const productionOptions = {
+  tier: text({
+    takes: "bucket",
+    about: "keep older records and a backup in s3://bucket/prefix, or in a folder",
+  }),
+  monitor: text({
+    takes: "address",
+    about: "serve probes and metrics: on (127.0.0.1:9404), off (default), a port, or host:port",
+  }),
+  "log-format": choice({
+    takes: "format",
+    of: ["json", "text"],
+    about: "text or json (default: text on a terminal)",
+  }),
+};
+
+const protectionOptions = {
   "secure-folder": text({
     takes: "folder",
     about: "the files of moldau secure (default: the folder DATA-secure beside the data)",
@@ -49,24 +76,10 @@ export const nodeOptions = {
   "reset-protection": flag({
     about: "accept settings with less protection than the data had, from now on",
   }),
-  "ready-file": text({ takes: "path", about: "write a JSON file once the broker is ready" }),
-  "log-level": text({
-    takes: "level",
-    about: "silent, error, warn, info, debug or trace (default: warn on a terminal, else info)",
-  }),
-  "log-format": choice({
-    takes: "format",
-    of: ["json", "text"],
-    about: "text or json (default: text on a terminal)",
-  }),
-  monitor: text({
-    takes: "address",
-    about: "serve probes and metrics: on (127.0.0.1:9404), off (default), a port, or host:port",
-  }),
-  console: text({
-    takes: "address",
-    about: "on (default: 127.0.0.1:8080, or a free port), off, a port, or host:port",
-  }),
+  "own-address": flag({ about: "let a read-only copy advertise an address of its original" }),
+};
+
+const consoleOptions = {
   "console-url": text({
     takes: "url",
     about: "public address of the console behind a proxy; requires logins",
@@ -99,16 +112,19 @@ export const nodeOptions = {
     min: CONSOLE_MEMORY_MB_MIN,
     about: "memory limit of the process of console and schema registry (default: up to 1024)",
   }),
-  "schema-registry": text({
-    takes: "address",
-    about: "serve a schema registry: on (127.0.0.1:8081), off (default), a port, or host:port",
-  }),
+};
+
+export const devOptions = {
+  ...nodeOptions,
+  ...allRare({ ...productionOptions, ...protectionOptions, ...consoleOptions }),
 };
 
 export const startOptions = {
   data: text({ short: "d", takes: "folder", about: "data folder (default: ./moldau-data)" }),
   development: flag({ about: "marks a node that moldau dev has started", hidden: true }),
   ...nodeOptions,
+  ...productionOptions,
+  ...allRare({ ...protectionOptions, ...consoleOptions }),
 };
 
 export type StartOptions = Values<typeof startOptions>;

@@ -27,6 +27,8 @@ async function find(cluster: Cluster, args: readonly string[]): Promise<number[]
 export const brokerAdd = changeCommand({
   name: "broker add",
   about: "Move an equal share of the replicas to brokers that have joined",
+  prefer: "node add",
+  details: "This command takes several brokers, and leaves the voters of the quorum as they are.",
   args: [{ name: "<id...>", about: "ids of brokers", completes: "brokers" }],
   options: waitOptions,
   examples: [
@@ -49,6 +51,8 @@ export const brokerAdd = changeCommand({
 export const brokerRemove = changeCommand({
   name: "broker remove",
   about: "Move all replicas to the other brokers, and unregister a broker that has stopped",
+  prefer: "node remove",
+  details: "This command takes several brokers, and leaves the voters of the quorum as they are.",
   args: [{ name: "<id...>", about: "ids of brokers", completes: "brokers" }],
   options: waitOptions,
   examples: [["moldau broker remove 4", "before it is stopped, and once more after that"]],

@@ -37,7 +37,7 @@ export const clusterMoves = queryCommand({
   about: "Show the partitions that are moving to other brokers, with their progress",
   options: {},
   examples: [
-    ["moldau cluster moves", "including the moves of broker add, topic move and the console"],
+    ["moldau cluster moves", "including the moves of node add, topic move and the console"],
   ],
   shape: partitionMoveShape,
   async run({ terminal, options, connect }): Promise<ExitCode> {

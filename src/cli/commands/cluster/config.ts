@@ -88,6 +88,7 @@ export const configDescribe = queryCommand({
 export const brokerConfigs = queryCommand({
   name: "broker configs",
   about: "Show the settings of a broker",
+  prefer: "config describe broker",
   args: [
     { name: "<id>", about: "id of the broker, or default", completes: "brokers" },
     {

@@ -61,7 +61,7 @@ export function conclusionOf(
 function unfinishedText(observed: Observation, id: number): string {
   const cordon =
     brokerOf(observed, id)?.isCordoned === true
-      ? ` It stays cordoned until you run: moldau broker add ${id}`
+      ? ` It stays cordoned until you run: moldau node add ${id}`
       : "";
   return `The removal of node ${id} is not complete, so keep the node and its data.${cordon}`;
 }

@@ -17,6 +17,7 @@ import { carryOut } from "../change-plan.ts";
 export const quorumAdd = changeCommand({
   name: "quorum add",
   about: "Make controllers that follow the metadata log voters of the quorum",
+  details: "This changes only the vote. To add a node in all its roles, use moldau node add.",
   args: [{ name: "<id@host:port...>", about: "as in controller.quorum.voters" }],
   options: {},
   examples: [
@@ -82,10 +83,11 @@ export function addressOf(text: string): QuorumVoter {
   );
 }
 
-/** Voters go on as observers. */
+/** Voters continue as observers. */
 export const quorumRemove = changeCommand({
   name: "quorum remove",
   about: "Remove controllers from the voters of the quorum",
+  details: "This changes only the vote. To remove a node from the cluster, use moldau node remove.",
   args: [{ name: "<id...>", about: "ids of the controllers" }],
   options: {},
   examples: [["moldau quorum remove 3", "controller 3 only follows the log from now on"]],

@@ -33,7 +33,7 @@ import { factsOf } from "../../start/node-facts.ts";
 import { logFormat, makeLogger } from "../../start/node-logger.ts";
 import { openHttpServers, type HttpServers } from "../../start/http-servers.ts";
 import { command } from "../../command-line/command.ts";
-import { startOptions, nodeOptions, type StartOptions } from "../../start/start-options.ts";
+import { startOptions, devOptions, type StartOptions } from "../../start/start-options.ts";
 import { flag } from "../../command-line/option.ts";
 
 export const start = command({
@@ -76,9 +76,10 @@ export const dev = command({
   name: "dev",
   about: "Start a temporary broker; its data is deleted when it stops",
   options: {
-    ...nodeOptions,
+    ...devOptions,
     "stop-with-stdin": flag({
       about: "stop when standard input closes, as when the test that started it is killed",
+      rare: true,
     }),
   },
   examples: [
@@ -92,8 +93,8 @@ export const dev = command({
     const input = options["stop-with-stdin"] ? terminal.stdin : undefined;
     try {
       const set = withDevSettings(options.set, givenSettings(terminal, undefined));
-      const devOptions = { ...options, set, data: folder, development: true };
-      return await startAndServe(terminal, undefined, devOptions, folder, input);
+      const ofStart = { ...options, set, data: folder, development: true };
+      return await startAndServe(terminal, undefined, ofStart, folder, input);
     } finally {
       // An open input would keep the process alive after a failed start.
       input?.destroy();

@@ -99,6 +99,7 @@ export const produceCommand = command({
       short: "D",
       takes: "text",
       about: "text after each record in stdin (default: a new line)",
+      rare: true,
     }),
     header: texts({ short: "H", takes: "name=value", about: "add a header to every record" }),
     partition: whole({
@@ -110,6 +111,7 @@ export const produceCommand = command({
     timestamp: text({
       takes: "time",
       about: "time of every record: milliseconds since 1970, or a date",
+      rare: true,
     }),
     format: choice({
       short: "f",
@@ -127,21 +129,25 @@ export const produceCommand = command({
     separator: text({
       takes: "character",
       about: "CSV: the character between cells (default: detect comma, semicolon, \\t or |)",
+      rare: true,
     }),
     "header-line": whole({
       takes: "number",
       min: 1,
       about: "CSV: the line with the names of the columns, if a title is above it",
+      rare: true,
     }),
     decimal: choice({
       takes: "mark",
       of: ["point", "comma"],
       about: "CSV: point or comma, for the numbers of a schema",
+      rare: true,
     }),
     "from-line": whole({
       takes: "number",
       min: 1,
       about: "start at this line, to continue an import that stopped",
+      rare: true,
     }),
     encode: texts({
       takes: "[key=|value=]type",
@@ -154,13 +160,19 @@ export const produceCommand = command({
         "schema of the values: a file, which is registered, or an id (default: the newest of <topic>-value, if there is one)",
       completes: "files",
     }),
-    "key-schema": text({ takes: "file|id", about: "schema of the keys", completes: "files" }),
+    "key-schema": text({
+      takes: "file|id",
+      about: "schema of the keys",
+      completes: "files",
+      rare: true,
+    }),
     message: text({
       takes: "name",
       about: "message type of a Protobuf schema (default: the first)",
+      rare: true,
     }),
-    "empty-is-null": flag({ short: "Z", about: "send empty keys and values as null" }),
-    null: text({ takes: "text", about: "send keys and values with this text as null" }),
+    "empty-is-null": flag({ short: "Z", about: "send empty keys and values as null", rare: true }),
+    null: text({ takes: "text", about: "send keys and values with this text as null", rare: true }),
     tombstone: flag({ about: "send a null value, which deletes the key in a compacted topic" }),
     compression: choice({
       short: "z",
@@ -173,13 +185,19 @@ export const produceCommand = command({
       takes: "acks",
       about: "acknowledgements to wait for: all (default), 1 or 0",
       completes: ["all", "1", "0"],
+      rare: true,
     }),
     count: whole({ short: "n", takes: "count", min: 1, about: "stop after this many records" }),
-    tee: flag({ short: "T", about: "also print the values to stdout" }),
-    "transactional-id": text({ takes: "id", about: "send all records in one transaction" }),
+    tee: flag({ short: "T", about: "also print the values to stdout", rare: true }),
+    "transactional-id": text({
+      takes: "id",
+      about: "send all records in one transaction",
+      rare: true,
+    }),
     "transaction-timeout": duration({
       takes: "duration",
       about: "the broker aborts the transaction after this long (default: 60s)",
+      rare: true,
     }),
     create: flag({ about: "create the topic if it does not exist" }),
     "dry-run": changeOptions["dry-run"],

@@ -13,7 +13,7 @@ import type { ClusterAccess } from "../../../host/console/console-options.ts";
 import { createLogger } from "../../../logging/logger.ts";
 import { command, type Options } from "../../command-line/command.ts";
 import { connectionOptions, shownRegistry } from "../../command-line/common-options.ts";
-import { flag, text, texts } from "../../command-line/option.ts";
+import { allRare, flag, text, texts } from "../../command-line/option.ts";
 import { configFolder } from "../../connection/profile-store.ts";
 import { registryAccessOf } from "../../connection/registry.ts";
 import { connectionSettings } from "../../connection/settings.ts";
@@ -36,7 +36,7 @@ import { paintFor, wantsColors, type Terminal } from "../../terminal/terminal.ts
 
 export const consoleCommand = command({
   name: "console",
-  about: "Show topics, messages and groups of a cluster in a browser",
+  about: "Show topics, records and groups of a cluster in a browser",
   options: {
     listen: text({ takes: "address", about: "a port, or host:port (default: 127.0.0.1:8080)" }),
     "public-url": text({
@@ -46,6 +46,7 @@ export const consoleCommand = command({
     login: texts({
       takes: "mode",
       about: "required, or off to give every visitor your permissions; also PROFILE=MODE",
+      rare: true,
     }),
     "https-cert": text({
       takes: "file",
@@ -56,23 +57,30 @@ export const consoleCommand = command({
       takes: "file",
       about: "its private key in PEM (default: in the same file)",
       completes: "files",
+      rare: true,
     }),
-    "allow-http": flag({ about: "accept passwords over plain HTTP from other machines" }),
+    "allow-http": flag({
+      about: "accept passwords over plain HTTP from other machines",
+      rare: true,
+    }),
     "read-only": flag({ about: "refuse all changes" }),
     oidc: texts({
       takes: "file",
       about:
         "users log in at an identity provider: JSON with issuer and client_id; also PROFILE=FILE",
       completes: "files",
+      rare: true,
     }),
     connect: texts({
       takes: "url",
       about: "show the connectors of Kafka Connect; PROFILE=URL with several clusters",
+      rare: true,
     }),
-    ...maskOptions("hide"),
+    ...allRare(maskOptions("hide")),
     "lag-limit": text({
       takes: "limits",
       about: "warn of groups further behind, such as 30m or billing=1h,web=5m (default: 10m)",
+      rare: true,
     }),
     "all-profiles": flag({ about: "show the clusters of all profiles" }),
     ...connectionOptions,
