@@ -10,6 +10,8 @@ import {
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, throwOnError } from "../errors.ts";
+import { text } from "../options/kinds.ts";
+import { unionOf } from "../options/options.ts";
 import { aclOperations, type AclOperation } from "./names/acl-operations.ts";
 import { checkList } from "./check-list.ts";
 import type { Outcome } from "./outcome.ts";
@@ -100,6 +102,25 @@ export interface AclFilter {
   readonly operation?: OperationWord | undefined;
   readonly permission?: PermissionWord | undefined;
 }
+
+/** The calls check these names of Kafka's enumerations. */
+const aclNames = {
+  resourceType: text(),
+  resourceName: text(),
+  patternType: text(),
+  principal: text(),
+  host: text(),
+  operation: text(),
+  permission: text(),
+};
+// An unknown field must not widen a filter for deleting ACLs.
+export const aclFilter = unionOf<AclFilter>(aclNames);
+export const newAcl = unionOf<NewAcl>({
+  ...aclNames,
+  resourceType: text().required(),
+  principal: text().required(),
+  operation: text().required(),
+});
 
 export async function createAcls(
   cluster: Cluster,

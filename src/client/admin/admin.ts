@@ -5,8 +5,7 @@ import { listOf, nullable, text, whole } from "../options/kinds.ts";
 import { topicPartitions } from "../options/topic-partition.ts";
 import type { AnyTopic } from "../topics/topic.ts";
 import * as Acls from "./acls.ts";
-import { check } from "./arguments.ts";
-import * as kinds from "./arguments.ts";
+import { check, topicToCreate, typedTopic } from "./arguments.ts";
 import * as Brokers from "./brokers.ts";
 import type { ConfigEntry, ConfigResourceType } from "./config-values.ts";
 import * as Configs from "./configs.ts";
@@ -71,7 +70,7 @@ export class Admin implements AsyncDisposable {
     topics: readonly Topics.TopicSelector[],
     options: TopicInfo.DescribeTopicsOptions = {},
   ): Promise<readonly Outcome<TopicInfo.TopicDescription>[]> {
-    check({ topics, options }, listOf(kinds.topicSelector), TopicInfo.describeTopicsOptions);
+    check({ topics, options }, listOf(Topics.topicSelector), TopicInfo.describeTopicsOptions);
     return await TopicInfo.describeTopics(this.#cluster, topics, options);
   }
 
@@ -80,7 +79,7 @@ export class Admin implements AsyncDisposable {
     topic: Topics.TopicSelector,
     options: TopicInfo.DescribeTopicsOptions = {},
   ): Promise<TopicInfo.TopicDescription> {
-    check({ topic, options }, kinds.topicSelector, TopicInfo.describeTopicsOptions);
+    check({ topic, options }, Topics.topicSelector, TopicInfo.describeTopicsOptions);
     return only(await TopicInfo.describeTopics(this.#cluster, [topic], options));
   }
 
@@ -89,7 +88,7 @@ export class Admin implements AsyncDisposable {
     topics: readonly Topics.NewTopic[],
     options: Topics.CreateTopicsOptions = {},
   ): Promise<readonly Outcome<Topics.CreatedTopic>[]> {
-    check({ topics, options }, listOf(kinds.topicToCreate), Topics.createTopicsOptions);
+    check({ topics, options }, listOf(topicToCreate), Topics.createTopicsOptions);
     return await Topics.createTopics(this.#cluster, topics, options);
   }
 
@@ -98,7 +97,7 @@ export class Admin implements AsyncDisposable {
     topic: Topics.NewTopic,
     options: Topics.CreateTopicsOptions = {},
   ): Promise<Topics.CreatedTopic> {
-    check({ topic, options }, kinds.topicToCreate, Topics.createTopicsOptions);
+    check({ topic, options }, topicToCreate, Topics.createTopicsOptions);
     return only(await Topics.createTopics(this.#cluster, [topic], options));
   }
 
@@ -107,13 +106,13 @@ export class Admin implements AsyncDisposable {
     topics: readonly Topics.TopicSelector[],
     options: CallOptions = {},
   ): Promise<readonly Outcome[]> {
-    check({ topics, options }, listOf(kinds.topicSelector), callOptions);
+    check({ topics, options }, listOf(Topics.topicSelector), callOptions);
     return await Topics.deleteTopics(this.#cluster, topics, options);
   }
 
   /** Deletes a topic. Throws `UNKNOWN_TOPIC_OR_PARTITION`, `TOPIC_DELETION_DISABLED`. */
   async deleteTopic(topic: Topics.TopicSelector, options: CallOptions = {}): Promise<void> {
-    check({ topic, options }, kinds.topicSelector, callOptions);
+    check({ topic, options }, Topics.topicSelector, callOptions);
     only(await Topics.deleteTopics(this.#cluster, [topic], options));
   }
 
@@ -127,7 +126,7 @@ export class Admin implements AsyncDisposable {
     count: number,
     options: Topics.GrowOptions = {},
   ): Promise<void> {
-    check({ topic, count, options }, text(), kinds.partitionCount, Topics.growOptions);
+    check({ topic, count, options }, text(), Topics.partitionCount, Topics.growOptions);
     const wanted = { topic, count, assignments: options.assignments };
     only(await Topics.createPartitions(this.#cluster, [wanted], options));
   }
@@ -137,7 +136,7 @@ export class Admin implements AsyncDisposable {
     topics: readonly Topics.NewPartitions[],
     options: Topics.CreatePartitionsOptions = {},
   ): Promise<readonly Outcome[]> {
-    check({ topics, options }, listOf(kinds.newPartitions), Topics.createPartitionsOptions);
+    check({ topics, options }, listOf(Topics.newPartitions), Topics.createPartitionsOptions);
     return await Topics.createPartitions(this.#cluster, topics, options);
   }
 
@@ -158,10 +157,10 @@ export class Admin implements AsyncDisposable {
     options: EnsureOptions = {},
   ): Promise<EnsuredTopic | readonly EnsuredTopic[]> {
     if (isList(topic)) {
-      check({ topic, options }, listOf(kinds.typedTopic), ensureOptions);
+      check({ topic, options }, listOf(typedTopic), ensureOptions);
       return await ensureTopics(this.#cluster, topic, options);
     }
-    check({ topic, options }, kinds.typedTopic, ensureOptions);
+    check({ topic, options }, typedTopic, ensureOptions);
     return await ensureTopic(this.#cluster, topic, options);
   }
 
@@ -193,7 +192,7 @@ export class Admin implements AsyncDisposable {
     queries: readonly Offsets.OffsetQuery[],
     options: Offsets.ListOffsetsOptions = {},
   ): Promise<readonly PartitionOutcome<Offsets.FoundOffset>[]> {
-    check({ queries, options }, listOf(kinds.offsetQuery), Offsets.listOffsetsOptions);
+    check({ queries, options }, listOf(Offsets.offsetQuery), Offsets.listOffsetsOptions);
     return await Offsets.listOffsets(this.#cluster, queries, options);
   }
 
@@ -202,7 +201,7 @@ export class Admin implements AsyncDisposable {
     records: readonly Offsets.RecordsToDelete[],
     options: CallOptions = {},
   ): Promise<readonly PartitionOutcome<Offsets.DeletedRecords>[]> {
-    check({ records, options }, listOf(kinds.recordsToDelete), callOptions);
+    check({ records, options }, listOf(Offsets.recordsToDelete), callOptions);
     return await Offsets.deleteRecords(this.#cluster, records, options);
   }
 
@@ -213,7 +212,7 @@ export class Admin implements AsyncDisposable {
     resource: Configs.ConfigResource,
     options: Configs.DescribeConfigsOptions = {},
   ): Promise<readonly ConfigEntry[]> {
-    check({ resource, options }, kinds.configResource, Configs.describeConfigsOptions);
+    check({ resource, options }, Configs.configResource, Configs.describeConfigsOptions);
     return only(await Configs.describeConfigs(this.#cluster, [resource], options));
   }
 
@@ -222,7 +221,7 @@ export class Admin implements AsyncDisposable {
     resources: readonly Configs.ConfigResource[],
     options: Configs.DescribeConfigsOptions = {},
   ): Promise<readonly Outcome<readonly ConfigEntry[]>[]> {
-    check({ resources, options }, listOf(kinds.configResource), Configs.describeConfigsOptions);
+    check({ resources, options }, listOf(Configs.configResource), Configs.describeConfigsOptions);
     return await Configs.describeConfigs(this.#cluster, resources, options);
   }
 
@@ -234,8 +233,8 @@ export class Admin implements AsyncDisposable {
   ): Promise<void> {
     check(
       { resource, changes, options },
-      kinds.configResource,
-      kinds.configChanges,
+      Configs.configResource,
+      Configs.configChanges,
       Topics.validateOptions,
     );
     only(await Configs.alterConfigs(this.#cluster, [{ resource, changes }], options));
@@ -246,7 +245,7 @@ export class Admin implements AsyncDisposable {
     alterations: readonly Configs.ConfigAlteration[],
     options: Topics.ValidateOption = {},
   ): Promise<readonly Outcome[]> {
-    check({ alterations, options }, listOf(kinds.configAlteration), Topics.validateOptions);
+    check({ alterations, options }, listOf(Configs.configAlteration), Topics.validateOptions);
     return await Configs.alterConfigs(this.#cluster, alterations, options);
   }
 
@@ -258,7 +257,7 @@ export class Admin implements AsyncDisposable {
     types: readonly ConfigResourceType[] = [],
     options: CallOptions = {},
   ): Promise<readonly Configs.ConfigResource[]> {
-    check({ types, options }, listOf(kinds.resourceType), callOptions);
+    check({ types, options }, listOf(Configs.resourceType), callOptions);
     return await Configs.listConfigResources(this.#cluster, types, options);
   }
 
@@ -277,7 +276,7 @@ export class Admin implements AsyncDisposable {
     groups: readonly GroupInfo.GroupSelector[],
     options: GroupInfo.DescribeGroupsOptions = {},
   ): Promise<readonly Outcome<GroupInfo.AnyGroupDescription>[]> {
-    check({ groups, options }, listOf(kinds.groupSelector), GroupInfo.describeGroupsOptions);
+    check({ groups, options }, listOf(GroupInfo.groupSelector), GroupInfo.describeGroupsOptions);
     return await GroupInfo.describeGroups(this.#cluster, groups, options);
   }
 
@@ -286,7 +285,7 @@ export class Admin implements AsyncDisposable {
     group: GroupInfo.GroupSelector,
     options: GroupInfo.DescribeGroupsOptions = {},
   ): Promise<GroupInfo.AnyGroupDescription> {
-    check({ group, options }, kinds.groupSelector, GroupInfo.describeGroupsOptions);
+    check({ group, options }, GroupInfo.groupSelector, GroupInfo.describeGroupsOptions);
     return only(await GroupInfo.describeGroups(this.#cluster, [group], options));
   }
 
@@ -317,7 +316,7 @@ export class Admin implements AsyncDisposable {
     members: readonly Groups.MemberSelector[] | "all",
     options: Groups.RemoveMembersOptions = {},
   ): Promise<readonly Outcome[]> {
-    check({ group, members, options }, text(), kinds.members, Groups.removeMembersOptions);
+    check({ group, members, options }, text(), Groups.members, Groups.removeMembersOptions);
     return await Groups.removeMembers(this.#cluster, group, members, options);
   }
 
@@ -330,7 +329,7 @@ export class Admin implements AsyncDisposable {
     to: Reset.ResetPlace,
     options: Reset.ResetGroupOffsetsOptions = {},
   ): Promise<readonly Reset.ResetOffset[]> {
-    check({ group, to, options }, text(), kinds.resetPlace, Reset.resetGroupOffsetsOptions);
+    check({ group, to, options }, text(), Reset.resetPlace, Reset.resetGroupOffsetsOptions);
     return await Reset.resetGroupOffsets(this.#cluster, group, to, options);
   }
 
@@ -352,7 +351,7 @@ export class Admin implements AsyncDisposable {
     groups: readonly GroupOffsets.GroupOffsetsQuery[],
     options: GroupOffsets.GroupOffsetsOptions = {},
   ): Promise<readonly Outcome<readonly GroupOffsets.GroupOffset[]>[]> {
-    check({ groups, options }, listOf(kinds.groupOffsetsQuery), GroupOffsets.groupOffsetsOptions);
+    check({ groups, options }, listOf(GroupOffsets.groupQuery), GroupOffsets.groupOffsetsOptions);
     return await GroupOffsets.listGroupOffsets(this.#cluster, groups, options);
   }
 
@@ -365,7 +364,7 @@ export class Admin implements AsyncDisposable {
     offsets: readonly GroupOffsets.OffsetAlteration[],
     options: CallOptions = {},
   ): Promise<readonly PartitionOutcome[]> {
-    check({ group, offsets, options }, text(), listOf(kinds.offsetAlteration), callOptions);
+    check({ group, offsets, options }, text(), listOf(GroupOffsets.offsetAlteration), callOptions);
     const asked = GroupOffsets.alterGroupOffsets(this.#cluster, group, offsets, options);
     return await unlessRefused(group, asked, "GROUP_ID_NOT_FOUND");
   }
@@ -391,7 +390,7 @@ export class Admin implements AsyncDisposable {
     groups: readonly GroupOffsets.GroupOffsetsQuery[],
     options: CallOptions = {},
   ): Promise<readonly Outcome<readonly ShareOffsets.ShareGroupOffset[]>[]> {
-    check({ groups, options }, listOf(kinds.groupOffsetsQuery), callOptions);
+    check({ groups, options }, listOf(GroupOffsets.groupQuery), callOptions);
     return await ShareOffsets.listShareGroupOffsets(this.#cluster, groups, options);
   }
 
@@ -404,7 +403,7 @@ export class Admin implements AsyncDisposable {
     offsets: readonly ShareOffsets.ShareOffsetAlteration[],
     options: CallOptions = {},
   ): Promise<readonly PartitionOutcome[]> {
-    check({ group, offsets, options }, text(), listOf(kinds.shareOffsetAlteration), callOptions);
+    check({ group, offsets, options }, text(), listOf(ShareOffsets.offsetAlteration), callOptions);
     const asked = ShareOffsets.alterShareGroupOffsets(this.#cluster, group, offsets, options);
     return await unlessRefused(group, asked, "GROUP_ID_NOT_FOUND");
   }
@@ -427,7 +426,7 @@ export class Admin implements AsyncDisposable {
 
   /** Returns the lag of a group of any type, with the member that reads each partition. */
   async groupLag(group: GroupInfo.GroupSelector, options: GroupLagOptions = {}): Promise<GroupLag> {
-    check({ group, options }, kinds.groupSelector, groupLagOptions);
+    check({ group, options }, GroupInfo.groupSelector, groupLagOptions);
     return only(await groupLagOf(this.#cluster, [group], { withMembers: true, ...options }));
   }
 
@@ -439,7 +438,7 @@ export class Admin implements AsyncDisposable {
     groups: readonly GroupInfo.GroupSelector[],
     options: GroupLagOptions = {},
   ): Promise<readonly Outcome<GroupLag>[]> {
-    check({ groups, options }, listOf(kinds.groupSelector), groupLagOptions);
+    check({ groups, options }, listOf(GroupInfo.groupSelector), groupLagOptions);
     return await groupLagOf(this.#cluster, groups, options);
   }
 
@@ -506,7 +505,7 @@ export class Admin implements AsyncDisposable {
     spec: Transactions.AbortTransactionSpec,
     options: CallOptions = {},
   ): Promise<void> {
-    check({ spec, options }, kinds.abortTransactionSpec, callOptions);
+    check({ spec, options }, Transactions.abortTransactionSpec, callOptions);
     return await Transactions.abortTransaction(this.#cluster, spec, options);
   }
 
@@ -544,7 +543,7 @@ export class Admin implements AsyncDisposable {
   ): Promise<readonly PartitionOutcome<Moves.ElectedLeader>[]> {
     check(
       { type, partitions, options },
-      kinds.electionType,
+      Moves.electionType,
       nullable(topicPartitions),
       callOptions,
     );
@@ -559,7 +558,7 @@ export class Admin implements AsyncDisposable {
     reassignments: readonly Moves.Reassignment[],
     options: Moves.ReassignOptions = {},
   ): Promise<readonly PartitionOutcome[]> {
-    check({ reassignments, options }, listOf(kinds.reassignment), Moves.reassignOptions);
+    check({ reassignments, options }, listOf(Moves.reassignment), Moves.reassignOptions);
     return await Moves.alterPartitionReassignments(this.#cluster, reassignments, options);
   }
 
@@ -597,7 +596,7 @@ export class Admin implements AsyncDisposable {
     replicas: readonly LogDirs.Replica[],
     options: CallOptions = {},
   ): Promise<readonly LogDirs.ReplicaOutcome<LogDirs.ReplicaLogDirs>[]> {
-    check({ replicas, options }, listOf(kinds.replica), callOptions);
+    check({ replicas, options }, listOf(LogDirs.replica), callOptions);
     return await LogDirs.describeReplicaLogDirs(this.#cluster, replicas, options);
   }
 
@@ -606,7 +605,7 @@ export class Admin implements AsyncDisposable {
     moves: readonly LogDirs.ReplicaMove[],
     options: CallOptions = {},
   ): Promise<readonly LogDirs.ReplicaOutcome[]> {
-    check({ moves, options }, listOf(kinds.replicaMove), callOptions);
+    check({ moves, options }, listOf(LogDirs.replicaMove), callOptions);
     return await LogDirs.alterReplicaLogDirs(this.#cluster, moves, options);
   }
 
@@ -634,7 +633,7 @@ export class Admin implements AsyncDisposable {
     updates: readonly Features.FeatureUpdate[],
     options: Topics.ValidateOption = {},
   ): Promise<readonly Outcome[]> {
-    check({ updates, options }, listOf(kinds.featureUpdate), Topics.validateOptions);
+    check({ updates, options }, listOf(Features.featureUpdate), Topics.validateOptions);
     return await Features.updateFeatures(this.#cluster, updates, options);
   }
 
@@ -649,13 +648,13 @@ export class Admin implements AsyncDisposable {
    * `UNSUPPORTED_VERSION` for quorums with static voters.
    */
   async addRaftVoter(voter: Quorum.NewVoter, options: Quorum.VoterOptions = {}): Promise<void> {
-    check({ voter, options }, kinds.newVoter, Quorum.voterOptions);
+    check({ voter, options }, Quorum.newVoter, Quorum.voterOptions);
     return await Quorum.addRaftVoter(this.#cluster, voter, options);
   }
 
   /** Removes a controller from the voters (KIP-853). Throws `VOTER_NOT_FOUND`. */
   async removeRaftVoter(voter: Quorum.VoterKey, options: Quorum.VoterOptions = {}): Promise<void> {
-    check({ voter, options }, kinds.voterKey, Quorum.voterOptions);
+    check({ voter, options }, Quorum.voterKey, Quorum.voterOptions);
     return await Quorum.removeRaftVoter(this.#cluster, voter, options);
   }
 
@@ -687,7 +686,7 @@ export class Admin implements AsyncDisposable {
     filter: Acls.AclFilter = {},
     options: CallOptions = {},
   ): Promise<readonly Acls.AclBinding[]> {
-    check({ filter, options }, kinds.aclFilter, callOptions);
+    check({ filter, options }, Acls.aclFilter, callOptions);
     return await Acls.describeAcls(this.#cluster, filter, options);
   }
 
@@ -696,7 +695,7 @@ export class Admin implements AsyncDisposable {
     acls: readonly Acls.NewAcl[],
     options: CallOptions = {},
   ): Promise<readonly Outcome[]> {
-    check({ acls, options }, listOf(kinds.newAcl), callOptions);
+    check({ acls, options }, listOf(Acls.newAcl), callOptions);
     return await Acls.createAcls(this.#cluster, acls, options);
   }
 
@@ -705,7 +704,7 @@ export class Admin implements AsyncDisposable {
     filters: readonly Acls.AclFilter[],
     options: CallOptions = {},
   ): Promise<readonly Outcome<readonly Outcome<Acls.AclBinding>[]>[]> {
-    check({ filters, options }, listOf(kinds.aclFilter), callOptions);
+    check({ filters, options }, listOf(Acls.aclFilter), callOptions);
     return await Acls.deleteAcls(this.#cluster, filters, options);
   }
 
@@ -726,7 +725,7 @@ export class Admin implements AsyncDisposable {
     alterations: readonly Scram.ScramAlteration[],
     options: CallOptions = {},
   ): Promise<readonly Outcome[]> {
-    check({ alterations, options }, listOf(kinds.scramAlteration), callOptions);
+    check({ alterations, options }, listOf(Scram.scramAlteration), callOptions);
     return await Scram.alterUserScramCredentials(this.#cluster, alterations, options);
   }
 
@@ -747,7 +746,7 @@ export class Admin implements AsyncDisposable {
     hmac: Buffer,
     options: Tokens.RenewDelegationTokenOptions = {},
   ): Promise<number> {
-    check({ hmac, options }, kinds.hmac, Tokens.renewDelegationTokenOptions);
+    check({ hmac, options }, Tokens.hmac, Tokens.renewDelegationTokenOptions);
     return await Tokens.renewDelegationToken(this.#cluster, hmac, options);
   }
 
@@ -756,7 +755,7 @@ export class Admin implements AsyncDisposable {
     hmac: Buffer,
     options: Tokens.ExpireDelegationTokenOptions = {},
   ): Promise<number> {
-    check({ hmac, options }, kinds.hmac, Tokens.expireDelegationTokenOptions);
+    check({ hmac, options }, Tokens.hmac, Tokens.expireDelegationTokenOptions);
     return await Tokens.expireDelegationToken(this.#cluster, hmac, options);
   }
 
@@ -773,7 +772,7 @@ export class Admin implements AsyncDisposable {
     filter: Quotas.QuotaFilter = {},
     options: Quotas.DescribeClientQuotasOptions = {},
   ): Promise<readonly Quotas.ClientQuotas[]> {
-    check({ filter, options }, kinds.quotaFilter, Quotas.describeClientQuotasOptions);
+    check({ filter, options }, Quotas.quotaFilter, Quotas.describeClientQuotasOptions);
     return await Quotas.describeClientQuotas(this.#cluster, filter, options);
   }
 
@@ -782,7 +781,7 @@ export class Admin implements AsyncDisposable {
     alterations: readonly Quotas.QuotaAlteration[],
     options: Topics.ValidateOption = {},
   ): Promise<readonly Outcome[]> {
-    check({ alterations, options }, listOf(kinds.quotaAlteration), Topics.validateOptions);
+    check({ alterations, options }, listOf(Quotas.quotaAlteration), Topics.validateOptions);
     return await Quotas.alterClientQuotas(this.#cluster, alterations, options);
   }
 

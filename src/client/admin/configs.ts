@@ -18,9 +18,18 @@ import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { clientError, KafkaError, throwOnError } from "../errors.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
-import type { Named, TypeOf } from "../options/kind.ts";
-import { flag, listOf, text } from "../options/kinds.ts";
-import { declareOptions } from "../options/options.ts";
+import type { Kind, Named, TypeOf } from "../options/kind.ts";
+import {
+  anyOf,
+  flag,
+  listOf,
+  mapOf,
+  nullable,
+  oneOf,
+  settingValue,
+  text,
+} from "../options/kinds.ts";
+import { declareData, declareOptions } from "../options/options.ts";
 import {
   configEntryOf,
   ConfigResourceType,
@@ -50,12 +59,16 @@ const listResourcesCall = apiCall(
 /** Older versions only list client metrics (KIP-1142). */
 const LIST_RESOURCES_TYPES_VERSION = 1;
 
-/** A resource with settings. */
-export interface ConfigResource {
-  readonly type: ConfigResourceType;
+export const resourceType = oneOf(...Object.values(ConfigResourceType));
+export const configResource = declareData({
+  /** A value of `ConfigResourceType`. */
+  type: resourceType.required(),
   /** A topic, a broker id (empty: the default of all brokers), a group, or a metrics subscription. */
-  readonly name: string;
-}
+  name: text().required(),
+});
+
+/** A resource with settings. */
+export interface ConfigResource extends TypeOf<typeof configResource>, Named {}
 
 export const describeConfigsOptions = declareOptions({
   ...callFields,
@@ -70,25 +83,33 @@ export const describeConfigsOptions = declareOptions({
 /** Options for describing settings. */
 export interface DescribeConfigsOptions extends TypeOf<typeof describeConfigsOptions>, Named {}
 
-/** A change of one setting. */
-export interface ConfigChange {
-  readonly name: string;
+const newValue = nullable(settingValue());
+export const configChange = declareData({
+  name: text().required(),
   /** The new value. `null` restores the default. */
-  readonly value: string | number | boolean | null;
-  /** How the value is applied. `append` and `subtract` are for lists. Default `set`. */
-  readonly operation?: "set" | "append" | "subtract" | undefined;
-}
+  value: newValue.required(),
+  /** How the value is applied. `append` and `subtract` are for lists. Default: `set`. */
+  operation: oneOf("set", "append", "subtract"),
+});
+
+/** A change of one setting. */
+export interface ConfigChange extends TypeOf<typeof configChange>, Named {}
 
 /** A list of changes, or an object with new values (`null`: the default). */
 export type ConfigChanges =
   | readonly ConfigChange[]
   | Readonly<Record<string, string | number | boolean | null>>;
 
+export const configChanges: Kind<ConfigChanges> = anyOf(listOf(configChange), mapOf(newValue));
+
+export const configAlteration = declareData({
+  resource: configResource.required(),
+  /** A list of `ConfigChange`, or an object with new values (`null`: the default). */
+  changes: configChanges.required(),
+});
+
 /** A resource and the changes of its settings. */
-export interface ConfigAlteration {
-  readonly resource: ConfigResource;
-  readonly changes: ConfigChanges;
-}
+export interface ConfigAlteration extends TypeOf<typeof configAlteration>, Named {}
 
 /**
  * Describes the settings of resources; one outcome for each, named by {@link resourceName}. With `brokerId`, that broker

@@ -20,7 +20,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { KafkaError, throwOnError } from "../errors.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
-import { duration, listOf, text } from "../options/kinds.ts";
+import { duration, listOf, text, unchecked } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import { askAny, askController } from "./requests/routes.ts";
 
@@ -64,6 +64,8 @@ export interface DelegationToken {
   /** The time beyond which the token cannot be renewed. */
   readonly maxTimestamp: number;
 }
+
+export const hmac = unchecked<Buffer>("the `hmac` of a token");
 
 export const createDelegationTokenOptions = declareOptions({
   ...callFields,

@@ -22,9 +22,9 @@ import type { BrokerConnection } from "../../wire/connection.ts";
 import { brokerError, type KafkaError } from "../errors.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
-import type { Named, TypeOf } from "../options/kind.ts";
-import { flag } from "../options/kinds.ts";
-import { declareOptions } from "../options/options.ts";
+import type { Kind, Named, TypeOf } from "../options/kind.ts";
+import { anyOf, flag, text } from "../options/kinds.ts";
+import { declareData, declareOptions } from "../options/options.ts";
 import {
   classicGroupOf,
   consumerGroupOf,
@@ -34,7 +34,7 @@ import {
   type DescribedBy,
   type ShareGroupDescription,
 } from "./group-descriptions.ts";
-import type { GroupType } from "./names/group-types.ts";
+import { groupType, type GroupType } from "./names/group-types.ts";
 import type { Outcome } from "./outcome.ts";
 import { byCoordinator } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
@@ -80,6 +80,11 @@ export interface DescribeGroupsOptions extends TypeOf<typeof describeGroupsOptio
 
 /** A group, with its type if you know it: then one request is enough. */
 export type GroupSelector = string | { readonly group: string; readonly type: GroupType };
+
+export const groupSelector: Kind<GroupSelector> = anyOf(
+  text(),
+  declareData({ group: text().required(), type: groupType.required() }),
+);
 
 /** The name in a selector. */
 export function groupName(selector: GroupSelector): string {

@@ -9,6 +9,9 @@ import { moldauVersion } from "../../core/version.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { clientError, throwOnError } from "../errors.ts";
+import type { Named, TypeOf } from "../options/kind.ts";
+import { oneOf, text, whole } from "../options/kinds.ts";
+import { declareOptions } from "../options/options.ts";
 import type { Outcome } from "./outcome.ts";
 import { askAny, brokerTimeoutMs, byController } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
@@ -45,17 +48,19 @@ export interface Features {
   readonly epoch: number | null;
 }
 
-/** A feature and its new level. */
-export interface FeatureUpdate {
-  readonly feature: string;
+export const featureUpdate = declareOptions({
+  feature: text().required(),
   /** The new level. 0 turns the feature off. */
-  readonly level: number;
+  level: whole().required(),
   /**
    * The kind of change. `upgrade` is the default; `safeDowngrade` refuses to lose metadata, `unsafeDowngrade` does
    * not (KIP-778).
    */
-  readonly change?: "upgrade" | "safeDowngrade" | "unsafeDowngrade" | undefined;
-}
+  change: oneOf("upgrade", "safeDowngrade", "unsafeDowngrade"),
+});
+
+/** A feature and its new level. */
+export interface FeatureUpdate extends TypeOf<typeof featureUpdate>, Named {}
 
 /** Describes the features of the cluster, as one of its brokers reports them. */
 export async function describeFeatures(

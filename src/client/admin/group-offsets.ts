@@ -27,10 +27,10 @@ import {
 import { changeGroupOffsets } from "./requests/change-group-offsets.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
-import type { Named, TypeOf } from "../options/kind.ts";
-import { flag } from "../options/kinds.ts";
-import { declareOptions } from "../options/options.ts";
-import { topicPartitions } from "../options/topic-partition.ts";
+import type { Kind, Named, TypeOf } from "../options/kind.ts";
+import { anyOf, flag, nullable, offset, text, whole } from "../options/kinds.ts";
+import { declareData, declareOptions } from "../options/options.ts";
+import { partitionFields, topicPartitions } from "../options/topic-partition.ts";
 import { type Outcome, type PartitionOutcome } from "./outcome.ts";
 import { byCoordinator } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
@@ -79,6 +79,11 @@ export type GroupOffsetsQuery =
       readonly partitions?: readonly TopicPartition[] | undefined;
     };
 
+export const groupQuery: Kind<GroupOffsetsQuery> = anyOf(
+  text(),
+  declareData({ group: text().required(), partitions: topicPartitions }),
+);
+
 export const groupOffsetsOptions = declareOptions({
   ...callFields,
   /** Waits until transactions that commit offsets have ended (KIP-447). Default false. */
@@ -97,12 +102,15 @@ export const oneGroupOffsetsOptions = declareOptions({
 /** Options for reading the offsets of one group. */
 export interface OneGroupOffsetsOptions extends TypeOf<typeof oneGroupOffsetsOptions>, Named {}
 
+export const offsetAlteration = declareData({
+  ...partitionFields,
+  offset: offset().required(),
+  leaderEpoch: nullable(whole({ min: -1 })),
+  metadata: text(),
+});
+
 /** An offset to set for a group. */
-export interface OffsetAlteration extends TopicPartition {
-  readonly offset: number;
-  readonly leaderEpoch?: number | null | undefined;
-  readonly metadata?: string | undefined;
-}
+export interface OffsetAlteration extends TypeOf<typeof offsetAlteration>, Named {}
 
 type WireTopics =
   | OffsetFetchResponse["topics"]

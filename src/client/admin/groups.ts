@@ -12,8 +12,8 @@ import { brokerError, clientError, throwOnError } from "../errors.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
-import { listOf, text } from "../options/kinds.ts";
-import { declareOptions } from "../options/options.ts";
+import { anyOf, listOf, nullable, oneOf, text } from "../options/kinds.ts";
+import { declareOptions, unionOf } from "../options/options.ts";
 import { describeGroups } from "./describe-groups.ts";
 import {
   groupState,
@@ -65,6 +65,12 @@ export interface ListGroupsOptions extends TypeOf<typeof listGroupsOptions>, Nam
 
 /** A member to remove: a static one by its instance id, or any by its member id. */
 export type MemberSelector = { readonly instanceId: string } | { readonly memberId: string };
+
+const memberSelector = unionOf<MemberSelector>(
+  { instanceId: nullable(text()), memberId: text() },
+  { isData: true },
+);
+export const members = anyOf(oneOf("all"), listOf(memberSelector));
 
 export const removeMembersOptions = declareOptions({
   ...callFields,

@@ -19,8 +19,9 @@ import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, throwOnError, type KafkaError } from "../errors.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
-import { declareOptions } from "../options/options.ts";
-import { topicPartitions } from "../options/topic-partition.ts";
+import { text, whole } from "../options/kinds.ts";
+import { declareData, declareOptions } from "../options/options.ts";
+import { partitionFields, topicPartitions } from "../options/topic-partition.ts";
 import { valuesOf, type Outcome, type PartitionOutcome, partitionOutcome } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
 import { partitionSubject } from "./requests/repeats.ts";
@@ -79,10 +80,10 @@ export interface ReplicaSize extends TopicPartition {
   readonly sizeBytes: number;
 }
 
+export const replica = declareData({ ...partitionFields, brokerId: whole().required() });
+
 /** A replica by its partition and its broker. */
-export interface Replica extends TopicPartition {
-  readonly brokerId: number;
-}
+export interface Replica extends TypeOf<typeof replica>, Named {}
 
 /** The directories of a replica. */
 export interface ReplicaLogDirs {
@@ -99,11 +100,14 @@ export interface ReplicaPlace {
   readonly offsetLag: number;
 }
 
-/** A replica and its new directory on the same broker. */
-export interface ReplicaMove extends Replica {
+export const replicaMove = declareData({
+  ...replica.fields,
   /** The absolute path, one of the broker's `log.dirs`. */
-  readonly path: string;
-}
+  path: text().required(),
+});
+
+/** A replica and its new directory on the same broker. */
+export interface ReplicaMove extends TypeOf<typeof replicaMove>, Named {}
 
 /** An {@link Outcome} for one replica. */
 export type ReplicaOutcome<Value = undefined> = PartitionOutcome<Value> & Replica;

@@ -10,11 +10,12 @@ import { listOffsetsRequest, listOffsetsResponse } from "../../protocol/messages
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { clientError } from "../errors.ts";
+import { partitionFields } from "../options/topic-partition.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
-import type { Named, TypeOf } from "../options/kind.ts";
-import { flag } from "../options/kinds.ts";
-import { declareOptions } from "../options/options.ts";
+import type { Kind, Named, TypeOf } from "../options/kind.ts";
+import { anyOf, flag, offset, oneOf } from "../options/kinds.ts";
+import { declareData, declareOptions, oneField } from "../options/options.ts";
 import { describeTopics } from "./describe-topics.ts";
 import { partitionOutcome, type Outcome, type PartitionOutcome } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
@@ -47,6 +48,18 @@ export type OffsetPlace =
   /** The first record with this timestamp (milliseconds since 1970) or a later one. */
   | { readonly timestamp: number };
 
+const offsetPlace: Kind<OffsetPlace> = anyOf(
+  oneOf(
+    "earliest",
+    "latest",
+    "maxTimestamp",
+    "earliestLocal",
+    "latestTiered",
+    "earliestPendingUpload",
+  ),
+  oneField({ timestamp: offset() }),
+);
+
 const places = {
   earliest: { timestamp: ListOffsetsTimestamp.EARLIEST, sinceVersion: 1 },
   latest: { timestamp: ListOffsetsTimestamp.LATEST, sinceVersion: 1 },
@@ -59,10 +72,14 @@ const places = {
   },
 } as const;
 
+export const offsetQuery = declareData({
+  ...partitionFields,
+  /** The offset to find. `OffsetPlace` explains each value. */
+  at: offsetPlace.required(),
+});
+
 /** A partition and the offset to find in it. */
-export interface OffsetQuery extends TopicPartition {
-  readonly at: OffsetPlace;
-}
+export interface OffsetQuery extends TypeOf<typeof offsetQuery>, Named {}
 
 /** The result of a query. */
 export interface FoundOffset {
@@ -204,11 +221,14 @@ export async function topicOffsetsOf(
   );
 }
 
-/** A partition and the records to delete. */
-export interface RecordsToDelete extends TopicPartition {
+export const recordsToDelete = declareData({
+  ...partitionFields,
   /** The offset before which records are deleted; `end` means all. */
-  readonly before: number | "end";
-}
+  before: anyOf(offset(), oneOf("end")).required(),
+});
+
+/** A partition and the records to delete. */
+export interface RecordsToDelete extends TypeOf<typeof recordsToDelete>, Named {}
 
 /** The result of deleting records. */
 export interface DeletedRecords {

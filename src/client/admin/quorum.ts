@@ -22,8 +22,8 @@ import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { throwOnError } from "../errors.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
-import { text } from "../options/kinds.ts";
-import { declareOptions } from "../options/options.ts";
+import { listOf, text, whole } from "../options/kinds.ts";
+import { declareData, declareOptions, without } from "../options/options.ts";
 import { askAny, askController, brokerTimeoutMs } from "./requests/routes.ts";
 import { orNull } from "./names/enumeration.ts";
 
@@ -40,13 +40,15 @@ const removeVoterCall = apiCall(
 );
 const METADATA_PARTITION = 0;
 
-/** The address of a controller for other nodes. */
-export interface QuorumEndpoint {
+export const quorumEndpoint = declareData({
   /** The name of the listener, such as `CONTROLLER`. */
-  readonly name: string;
-  readonly host: string;
-  readonly port: number;
-}
+  name: text().required(),
+  host: text().required(),
+  port: whole().required(),
+});
+
+/** The address of a controller for other nodes. */
+export interface QuorumEndpoint extends TypeOf<typeof quorumEndpoint>, Named {}
 
 /** A replica of the metadata log. */
 export interface QuorumReplica {
@@ -74,19 +76,20 @@ export interface QuorumDescription {
   readonly observers: readonly QuorumReplica[];
 }
 
-/** A controller to add to the voters. */
-export interface NewVoter {
-  readonly voterId: number;
+export const newVoter = declareData({
+  voterId: whole().required(),
   /** The id of its metadata log directory, from `meta.properties`. */
-  readonly directoryId: string;
-  readonly endpoints: readonly QuorumEndpoint[];
-}
+  directoryId: text().required(),
+  endpoints: listOf(quorumEndpoint).required(),
+});
+
+/** A controller to add to the voters. */
+export interface NewVoter extends TypeOf<typeof newVoter>, Named {}
+
+export const voterKey = declareData(without(newVoter.fields, "endpoints"));
 
 /** A voter, identified by its node id and its directory id. */
-export interface VoterKey {
-  readonly voterId: number;
-  readonly directoryId: string;
-}
+export interface VoterKey extends TypeOf<typeof voterKey>, Named {}
 
 export const voterOptions = declareOptions({
   ...callFields,

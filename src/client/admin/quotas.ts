@@ -13,8 +13,8 @@ import { throwOnError } from "../errors.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
-import { flag } from "../options/kinds.ts";
-import { declareOptions } from "../options/options.ts";
+import { anyOf, flag, mapOf, nullable, text, unchecked } from "../options/kinds.ts";
+import { declareOptions, unionOf } from "../options/options.ts";
 import type { Outcome } from "./outcome.ts";
 import { askAny, byController } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
@@ -42,10 +42,24 @@ export type QuotaEntityType = "user" | "client-id" | "ip";
  */
 export type QuotaEntity = Readonly<Partial<Record<QuotaEntityType, string | null>>>;
 
+const entityName = nullable(text());
+const quotaEntity = unionOf<QuotaEntity>({
+  user: entityName,
+  "client-id": entityName,
+  ip: entityName,
+});
+
 /** Selects entities: a name, `null` for the default, `{ any: true }` for all of that type. */
 export type QuotaFilter = Readonly<
   Partial<Record<QuotaEntityType, string | null | { readonly any: true }>>
 >;
+
+const filterName = anyOf(entityName, declareOptions({ any: unchecked<true>("`true`").required() }));
+export const quotaFilter = unionOf<QuotaFilter>({
+  user: filterName,
+  "client-id": filterName,
+  ip: filterName,
+});
 
 /** Quotas by Kafka's names, such as `producer_byte_rate` (bytes/s) or `request_percentage`. */
 export interface ClientQuotas {
@@ -63,11 +77,13 @@ export const describeClientQuotasOptions = declareOptions({
 export interface DescribeClientQuotasOptions
   extends TypeOf<typeof describeClientQuotasOptions>, Named {}
 
+export const quotaAlteration = declareOptions({
+  entity: quotaEntity.required(),
+  quotas: mapOf(nullable(unchecked<number>("a number"))).required(),
+});
+
 /** New quotas of an entity; `null` deletes one. */
-export interface QuotaAlteration {
-  readonly entity: QuotaEntity;
-  readonly quotas: Readonly<Record<string, number | null>>;
-}
+export interface QuotaAlteration extends TypeOf<typeof quotaAlteration>, Named {}
 
 const entityTypes: readonly QuotaEntityType[] = ["user", "client-id", "ip"];
 

@@ -19,11 +19,12 @@ import { apiCall } from "../../wire/api-call.ts";
 import type { BrokerConnection } from "../../wire/connection.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, clientError, throwOnError } from "../errors.ts";
+import { partitionFields } from "../options/topic-partition.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
-import type { Named, TypeOf } from "../options/kind.ts";
-import { flag } from "../options/kinds.ts";
-import { declareOptions } from "../options/options.ts";
+import type { Kind, Named, TypeOf } from "../options/kind.ts";
+import { flag, listOf, nullable, oneOf, whole } from "../options/kinds.ts";
+import { declareData, declareOptions } from "../options/options.ts";
 import { partitionOutcome, type PartitionOutcome, type Settled } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
 import { partitionSubject } from "./requests/repeats.ts";
@@ -50,17 +51,22 @@ const FORBID_FACTOR_CHANGE_VERSION = 1;
  */
 export type ElectionType = "preferred" | "unclean";
 
+export const electionType: Kind<ElectionType> = oneOf("preferred", "unclean");
+
 /** The result of an election. */
 export interface ElectedLeader {
   /** Whether a new leader was elected; false if the right replica was already the leader. */
   readonly elected: boolean;
 }
 
-/** The new replicas of a partition. */
-export interface Reassignment extends TopicPartition {
+export const reassignment = declareData({
+  ...partitionFields,
   /** Broker ids, the preferred leader first; null cancels the current reassignment. */
-  readonly replicas: readonly number[] | null;
-}
+  replicas: nullable(listOf(whole())).required(),
+});
+
+/** The new replicas of a partition. */
+export interface Reassignment extends TypeOf<typeof reassignment>, Named {}
 
 export const reassignOptions = declareOptions({
   ...callFields,

@@ -1,9 +1,9 @@
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { callFields } from "../cluster/cluster-options.ts";
-import type { Named, TypeOf } from "../options/kind.ts";
-import { listOf, text } from "../options/kinds.ts";
-import { declareOptions } from "../options/options.ts";
+import type { Kind, Named, TypeOf } from "../options/kind.ts";
+import { anyOf, date, duration, listOf, offset, oneOf, text } from "../options/kinds.ts";
+import { declareOptions, oneField } from "../options/options.ts";
 import { clientError, type KafkaError } from "../errors.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import { withDeadLetterMarks, withoutDeadLetterTopics } from "./dead-letters/letter-offsets.ts";
@@ -27,6 +27,11 @@ export type ResetPlace =
   | { readonly durationMs: number }
   /** This offset, or the nearest one in the partition. */
   | { readonly offset: number };
+
+export const resetPlace: Kind<ResetPlace> = anyOf(
+  oneOf("earliest", "latest"),
+  oneField({ time: anyOf(duration(), date()), durationMs: duration(), offset: offset() }),
+);
 
 export const resetGroupOffsetsOptions = declareOptions({
   ...callFields,

@@ -1,3 +1,5 @@
+import { text, unchecked, whole } from "../options/kinds.ts";
+import { unionOf } from "../options/options.ts";
 import { pbkdf2Sync } from "node:crypto";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -54,6 +56,14 @@ export interface ScramCredential {
 
 /** A new password of a user, or its deletion. */
 export type ScramAlteration = ScramUpsertion | ScramDeletion;
+
+export const scramAlteration = unionOf<ScramAlteration>({
+  user: text().required(),
+  mechanism: text().required(),
+  password: unchecked("a string, bytes or null"),
+  iterations: whole(),
+  salt: unchecked("bytes"),
+});
 
 /** A new password of a user, which replaces the old one. */
 export interface ScramUpsertion {

@@ -18,6 +18,10 @@ import type { ElementOf } from "../../protocol/schema.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { throwOnError } from "../errors.ts";
+import type { Named, TypeOf } from "../options/kind.ts";
+import { offset } from "../options/kinds.ts";
+import { declareData } from "../options/options.ts";
+import { partitionFields } from "../options/topic-partition.ts";
 import { changeGroupOffsets } from "./requests/change-group-offsets.ts";
 import type { GroupOffsetsQuery } from "./group-offsets.ts";
 import { type Outcome, type PartitionOutcome } from "./outcome.ts";
@@ -52,10 +56,13 @@ export interface ShareGroupOffset extends TopicPartition {
   readonly lag: number | null;
 }
 
+export const offsetAlteration = declareData({
+  ...partitionFields,
+  startOffset: offset().required(),
+});
+
 /** A new start offset of a share group. */
-export interface ShareOffsetAlteration extends TopicPartition {
-  readonly startOffset: number;
-}
+export interface ShareOffsetAlteration extends TypeOf<typeof offsetAlteration>, Named {}
 
 type WireGroup = ElementOf<DescribeShareGroupOffsetsResponse["groups"]>;
 type WirePartition = ElementOf<ElementOf<WireGroup["topics"]>["partitions"]>;

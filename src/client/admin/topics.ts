@@ -22,9 +22,9 @@ import { brokerError, clientError } from "../errors.ts";
 import { configWithAlias } from "../topics/config-alias.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
-import type { Named, TypeOf } from "../options/kind.ts";
-import { flag, listOf, settings, text, whole } from "../options/kinds.ts";
-import { declareOptions } from "../options/options.ts";
+import type { Kind, Named, TypeOf } from "../options/kind.ts";
+import { anyOf, flag, listOf, settings, text, whole } from "../options/kinds.ts";
+import { declareData, declareOptions } from "../options/options.ts";
 import { configValueOf, type ConfigValue } from "./config-values.ts";
 import type { Outcome } from "./outcome.ts";
 import {
@@ -100,14 +100,22 @@ export interface CreateTopicsOptions extends TypeOf<typeof createTopicsOptions>,
 /** A topic by its name, or by its id (KIP-516). */
 export type TopicSelector = string | { readonly topicId: string };
 
-/** New partitions of a topic. */
-export interface NewPartitions {
-  readonly topic: string;
+export const topicSelector: Kind<TopicSelector> = anyOf(
+  text(),
+  declareData({ topicId: text().required() }),
+);
+
+export const partitionCount = whole({ min: 1 });
+export const newPartitions = declareData({
+  topic: text().required(),
   /** The new total number of partitions. */
-  readonly count: number;
+  count: partitionCount.required(),
   /** The broker ids of each new partition, the preferred leader first. */
-  readonly assignments?: readonly (readonly number[])[] | undefined;
-}
+  assignments: listOf(listOf(whole())),
+});
+
+/** New partitions of a topic. */
+export interface NewPartitions extends TypeOf<typeof newPartitions>, Named {}
 
 export const validateOptions = declareOptions({
   ...callFields,

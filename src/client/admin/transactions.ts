@@ -25,11 +25,12 @@ import {
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, clientError, throwOnError } from "../errors.ts";
+import { partitionFields } from "../options/topic-partition.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
-import { duration, listOf, text, whole, oneOf } from "../options/kinds.ts";
-import { declareOptions } from "../options/options.ts";
+import { duration, listOf, offset, oneOf, text, whole } from "../options/kinds.ts";
+import { declareOptions, unionOf } from "../options/options.ts";
 import { only, partitionOutcome, valueOf, type Outcome, type PartitionOutcome } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
 import { partitionSubject } from "./requests/repeats.ts";
@@ -156,6 +157,17 @@ export type AbortTransactionSpec = TopicPartition &
     /** The transaction's first offset in the partition. Producer and epochs are then looked up. */
     | { readonly startOffset: number }
   );
+
+export const abortTransactionSpec = unionOf<AbortTransactionSpec>(
+  {
+    ...partitionFields,
+    producerId: offset(),
+    producerEpoch: whole(),
+    coordinatorEpoch: whole({ min: -1 }),
+    startOffset: offset(),
+  },
+  { isData: true },
+);
 
 /** The new producer id and epoch, which fence earlier producers. */
 export interface FencedProducer {

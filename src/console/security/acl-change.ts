@@ -1,11 +1,17 @@
 import type { Context } from "hono";
-import { aclText, type AclBinding, type AclFilter, type NewAcl } from "../../client/admin/acls.ts";
+import {
+  aclText,
+  newAcl,
+  type AclBinding,
+  type AclFilter,
+  type NewAcl,
+} from "../../client/admin/acls.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { list, object, text } from "../http/request.ts";
 import type { AclChange, AclInfo, SecurityPlan } from "../shared/security-api.ts";
 import { respond } from "../http/respond.ts";
 import { planAclChange } from "../../changes/security/acl-change.ts";
-import { check, newAcl } from "../../client/admin/arguments.ts";
+import { check } from "../../client/admin/arguments.ts";
 import { listOf } from "../../client/options/kinds.ts";
 
 const CALL_MAX_MS = 15_000;

@@ -1,11 +1,15 @@
 import type { Context } from "hono";
-import { quotaEntityText, type QuotaAlteration } from "../../client/admin/quotas.ts";
+import {
+  quotaAlteration,
+  quotaEntityText,
+  type QuotaAlteration,
+} from "../../client/admin/quotas.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { object } from "../http/request.ts";
 import type { QuotaChange, SecurityPlan } from "../shared/security-api.ts";
 import { respond } from "../http/respond.ts";
 import { planQuotaChange, readQuotas } from "../../changes/security/quota-change.ts";
-import { check, quotaAlteration } from "../../client/admin/arguments.ts";
+import { check } from "../../client/admin/arguments.ts";
 import { listOf } from "../../client/options/kinds.ts";
 
 const CALL_MAX_MS = 15_000;
