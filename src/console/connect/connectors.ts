@@ -1,5 +1,5 @@
 import { MoldauError } from "../../core/errors.ts";
-import { BadRequest } from "../http/request.ts";
+import { BadRequest } from "../shared/checks.ts";
 import { HIDDEN_ERROR } from "../messages/masks.ts";
 import type {
   ConnectorCheck,

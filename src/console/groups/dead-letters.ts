@@ -1,16 +1,14 @@
 import type { DeadLettersOptions } from "../../client/admin/dead-letters/list-letters.ts";
-import { BadRequest, list, object, text, wholeIn } from "../http/request.ts";
+import { BadRequest, text } from "../shared/checks.ts";
 import { CAUSE_ID } from "../../client/failures/cause-id.ts";
 import { HIDDEN_ERROR } from "../messages/masks.ts";
-import type {
-  CauseList,
-  CauseRow,
-  LetterChoice,
-  RecordPosition,
+import {
+  letterChoice,
+  type CauseList,
+  type CauseRow,
+  type LetterChoice,
 } from "../shared/dead-letter-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-
-const PARTITION_MAX = 2 ** 31 - 1;
 
 /** The dead letters of a group or in a topic, by cause. A console with masks shows no message of an error. */
 export async function listCauses(
@@ -41,7 +39,7 @@ async function groupsRerunningFrom(state: ConsoleState, topic: string): Promise<
 
 /** Checks the body of a rerun or a discard, so that a mistake is refused before the response begins. */
 export function readChoice(body: Readonly<Record<string, unknown>>): LetterChoice {
-  const { all, cause, record, topic, before } = body;
+  const { all, cause, record } = body;
   const given = [all, cause, record].filter((value) => value !== undefined);
   if (given.length !== 1 || (all !== undefined && all !== true)) {
     throw new BadRequest(
@@ -52,20 +50,5 @@ export function readChoice(body: Readonly<Record<string, unknown>>): LetterChoic
   if (cause !== undefined && !CAUSE_ID.test(text(cause, "The cause"))) {
     throw new BadRequest("The id of a cause has eight hexadecimal digits.");
   }
-  return {
-    ...(all === true && { all }),
-    ...(typeof cause === "string" && { cause }),
-    ...(record !== undefined && { record: readPosition(record) }),
-    ...(topic !== undefined && { topic: text(topic, "The topic") }),
-    ...(before !== undefined && { before: list(before, '"before"').map(readPosition) }),
-  };
-}
-
-function readPosition(value: unknown): RecordPosition {
-  const { topic, partition, offset } = object(value, "A position");
-  return {
-    topic: text(topic, "The name of a topic"),
-    partition: wholeIn(partition, 0, PARTITION_MAX, "The partition"),
-    offset: wholeIn(offset, 0, Number.MAX_SAFE_INTEGER, "The offset"),
-  };
+  return letterChoice(body);
 }

@@ -1,7 +1,8 @@
 import type { Context, MiddlewareHandler } from "hono";
 import { nearestName } from "../../core/nearest-name.ts";
 import { mayChange } from "./guard.ts";
-import { BadRequest, bodyText, readBody } from "./request.ts";
+import { bodyText, readBody } from "./request.ts";
+import { BadRequest } from "../shared/checks.ts";
 
 const FIELD = "dryRun";
 const REMEDY = 'Write "dryRun": true in the body, or ?dryRun=true in the URL.';

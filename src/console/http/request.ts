@@ -1,19 +1,10 @@
 import type { Context } from "hono";
-import { MoldauError } from "../../core/errors.ts";
+import { BadRequest } from "../shared/checks.ts";
 
 /** Limit of a request's body: enough for a message of 1 MiB, the usual maximum, in Base64. */
 export const BODY_BYTES_MAX = 2 * 1024 * 1024;
 /** Arrays and objects in a body. Parsing cannot be interrupted, and they take most of its time. */
 export const BODY_CONTAINERS_MAX = 100_000;
-
-/** The request is invalid. */
-export class BadRequest extends MoldauError {
-  override readonly name = "BadRequest";
-
-  constructor(message: string, remedy?: string, code = "BAD_REQUEST") {
-    super(message, { code, ...(remedy === undefined ? {} : { remedy }) });
-  }
-}
 
 /** Parses an integer of at least 0. Throws {@link BadRequest} for anything else. */
 export function wholeNumber(text: string | undefined, what: string): number {
@@ -108,39 +99,4 @@ async function receiveBody(context: Context): Promise<string> {
     chunks.push(chunk);
   }
   return Buffer.concat(chunks, bytes).toString("utf8");
-}
-
-/** The value if it is a string. Throws {@link BadRequest} for anything else. */
-export function text(value: unknown, what: string): string {
-  if (typeof value !== "string") throw new BadRequest(`${what} must be a string.`);
-  return value;
-}
-
-/** The value if it is a number in the range. Throws {@link BadRequest} for anything else. */
-export function numberIn(value: unknown, min: number, max: number, what: string): number {
-  if (typeof value !== "number" || !Number.isFinite(value) || value < min || value > max) {
-    throw new BadRequest(`${what} must be a number from ${min} to ${max}.`);
-  }
-  return value;
-}
-
-/** The value if it is an object. Throws {@link BadRequest} for anything else. */
-export function object(value: unknown, what: string): Readonly<Record<string, unknown>> {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) {
-    throw new BadRequest(`${what} must be an object.`);
-  }
-  return Object.fromEntries(Object.entries(value));
-}
-
-/** The value if it is an array. Throws {@link BadRequest} for anything else. */
-export function list(value: unknown, what: string): readonly unknown[] {
-  if (!Array.isArray(value)) throw new BadRequest(`${what} must be an array.`);
-  return value;
-}
-
-/** The value if it is an integer in the range. Throws {@link BadRequest} for anything else. */
-export function wholeIn(value: unknown, min: number, max: number, what: string): number {
-  const number = numberIn(value, min, max, what);
-  if (!Number.isInteger(number)) throw new BadRequest(`${what} must be a whole number.`);
-  return number;
 }

@@ -1,7 +1,8 @@
 import type { Context } from "hono";
 import type { RecordsDeleted, RecordsToDelete } from "../shared/topic-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import { readBody, BadRequest, wholeIn } from "../http/request.ts";
+import { readBody } from "../http/request.ts";
+import { BadRequest, wholeIn } from "../shared/checks.ts";
 import { respond, planOptions } from "../http/respond.ts";
 import { planRecordDeletion } from "../../changes/topics/record-deletion.ts";
 import { planTopicEmptying, type Emptying } from "../../changes/topics/topic-emptying.ts";

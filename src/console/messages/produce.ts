@@ -5,12 +5,12 @@ import type { Kafka } from "../../client/kafka.ts";
 import type { RawRecord, RecordMetadata } from "../../client/producer/records/producer-record.ts";
 import { TopicWriter } from "../../client/producer/copying/topic-writer.ts";
 import { newUuid } from "../../platform/uuid-v4.ts";
-import { BadRequest, list, numberIn, object, text, wholeIn } from "../http/request.ts";
+import { BadRequest, list, numberIn, object, optional, text, wholeIn } from "../shared/checks.ts";
 import { schemaHeaderOf } from "../../schemas/wire-format.ts";
 import type { ConsoleSchemas } from "../schemas/console-schemas.ts";
 import { encodeJson } from "../schemas/topic-schema.ts";
 import type { Produced, ProduceProgress, ProduceRequest } from "../shared/message-api.ts";
-import type { SchemaChoice } from "../shared/schema-api.ts";
+import { schemaChoice, type SchemaChoice } from "../shared/schema-api.ts";
 import { Turns } from "./turns.ts";
 import { afterChanges } from "../audit/change-outcome.ts";
 
@@ -126,7 +126,9 @@ async function makerOf(
   const content = request[part];
   const bytes = bytesOf(content, `The ${part}`);
   if (typeof content !== "string") return { make: () => bytes };
-  const encode = await encoderOf(schemas, topic, part, choiceOf(request[`${part}Schema`]));
+  const given = request[`${part}Schema`];
+  const choice = given === null ? null : optional(schemaChoice)(given, "The schema");
+  const encode = await encoderOf(schemas, topic, part, choice);
   const { clock, random } = kafka.cluster.platform;
   const valueOf = (name: string, index: number): string => {
     if (name === "i") return String(index);
@@ -180,19 +182,6 @@ async function encoderOf(
       const message = `The ${part} does not fit its schema: ${messageOf(thrown)}`;
       throw new MoldauError(message, { code: "SCHEMA_MISMATCH", cause: thrown });
     }
-  };
-}
-
-function choiceOf(given: unknown): SchemaChoice | null | undefined {
-  if (given === null || given === undefined) return given;
-  const { id, message, messageIndexes } = object(given, "The schema");
-  const indexOf = (index: unknown): number => wholeIn(index, 0, INT32_MAX, "A message index");
-  return {
-    id: wholeIn(id, 0, INT32_MAX, "The id of the schema"),
-    ...(message === undefined ? {} : { message: text(message, "The message type") }),
-    ...(messageIndexes === undefined
-      ? {}
-      : { messageIndexes: list(messageIndexes, '"messageIndexes"').map(indexOf) }),
   };
 }
 

@@ -7,7 +7,7 @@ import { readDeadLetter } from "../../client/failures/letter-formats.ts";
 import { isActionFor, returnDeadLetter } from "../../client/producer/copying/dead-letter-return.ts";
 import { copyOfRecord } from "../../client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../client/producer/copying/topic-writer.ts";
-import { BadRequest, wholeIn } from "../http/request.ts";
+import { BadRequest, wholeIn } from "../shared/checks.ts";
 import { afterChanges } from "../audit/change-outcome.ts";
 import type { ReplayProgress, ReplayRequest } from "../shared/message-api.ts";
 import { ExpiringRecords } from "../../changes/risks/copy-risks.ts";

@@ -2,7 +2,7 @@ import { NOTES_TOPIC } from "../../client/admin/names/internal-topics.ts";
 import { KafkaError } from "../../client/errors.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
-import { BadRequest, list, text } from "../http/request.ts";
+import { BadRequest, list, text } from "../shared/checks.ts";
 import type { MessageReader } from "../messages/message-reader.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import {

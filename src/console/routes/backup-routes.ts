@@ -9,7 +9,8 @@ import { largest } from "../../core/lists.ts";
 import { BackupAction } from "../../protocol/backup-request.ts";
 import type { BucketReport } from "../../protocol/bucket-report.ts";
 import { respond } from "../http/respond.ts";
-import { BadRequest, readBody, text } from "../http/request.ts";
+import { readBody } from "../http/request.ts";
+import { BadRequest, text } from "../shared/checks.ts";
 import type {
   BackupActivity,
   BackupInfo,

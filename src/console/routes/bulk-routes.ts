@@ -1,5 +1,6 @@
 import type { Context, Hono } from "hono";
-import { BadRequest, list, readBody, text } from "../http/request.ts";
+import { readBody } from "../http/request.ts";
+import { BadRequest, list, text } from "../shared/checks.ts";
 import { problemOf } from "../http/problem.ts";
 import { planEmptying, countEmptied } from "../messages/delete-records.ts";
 import type { BulkAction, BulkResults } from "../shared/api.ts";

@@ -2,7 +2,7 @@ import type { ConfigEntry } from "../../client/admin/config-values.ts";
 import type { ConfigResource } from "../../client/admin/configs.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import type { ConfigPatch, ConfigRow } from "../shared/api.ts";
-import { BadRequest, object } from "../http/request.ts";
+import { BadRequest, object } from "../shared/checks.ts";
 
 export const CALL_MAX_MS = 10_000;
 

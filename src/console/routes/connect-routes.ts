@@ -1,8 +1,9 @@
 import type { Context, Hono } from "hono";
 import { MoldauError } from "../../core/errors.ts";
 import type { Connectors } from "../connect/connectors.ts";
-import { BadRequest, object, readBody, text, wholeNumber } from "../http/request.ts";
-import type { NewConnector, ConnectorList } from "../shared/connect-api.ts";
+import { readBody, wholeNumber } from "../http/request.ts";
+import { BadRequest } from "../shared/checks.ts";
+import { newConnector, type NewConnector, type ConnectorList } from "../shared/connect-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { respondToAction } from "../http/respond.ts";
 
@@ -41,24 +42,20 @@ export function connectRoutes(app: Hono, { connectors }: ConsoleState): void {
   );
   app.get("/api/connector-plugins", async (context) => context.json(await needed().plugins()));
   app.post("/api/connector-plugins/validate", async (context) => {
-    const body = await readBody<{ name: unknown; config: unknown; isNew?: unknown }>(
-      context,
-      "name",
-      "config",
-    );
-    return context.json(await needed().check(connectorIn(body), body.isNew !== false));
+    const body = await readBody<NewConnector & { isNew?: unknown }>(context, "name", "config");
+    return context.json(await needed().check(newConnector(body), body.isNew !== false));
   });
   app.post("/api/connectors", async (context) => {
-    const body = await readBody<{ name: unknown; config: unknown }>(context, "name", "config");
+    const body = await readBody<NewConnector>(context, "name", "config");
     const client = needed();
     return respondToAction(context, {
-      check: () => client.plan(connectorIn(body), true),
-      perform: () => client.create(connectorIn(body)).then(() => context.json({}, 201)),
+      check: () => client.plan(newConnector(body), true),
+      perform: () => client.create(newConnector(body)).then(() => context.json({}, 201)),
     });
   });
   app.put("/api/connectors/:name/config", async (context) => {
     const { config } = await readBody<{ config: unknown }>(context, "config");
-    const connector = connectorIn({ name: context.req.param("name"), config });
+    const connector = newConnector({ name: context.req.param("name"), config });
     const client = needed();
     return respondToAction(context, {
       check: () => client.plan(connector, false),
@@ -75,17 +72,4 @@ export function connectRoutes(app: Hono, { connectors }: ConsoleState): void {
     return act(context, (name) => needed().restartTask(name, taskId));
   });
   app.delete("/api/connectors/:name", (context) => act(context, (name) => needed().delete(name)));
-}
-
-function connectorIn(body: { readonly name: unknown; readonly config: unknown }): NewConnector {
-  const name = text(body.name, "The name");
-  const config: Record<string, string | null> = {};
-  for (const [key, value] of Object.entries(object(body.config, "The configuration"))) {
-    // Connect takes numbers and booleans of JSON too.
-    if (typeof value === "object" && value !== null) {
-      throw new BadRequest(`${key} must be a string, a number, a boolean or null.`);
-    }
-    config[key] = value === null ? null : String(value);
-  }
-  return { name, config };
 }

@@ -1,6 +1,7 @@
 import type { Hono } from "hono";
 import type { MoveRequest } from "../../changes/placement/partition-moves.ts";
-import { BadRequest, list, readBody, text, wholeIn, wholeNumber } from "../http/request.ts";
+import { readBody, wholeNumber } from "../http/request.ts";
+import { BadRequest, list, text, wholeIn } from "../shared/checks.ts";
 import type { NewMoves, MovePlan } from "../shared/cluster-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { isDryRun, readChange } from "../http/dry-run.ts";

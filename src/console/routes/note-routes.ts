@@ -1,5 +1,6 @@
 import type { Hono } from "hono";
-import { readBody, wholeIn } from "../http/request.ts";
+import { readBody } from "../http/request.ts";
+import { wholeIn } from "../shared/checks.ts";
 import type { TopicNoteChange } from "../shared/topic-note.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { respondToAction } from "../http/respond.ts";

@@ -1,13 +1,14 @@
 import type { Context, Hono } from "hono";
-import { BadRequest, readBody } from "../http/request.ts";
+import { readBody } from "../http/request.ts";
+import { BadRequest } from "../shared/checks.ts";
 import type { ConsoleSchemas } from "../schemas/console-schemas.ts";
+import { planCompatibility, registerSchema, schemaIn } from "../schemas/schema-changes.ts";
 import {
-  deletionIn,
-  planCompatibility,
-  registerSchema,
-  schemaIn,
-} from "../schemas/schema-changes.ts";
-import type { CompatibilityChange, SubjectList, SchemaDeletion } from "../shared/schema-api.ts";
+  schemaDeletion,
+  type CompatibilityChange,
+  type SubjectList,
+  type SchemaDeletion,
+} from "../shared/schema-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { isDryRun, treatAsDryRun } from "../http/dry-run.ts";
 import { planSchemaDeletion, versionsToDelete } from "../../changes/schemas/schema-deletion.ts";
@@ -32,12 +33,7 @@ export function schemaRoutes(app: Hono, { schemas, kafka }: ConsoleState): void 
     context.json(await needed().subject(context.req.param("subject"))),
   );
   app.post("/api/schemas/:subject/versions", async (context) => {
-    const body = await readBody<{
-      type: unknown;
-      schema: unknown;
-      references: unknown;
-      dryRun: unknown;
-    }>(context, "type", "schema", "references");
+    const body = await readBody<Record<string, unknown>>(context, "type", "schema", "references");
     if (body.dryRun === undefined && !isDryRun(context))
       throw new BadRequest('The request has no "dryRun".');
     const client = needed().clientForChanges();
@@ -51,16 +47,13 @@ export function schemaRoutes(app: Hono, { schemas, kafka }: ConsoleState): void 
     });
   });
   app.post("/api/schemas/:subject/delete", async (context) => {
-    const body = await readBody<{ version?: unknown; isPermanent: unknown }>(
-      context,
-      "isPermanent",
-    );
+    const body = await readBody<SchemaDeletion>(context, "isPermanent");
     return deleteSchema(
       context,
       kafka,
       needed().clientForChanges(),
       context.req.param("subject"),
-      deletionIn(body),
+      schemaDeletion(body),
     );
   });
   const setLevel = async (context: Context): Promise<Response> => {

@@ -1,7 +1,6 @@
 import type { Hono } from "hono";
 import { ConfigResourceType } from "../../client/admin/config-values.ts";
 import type { TopicDescription } from "../../client/admin/describe-topics.ts";
-import type { NewTopic as TopicToCreate } from "../../client/admin/topics.ts";
 import type { FoundOffset } from "../../client/admin/offsets.ts";
 import {
   answeredOffsets,
@@ -9,12 +8,12 @@ import {
   type PartitionTiering,
 } from "../../client/admin/tiered-offsets.ts";
 import { deleteRecords } from "../messages/delete-records.ts";
-import type {
-  MorePartitions,
-  NewTopic,
-  OlderRecords,
-  PartitionRow,
-  TopicDetail,
+import {
+  morePartitions,
+  newTopic,
+  type OlderRecords,
+  type PartitionRow,
+  type TopicDetail,
 } from "../shared/topic-api.ts";
 import { lagAt, offsetsOf, sumOfCounts, sumOfLags, topicsOf } from "../state/group-lag.ts";
 import { AuthorizationError } from "../../client/errors.ts";
@@ -22,7 +21,7 @@ import type { GroupSample } from "../sampling/cluster-sample.ts";
 import { configRoutes } from "./config-routes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { topicRowOf } from "../state/topic-row.ts";
-import { object, readBody, text, wholeIn, wholeNumber } from "../http/request.ts";
+import { readBody, wholeNumber } from "../http/request.ts";
 import { topicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
 import { countRecords, type CountedLog } from "../../client/admin/counting/record-counts.ts";
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
@@ -38,16 +37,14 @@ import { planTopicAlteration } from "../../changes/topics/topic-alteration.ts";
 const CALL_MAX_MS = 15_000;
 /** A broker or a bucket that hangs must not hold up the page of a topic. */
 const FIGURES_MAX_MS = 3000;
-const PARTITIONS_MAX = 10_000;
-const REPLICAS_MAX = 100;
 
 export function topicRoutes(app: Hono, state: ConsoleState): void {
   const { kafka } = state;
   const { cluster } = kafka;
 
   app.post("/api/topics", async (context) => {
-    const topic = await readBody<NewTopic>(context, "name");
-    const plan = await planTopicCreation(cluster, [checkNewTopic(topic)], planOptions(context));
+    const { config: configs = {}, ...topic } = newTopic(await readBody(context));
+    const plan = await planTopicCreation(cluster, [{ ...topic, configs }], planOptions(context));
     return respond(context, kafka, plan, {
       body: ([created]) => ({ ...(created?.value ?? created?.change.validated) }),
       status: 201,
@@ -64,9 +61,8 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
   });
 
   app.post("/api/topics/:name/partitions", async (context) => {
-    const { count } = await readBody<MorePartitions>(context, "count");
-    const partitions = wholeIn(count, 1, PARTITIONS_MAX, "The number of partitions");
-    const wanted = [{ name: context.req.param("name"), partitions }];
+    const { count } = morePartitions(await readBody(context));
+    const wanted = [{ name: context.req.param("name"), partitions: count }];
     return respond(
       context,
       kafka,
@@ -93,28 +89,6 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
   });
 }
 
-function checkNewTopic(topic: NewTopic): TopicToCreate {
-  return {
-    name: text(topic.name, "The name"),
-    ...(topic.partitions === undefined
-      ? {}
-      : {
-          partitions: wholeIn(topic.partitions, 1, PARTITIONS_MAX, "The number of partitions"),
-        }),
-    ...(topic.replicationFactor === undefined
-      ? {}
-      : {
-          replicationFactor: wholeIn(
-            topic.replicationFactor,
-            1,
-            REPLICAS_MAX,
-            "The number of replicas",
-          ),
-        }),
-    configs: configOf(topic.config),
-  };
-}
-
 async function olderThan(
   { kafka, reader }: ConsoleState,
   topic: string,
@@ -136,15 +110,6 @@ async function olderThan(
     total += end - start;
   }
   return { older, total };
-}
-
-function configOf(config: unknown): Record<string, string> {
-  const checked: Record<string, string> = {};
-  if (config === undefined) return checked;
-  for (const [name, value] of Object.entries(object(config, '"config"'))) {
-    checked[name] = text(value, `The value of ${name}`);
-  }
-  return checked;
 }
 
 async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail> {

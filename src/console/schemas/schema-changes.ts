@@ -4,17 +4,11 @@ import {
   RegistryRefusal,
   type RegistryClient,
 } from "../../schemas/registry-client.ts";
-import {
-  SCHEMA_TYPES,
-  type SchemaReference,
-  type SchemaText,
-} from "../../schemas/schema-format.ts";
-import { BadRequest, list, object, text, wholeIn } from "../http/request.ts";
-import type { SchemaDeletion, SchemaResult } from "../shared/schema-api.ts";
+import { SCHEMA_TYPES, type SchemaText } from "../../schemas/schema-format.ts";
+import { BadRequest } from "../shared/checks.ts";
+import { schemaInfo, type SchemaResult } from "../shared/schema-api.ts";
 import { singleChange } from "../../changes/single-change.ts";
 import type { Plan } from "../../changes/plan.ts";
-
-const VERSION_MAX = 2 ** 31 - 1;
 
 /** Checks a schema and registers it, unless the registry has reasons against it. */
 export async function registerSchema(
@@ -79,32 +73,11 @@ export function planCompatibility(
 }
 
 /** The schema of a request. */
-export function schemaIn(body: {
-  readonly type: unknown;
-  readonly schema: unknown;
-  readonly references: unknown;
-}): SchemaText {
-  const schemaType = SCHEMA_TYPES.find((one) => one === body.type);
+export function schemaIn(body: object): SchemaText {
+  const { type, schema, references } = schemaInfo(body);
+  const schemaType = SCHEMA_TYPES.find((one) => one === type);
   if (schemaType === undefined) {
     throw new BadRequest(`The type must be one of ${SCHEMA_TYPES.join(", ")}.`);
   }
-  const references = list(body.references, "The references").map((one): SchemaReference => {
-    const { name, subject, version } = object(one, "A reference");
-    return {
-      name: text(name, "The name of a reference"),
-      subject: text(subject, "The subject of a reference"),
-      version: wholeIn(version, 1, VERSION_MAX, "The version of a reference"),
-    };
-  });
-  return { schemaType, schema: text(body.schema, "The schema"), references };
-}
-
-/** The deletion of a request. */
-export function deletionIn(body: {
-  readonly version?: unknown;
-  readonly isPermanent: unknown;
-}): SchemaDeletion {
-  const isPermanent = body.isPermanent === true;
-  if (body.version === undefined) return { isPermanent };
-  return { isPermanent, version: wholeIn(body.version, 1, VERSION_MAX, "The version") };
+  return { schemaType, schema, references };
 }

@@ -7,23 +7,14 @@ import {
   type NewAcl,
 } from "../../client/admin/acls.ts";
 import type { Kafka } from "../../client/kafka.ts";
-import { list, object, text } from "../http/request.ts";
-import type { AclChange, AclInfo, SecurityPlan } from "../shared/security-api.ts";
+import { list } from "../shared/checks.ts";
+import { aclInfo, type AclChange, type SecurityPlan } from "../shared/security-api.ts";
 import { respond } from "../http/respond.ts";
 import { planAclChange } from "../../changes/security/acl-change.ts";
 import { check } from "../../client/admin/arguments.ts";
 import { listOf } from "../../client/options/kinds.ts";
 
 const CALL_MAX_MS = 15_000;
-const fields = [
-  "resourceType",
-  "resourceName",
-  "patternType",
-  "principal",
-  "host",
-  "operation",
-  "permission",
-] as const satisfies readonly (keyof AclInfo)[];
 
 /** Creates and deletes ACLs. */
 export async function changeAcls(
@@ -49,7 +40,5 @@ export async function changeAcls(
 
 /** The client refuses words that it does not know. */
 function aclOf(value: unknown): NewAcl & AclFilter & AclBinding {
-  const given = object(value, "An ACL");
-  const texts = fields.map((field) => [field, text(given[field], `"${field}"`)]);
-  return Object.fromEntries(texts) as NewAcl & AclFilter & AclBinding;
+  return aclInfo(value, "An ACL") as NewAcl & AclFilter & AclBinding;
 }

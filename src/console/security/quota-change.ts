@@ -5,7 +5,7 @@ import {
   type QuotaAlteration,
 } from "../../client/admin/quotas.ts";
 import type { Kafka } from "../../client/kafka.ts";
-import { object } from "../http/request.ts";
+import { object } from "../shared/checks.ts";
 import type { QuotaChange, SecurityPlan } from "../shared/security-api.ts";
 import { respond } from "../http/respond.ts";
 import { planQuotaChange, readQuotas } from "../../changes/security/quota-change.ts";

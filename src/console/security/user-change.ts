@@ -3,7 +3,7 @@ import { valueOf } from "../../client/admin/outcome.ts";
 import type { ScramMechanism } from "../../client/admin/scram-users.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { NEW_USER_ITERATIONS } from "../../core/scram-iterations.ts";
-import { BadRequest, list, text } from "../http/request.ts";
+import { BadRequest, list, text } from "../shared/checks.ts";
 import type { SecurityPlan, UserChange, UserInfo } from "../shared/security-api.ts";
 import { respond } from "../http/respond.ts";
 import { planUserChange, type CredentialChange } from "../../changes/security/user-change.ts";

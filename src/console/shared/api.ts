@@ -1,8 +1,8 @@
 /**
  * The API between the console's page and its server: JSON over HTTP below `/api`, and live metrics as server-sent
- * events. This file and the files `*-api.ts` have only types, which both sides import. Times are milliseconds since
- * 1970, rates are per second, offsets are numbers, and the bytes of records are a `Payload`. An unknown value is
- * missing, never 0.
+ * events. This file and the files `*-api.ts` have its types and checks; the page imports only the types. Times are
+ * milliseconds since 1970, rates are per second, offsets are numbers, and the bytes of records are a `Payload`. An
+ * unknown value is missing, never 0.
  *
  * Mutating routes take POST, PUT, PATCH or DELETE with `content-type: application/json`; a request whose
  * `Origin` is not the console's own is refused (403). Errors have {@link Problem} as their body.

@@ -1,4 +1,5 @@
 /** Types of the console's API for connectors and their settings. */
+import { BadRequest, fields, mapOf, text } from "./checks.ts";
 
 /** A connector of Kafka Connect, or one of its tasks. */
 interface ConnectorPart {
@@ -43,10 +44,11 @@ export interface ConnectorPlugin {
 }
 
 /** `POST /api/connectors` creates a connector, `POST /api/connector-plugins/validate` only checks its settings. */
-export interface NewConnector {
-  readonly name: string;
-  readonly config: ConnectorConfig;
-}
+export type NewConnector = ReturnType<typeof newConnector>;
+export const newConnector = fields({
+  name: text,
+  config: mapOf(settingText),
+});
 
 /** With `***` for secrets that stay as they are. */
 export type ConnectorConfig = Readonly<Record<string, string | null>>;
@@ -71,4 +73,11 @@ export interface ConnectorSetting {
   /** Values that the plugin recommends. */
   readonly choices: readonly string[];
   readonly errors: readonly string[];
+}
+
+/** Connect takes numbers and booleans of JSON too. */
+function settingText(value: unknown, what: string): string | null {
+  if (value === null) return null;
+  if (typeof value !== "object") return String(value);
+  throw new BadRequest(`${what} must be a string, a number, a boolean or null.`);
 }

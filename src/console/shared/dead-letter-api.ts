@@ -1,12 +1,14 @@
 /** Types of the console's API for dead letters. They repeat the client's, which the page cannot import. */
+import { fields, listOf, optional, text, whole } from "./checks.ts";
 import type { Problem } from "./api.ts";
 import type { Warned } from "./warned.ts";
 
-export interface RecordPosition {
-  readonly topic: string;
-  readonly partition: number;
-  readonly offset: number;
-}
+export type RecordPosition = ReturnType<typeof recordPosition>;
+const recordPosition = fields({
+  topic: text,
+  partition: whole(0),
+  offset: whole(0, Number.MAX_SAFE_INTEGER),
+});
 
 /**
  * `GET /api/groups/:name/dead-letters` and `GET /api/topics/:name/dead-letters`. With `?progress=true` the response has
@@ -67,17 +69,18 @@ export type LetterAction = "rerun" | "discard";
  * `POST /api/groups/:name/dead-letters/rerun` and `…/discard`. The body has one of `all`, `cause` and `record`. A dry run
  * is answered with {@link LetterPlan}, and a real one with `progress` events of the type {@link LetterProgress}.
  */
-export interface LetterChoice {
-  readonly all?: true;
+export type LetterChoice = ReturnType<typeof letterChoice>;
+export const letterChoice = fields({
+  all: (value: unknown) => value === true || undefined,
   /** The id of a cause. */
-  readonly cause?: string;
+  cause: optional(text),
   /** The position of a record in its source topic. */
-  readonly record?: RecordPosition;
+  record: optional(recordPosition),
   /** The dead letter topic, if the group has several. */
-  readonly topic?: string;
+  topic: optional(text),
   /** The `ends` of a dry run. Later letters are left alone. */
-  readonly before?: readonly RecordPosition[];
-}
+  before: optional(listOf(recordPosition)),
+});
 
 export interface LetterCounts {
   /** The letters that were queued or discarded, or that would be. */

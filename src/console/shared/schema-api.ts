@@ -1,4 +1,5 @@
 /** Types of the console's API for schemas. */
+import { fields, listOf, optional, text, whole } from "./checks.ts";
 
 /** The schema that a key or a value was written with. */
 export interface SchemaLabel {
@@ -24,12 +25,13 @@ export interface TopicSchema extends SubjectVersionInfo {
 }
 
 /** The schema with which the console encodes JSON. */
-export interface SchemaChoice {
-  readonly id: number;
+export type SchemaChoice = ReturnType<typeof schemaChoice>;
+export const schemaChoice = fields({
+  id: whole(0),
   /** For Protobuf: the message type, by its name or by its path. Default: the first one. */
-  readonly message?: string;
-  readonly messageIndexes?: readonly number[];
-}
+  message: optional(text),
+  messageIndexes: optional(listOf(whole(0))),
+});
 
 /** `GET /api/schemas`: the subjects of the schema registry. */
 export interface SubjectList {
@@ -70,19 +72,21 @@ export interface SubjectVersionInfo extends SchemaInfo {
   readonly id: number;
 }
 
-export interface SchemaInfo {
-  /** `AVRO`, `PROTOBUF` or `JSON`. */
-  readonly type: string;
-  readonly schema: string;
-  readonly references: readonly SchemaUse[];
-}
-
 /** Another schema that a schema uses, by the name that its text has for it. */
-export interface SchemaUse {
-  readonly name: string;
-  readonly subject: string;
-  readonly version: number;
-}
+export type SchemaUse = ReturnType<typeof schemaUse>;
+const schemaUse = fields({
+  name: text,
+  subject: text,
+  version: whole(1),
+});
+
+export type SchemaInfo = ReturnType<typeof schemaInfo>;
+export const schemaInfo = fields({
+  /** `AVRO`, `PROTOBUF` or `JSON`. */
+  type: text,
+  schema: text,
+  references: listOf(schemaUse),
+});
 
 /** `POST /api/schemas/:subject/versions`: checks a schema, and registers it without `dryRun`. */
 export interface NewSchema extends SchemaInfo {
@@ -105,9 +109,10 @@ export interface CompatibilityChange {
 }
 
 /** `POST /api/schemas/:subject/delete` */
-export interface SchemaDeletion {
+export type SchemaDeletion = ReturnType<typeof schemaDeletion>;
+export const schemaDeletion = fields({
   /** All versions without it. */
-  readonly version?: number;
+  version: optional(whole(1)),
   /** Messages with its id cannot be read any more. */
-  readonly isPermanent: boolean;
-}
+  isPermanent: (value: unknown) => value === true,
+});

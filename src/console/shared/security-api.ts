@@ -1,18 +1,20 @@
 /** Types of the console's API for ACLs, users and quotas. */
+import { fields, text } from "./checks.ts";
 import type { Warned } from "./warned.ts";
 
 /** An ACL, with the words of `AclBinding` in the client. */
-export interface AclInfo {
-  readonly resourceType: string;
-  readonly resourceName: string;
-  readonly patternType: string;
+export type AclInfo = ReturnType<typeof aclInfo>;
+export const aclInfo = fields({
+  resourceType: text,
+  resourceName: text,
+  patternType: text,
   /** Such as `User:ada`. */
-  readonly principal: string;
+  principal: text,
   /** `*` is any. */
-  readonly host: string;
-  readonly operation: string;
-  readonly permission: string;
-}
+  host: text,
+  operation: text,
+  permission: text,
+});
 
 /** `POST /api/acls`: creates ACLs, then deletes others. */
 export interface AclChange {

@@ -1,8 +1,13 @@
 /** Types of the console's API for topics and their partitions. */
 
+import { fields, mapOf, optional, text, whole } from "./checks.ts";
 import type { GroupRow } from "./group-api.ts";
 import type { NoteRevision } from "./topic-note.ts";
 import type { Counted } from "./upper-bounds.ts";
+
+const PARTITIONS_MAX = 10_000;
+const REPLICAS_MAX = 100;
+const partitionCount = whole(1, PARTITIONS_MAX, "The number of partitions");
 
 export interface TopicRow extends NoteRevision, Counted {
   readonly name: string;
@@ -73,16 +78,16 @@ export interface TieringRow {
   /** Not uploaded yet, including those of the active segment. */
   readonly pendingRecords?: number;
 }
-export interface NewTopic {
-  readonly name: string;
-  readonly partitions?: number;
-  readonly replicationFactor?: number;
-  readonly config?: Readonly<Record<string, string>>;
-}
+export type NewTopic = ReturnType<typeof newTopic>;
+export const newTopic = fields({
+  name: text,
+  partitions: optional(partitionCount),
+  replicationFactor: optional(whole(1, REPLICAS_MAX, "The number of replicas")),
+  config: optional(mapOf(text)),
+});
 /** `POST /api/topics/:name/partitions`. */
-export interface MorePartitions {
-  readonly count: number;
-}
+export type MorePartitions = ReturnType<typeof morePartitions>;
+export const morePartitions = fields({ count: partitionCount });
 
 /** `GET /api/topics/:name/older?ms=N`: how many records are older than that, which a retention of `ms` deletes. */
 export interface OlderRecords {
