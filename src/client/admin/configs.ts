@@ -61,7 +61,6 @@ const LIST_RESOURCES_TYPES_VERSION = 1;
 
 export const resourceType = oneOf(...Object.values(ConfigResourceType));
 export const configResource = declareData({
-  /** A value of `ConfigResourceType`. */
   type: resourceType.required(),
   /** A topic, a broker id (empty: the default of all brokers), a group, or a metrics subscription. */
   name: text().required(),
