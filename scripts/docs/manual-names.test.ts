@@ -44,7 +44,8 @@ const CONTRIBUTOR_PAGE = /^docs\/internals\/(?:tests|releasing)/;
 
 /** These pages are about the library. The pages about schemas also name fields of the registry, and the list of
  * public names lacks the options of kafkajs. */
-const LIBRARY_PAGE = /^(?:README|docs\/(?:start|develop)\/(?!schema|kafkajs-drop-in))/;
+const LIBRARY_PAGE =
+  /^(?:README|docs\/reference\/(?:client|failure|stream)-rules|docs\/(?:start|develop)\/(?!schema|kafkajs-drop-in))/;
 
 const pages = ["README.md", "CHANGELOG.md", "SECURITY.md", "docker/README.md"]
   .concat(filesBelow("docs", ".md").filter((path) => !GENERATED_PAGE.test(path)))

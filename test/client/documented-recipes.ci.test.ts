@@ -27,6 +27,41 @@ async function openShop(...totals: number[]) {
   return { scene, kafka, run, [Symbol.asyncDispose]: () => scene[Symbol.asyncDispose]() };
 }
 
+test("the first program prints one order in each run", async () => {
+  await using scene = await KitScene.open();
+  const lines: string[] = [];
+  const console = { log: (line: string) => lines.push(line) };
+  const names = { connect: () => scene.connect(), json, topic, console };
+  const program = markedBlock("client-first").replace(/^import .*/, "");
+  await runWith(names, program);
+  await runWith(names, program);
+  assert.deepEqual(lines, ["ada pays 12.5", "ada pays 12.5"]);
+});
+
+test("the typed topic of the recipe refuses a wrong value", async () => {
+  await using shop = await openShop();
+  const program = `${markedBlock("client-types")}
+    await kafka.admin.ensure(orders);
+    await kafka.producer().send(orders, { key: "ada", value: { id: "a", total: "1" } });`;
+  const sending = runWith({ kafka: shop.kafka, json, topic, z }, program);
+  await assert.rejects(sending, { code: "ENCODE_FAILED" });
+});
+
+test("the recipe for a record that always fails tries it five times, and continues", async () => {
+  await using shop = await openShop(-1, 2);
+  const tries: number[] = [];
+  const bill = ({ total }: Order): void => {
+    tries.push(total);
+    if (total < 0) throw new Error("negative");
+  };
+  const working = shop.run("client-dead-letter", { bill });
+  await shop.scene.pause(30_000);
+  await shop.kafka.close();
+  await working;
+  const letters = await shop.scene.broker.topic("billing-dead").records();
+  assert.deepEqual([tries, letters.length], [[-1, -1, -1, -1, -1, 2], 1]);
+});
+
 test("the recipe for a shutdown finishes its record, and commits it", async () => {
   await using shop = await openShop(1, 2, 3);
   const process = new EventEmitter();

@@ -5,7 +5,7 @@ import { runProgram } from "./documented-program.fixture.ts";
 import { configureShareGroup } from "./share-group.fixture.ts";
 import { startTarget, uniqueName } from "./target.fixture.ts";
 
-test("the share group in docs/develop/client.md runs", async () => {
+test("the share group in docs/reference/client-rules.md runs", async () => {
   await using target = await startTarget();
   const kafka = await target.connect();
   const [orders, group] = [uniqueName("documented-orders"), uniqueName("documented-mail")];
