@@ -1,5 +1,6 @@
 /** The programs of docs/develop/streams.md and its neighbours, with the names that they leave to the reader. */
 import assert from "node:assert/strict";
+import { EventEmitter } from "node:events";
 import { test } from "node:test";
 import { markedBlock } from "../../scripts/docs/marked-blocks.ts";
 import { json, topic } from "../../src/index.ts";
@@ -11,6 +12,7 @@ import {
   type StreamsTest,
 } from "../../src/streams/index.ts";
 import { runWith } from "../client/documented-program.fixture.ts";
+import { KitScene } from "../client/kit-scene.fixture.ts";
 import { startTarget } from "../client/target.fixture.ts";
 
 const declare = (name: string) => topic(name, { key: "string", value: json(), partitions: 1 });
@@ -165,4 +167,20 @@ test("imported history counts once, although newer orders were written before it
     { start: hour * 3_600_000, end: (hour + 1) * 3_600_000, value: hour },
   ]);
   assert.deepEqual([await resultsOf(driver), driver.dropped], [hours, []]);
+});
+
+test("the recipe for a service sets a bad record aside, and stops at SIGTERM", async () => {
+  await using scene = await KitScene.open();
+  const kafka = await scene.connect();
+  await kafka.admin.ensure(orders);
+  await kafka.producer().send("orders", { key: "a", value: "{" });
+  await kafka.producer().send(orders, { key: "a", value: {} });
+  const process = Object.assign(new EventEmitter(), { env: {} });
+  const service = runWith({ ...names, kafka, process }, markedBlock("streams-service"));
+  await scene.pause(10_000);
+  process.emit("SIGTERM");
+  await service;
+  const [committed] = await (await scene.connect()).admin.groupOffsets("shop.order-counts");
+  const letters = await scene.broker.topic("shop-failed").records();
+  assert.deepEqual([committed?.offset, letters.length], [2, 1]);
 });

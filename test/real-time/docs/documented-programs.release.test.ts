@@ -21,7 +21,8 @@ test("the block for the command line runs", async () => {
 
 test("the first commands of docs/develop/schemas.md run", async () => {
   const commands = blocks.text("first-schema").replace("http://127.0.0.1:8081", blocks.registry);
-  const script = blocks.write("first-schema.sh", `cd "$(dirname "$0")"\n${commands}`);
+  const change = blocks.text("changed-schema");
+  const script = blocks.write("first-schema.sh", `cd "$(dirname "$0")"\n${commands}\n${change}`);
   assert.match(await blocks.run("sh", ["-e", script]), /^\{"id":1,"total":"12.50"\}$/m);
 });
 
