@@ -26,6 +26,7 @@ const names = {
   payments,
   cardPayments: payments,
   revenuePerMinute: results,
+  ordersPerMinute: results,
   unpaidOrders: results,
   oldOrders: declare("old-orders"),
   hourlyRevenue: results,
@@ -183,4 +184,12 @@ test("the recipe for a service sets a bad record aside, and stops at SIGTERM", a
   const [committed] = await (await scene.connect()).admin.groupOffsets("shop.order-counts");
   const letters = await scene.broker.topic("shop-failed").records();
   assert.deepEqual([committed?.offset, letters.length], [2, 1]);
+});
+
+test("the recipe for time closes a window after its grace period", async () => {
+  const driver = await driverOf("streams-time");
+  for (const placedMs of [1_000, 119_999, 2_000]) await driver.send(orders, order("a", placedMs));
+  assert.deepEqual(await resultsOf(driver), []);
+  await driver.send(orders, order("a", 120_000));
+  assert.deepEqual(await resultsOf(driver), [["a", { start: 0, end: 60_000, value: 2 }]]);
 });
