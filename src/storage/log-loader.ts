@@ -1,16 +1,13 @@
 import { basename, dirname } from "node:path";
 import { UnsafeIntegerError } from "../core/bytes.ts";
 import { pushAll } from "../core/lists.ts";
-import type { TopicPartition } from "../core/topic-partition.ts";
-import { METADATA_TOPIC_ID, type Uuid } from "../core/uuid.ts";
-import type { LogConfig } from "../config/log-config.ts";
+import { METADATA_TOPIC_ID } from "../core/uuid.ts";
 import { isTemporaryDiskError } from "../platform/disk-problem.ts";
 import { leaderEpochAt, magicAt } from "../records/record-batch.ts";
 import { CorruptRecordsError } from "../records/errors.ts";
 import { BatchScan } from "./segments/batch-scan.ts";
 import { rewriteRange } from "./segments/file-copy.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
-import type { LogDirectory } from "./directories/log-directory.ts";
 import type { LogEnvironment } from "./log-environment.ts";
 import { LogProducers, type SegmentList } from "./producers/log-producers.ts";
 import {
@@ -20,53 +17,19 @@ import {
   type SegmentPlace,
 } from "./segments/log-segment.ts";
 import { LogSegments } from "./segments/log-segments.ts";
-import type { LogParts } from "./log-parts.ts";
+import type { LogParts, LogToLoad } from "./log-parts.ts";
 import { Log } from "./log.ts";
 import { writePartitionMetadata } from "./partition-metadata.ts";
 import { ProducerSnapshots } from "./producers/producer-snapshot.ts";
 import { KeptCopy } from "./regions/kept-copy.ts";
 import { SentRegions } from "./regions/sent-regions.ts";
-import { indicatesDamage, LogDirectoryError, noValidBatch } from "./storage-error.ts";
+import { indicatesDamage, LogDirectoryError } from "./storage-error.ts";
 import { settleTemporaryFiles } from "./temporary-files.ts";
 import { replaceLostStartSnapshot } from "./tiered/lost-start-snapshot.ts";
 import { addEarlierEpochs, refuseLostEpochs } from "./tiered/tiered-epochs.ts";
 import { LoadAudit } from "./damage/load-audit.ts";
 import { setOutdatedAside } from "./damage/outdated-segments.ts";
-import type { InventoryEntry } from "./inventory/inventory-entry.ts";
 import { bareSummary, UNKNOWN } from "./segments/segment-summary.ts";
-
-/** The place of a log, and what the checkpoint files say about it. */
-export interface LogToLoad {
-  readonly topicPartition: TopicPartition;
-  readonly topicId: Uuid | undefined;
-  readonly directory: LogDirectory;
-  readonly folder: string;
-  readonly config: LogConfig;
-  /** The last process closed the log, so that it needs no recovery. */
-  readonly wasClosed: boolean;
-  /**
-   * The first offset that may not have been on the disk, `undefined` when the checkpoint lacks it.
-   */
-  readonly recoveryPoint: number | undefined;
-  readonly logStartOffset: number;
-  readonly highWatermark: number;
-  /** What the log had synced, if the inventory knows it. */
-  readonly entry?: InventoryEntry | undefined;
-  /** No other program has used the folder since the last process that kept an inventory. */
-  readonly isContinued?: boolean;
-  /** No inventory vouches for the folder, although one should. */
-  readonly isUnlisted?: boolean;
-  /** The folder may be a copy of a running node, whose transaction indexes are older than its records. */
-  readonly mayLackAborts?: boolean;
-  /** The page cache has survived the last process, so that only its last write can be torn. */
-  readonly isSameBoot?: boolean;
-  /** For a log without an entry: the records below this offset are known to be synced. */
-  readonly syncedTo?: number | undefined;
-  /** The log ends before its first damaged batch. This is for the metadata log, whose owner looks for damage first. */
-  readonly cutsAtDamage?: boolean;
-  /** A clean stop has synced the folder itself and its metadata file, although the log is recovered. */
-  readonly isFolderSynced?: boolean;
-}
 
 /** Creates the folder and the files of an empty log. A failure leaves no folder: the next attempt may be in another directory. */
 export function createLog(
@@ -236,23 +199,23 @@ class Loading {
   /** Recovers the segments that need it. Returns the log end offset. */
   #recover(): number {
     for (let i = this.#audit.recoveryIndex; i < this.#segments.length; i++) {
-      const isWhole = this.#audit.retrying(() => this.#recoverSegment(i)) && !this.#endsEarly(i);
-      if (!isWhole || i === this.#segments.length - 1) return this.#producers.state.endOffset;
+      const isWhole = this.#audit.retrying(() => this.#recoverSegment(i));
+      if (!isWhole) this.#putAside(i + 1);
+      if (i === this.#segments.length - 1) return this.#producers.state.endOffset;
     }
     return this.#findEnd();
   }
 
   /**
    * Reads the part of a segment that may not have been on the disk: rebuilds indexes, epochs and
-   * producer state, and cuts the segment behind the last sound batch. Returns false if it was cut;
-   * the segments after it are put aside then.
+   * producer state, and truncates the segment after the last valid batch. False if the log must end there.
    */
   #recoverSegment(index: number): boolean {
     const segment = this.#segments[index]!;
     const { sizeBytes } = segment;
     const start = this.#resume(index) ?? this.#startOver(index);
     const scan = new BatchScan(segment.file, start.position, sizeBytes, "whole");
-    const synced = { sizeBytes: segment.digest.sizeBytes, endOffset: segment.digest.endOffset };
+    const { sizeBytes: syncedBytes, endOffset: syncedTo } = segment.digest;
     let nextOffset = segment.baseOffset;
     const doubtfulFrom = firstDoubtfulOffset(this.#log);
     let doubtfulAt: number | undefined;
@@ -264,24 +227,23 @@ class Loading {
       if (nextOffset > doubtfulFrom) doubtfulAt ??= scan.position;
     }
     const validBytes = scan.position;
-    if (validBytes < synced.sizeBytes) throw noValidBatch(segment.file.path, validBytes);
-    nextOffset = Math.max(nextOffset, synced.endOffset);
-    if (this.#audit.findsLostRecords(segment, scan, nextOffset)) return this.#recoverSegment(index);
+    nextOffset = Math.max(nextOffset, syncedTo);
+    const verdict = this.#audit.judgeRecovered(segment, scan, { nextOffset, syncedBytes });
+    if (verdict === "damaged") return this.#recoverSegment(index);
     if (segment.loss !== undefined && segment.file.holes.at(-1)!.toOffset > start.offset)
       segment.loss.areAbortsUnknown = true;
     this.#recoveredBytes += validBytes - start.position;
     this.#recovered.push(segment);
-    const isWhole = validBytes === sizeBytes;
-    if (!isWhole) this.#cut(index, { validBytes, nextOffset });
+    if (validBytes !== sizeBytes) this.#truncate(index, { validBytes, nextOffset });
     if (nextOffset < start.offset) {
-      // The producer state still contains the records that were cut.
+      // The producer state still contains the records that were truncated.
       this.#producers.rebuild(this.#upTo(index), this.#log.logStartOffset, nextOffset);
     }
     // After a failed sync the page cache has records that the disk lacks, and no later sync writes them.
     this.#writeIfPossible(() => rewriteRange(segment.file, doubtfulAt ?? validBytes, validBytes));
     this.#writeIfPossible(() => segment.finish());
     this.#writeIfPossible(() => this.#producers.takeSnapshotAt(nextOffset));
-    return isWhole;
+    return verdict === "keep";
   }
 
   /** A node must start on a full disk too. Indexes and snapshots are then written later, with a flush. */
@@ -296,7 +258,7 @@ class Loading {
 
   /**
    * Finds where to continue in a segment whose beginning was on the disk with its indexes.
-   * `undefined` unless the indexes are sound and their last entry points to its batch.
+   * `undefined` unless the indexes are valid and their last entry points to its batch.
    */
   #resume(index: number): { readonly position: number; readonly offset: number } | undefined {
     const segment = this.#segments[index]!;
@@ -371,19 +333,7 @@ class Loading {
     if (epoch > (this.epochs.latestEpoch ?? -1)) this.epochs.assign(epoch, baseOffset);
   }
 
-  /**
-   * Whether a power failure took the end of a segment, but not the segments after it. These are put
-   * aside then, because a log has no gaps, except for those that compaction leaves in flushed
-   * records.
-   */
-  #endsEarly(index: number): boolean {
-    const next = this.#segments[index + 1];
-    if (!this.#audit.isImpossibleGap(this.#producers.state.endOffset, next)) return false;
-    this.#putAside(index + 1);
-    return true;
-  }
-
-  #cut(
+  #truncate(
     index: number,
     { validBytes, nextOffset }: { validBytes: number; nextOffset: number },
   ): void {
@@ -395,14 +345,14 @@ class Loading {
     // In this order, so that a crash in between leaves no gap.
     this.#putAside(index + 1);
     if (this.#sent.mayBeSent(segment, { offset: nextOffset, position: validBytes })) {
-      this.#cutByCopy(segment, validBytes);
+      this.#truncateByCopy(segment, validBytes);
     } else {
       segment.truncateFile(validBytes);
     }
   }
 
   /** Damage has hit records that the last process sent, and its sockets may still refer to them. */
-  #cutByCopy(segment: LogSegment, validBytes: number): void {
+  #truncateByCopy(segment: LogSegment, validBytes: number): void {
     const { disk } = this.#environment;
     const copy = new KeptCopy(disk, segment.file, validBytes);
     copy.writeNow();
@@ -429,7 +379,7 @@ class Loading {
     this.#environment.unlinkLater(this.#log.directory, paths, fileDeleteDelayMs);
   }
 
-  /** Finds the end of a log that was closed. Cuts invalid bytes behind its synced records. */
+  /** Finds the end of a log that was closed. Truncates invalid bytes behind its synced records. */
   #findEnd(): number {
     const last = this.#segments.at(-1);
     if (last === undefined) return this.#log.logStartOffset;

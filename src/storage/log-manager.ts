@@ -332,7 +332,7 @@ export class LogManager {
           recoveryPoint: undefined,
           logStartOffset: options.logStartOffset ?? 0,
           highWatermark: 0,
-          cutsAtDamage: true,
+          truncatesAtDamage: true,
           syncedTo: this.#inventories.isContinued ? options.syncedTo : undefined,
           isFolderSynced:
             this.#inventories.isContinued &&

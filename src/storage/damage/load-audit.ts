@@ -7,12 +7,11 @@ import {
 } from "../../records/record-batch.ts";
 import { COMMITTED_TO_END } from "../checkpoint-file.ts";
 import { offsetOfFileName, SegmentSuffix, segmentFileName } from "../file-names.ts";
-import type { InventoryEntry } from "../inventory/inventory-entry.ts";
 import { LEADER_EPOCH_FILE } from "../leader-epoch-cache.ts";
 import { readNow } from "../reading/file-reads.ts";
 import { BatchScan } from "../segments/batch-scan.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
-import { indicatesDamage, isFailedRead } from "../storage-error.ts";
+import { indicatesDamage, isFailedRead, noValidBatch } from "../storage-error.ts";
 import { bareSummary, UNKNOWN, type SegmentSummary } from "../segments/segment-summary.ts";
 import { orphansAmong } from "../temporary-files.ts";
 import { reportRebuilt } from "./damage-events.ts";
@@ -36,38 +35,33 @@ import {
 } from "./segment-check.ts";
 import { replayFrom, TransactionReplay, usesTransactions } from "./transaction-replay.ts";
 import { HeaderDigest } from "../segments/header-digest.ts";
+import {
+  BATCH_RULES,
+  decide,
+  END_RULES,
+  type BatchFacts,
+  type EndFacts,
+  type EndVerdict,
+} from "./recovery-rules.ts";
+import type { LogToLoad } from "../log-parts.ts";
 
-/** What the inventory and the checkpoints say about a log. */
-interface AuditedLog {
-  readonly folder: string;
-  readonly wasClosed: boolean;
-  readonly recoveryPoint: number | undefined;
-  readonly logStartOffset: number;
-  readonly highWatermark: number;
-  readonly entry?: InventoryEntry | undefined;
-  readonly isContinued?: boolean;
-  readonly isUnlisted?: boolean;
-  readonly isSameBoot?: boolean;
-  readonly config: { readonly compact: boolean; readonly preallocate: boolean };
-  readonly cutsAtDamage?: boolean;
-}
-
+type End = Readonly<Record<"position" | "offset", number>>;
 type LoadedParts = CheckedLog & { readonly segments: { readonly all: LogSegment[] } };
 
-/** Tells damage from the torn end of a crash while a log is loaded. It writes the marker before any evidence is destroyed. */
+/** Collects the facts for `recovery-rules.ts` while a log is loaded, and marks damage. It writes the marker before any evidence is destroyed. */
 export class LoadAudit {
   marker: DamageMarker | undefined;
   /** The index of the first segment that recovery reads. */
   recoveryIndex = 0;
   readonly #parts: LoadedParts;
-  readonly #log: AuditedLog;
+  readonly #log: LogToLoad;
   readonly #badIndexes: LogSegment[] = [];
   readonly #checked: LogSegment[] = [];
-  readonly #extended: LogSegment[] = [];
+  readonly #searched: LogSegment[] = [];
   #reachedOffset = 0;
   #lastEpoch = -1;
 
-  constructor(parts: LoadedParts, log: AuditedLog) {
+  constructor(parts: LoadedParts, log: LogToLoad) {
     this.#parts = parts;
     this.#log = log;
   }
@@ -143,7 +137,7 @@ export class LoadAudit {
         return step();
       } catch (error) {
         const segment = segmentOfError(error, this.#log.folder, this.#parts.segments.all);
-        if (segment === undefined || this.#log.cutsAtDamage === true) throw error;
+        if (segment === undefined || this.#log.truncatesAtDamage === true) throw error;
         this.#parts.producers.state.clear(0);
         if (!this.#checked.includes(segment)) this.#check([segment]);
         else if (isFailedRead(error) && segment.digest.sizeBytes < segment.sizeBytes)
@@ -155,46 +149,116 @@ export class LoadAudit {
 
   /** Whether the batch of a recovery's scan can continue at `nextOffset`. No checksum covers its base offset and its epoch. */
   fits(segment: LogSegment, scan: BatchScan, nextOffset: number): boolean {
-    const { digest } = segment;
-    const { bytes, at, position, baseOffset, lastOffset } = scan;
-    const isGap = baseOffset > nextOffset;
+    const followsGap = scan.baseOffset > nextOffset;
     const epochBefore = this.#lastEpoch;
-    this.#lastEpoch = leaderEpochAt(bytes, at);
-    if (position < digest.sizeBytes) {
-      // The listed bytes end with a whole batch.
-      if (digest.sum !== UNKNOWN && position + scan.sizeBytes > digest.sizeBytes) return false;
-      if (position < digest.regularBytes && (isGap || this.#parts.epochs.contradicts(bytes, at)))
-        return false;
-      return digest.endOffset === UNKNOWN || lastOffset < digest.endOffset;
+    this.#lastEpoch = leaderEpochAt(scan.bytes, scan.at);
+    if (scan.position < segment.digest.sizeBytes)
+      return this.#isAsListed(segment, scan, followsGap);
+    if (!followsGap && this.#lastEpoch === epochBefore) return true;
+    const facts = this.#batchFacts(segment, scan, followsGap, epochBefore);
+    return decide(BATCH_RULES, facts) === "valid";
+  }
+
+  /**
+   * Decides about a segment whose recovery has stopped at `nextOffset`. After `damaged` the segment has its holes, and must be
+   * recovered again. Damage within `syncedBytes` is thrown instead, for {@link retrying}.
+   */
+  judgeRecovered(
+    segment: LogSegment,
+    scan: BatchScan,
+    { nextOffset, syncedBytes }: Record<"nextOffset" | "syncedBytes", number>,
+  ): EndVerdict {
+    const { isSameBoot = false } = this.#log;
+    const end =
+      scan.position < syncedBytes ? "synced-loss" : this.#endOf(segment, scan, nextOffset);
+    // The search may read the whole file, so it runs only if a rule asks for its result.
+    const written =
+      end === "unsynced-loss" && isSameBoot
+        ? this.#findWrittenEnd(segment, scan, nextOffset)
+        : undefined;
+    const hasLaterWrites = written !== undefined && written.offset > nextOffset;
+    const verdict = decide(END_RULES, { end, isSameBoot, hasLaterWrites });
+    if (verdict === "damaged") {
+      if (written === undefined) throw noValidBatch(segment.file.path, scan.position);
+      this.#checkUpTo(segment, written);
     }
-    if (!isGap && this.#lastEpoch === epochBefore) return true;
-    const next = new BatchScan(
-      segment.file,
-      position + scan.sizeBytes,
-      segment.sizeBytes,
-      "headers",
-    );
-    const isListed = this.#log.entry !== undefined;
-    if (next.next()) {
-      const isLoneEpoch =
-        this.#lastEpoch !== epochBefore &&
-        epochBefore >= 0 &&
-        leaderEpochAt(next.bytes, next.at) === epochBefore;
-      return !(isGap && next.baseOffset <= lastOffset) && !(isListed && isLoneEpoch);
-    }
-    if (!isGap) return true;
-    const later = this.#parts.segments.all.find((one) => one.baseOffset > segment.baseOffset);
-    if (later !== undefined) return lastOffset < later.baseOffset;
-    // Compaction explains this gap, and the batch may be the last copy of its records.
-    if (baseOffset <= (this.#log.entry?.basis.endOffset ?? -1)) return true;
-    // Only a follower appends after a gap, and it can fetch that batch again.
-    return !isListed || digest.regularBytes < Infinity || lastOffset + 1 === this.#reachedOffset;
+    return verdict;
+  }
+
+  /** The end of a log that was closed. `undefined` leaves a truncation to recovery, which first looks for later writes. */
+  endOfClosed(last: LogSegment): number | undefined {
+    if (this.#checked.includes(last)) return last.digest.endOffset;
+    const { entry, isSameBoot = false } = this.#log;
+    const isListed = last.digest.endOffset !== UNKNOWN && entry !== undefined;
+    const end = this.#inspectClosed(last, isListed);
+    const verdict = decide(END_RULES, { end, isSameBoot, hasLaterWrites: false });
+    if (verdict === "truncate") return undefined;
+    if (verdict === "damaged") this.#check([last]);
+    if (!isListed) last.synced = last.summary();
+    return last.digest.endOffset;
+  }
+
+  #isAsListed({ digest }: LogSegment, scan: BatchScan, followsGap: boolean): boolean {
+    const { bytes, at, position, sizeBytes, lastOffset } = scan;
+    const exceedsBytes = digest.sum !== UNKNOWN && position + sizeBytes > digest.sizeBytes;
+    const exceedsOffsets = digest.endOffset !== UNKNOWN && lastOffset >= digest.endOffset;
+    const breaksSequence =
+      position < digest.regularBytes && (followsGap || this.#parts.epochs.contradicts(bytes, at));
+    return !exceedsBytes && !exceedsOffsets && !breaksSequence;
+  }
+
+  #batchFacts(
+    segment: LogSegment,
+    scan: BatchScan,
+    followsGap: boolean,
+    epochBefore: number,
+  ): BatchFacts {
+    const { entry } = this.#log;
+    const { file, sizeBytes, digest } = segment;
+    const after = new BatchScan(file, scan.position + scan.sizeBytes, sizeBytes, "headers");
+    const hasNextBatch = after.next();
+    const next = hasNextBatch ? after : this.#segmentAfter(segment);
+    const epochReturns =
+      hasNextBatch && epochBefore >= 0 && leaderEpochAt(after.bytes, after.at) === epochBefore;
+    return {
+      hasLoneEpoch: entry !== undefined && this.#lastEpoch !== epochBefore && epochReturns,
+      followsGap,
+      next: next === undefined ? "none" : next.baseOffset > scan.lastOffset ? "above" : "overlaps",
+      isGapPlausible:
+        entry === undefined ||
+        scan.baseOffset <= entry.basis.endOffset ||
+        digest.regularBytes < Infinity ||
+        scan.lastOffset + 1 === this.#reachedOffset,
+    };
+  }
+
+  #endOf(segment: LogSegment, scan: BatchScan, nextOffset: number): EndFacts["end"] {
+    if (scan.position !== segment.sizeBytes) return "unsynced-loss";
+    const next = this.#segmentAfter(segment);
+    if (next === undefined || !this.#isUnsyncedGap(nextOffset, next)) return "complete";
+    const compactedTo = this.#log.entry?.basis.endOffset ?? Infinity;
+    return next.baseOffset <= compactedTo ? "unclear-gap" : "unsynced-loss";
+  }
+
+  /** Reads only the newest batches, unless they disagree with the checkpoints. An unlisted segment gets its expected end offset. */
+  #inspectClosed(last: LogSegment, isListed: boolean): EndFacts["end"] {
+    const { recoveryPoint = 0, highWatermark, entry } = this.#log;
+    const found = this.hasBadIndexes(last) ? undefined : readEnd(last, this.#parts);
+    if (isListed) return found === last.digest.endOffset ? "complete" : "synced-loss";
+    // Without an inventory two checkpoints must agree that the log was longer.
+    const syncedTo = entry?.endOffset ?? Math.min(recoveryPoint, highWatermark);
+    const isComplete = found !== undefined && found >= syncedTo;
+    last.digest.endOffset = isComplete ? found : Math.max(recoveryPoint, last.baseOffset);
+    if (isComplete) return "complete";
+    const { holes } = readNow(inspectRecords(this.#parts, last));
+    if (holes.length === 0) return "wrong-index";
+    return holes.some(({ fromOffset }) => fromOffset < syncedTo) ? "synced-loss" : "unsynced-loss";
   }
 
   /** Whether records are missing between `endOffset` and the next segment. Only compaction leaves gaps, and only in synced records. */
-  isImpossibleGap(endOffset: number, next: LogSegment | undefined): boolean {
+  #isUnsyncedGap(endOffset: number, next: LogSegment): boolean {
     const { recoveryPoint, config, wasClosed, entry } = this.#log;
-    if (next === undefined || endOffset === next.baseOffset || wasClosed) return false;
+    if (endOffset === next.baseOffset || wasClosed) return false;
     if (recoveryPoint === undefined || next.baseOffset <= recoveryPoint) return false;
     // Only the inventory knows how far compaction may have got. It pauses while a log is fetched again.
     if (entry === undefined) return !config.compact || (this.marker?.refetchTo ?? -1) >= 0;
@@ -204,45 +268,35 @@ export class LoadAudit {
     );
   }
 
-  /**
-   * A recovery's scan has stopped at `nextOffset`. A process that is killed leaves at most one unfinished batch at the very end. So
-   * if the machine has kept running, any other invalid bytes are damage, although they were not synced, and become holes.
-   */
-  findsLostRecords(segment: LogSegment, scan: BatchScan, nextOffset: number): boolean {
-    const { sizeBytes, baseOffset } = segment;
-    if (this.#log.isSameBoot !== true || this.#extended.includes(segment)) return false;
-    const next = this.#parts.segments.all.find((one) => one.baseOffset > baseOffset);
-    const { entry } = this.#log;
-    // A truncation takes its segments from the inventory first, and compaction may have left gaps between them.
-    const mayBeCompacted =
-      entry === undefined || (next?.baseOffset ?? Infinity) <= entry.basis.endOffset;
-    if (scan.position === sizeBytes && (mayBeCompacted || !this.isImpossibleGap(nextOffset, next)))
-      return false;
-    this.#extended.push(segment);
-    let end = { position: sizeBytes, offset: next?.baseOffset ?? nextOffset };
-    if (next === undefined) {
-      const found = this.#inspectWholeFile(segment);
-      const torn = found.holes.find(({ endPosition }) => endPosition === sizeBytes);
-      if (torn !== undefined) end = { position: torn.position, offset: torn.fromOffset };
-      else if (found.holes.some(({ position }) => position >= scan.position))
-        end.offset = found.digest.endOffset;
-      const count = end.offset <= nextOffset ? recordsOfLastBatch(segment, scan.position) : 0;
-      // A batch with a valid checksum may follow a gap of compaction, unless the high watermark shows where it ended.
-      const isWrong = scan.sizeBytes === 0 || nextOffset + count === this.#reachedOffset;
-      if (count > 0 && isWrong && !this.#log.config.preallocate)
-        end = { position: sizeBytes, offset: nextOffset + count };
-    }
-    if (end.offset <= nextOffset) return false;
-    this.#checkUpTo(segment, end);
-    return true;
+  /** Finds the end of the finished writes. `undefined` if an earlier search has already accounted for them. */
+  #findWrittenEnd(segment: LogSegment, scan: BatchScan, nextOffset: number): End | undefined {
+    if (this.#searched.includes(segment)) return undefined;
+    this.#searched.push(segment);
+    const { sizeBytes } = segment;
+    const next = this.#segmentAfter(segment);
+    if (next !== undefined) return { position: sizeBytes, offset: next.baseOffset };
+    const { holes, digest } = this.#inspectWholeFile(segment);
+    const torn = holes.find(({ endPosition }) => endPosition === sizeBytes);
+    const hasLaterHole = holes.some(({ position }) => position >= scan.position);
+    const offset = torn?.fromOffset ?? (hasLaterHole ? digest.endOffset : nextOffset);
+    const count = offset <= nextOffset ? recordsOfLastBatch(segment, scan.position) : 0;
+    // A batch with a valid checksum may follow a gap of compaction, unless the high watermark shows where it ended.
+    const isWrong = scan.sizeBytes === 0 || nextOffset + count === this.#reachedOffset;
+    return count > 0 && isWrong && !this.#log.config.preallocate
+      ? { position: sizeBytes, offset: nextOffset + count }
+      : { position: torn?.position ?? sizeBytes, offset };
+  }
+
+  #segmentAfter({ baseOffset }: LogSegment): LogSegment | undefined {
+    return this.#parts.segments.all.find((one) => one.baseOffset > baseOffset);
   }
 
   /** No crash makes bytes unreadable, so a bad sector is damage even beyond the bytes that the inventory lists. */
   #checkUnlisted(segment: LogSegment): void {
-    const { sizeBytes, baseOffset } = segment;
+    const { sizeBytes } = segment;
     const { holes, digest } = this.#inspectWholeFile(segment);
     const lostEnd = holes.find(({ endPosition }) => endPosition === sizeBytes);
-    const next = this.#parts.segments.all.find((one) => one.baseOffset > baseOffset);
+    const next = this.#segmentAfter(segment);
     const offset =
       lostEnd === undefined
         ? digest.endOffset
@@ -259,10 +313,7 @@ export class LoadAudit {
   }
 
   /** Takes the bytes up to `end` for records, so that the invalid ones become holes. */
-  #checkUpTo(
-    segment: LogSegment,
-    end: { readonly position: number; readonly offset: number },
-  ): void {
+  #checkUpTo(segment: LogSegment, end: End): void {
     const { sizeBytes, digest, synced } = segment;
     const isRegular = digest.regularBytes === Infinity && !this.#log.config.compact;
     const records = {
@@ -277,30 +328,6 @@ export class LoadAudit {
     segment.file.datasyncNow();
     this.#parts.producers.state.clear(0);
     this.#check([segment]);
-  }
-
-  /** The end of a log that was closed; `undefined` if its last segment has invalid bytes that are not known to be records. */
-  endOfClosed(last: LogSegment): number | undefined {
-    if (this.#checked.includes(last)) return last.digest.endOffset;
-    const { recoveryPoint = 0, highWatermark, entry } = this.#log;
-    const found = this.hasBadIndexes(last) ? undefined : readEnd(last, this.#parts);
-    if (last.digest.endOffset !== UNKNOWN && entry !== undefined) {
-      if (found !== last.digest.endOffset) this.#check([last]);
-      return last.digest.endOffset;
-    }
-    // Without an inventory two checkpoints must agree that the log was longer.
-    const syncedTo = entry?.endOffset ?? Math.min(recoveryPoint, highWatermark);
-    const isWhole = found !== undefined && found >= syncedTo;
-    last.digest.endOffset = isWhole ? found : Math.max(recoveryPoint, last.baseOffset);
-    if (!isWhole) {
-      const { holes } = readNow(inspectRecords(this.#parts, last));
-      if (holes.length > 0 && !holes.some(({ fromOffset }) => fromOffset < syncedTo))
-        return undefined;
-      this.#badIndexes.push(last);
-      this.#check([last]);
-    }
-    last.synced = last.summary();
-    return last.digest.endOffset;
   }
 
   /** Loads the listed part of a file that is longer than the inventory says, and checks that it is not another file. */
@@ -354,7 +381,7 @@ export class LoadAudit {
   #check(suspects: readonly LogSegment[]): void {
     if (suspects.length === 0) return;
     const parts = this.#parts;
-    const healed = suspects.filter((segment) => this.#inspect(segment));
+    const repaired = suspects.filter((segment) => this.#inspect(segment));
     this.#mark();
     for (const segment of suspects) segment.file.create();
     for (const segment of suspects) {
@@ -369,12 +396,12 @@ export class LoadAudit {
         !isReported &&
         segment.loss === undefined &&
         segment.sizeBytes > 0 &&
-        !healed.includes(segment)
+        !repaired.includes(segment)
       )
         reportRebuilt(parts.environment, segment.offsetIndex.file.path);
       segment.synced = segment.summary();
     }
-    for (const segment of healed) {
+    for (const segment of repaired) {
       parts.environment.logger.info(`${segment.file.path} is whole again`);
       this.retrying(() => readNow(replayFrom(parts, segment)));
     }

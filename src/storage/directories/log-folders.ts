@@ -19,7 +19,8 @@ import type { LogDirectory } from "./log-directory.ts";
 import { dropReplacedPlaceholder } from "./lost-log.ts";
 import { entryOfIncompleteFolder, entryOfLostSegments } from "./unlisted-folder.ts";
 import type { LogEnvironment } from "../log-environment.ts";
-import { loadLog, type LogToLoad } from "../log-loader.ts";
+import { loadLog } from "../log-loader.ts";
+import type { LogToLoad } from "../log-parts.ts";
 import type { Log } from "../log.ts";
 import {
   PARTITION_METADATA_FILE,
