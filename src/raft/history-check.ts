@@ -4,7 +4,6 @@ import { ZERO_UUID } from "../core/uuid.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { Clock } from "../platform/clock.ts";
 import { batchesIn } from "../records/record-batch.ts";
-import { loadIntoPageCache } from "../storage/page-cache.ts";
 import type { Log } from "../storage/log.ts";
 import { claimedOffsetAt, verifiedBatches } from "./damage/batch-checks.ts";
 import type { OffsetAndEpoch } from "./epochs.ts";
@@ -302,7 +301,7 @@ export class HistoryCheck {
   async #loadCommittedPoint(): Promise<CommittedPoint | undefined> {
     const { log, raft } = this.#options;
     const first = raft.log.latestSnapshot?.offset ?? 0;
-    if (!this.#isClosed) await loadIntoPageCache(log, { first, last: first + 1 });
+    if (!this.#isClosed) await log.loadIntoPageCache({ first, last: first + 1 });
     return this.#isClosed ? undefined : this.#committedPoint();
   }
 

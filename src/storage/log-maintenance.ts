@@ -96,11 +96,11 @@ export class LogMaintenance implements BackgroundWork {
     let count = 0;
     // So all logs share one write of the inventory.
     await this.#forEachLog((log) =>
-      log.unlistOldSegments(this.#environment.clock.nowMs(), UNLISTED_SEGMENTS_MAX),
+      log.retention.unlistOldSegments(this.#environment.clock.nowMs(), UNLISTED_SEGMENTS_MAX),
     );
     await this.#forEachLog(async (log) => {
       count += await this.#applyRetention(log);
-      if (!this.#isClosing) log.rollIfExpired(this.#environment.clock.nowMs());
+      if (!this.#isClosing) log.retention.rollIfExpired(this.#environment.clock.nowMs());
     });
     this.lastSuccessMs = this.#environment.clock.monotonicMs();
     return count;
@@ -133,12 +133,12 @@ export class LogMaintenance implements BackgroundWork {
 
   async #applyRetention(log: Log, isDiskFull = false): Promise<number> {
     const { clock, logger } = this.#environment;
-    if (isDiskFull) log.expireUncopied(clock.nowMs());
+    if (isDiskFull) log.retention.expireUncopied(clock.nowMs());
     if (log.config.tiered) await log.retention.prepare();
     let count = 0;
     while (!this.#isClosing) {
       if (log.listing.unlistedCount === 0)
-        log.unlistOldSegments(clock.nowMs(), UNLISTED_SEGMENTS_MAX, isDiskFull);
+        log.retention.unlistOldSegments(clock.nowMs(), UNLISTED_SEGMENTS_MAX, isDiskFull);
       const unlisting = isDiskFull ? undefined : log.listing.save();
       if (unlisting !== undefined) await unlisting;
       const deleted = log.deleteOldSegments(

@@ -585,7 +585,7 @@ export class LogManager {
     if (moved.damage.isDamaged) moved.damage.update();
     moved.listing.basis = log.listing.basis;
     moved.space.usesReserve = log.space.usesReserve;
-    moved.tiering.onRoll = log.tiering.onRoll;
+    moved.onRoll = log.onRoll;
     moved.tiering.confirmedBelow = log.tiering.confirmedBelow;
     moved.tiering.highestOffset = log.tiering.highestOffset;
     return moved;

@@ -1,47 +1,48 @@
-import { assert } from "../core/assert.ts";
-import { topicPartitionName, type TopicPartition } from "../core/topic-partition.ts";
+import type { TopicPartition } from "../core/topic-partition.ts";
 import type { Uuid } from "../core/uuid.ts";
 import type { LogConfig } from "../config/log-config.ts";
 import { DiskError } from "../platform/disk.ts";
+import { yieldToEventLoop } from "../platform/waiting.ts";
+import { ErrorCode } from "../protocol/error-code.ts";
 import type { AllowedBatches } from "../records/batch-rules.ts";
-import type {
-  AppendOptions,
-  AppendResult,
-  CheckedBatch,
-  LargeBatch,
-  RefusedAppend,
+import {
+  accepted,
+  AppendValidator,
+  factsOf,
+  refused,
+  stampAll,
+  type AppendOptions,
+  type AppendResult,
+  type CheckedBatch,
+  type LargeBatch,
+  type RefusedAppend,
 } from "./append.ts";
-import { basisAt, NO_BASIS } from "./cleaner/compaction-basis.ts";
-import { LogSpace } from "./disk-space/log-space.ts";
-import { CutSync } from "./flushing/cut-sync.ts";
-import { LogAppender } from "./log-appender.ts";
+import { basisAt } from "./cleaner/compaction-basis.ts";
+import type { LogSpace } from "./disk-space/log-space.ts";
 import { LogTruncation } from "./log-truncation.ts";
 import { CLEANED_SUFFIX, SWAP_SUFFIX } from "./file-names.ts";
 import type { LogDirectory } from "./directories/log-directory.ts";
 import { SavedStart } from "./directories/saved-start.ts";
 import type { LogEnvironment } from "./log-environment.ts";
-import { LogFlusher } from "./flushing/log-flusher.ts";
 import type { WriteThrottle } from "./flushing/write-throttle.ts";
 import type { LogParts } from "./log-parts.ts";
 import { LogQueries } from "./reading/log-queries.ts";
 import type { CachedReadOptions, ReadOptions, ReadResult } from "./reading/log-reader.ts";
-import { LogSegment, rollJitter, type SegmentPlace } from "./segments/log-segment.ts";
-import type { LogSegments } from "./segments/log-segments.ts";
-import type { EpochEndOffset, LeaderEpochCache } from "./leader-epoch-cache.ts";
+import { SEGMENT_OFFSETS_MAX, type AppendFacts, type LogSegment } from "./segments/log-segment.ts";
+import type { EpochEndOffset, LeaderEpochCache, LeaderEpochEntry } from "./leader-epoch-cache.ts";
 import { findMaxTimestamp, findTimestamp, type TimestampLookup } from "./reading/log-timestamps.ts";
-import type { LogProducers } from "./producers/log-producers.ts";
-import { guarded, reportDamage } from "./log-failures.ts";
+import { failedAppend, offlineAppend } from "./log-failures.ts";
 import { LogRetention } from "./log-retention.ts";
 import { LogPins } from "./tiered/log-pins.ts";
 import { LogTiering } from "./tiered/log-tiering.ts";
-import type { KeptCopy } from "./regions/kept-copy.ts";
-import type { SentRegions } from "./regions/sent-regions.ts";
-import { FlushRefusedError, indicatesDamage, OfflineDirectoryError } from "./storage-error.ts";
+import { indicatesDamage } from "./storage-error.ts";
 import type { ActiveProducer, ProducerState } from "./producers/producer-state.ts";
 import type { AbortedTransaction } from "./indexes/transaction-index.ts";
 import { LogChecks } from "./damage/log-checks.ts";
-import { LogDamage, LOST_END } from "./damage/log-damage.ts";
+import { LogDamage } from "./damage/log-damage.ts";
 import { LogListing } from "./inventory/log-listing.ts";
+import { LocalLog } from "./local-log.ts";
+import { HELD_BACK } from "./producers/unwritten-batches.ts";
 
 /**
  * The records of one partition on this node. Appends are synchronous; flushes and fetches of old
@@ -59,231 +60,164 @@ export class Log implements TopicPartition {
   readonly throttle: WriteThrottle;
   readonly truncation: LogTruncation;
   readonly retention: LogRetention;
-  readonly tiering: LogTiering;
-  readonly pins: LogPins;
-  readonly space: LogSpace;
+  readonly tiering: Omit<LogTiering, "truncated" | "startedAt">;
+  readonly pins: Omit<LogPins, "truncated" | "revokeBelow" | "deletable">;
+  readonly space: Omit<LogSpace, "borrow">;
   readonly damage: LogDamage;
   readonly checks: LogChecks;
-  readonly listing: LogListing;
+  readonly listing: Omit<LogListing, "dropStart" | "dropEnd">;
   readonly savedStart: SavedStart;
-  /** Called when its offsets or settings change, or it is closed. The change may be under way, so the listener only takes note. */
-  onChange: (() => void) | undefined;
   /** The recorder that notes each rise of the high watermark for the backup. */
   watermarks: { note(): void } | undefined;
   /** Whether all replicas of the partition are in sync, and so have the records below the high watermark. */
   areReplicasInSync = true;
-  readonly #environment: LogEnvironment;
-  readonly #place: SegmentPlace;
-  readonly #segments: LogSegments;
-  readonly #epochs: LeaderEpochCache;
-  readonly #producers: LogProducers;
+  readonly #local: LocalLog;
   readonly #queries: LogQueries;
-  readonly #flusher: LogFlusher;
-  readonly #appender: LogAppender;
-  readonly #cutSync: CutSync;
-  readonly #sent: SentRegions;
-  #config: LogConfig;
-  #logStartOffset: number;
-  #logEndOffset: number;
-  #highWatermark: number;
-  #isClosed = false;
-  /** Whether something was written since the log was opened. */
-  #isTouched: boolean;
+  #validator: AppendValidator;
 
   constructor(environment: LogEnvironment, parts: LogParts) {
-    this.topic = parts.topicPartition.topic;
-    this.partition = parts.topicPartition.partition;
-    this.name = topicPartitionName(this.topic, this.partition);
-    this.topicId = parts.topicId;
-    this.directory = parts.directory;
+    // Each part gets only parts that were made before it, and none gets this object.
+    const local = (this.#local = new LocalLog(environment, parts));
+    const listing = (this.listing = new LogListing(local));
+    const damage = (this.damage = new LogDamage(local, listing, parts.marker));
+    const checks = (this.checks = new LogChecks(local, listing, damage));
+    const queries = (this.#queries = new LogQueries(local, damage, checks));
+    const pins = (this.pins = new LogPins(local, damage, checks, queries));
+    const tiering = (this.tiering = new LogTiering(local, listing, pins));
+    this.retention = new LogRetention(local, listing, damage, pins, tiering);
+    this.truncation = new LogTruncation(local, { listing, damage, checks, queries, pins, tiering });
+    this.savedStart = new SavedStart(local, listing);
+    this.topic = local.topic;
+    this.partition = local.partition;
+    this.name = local.name;
+    this.topicId = local.topicId;
+    this.directory = local.directory;
+    this.folder = local.folder;
+    this.space = local.space;
     this.throttle = environment.throttleOf(parts.directory);
-    this.#environment = environment;
-    this.folder = parts.folder;
-    this.#isTouched = parts.namesUnsynced;
-    this.#config = parts.config;
-    this.#place = parts.place;
-    this.#segments = parts.segments;
-    this.#epochs = parts.epochs;
-    this.#producers = parts.producers;
-    this.#logStartOffset = parts.logStartOffset;
-    this.#logEndOffset = parts.logEndOffset;
-    this.#highWatermark = parts.highWatermark;
-    this.#cutSync = new CutSync(environment.disk, parts.folder);
-    this.#sent = parts.sent;
-    this.#queries = new LogQueries(this, parts, environment);
-    const { folder, segments, epochs, producers } = parts;
-    this.space = new LogSpace(environment.reserves, parts.directory);
-    const flushed = { folder, segments, epochs, producers, space: this.space };
-    this.#flusher = new LogFlusher(environment, parts.directory, flushed, {
-      ...parts,
-      logEndOffset: () => this.#logEndOffset,
-    });
-    this.#appender = this.#makeAppender();
-    const invalidateReads = (): void => this.#queries.invalidate();
-    const checked = {
-      environment,
-      directory: this.directory,
-      segments,
-      epochs,
-      producers,
-      invalidateReads,
-    };
-    this.damage = new LogDamage(this, checked, parts.marker);
-    this.checks = new LogChecks(this, checked);
-    this.listing = new LogListing(this, this.#flusher);
-    this.savedStart = new SavedStart(environment, this);
-    this.retention = new LogRetention(this, segments);
-    this.pins = new LogPins(environment, this, parts);
-    this.tiering = this.#makeTiering();
-    this.truncation = new LogTruncation(environment, this, {
-      flusher: this.#flusher,
-      sync: this.#cutSync,
-      sent: parts.sent,
-      cutStep: (offset, copy) => this.#cutStep(offset, copy),
-    });
-    this.#flusher.appended(parts.unflushedBytes);
+    this.#validator = new AppendValidator(parts.config);
     if (parts.unflushedBytes > 0) environment.onUnflushed(this, parts.unflushedBytes);
   }
 
-  #makeAppender(): LogAppender {
-    return new LogAppender(this.#environment, this, {
-      segments: this.#segments,
-      epochs: this.#epochs,
-      producers: this.#producers,
-      queries: this.#queries,
-      flusher: this.#flusher,
-      cutSync: this.#cutSync,
-      onWrite: () => {
-        this.#isTouched = true;
-      },
-      setEnd: (offset) => {
-        this.#logEndOffset = offset;
-        this.onChange?.();
-      },
-    });
+  /** Called when its offsets or settings change, or it is closed. The change may be under way, so the listener only takes note. */
+  set onChange(listener: () => void) {
+    this.#local.onChange = listener;
   }
 
-  #makeTiering(): LogTiering {
-    return new LogTiering(this.#environment, this, {
-      producers: this.#producers,
-      tryRoll: () => this.#guard(undefined, () => this.roll()),
-      skipTo: (offset) => this.#restartAt(offset, { keepsStart: true }),
-      setStart: (offset) => {
-        this.#logStartOffset = offset;
-        this.onChange?.();
-      },
-    });
+  /** Called when a segment is closed. An append may be under way, so the listener only takes note. */
+  get onRoll(): (() => void) | undefined {
+    return this.#local.onRoll;
+  }
+
+  set onRoll(listener: (() => void) | undefined) {
+    this.#local.onRoll = listener;
   }
 
   /** The directory is offline, or the log was closed or deleted. */
   get isOffline(): boolean {
-    return this.#isClosed || this.directory.isOffline;
+    return this.#local.isOffline;
   }
 
   get config(): LogConfig {
-    return this.#config;
+    return this.#local.config;
   }
 
   /** Takes effect with the next append. */
   set config(config: LogConfig) {
-    const wasTiered = this.#config.tiered;
-    this.#config = config;
-    if (config.tiered !== wasTiered) this.tiering.switched();
-    this.#place.config = config;
-    this.#appender.configChanged();
-    this.onChange?.();
+    const wasTiered = this.config.tiered;
+    this.#local.config = config;
+    if (config.tiered !== wasTiered) {
+      this.tiering.switched();
+      // Without tiering the log has only its local records (KIP-950).
+      if (!config.tiered) this.advanceLogStartOffset(this.localStartOffset);
+    }
+    this.#validator = new AppendValidator(config);
+    this.#local.onChange?.();
   }
 
   /** The first offset that can be read, from the disk or from an object store. */
   get logStartOffset(): number {
-    return this.#logStartOffset;
+    return this.#local.logStartOffset;
   }
 
   /** The first offset that can be read from the disk. It differs from the log start only in a tiered log. */
   get localStartOffset(): number {
-    return Math.max(this.#logStartOffset, this.#segments.first.baseOffset);
+    return this.#local.localStartOffset;
   }
 
   /** The offset that the next record gets. */
   get logEndOffset(): number {
-    return this.#logEndOffset;
+    return this.#local.logEndOffset;
   }
 
   /** Offset after the last record that every in-sync replica has. The partition sets it. */
   get highWatermark(): number {
-    return this.#highWatermark;
+    return this.#local.highWatermark;
   }
 
   /** The first offset that read_committed consumers do not see. It is at most the high watermark. */
   get lastStableOffset(): number {
-    const unstable = this.#producers.state.firstUnstableOffset;
-    if (unstable === undefined || unstable >= this.#highWatermark) return this.#highWatermark;
-    return Math.max(unstable, this.#logStartOffset);
+    return this.#local.lastStableOffset;
   }
 
   /** The first offset that may not be on the disk. */
   get recoveryPoint(): number {
-    return this.#flusher.recoveryPoint;
+    return this.#local.flusher.recoveryPoint;
   }
 
   /** The recovery point for the checkpoint, from which recovery can begin after a crash. */
   get safeRecoveryPoint(): number {
-    return this.#isClosed ? this.#flusher.recoveryPoint : this.#flusher.safeRecoveryPoint;
+    return this.#local.safeRecoveryPoint;
   }
 
   /** Bytes of all segments. */
   get sizeBytes(): number {
-    return this.#segments.sizeBytes;
+    return this.#local.segments.sizeBytes;
   }
 
   /** Whether `flush.messages` asks for a flush. */
   get isFlushDue(): boolean {
-    return this.#logEndOffset - this.#flusher.requestedTo >= this.#config.flushMessages;
+    return this.logEndOffset - this.#local.flusher.requestedTo >= this.config.flushMessages;
   }
 
   /** Bytes that were appended since the last sync began. */
   get unflushedBytes(): number {
-    return this.#flusher.unflushedBytes;
+    return this.#local.flusher.unflushedBytes;
   }
 
   get segments(): readonly LogSegment[] {
-    return this.#segments.all;
+    return this.#local.segments.all;
   }
 
   get producerSnapshotOffsets(): readonly number[] {
-    return this.#producers.snapshots.offsets;
+    return this.#local.producers.snapshots.offsets;
   }
 
   get leaderEpochs(): LeaderEpochCache {
-    return this.#epochs;
+    return this.#local.epochs;
   }
 
   /** Raises the high watermark. It never moves back, nor beyond the log end. */
   advanceHighWatermark(offset: number): void {
-    if (offset <= this.#highWatermark) return;
-    assert(offset <= this.#logEndOffset, "the high watermark must not exceed the log end offset", {
-      offset,
-      logEndOffset: this.#logEndOffset,
-    });
-    this.#highWatermark = offset;
-    this.#producers.state.onHighWatermark(offset);
+    if (offset <= this.highWatermark) return;
+    this.#local.advanceHighWatermark(offset);
     this.watermarks?.note();
-    this.onChange?.();
+    this.#local.onChange?.();
   }
 
   /** Begins a leader epoch at the log end, before its first append. */
   assignLeaderEpoch(epoch: number): void {
-    this.tiering.abortStart();
-    this.#guard(undefined, () => this.#epochs.assign(epoch, this.#logEndOffset));
+    this.truncation.abortStart();
+    this.#local.guard(undefined, () => this.#local.epochs.assign(epoch, this.logEndOffset));
     const { endOffset } = this.listing.basis;
     // A damaged leader must not make its followers give up their records.
-    if (endOffset <= this.#logEndOffset || this.damage.isDamaged) return;
-    this.#environment.logger.warn(
-      `${this.name} leads with an unfinished copy of a compacted log: the offsets ${this.#logEndOffset} to ${endOffset - 1} ` +
+    if (endOffset <= this.logEndOffset || this.damage.isDamaged) return;
+    this.#local.environment.logger.warn(
+      `${this.name} leads with an unfinished copy of a compacted log: the offsets ${this.logEndOffset} to ${endOffset - 1} ` +
         "are lost, and their keys may also lack earlier values",
     );
-    this.listing.setBasis(basisAt(this, this.#logEndOffset, epoch));
-    this.#guard(undefined, () => this.listing.saveNow());
+    this.listing.setBasis(basisAt(this, this.logEndOffset, epoch));
+    this.#local.guard(undefined, () => this.listing.saveNow());
   }
 
   /**
@@ -295,7 +229,7 @@ export class Log implements TopicPartition {
     nowMs: number,
     allowed?: AllowedBatches,
   ): CheckedBatch | RefusedAppend | LargeBatch {
-    return this.#appender.checkBatch(batches, nowMs, allowed);
+    return this.#validator.check(batches, nowMs, false, allowed);
   }
 
   /** Checks a batch in steps, between which other events are handled. It must not change meanwhile. */
@@ -304,7 +238,15 @@ export class Log implements TopicPartition {
     nowMs: number,
     large: LargeBatch,
   ): Promise<CheckedBatch | RefusedAppend> {
-    return this.#appender.checkLargeBatch(batches, nowMs, large);
+    const { clock } = this.#local.environment;
+    const pause = async (): Promise<void> => {
+      await yieldToEventLoop(clock);
+      if (this.isOffline) throw new Error("the log went offline while a batch was checked");
+    };
+    return this.#validator.checkLarge(batches, nowMs, large, pause).catch((error: unknown) => {
+      if (!this.isOffline) throw error;
+      return offlineAppend(this);
+    });
   }
 
   /**
@@ -313,7 +255,26 @@ export class Log implements TopicPartition {
    * of the first one.
    */
   appendAsLeader(batches: Buffer, leaderEpoch: number, options: AppendOptions): AppendResult {
-    return this.#appender.appendAsLeader(batches, leaderEpoch, options);
+    if (this.isOffline) return offlineAppend(this);
+    if (this.damage.isEndLost) return lostEnd(this);
+    const prepared = this.#validator.prepare(batches, options);
+    if (!Buffer.isBuffer(prepared)) return prepared;
+    const answer = this.#local.producers.check(prepared, options.origin);
+    const unwritten = options.origin === "client" ? this.#local.producers.unwritten : undefined;
+    const { clock } = this.#local.environment;
+    if (unwritten?.holdsBack(prepared, answer, this.directory, clock) === true) return HELD_BACK;
+    if (answer !== undefined) return answer;
+    const firstOffset = this.logEndOffset;
+    const facts = stampAll(prepared, firstOffset, leaderEpoch);
+    const refusal = this.#write(prepared, facts, options.nowMs);
+    unwritten?.note(prepared, refusal, clock);
+    if (refusal !== undefined) return refusal;
+    if (this.#local.epochs.latestEpoch !== leaderEpoch) {
+      this.#local.guard(undefined, () => this.#local.epochs.assign(leaderEpoch, firstOffset));
+    }
+    const isAppendTime =
+      options.origin !== "raft" && this.config.messageTimestampType === "LogAppendTime";
+    return accepted(facts, isAppendTime ? options.nowMs : -1, this.#afterAppend(facts));
   }
 
   /**
@@ -321,7 +282,18 @@ export class Log implements TopicPartition {
    * above it. The caller has verified their checksums.
    */
   appendAsFollower(batches: Buffer, nowMs: number): AppendResult {
-    return this.#appender.appendAsFollower(batches, nowMs);
+    if (this.isOffline) return offlineAppend(this);
+    const facts = this.#local.guard(undefined, () => factsOf(batches));
+    if (facts === undefined || facts.firstOffset < this.logEndOffset) {
+      return refused(
+        facts === undefined ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.OFFSET_OUT_OF_RANGE,
+        `fetched batches do not continue the log at ${this.logEndOffset}`,
+      );
+    }
+    const refusal = this.#write(batches, facts, nowMs);
+    if (refusal !== undefined) return refusal;
+    this.#local.guard(undefined, () => this.#local.epochs.assignAll(batches));
+    return accepted(facts, -1, this.#afterAppend(facts));
   }
 
   /** Reads whole batches from the one with `fromOffset` on. It blocks the event loop; see {@link fetch}. */
@@ -347,12 +319,14 @@ export class Log implements TopicPartition {
     return this.#queries.isRecent(offset);
   }
 
+  /** Reads old records on other threads, `last` included, so that a blocking read finds them in the page cache. */
+  loadIntoPageCache(offsets: Record<"first" | "last", number>): Promise<void> {
+    return this.#queries.loadIntoPageCache(offsets);
+  }
+
   /** Bytes of the batches between two offsets, for fetches that wait for a number of bytes. For old records it may be more. */
   bytesBetween(fromOffset: number, toOffset: number): number {
-    if (fromOffset >= toOffset) return 0;
-    const isToEnd = toOffset >= this.#logEndOffset;
-    const known = isToEnd ? this.#appender.lastAppendBytes(fromOffset) : undefined;
-    return known ?? this.#guard(0, () => this.#queries.bytesBetween(fromOffset, toOffset));
+    return this.#queries.bytesBetween(fromOffset, toOffset);
   }
 
   /**
@@ -369,7 +343,7 @@ export class Log implements TopicPartition {
   /** The first record with this timestamp or a later one. */
   offsetForTimestamp(timestamp: number): TimestampLookup | Promise<TimestampLookup> {
     return this.#queries.lookUp((options) =>
-      findTimestamp(options, timestamp, this.#logStartOffset),
+      findTimestamp(options, timestamp, this.logStartOffset),
     );
   }
 
@@ -380,7 +354,7 @@ export class Log implements TopicPartition {
 
   /** The leader epoch of an offset, or `undefined`. */
   epochOf(offset: number): number | undefined {
-    return this.#epochs.epochOf(offset);
+    return this.#local.epochs.epochOf(offset);
   }
 
   /**
@@ -388,16 +362,16 @@ export class Log implements TopicPartition {
    * is above the newest one.
    */
   endOffsetForEpoch(epoch: number): EpochEndOffset | undefined {
-    return this.#epochs.endOffsetFor(epoch, this.#logEndOffset);
+    return this.#local.epochs.endOffsetFor(epoch, this.logEndOffset);
   }
 
   /** To read only. */
   get producerState(): ProducerState {
-    return this.#producers.state;
+    return this.#local.producers.state;
   }
 
   activeProducers(): ActiveProducer[] {
-    return this.#producers.state.activeProducers();
+    return this.#local.producers.state.activeProducers();
   }
 
   /** Drops everything from the batch with `offset` on. It blocks the event loop; see {@link truncation}. */
@@ -405,89 +379,22 @@ export class Log implements TopicPartition {
     this.truncation.runNow(offset);
   }
 
-  /** Removes the segments behind the one with `offset`, or else cuts that one. False if damage keeps the log as it is. */
-  #cutStep(offset: number, copy: KeptCopy | undefined): boolean {
-    if (this.#segments.first.baseOffset > offset) {
-      // A higher start would make this replica, as a leader, delete the older records from the object store.
-      this.truncateFullyAndStartAt(Math.min(offset, this.#logStartOffset));
-      // A power loss would bring back the old segments, and with them the tiered records that were cut.
-      if (this.#config.tiered) this.#cutSync.owe(this.#segments.active, { withFolder: true });
-      return true;
-    }
-    let isCut = false;
-    this.#change(() => {
-      this.#cutSync.finishNow();
-      this.#queries.invalidate();
-      const index = this.#segments.floorIndex(offset);
-      const last = this.#segments.at(index)!;
-      const next = this.#segments.at(index + 1);
-      const end = next?.baseOffset ?? this.checks.retrying(() => last.endBelow(offset));
-      this.listing.dropEnd(Math.min(end, offset));
-      this.listing.saveNow();
-      isCut = true;
-      this.#logEndOffset = end;
-      this.#logStartOffset = Math.min(this.#logStartOffset, end);
-      this.#highWatermark = Math.min(this.#highWatermark, end);
-      this.#epochs.truncateFromEnd(end);
-      this.#flusher.truncated(end, last);
-      this.#beforeTruncation(end);
-      if (next !== undefined) this.#discard(this.#segments.removeFrom(index + 1).reverse(), 0);
-      this.#cutSync.owe(last, { withFolder: next !== undefined || copy !== undefined });
-      this.checks.retrying(() => last.truncateTo(end, this.#environment.clock.nowMs(), copy));
-      this.checks.retrying(() =>
-        this.#producers.rebuild(this.#segments, this.#logStartOffset, end),
-      );
-      this.#producers.state.onHighWatermark(this.#highWatermark);
-    });
-    if (offset >= this.#logEndOffset) this.#updateDamage();
-    return isCut;
-  }
-
   /** Drops everything. The log continues at `offset`, which may be above its old end. */
   truncateFullyAndStartAt(offset: number): void {
-    this.#restartAt(offset, { keepsStart: false });
+    this.truncation.restartAt(offset);
   }
 
-  #restartAt(offset: number, { keepsStart }: { readonly keepsStart: boolean }): void {
-    if (this.isOffline) return;
-    this.#change(() => {
-      this.#cutSync.finishNow();
-      this.#queries.invalidate();
-      this.listing.dropAll();
-      this.listing.saveNow();
-      this.listing.basis = NO_BASIS;
-      if (keepsStart) this.#unlink(this.#segments.active.handOverTo(offset), 0);
-      // From the end on, or a crash would leave a later log start, which the other replicas would adopt.
-      else
-        for (const one of this.#segments.all.toReversed()) this.#unlink(one.renameToDeleted(), 0);
-      this.#flusher.removed(this.#segments.all);
-      // A tiered log starts where its epochs do. After a crash the old ones would claim the skipped offsets.
-      if (!keepsStart && this.config.tiered && offset > this.#logStartOffset)
-        this.#epochs.clearFileNow();
-      this.#segments.replaceAll(this.#newSegment(offset));
-      this.#logEndOffset = offset;
-      this.#highWatermark = offset;
-      if (!keepsStart) {
-        this.#logStartOffset = offset;
-        this.#epochs.clear();
-        this.#producers.restartAt(offset);
-      }
-      this.#flusher.restarted(offset);
-      this.#beforeTruncation(0);
+  /** Moves the damaged segments out of the log, so that it can be fetched again; see {@link LogDamage.setAside}. */
+  setDamageAside(): boolean {
+    return this.damage.setAside((offset) => {
+      if (offset <= this.localStartOffset) this.truncateFullyAndStartAt(this.logStartOffset);
+      else this.truncateTo(offset);
     });
-    this.#updateDamage();
   }
 
-  /** Damage ends with its records. The marker must not go before their removal is on the disk. */
-  #updateDamage(): void {
-    if (this.damage.ranges.length === 0) return;
-    this.#guard(undefined, () => {
-      this.#cutSync.finishNow();
-      this.#environment.disk.syncDirectory(this.folder);
-      this.listing.dropStart(0);
-      this.listing.saveNow();
-      this.damage.update();
-    });
+  /** Takes records of the object store back into the log, which then starts with the first of these epochs. */
+  lowerLogStart(epochs: readonly LeaderEpochEntry[]): void {
+    this.#local.lowerStart(epochs);
   }
 
   /**
@@ -495,79 +402,17 @@ export class Log implements TopicPartition {
    * against the high watermark. {@link deleteOldSegments} deletes the segments below.
    */
   advanceLogStartOffset(offset: number): void {
-    if (this.isOffline || offset <= this.#logStartOffset) return;
-    assert(
-      offset <= this.#logEndOffset,
-      "the log start offset must not exceed the log end offset",
-      { offset },
-    );
-    this.#logStartOffset = offset;
-    this.#highWatermark = Math.max(this.#highWatermark, offset);
-    this.#epochs.truncateFromStart(offset);
-    this.#producers.state.onLogStart(offset);
-    if (offset > (this.damage.ranges[0]?.fromOffset ?? offset)) this.#updateDamage();
-    this.onChange?.();
+    this.retention.advanceLogStartOffset(offset);
   }
 
   /** Deletes the segments that {@link retention} does not keep, from the oldest on. Returns how many. */
   deleteOldSegments(nowMs: number, segmentsMax = Infinity, isDiskFull = false): number {
-    return this.#guard(0, () => {
-      const expired = this.retention.deletable(nowMs, segmentsMax, isDiskFull);
-      if (expired === 0) return 0;
-      // The active segment is replaced last: on a full disk the new one needs the space of the
-      // others.
-      const areAll = expired === this.#segments.length;
-      const count = areAll && expired > 1 ? expired - 1 : expired;
-      const isReplaced = count === this.#segments.length;
-      this.listing.dropStart(this.#segments.at(count)?.baseOffset ?? this.#logEndOffset);
-      this.listing.saveNow();
-      if (isReplaced) this.#replaceActive();
-      this.#deleteFirst(count);
-      if (isReplaced) this.#flusher.flushInBackground();
-      return count === expired ? count : count + this.deleteOldSegments(nowMs, 1, isDiskFull);
-    });
-  }
-
-  /** Takes the segments that retention will delete out of the inventory. Once that is saved, deleting them needs no sync. */
-  unlistOldSegments(nowMs: number, segmentsMax: number, isDiskFull = false): void {
-    const count = this.#guard(0, () => this.retention.deletable(nowMs, segmentsMax, isDiskFull));
-    if (count > 0)
-      this.listing.keepFrom(this.#segments.at(count)?.baseOffset ?? this.#logEndOffset);
-  }
-
-  /** Raises the start of a tiered log on a full disk; see {@link LogRetention.expireUncopied}. */
-  expireUncopied(nowMs: number): void {
-    this.#guard(undefined, () => this.retention.expireUncopied(nowMs));
-  }
-
-  /** Closes the active segment of a tiered log if it is past local retention. */
-  rollIfExpired(nowMs: number): void {
-    if (this.#guard(false, () => this.retention.isRollDue(nowMs))) this.tiering.roll();
-  }
-
-  /** Adds lost offsets to the end of a damaged log, so that no append gets them. */
-  extendLostEnd(offset: number): void {
-    this.roll();
-    const { active } = this.#segments;
-    const expected = { ...active.summary(), endOffset: offset };
-    active.file.holes = [
-      { position: 0, endPosition: 0, fromOffset: active.baseOffset, toOffset: offset },
-    ];
-    active.loss = { expected, reason: LOST_END, areAbortsUnknown: true };
-    active.digest.endOffset = offset;
-    this.#logEndOffset = offset;
-    this.#queries.invalidate();
-    this.onChange?.();
-    this.damage.update();
+    return this.retention.deleteOldSegments(nowMs, segmentsMax, isDiskFull);
   }
 
   /** A segment for the cleaner to fill; the next start removes it unless {@link replaceSegments} had it. */
   beginCleanedSegment(baseOffset: number): LogSegment {
-    const createdMs = this.#environment.clock.nowMs();
-    const options = { createdMs, rollJitterMs: 0, suffix: CLEANED_SUFFIX };
-    const segment = new LogSegment(this.#place, baseOffset, options);
-    segment.create();
-    return segment;
+    return this.#local.beginCleanedSegment(baseOffset);
   }
 
   /**
@@ -575,64 +420,33 @@ export class Log implements TopicPartition {
    * the log does not have them any more, or one is pinned.
    */
   replaceSegments(sources: readonly LogSegment[], cleaned: LogSegment): boolean {
-    const index = this.#segments.all.indexOf(sources[0]!);
-    const areThere = sources.every((source, i) => this.#segments.at(index + i) === source);
+    const index = this.#local.segments.all.indexOf(sources[0]!);
+    const areThere = sources.every((source, i) => this.#local.segments.at(index + i) === source);
     if (this.isOffline || index < 0 || !areThere || this.pins.hasAny(sources)) return false;
     if (sources.some(({ loss }) => loss !== undefined) && !this.damage.announce(cleaned))
       return false;
-    this.#change(() => {
+    this.#local.change(() => {
       this.listing.beginSwap(cleaned, sources);
       this.listing.saveNow();
       for (const source of sources) this.damage.replaced(source);
-      this.#queries.invalidate();
+      this.#local.reader.invalidate();
       cleaned.renameSuffix(CLEANED_SUFFIX, SWAP_SUFFIX);
-      this.#segments.replace(index, sources.length, cleaned);
-      this.#discard(sources, this.#config.fileDeleteDelayMs, cleaned.baseOffset);
+      this.#local.segments.replace(index, sources.length, cleaned);
+      this.#local.discard(sources, this.config.fileDeleteDelayMs, cleaned.baseOffset);
       cleaned.renameSuffix(SWAP_SUFFIX, "");
     });
     this.listing.endSwap();
     return true;
   }
 
-  #deleteFirst(count: number): void {
-    const { isLocal } = this.retention;
-    const deleted = this.#segments.removeFirst(count);
-    this.#queries.invalidate();
-    this.pins.revokeBelow(this.#segments.first.baseOffset);
-    if (!isLocal) this.advanceLogStartOffset(this.#segments.first.baseOffset);
-    // With the delay a busy disk would hold far more than `local.retention.bytes`.
-    this.#discard(deleted, isLocal ? 0 : this.#config.fileDeleteDelayMs);
-    this.#updateDamage();
-  }
-
-  /** Rolls the active segment because its records will be deleted. */
-  #replaceActive(): void {
-    this.#isTouched = true;
-    try {
-      this.#producers.takeSnapshotAt(this.#logEndOffset);
-    } catch (error) {
-      // Records must be deleted on a full disk too. Closing the log writes the snapshot.
-      if (!(error instanceof DiskError && this.directory.survives(error))) throw error;
-    }
-    this.#segments.push(this.#newSegment(this.#logEndOffset));
-  }
-
   /** Removes producers that have not written for `producer.id.expiration.ms`. */
   removeExpiredProducers(nowMs: number): void {
-    this.#producers.state.removeExpired(nowMs, this.#environment.producerIdExpirationMs);
+    this.producerState.removeExpired(nowMs, this.#local.environment.producerIdExpirationMs);
   }
 
   /** Begins a new segment at the log end, or at `offset` above it. */
-  roll(offset = this.#logEndOffset): void {
-    const { active } = this.#segments;
-    if (active.baseOffset === offset && active.sizeBytes === 0) return;
-    this.#isTouched = true;
-    active.trimFile();
-    active.finish();
-    this.#producers.takeSnapshotAt(offset);
-    this.#segments.push(this.#newSegment(offset));
-    this.#flusher.flushRolled();
-    this.tiering.onRoll?.();
+  roll(offset = this.logEndOffset): void {
+    this.#local.roll(offset);
   }
 
   /**
@@ -641,142 +455,121 @@ export class Log implements TopicPartition {
    * there. Rejects with `OfflineDirectoryError`, or with `FlushRefusedError` when the disk is full.
    */
   flush(options: { readonly complete?: boolean } = {}): Promise<void> {
-    this.#appender.cancelFlushTimer();
-    return this.#flusher.flush(options);
+    return this.#local.flush(options);
   }
 
   /** Resolves when the names of its files and the leader epochs are on the disk. */
   flushNames(): Promise<void> {
-    return this.#flusher.flushNames();
+    return this.#local.flusher.flushNames();
   }
 
   /** Whether names of files or leader epochs may not be on the disk. */
   get hasUnsyncedNames(): boolean {
-    return this.#flusher.hasUnsyncedNames;
+    return this.#local.flusher.hasUnsyncedNames;
   }
 
   /**
-   * Closes the log: writes the producer state, cuts the indexes to their entries (unless
+   * Closes the log: writes the producer state, trims the indexes to their entries (unless
    * `keepIndexSize`), flushes, and closes the files.
    */
   async close(options: { readonly keepIndexSize?: boolean } = {}): Promise<void> {
-    if (this.#isClosed) return;
+    if (this.#local.isClosed) return;
     this.damage.saveAgain();
     // Only now is it certain where a deleted last segment ended. The next start would have to skip offsets.
     this.checks.checkFiles(this.segments.slice(-1));
-    this.#isClosed = true;
-    this.onChange?.();
-    this.#appender.cancelFlushTimer();
-    try {
-      if (this.directory.isOffline) return;
-      const { active, all } = this.#segments;
-      // Also of segments that were only recovered: after a clean stop their files are trusted.
-      for (const segment of all) segment.transactionIndex.writePending();
-      if (this.#isTouched) {
-        active.trimFile();
-        if (options.keepIndexSize === true) active.writeIndexes();
-        else active.finish();
-      }
-      if (this.#isTouched && !this.#flusher.isUnwritten) {
-        this.#producers.takeSnapshotAt(this.#logEndOffset);
-        this.#flusher.folderChanged();
-        await active.datasyncAll();
-      }
-      await this.#flusher.flush();
-      this.damage.removeEmptyFiles();
-    } catch (error) {
-      if (
-        indicatesDamage(error) ||
-        error instanceof DiskError ||
-        error instanceof FlushRefusedError
-      ) {
-        // The next start recovers the log.
-        if (indicatesDamage(error) || this.directory.survives(error))
-          this.directory.isLoaded = false;
-      } else if (!(error instanceof OfflineDirectoryError)) throw error;
-    } finally {
-      this.#closeFiles();
-    }
+    await this.#local.close(options, () => this.damage.removeEmptyFiles());
   }
 
   /** Closes a log whose files will be deleted. Nothing is written any more. */
   abandon(): void {
-    this.#isClosed = true;
-    this.#flusher.abandon();
-    this.onChange?.();
-    this.#appender.cancelFlushTimer();
-    this.#closeFiles();
+    this.#local.abandon();
   }
 
-  #closeFiles(): void {
-    this.#queries.invalidate();
-    for (const file of [...this.#segments.all, this.#sent]) {
-      try {
-        file.close();
-      } catch (error) {
-        // Flushed records are on the disk, and a failed flush was reported.
-        if (!(error instanceof DiskError)) throw error;
-      }
+  #write(batches: Buffer, facts: AppendFacts, nowMs: number): RefusedAppend | undefined {
+    const reserveRest = this.#local.space.borrow();
+    const refusal = this.#writeBatches(batches, facts, nowMs);
+    reserveRest?.();
+    return refusal;
+  }
+
+  /** Writes whole batches with their final offsets, and updates indexes and producer state. */
+  #writeBatches(batches: Buffer, facts: AppendFacts, nowMs: number): RefusedAppend | undefined {
+    if (facts.sizeBytes > this.config.segmentBytes) {
+      return refused(
+        ErrorCode.RECORD_LIST_TOO_LARGE,
+        `${facts.sizeBytes} bytes exceed segment.bytes of ${this.config.segmentBytes}`,
+      );
     }
-  }
-
-  /** Runs a change in several steps. If one fails, the directory goes offline, because the log is in an unknown state. */
-  #change(run: () => void): void {
-    this.onChange?.();
+    const refusal = this.#prepare(facts, nowMs);
+    if (refusal !== undefined) return refusal;
+    const segment = this.#local.beginWrite();
+    const position = segment.sizeBytes;
     try {
-      run();
+      this.throttle.write(segment, batches);
     } catch (error) {
+      this.#undoWrite(segment);
+      return failedAppend(this, error);
+    }
+    try {
+      segment.appended(batches);
+      this.#local.producers.appended(batches, segment);
+    } catch (error) {
+      // The records are written, but their indexes or producers are not.
       if (error instanceof DiskError) this.directory.fail(error);
-      else reportDamage(this, error, this.#environment.logger);
+      return failedAppend(this, error);
     }
+    this.#queries.appended(segment, position, batches, facts.firstOffset);
+    this.#local.advanceEnd(facts.lastOffset + 1);
+    return undefined;
   }
 
-  #guard<T>(otherwise: T, run: () => T): T {
-    return guarded(this, this.#environment.logger, otherwise, run);
-  }
-
-  #newSegment(baseOffset: number): LogSegment {
-    this.#cutSync.finishNow();
-    const { clock, random } = this.#environment;
-    const segment = new LogSegment(this.#place, baseOffset, {
-      createdMs: clock.nowMs(),
-      rollJitterMs: rollJitter(random, this.#config),
-    });
+  #prepare(facts: AppendFacts, nowMs: number): RefusedAppend | undefined {
     try {
-      segment.create();
+      try {
+        this.#prepareSegment(facts, nowMs);
+      } catch (error) {
+        if (!indicatesDamage(error)) throw error;
+        this.checks.retrying(() => this.#prepareSegment(facts, nowMs));
+      }
     } catch (error) {
-      // At the next start an empty segment within the active one would end the log there.
-      segment.remove();
-      throw error;
+      return failedAppend(this, error);
     }
-    this.#flusher.added(segment);
-    return segment;
+    return this.damage.isEndLost ? lostEnd(this) : undefined;
   }
 
-  /** Renames the files of removed segments, to delete them later. */
-  #discard(segments: readonly LogSegment[], delayMs: number, remainingBase?: number): void {
-    for (const segment of segments) {
-      const { baseOffset } = segment;
-      const isNeeded = baseOffset === remainingBase;
-      // Recovery cannot rebuild a snapshot from tiered records, so no crash may leave the segment without it.
-      const renamed = this.#config.tiered ? segment.renameToDeleted() : undefined;
-      const snapshot = isNeeded ? undefined : this.#producers.snapshots.renameToDeleted(baseOffset);
-      const paths = renamed ?? segment.renameToDeleted();
-      this.#unlink(snapshot === undefined ? paths : [...paths, snapshot], delayMs);
+  #prepareSegment(facts: AppendFacts, nowMs: number): void {
+    this.#local.truncationSync.finishNow();
+    if (this.#local.segments.active.shouldRoll(facts, nowMs)) {
+      this.checks.checkFiles([this.#local.segments.first, this.#local.segments.active]);
+      // Recovery takes a gap between unsynced segments for lost records, so a gap of compaction goes into the new segment.
+      const fits = facts.lastOffset - this.logEndOffset <= SEGMENT_OFFSETS_MAX;
+      if (!this.damage.isEndLost) this.roll(fits ? this.logEndOffset : facts.firstOffset);
     }
-    this.#flusher.removed(segments);
+    this.#local.segments.active.prepareAppend();
   }
 
-  #unlink(paths: readonly string[], delayMs: number): void {
-    this.#environment.unlinkLater(this.directory, paths, delayMs);
+  /** Begins the flush that the settings ask for before the append is acknowledged. */
+  #afterAppend(facts: AppendFacts): Promise<void> | undefined {
+    this.#local.flusher.appended(facts.sizeBytes);
+    this.#local.environment.onUnflushed(this, facts.sizeBytes);
+    if (this.isFlushDue) return this.flush();
+    this.#local.scheduleFlush();
+    return undefined;
   }
 
-  /** Checkpoints must not contain offsets above the new log end. */
-  #beforeTruncation(droppedFrom: number): void {
-    this.pins.truncated(droppedFrom);
-    this.tiering.truncated(droppedFrom);
-    this.#isTouched = true;
-    this.#appender.forgetLastAppend();
-    this.#environment.onTruncated(this);
+  /** Removes the bytes that a failed write may have left. If that fails too, the next append does it. */
+  #undoWrite(segment: LogSegment): void {
+    try {
+      segment.cutToSize();
+    } catch (error) {
+      this.directory.survives(error);
+    }
   }
+}
+
+function lostEnd({ name }: Log): RefusedAppend {
+  return refused(
+    ErrorCode.KAFKA_STORAGE_ERROR,
+    `${name} is damaged, and has lost its last records`,
+  );
 }

@@ -52,7 +52,7 @@ export class OffloadedLog extends DeletingBroker {
       leaderEpochs: [{ epoch: 1, startOffset: 0 }],
       producers: [],
     };
-    assert.ok(await this.clock.wait(this.log.tiering.startAt(start, () => true)));
+    assert.ok(await this.clock.wait(this.log.truncation.startAt(start, () => true)));
     this.log.advanceHighWatermark(offset);
     return this;
   }

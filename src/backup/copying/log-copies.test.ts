@@ -94,7 +94,7 @@ test("a log that is being fetched again is not copied", async () => {
   const scene = await TieredScene.filled({}, 1, silentLogger);
   scene.host.disk.remove(scene.log.segments[2]!.file.path);
   scene.log.checks.checkFiles();
-  assert.ok(scene.log.damage.setAside());
+  assert.ok(scene.log.setDamageAside());
   await assert.rejects(update(scene, new LogCopies()), /fetched again/);
 });
 

@@ -131,7 +131,7 @@ export class LogWriter {
     const producers =
       openTransactions.length === 0 ? [] : decodeProducerSnapshot(openTransactions, log.name);
     const start = { logStartOffset, offset, leaderEpochs, producers };
-    if (!(await log.tiering.startAt(start, () => this.#options.signal?.aborted !== true)))
+    if (!(await log.truncation.startAt(start, () => this.#options.signal?.aborted !== true)))
       throw this.#options.unwritable(errorName(ErrorCode.KAFKA_STORAGE_ERROR));
   }
 

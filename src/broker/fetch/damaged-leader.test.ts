@@ -17,7 +17,7 @@ for (const [behaviour, followerId, fetchOffset, diverging, ...expected] of [
 ] as const) {
   test(`a leader without its end ${behaviour}`, () => {
     const partition = new ReplicaHost().replica(leading, { records: [1, 1] });
-    partition.log.extendLostEnd(4);
+    partition.log.damage.extendLostEnd(4);
     const isRefused = refusesForDamage(partition, { followerId, fetchOffset, diverging });
     assert.deepEqual([isRefused, partition.stuckFollowers?.get(2)], expected);
   });

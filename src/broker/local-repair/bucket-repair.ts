@@ -131,7 +131,7 @@ export class BucketRepair {
     const entries = [...earlier, ...own, ...later].filter(
       (one, i, all) => one.epoch !== all[i - 1]?.epoch,
     );
-    if (damage.isEndLost && endOffset > logEndOffset) log.extendLostEnd(endOffset);
+    if (damage.isEndLost && endOffset > logEndOffset) log.damage.extendLostEnd(endOffset);
     log.leaderEpochs.replaceAll(entries);
     log.leaderEpochs.truncateFromStart(logStartOffset);
     log.assignLeaderEpoch(leaderEpoch);

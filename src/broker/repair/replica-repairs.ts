@@ -302,7 +302,7 @@ export class ReplicaRepairs {
     const { clock, logger } = this.#options;
     const { log, state } = partition;
     const begun = { nowMs: clock.monotonicMs(), sizeBytes: bytesToSetAside(log) };
-    if (!log.damage.setAside()) return;
+    if (!log.setDamageAside()) return;
     if (keepsFiles) log.damage.keepSetAside();
     this.#histories.set(partition, withRepair(this.#histories.get(partition), begun));
     logger.info(

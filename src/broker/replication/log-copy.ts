@@ -18,7 +18,7 @@ async function skipTieredRecords(log: Log, copy: Log): Promise<void> {
   const producers = await log.pins.producersAt(offset);
   if (producers === undefined || offset !== log.localStartOffset) return;
   const start = { logStartOffset, offset, leaderEpochs, producers };
-  const isStarted = await copy.tiering.startAt(start, () => true);
+  const isStarted = await copy.truncation.startAt(start, () => true);
   if (!isStarted && !copy.isOffline) throw failed(copy, "its leader epochs cannot be written");
 }
 

@@ -130,7 +130,7 @@ export class TieredStarts {
       // Without their epochs earlier records cannot be found. They were deleted when the segment was copied.
       const logStartOffset = Math.max(leaderStart, leaderEpochs[0]!.startOffset);
       const start = { logStartOffset, offset, leaderEpochs, producers };
-      const isStarted = await followed.partition.log.tiering.startAt(start, isWanted);
+      const isStarted = await followed.partition.log.truncation.startAt(start, isWanted);
       if (isStarted) await followed.partition.log.savedStart.save();
       return isStarted ? undefined : "its log cannot be written";
     } catch (error) {

@@ -135,7 +135,7 @@ test("only topics of users get tasks, and only if they are tiered or have to lea
   ).entries()) {
     const replica = host.replica(partition.state, { topic, config, partition: index + 1 });
     tiering.update(replica);
-    assert.equal(replica.log.tiering.onRoll !== undefined, hasTasks, topic);
+    assert.equal(replica.log.onRoll !== undefined, hasTasks, topic);
   }
   await host.apply(setting("remote.storage.enable", "false"));
   assert.deepEqual([...tiering.partitionFigures()], []);
@@ -285,7 +285,7 @@ test("a close ends all parts, and later changes start nothing", async (t) => {
     [1, 0, 0],
   );
   assert.deepEqual(
-    [log.tiering.onRoll, tiering.catalogueOf(partition), tiering.reader.isClosed],
+    [log.onRoll, tiering.catalogueOf(partition), tiering.reader.isClosed],
     [undefined, undefined, true],
   );
   await assert.rejects(clock.wait(tiering.store.list("")), { kind: "aborted" });

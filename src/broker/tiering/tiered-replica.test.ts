@@ -80,7 +80,7 @@ test("a writer copies at a roll, and when a transaction ends", async (t) => {
   replica.stop();
   lookUp.mock.resetCalls();
   await host.clock.advance(INTERVAL_MS);
-  assert.deepEqual([lookUp.mock.callCount(), log.tiering.onRoll], [0, undefined]);
+  assert.deepEqual([lookUp.mock.callCount(), log.onRoll], [0, undefined]);
 });
 
 test("another replica only follows the catalogue, and reports its lag", async () => {

@@ -114,7 +114,7 @@ export class TieredReplica {
   /** Called when the replica's settings or cluster state have changed, or its log was replaced. */
   update(): void {
     this.partition.log.tiering.confirmedBelow = this.#copyCheck.confirmedBelow;
-    this.partition.log.tiering.onRoll = () => this.#copyTask.wake();
+    this.partition.log.onRoll = () => this.#copyTask.wake();
     this.catalogueChanged();
     this.#expiryTask?.wake();
   }
@@ -144,7 +144,7 @@ export class TieredReplica {
 
   stop(): void {
     for (const resolve of this.#deletions.keys()) resolve();
-    this.partition.log.tiering.onRoll = undefined;
+    this.partition.log.onRoll = undefined;
     this.#unsubscribe?.();
     this.#isStopped = true;
     this.#copyTask.stop();

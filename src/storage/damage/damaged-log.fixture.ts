@@ -301,7 +301,7 @@ export class Model {
 async function refetch(scene: DamageScene, model: Model): Promise<void> {
   const { log } = scene;
   if (!log.damage.isDamaged) return;
-  assert.ok(log.damage.setAside());
+  assert.ok(log.setDamageAside());
   for (const { bytes, baseOffset } of model.batches)
     if (baseOffset >= log.logEndOffset)
       assert.equal(log.appendAsFollower(bytes, scene.world.clock.nowMs()).errorCode, 0);

@@ -1,4 +1,3 @@
-import type { Uuid } from "../../core/uuid.ts";
 import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
 import { DiskError } from "../../platform/disk.ts";
 import {
@@ -10,45 +9,32 @@ import { readNow, readWhile, type FileReads, type ReadableFile } from "../readin
 import type { LogSegment } from "../segments/log-segment.ts";
 import { UNKNOWN } from "../segments/segment-summary.ts";
 import { DamagedFileError, indicatesDamage } from "../storage-error.ts";
-import type { TieredLog } from "../tiered/tiered-log.ts";
 import { reportRebuilt } from "./damage-events.ts";
 import type { LogDamage } from "./log-damage.ts";
-import {
-  applyFindings,
-  inspectRecords,
-  repairIndexes,
-  segmentOfError,
-  type CheckedLog,
-} from "./segment-check.ts";
+import { applyFindings, inspectRecords, repairIndexes, segmentOfError } from "./segment-check.ts";
 import { TransactionReplay, usesTransactions } from "./transaction-replay.ts";
-
-interface VerifiedLog extends TieredLog {
-  readonly topicId: Uuid | undefined;
-  readonly damage: LogDamage;
-}
-
-export interface CheckedParts extends CheckedLog {
-  /** Makes the reads under way begin again. */
-  readonly invalidateReads: () => void;
-}
+import type { LocalLog } from "../local-log.ts";
+import type { LogListing } from "../inventory/log-listing.ts";
 
 /** Checks the segments of a log that is in use, and passes lost records on to its {@link LogDamage}. */
 export class LogChecks {
-  readonly #log: VerifiedLog;
-  readonly #parts: CheckedParts;
+  readonly #log: LocalLog;
+  readonly #listing: LogListing;
+  readonly #damage: LogDamage;
   #underWay: Map<LogSegment, Promise<boolean>> | undefined;
   #checkedEndOffset: number;
 
-  constructor(log: VerifiedLog, parts: CheckedParts) {
+  constructor(log: LocalLog, listing: LogListing, damage: LogDamage) {
     this.#log = log;
-    this.#parts = parts;
+    this.#listing = listing;
+    this.#damage = damage;
     this.#checkedEndOffset = log.logEndOffset;
   }
 
   /** Checks that the files of segments exist with their sizes. It reads only a file that does not. */
-  checkFiles(segments = this.#log.segments): void {
+  checkFiles(segments = this.#log.segments.all): void {
     if (!this.#keepsLosses || this.#log.isOffline) return;
-    const { disk } = this.#parts.environment;
+    const { disk } = this.#log.environment;
     const isShort = ({ file: { path, holes }, sizeBytes }: LogSegment): boolean => {
       const hole = holes.find(({ endPosition }) => endPosition === sizeBytes);
       return (disk.status(path)?.sizeBytes ?? -1) < (hole?.position ?? sizeBytes);
@@ -56,9 +42,9 @@ export class LogChecks {
     try {
       if (!segments.some(isShort)) return;
       // Files are seldom deleted alone, and one write of the marker is enough for all.
-      const short = this.#log.segments.filter(isShort);
+      const short = this.#log.segments.all.filter(isShort);
       for (const segment of short)
-        applyFindings(segment, readNow(inspectRecords(this.#parts, segment)));
+        applyFindings(segment, readNow(inspectRecords(this.#log, segment)));
       this.#markAndRebuild(short);
     } catch (error) {
       this.#failed(error);
@@ -68,13 +54,13 @@ export class LogChecks {
   /** Checks the file of the active segment if it has grown, because appends to a deleted file succeed. */
   checkAppends(): void {
     const log = this.#log;
-    log.damage.saveAgain();
-    if (log.logEndOffset !== this.#checkedEndOffset) this.checkFiles(log.segments.slice(-1));
+    this.#damage.saveAgain();
+    if (log.logEndOffset !== this.#checkedEndOffset) this.checkFiles(log.segments.all.slice(-1));
     this.#checkedEndOffset = log.logEndOffset;
   }
 
   /**
-   * Verifies all records and indexes of a segment on other threads, and resolves with whether it is sound and still in the log.
+   * Verifies all records and indexes of a segment on other threads, and resolves with whether it is undamaged and still in the log.
    * `read` supplies the bytes of its file instead.
    */
   async scrub(segment: LogSegment, read?: ReadableFile["readAsync"]): Promise<boolean> {
@@ -100,7 +86,7 @@ export class LogChecks {
         // Compaction or retention may have removed the segment meanwhile.
         .then(
           (isChecked) =>
-            isChecked || !(this.#log.isOffline || this.#log.segments.includes(segment)),
+            isChecked || !(this.#log.isOffline || this.#log.segments.all.includes(segment)),
         )
         .finally(() => underWay.delete(segment));
       underWay.set(segment, checking);
@@ -124,18 +110,18 @@ export class LogChecks {
 
   /** The metadata log and the copy of a moving replica only rebuild their indexes. Their owners handle lost records. */
   get #keepsLosses(): boolean {
-    return this.#log.listing.inventory !== undefined;
+    return this.#listing.inventory !== undefined;
   }
 
   #suspectOf(error: unknown): LogSegment | undefined {
     const { folder, segments, isOffline } = this.#log;
     if (isOffline || (error instanceof DiskError && !this.#keepsLosses)) return undefined;
-    return segmentOfError(error, folder, segments);
+    return segmentOfError(error, folder, segments.all);
   }
 
   async #run(segment: LogSegment, begin: () => FileReads<boolean>): Promise<boolean> {
     const log = this.#log;
-    const isThere = (): boolean => !log.isOffline && log.segments.includes(segment);
+    const isThere = (): boolean => !log.isOffline && log.segments.all.includes(segment);
     while (isThere()) {
       const { truncations, holes } = segment.file;
       const isUnchanged = (): boolean =>
@@ -160,46 +146,43 @@ export class LogChecks {
   *#check(segment: LogSegment, file: ReadableFile): FileReads<boolean> {
     const log = this.#log;
     const isFirstCheck = segment.digest.sum === UNKNOWN;
-    const findings = yield* inspectRecords(this.#parts, segment, file);
+    const findings = yield* inspectRecords(log, segment, file);
     if (findings.holes.length > 0 && !this.#keepsLosses) return false;
-    const isHealed = segment.loss !== undefined && findings.holes.length === 0;
-    if (isHealed) log.damage.replaced(segment);
+    const isRepaired = segment.loss !== undefined && findings.holes.length === 0;
+    if (isRepaired) this.#damage.replaced(segment);
     if (applyFindings(segment, findings)) this.#markAndRebuild([segment]);
     else {
-      if (this.#keepsLosses && segment === log.segments.at(-1)) this.#restoreSmallFiles();
-      if (yield* repairIndexes(this.#parts, segment, { mustRebuild: false }))
-        this.#parts.invalidateReads();
+      if (this.#keepsLosses && segment === log.segments.active) this.#restoreSmallFiles();
+      if (yield* repairIndexes(log, segment, { mustRebuild: false })) log.reader.invalidate();
       // The index of a segment that another program has written may have been lost before the inventory listed it.
-      if (isFirstCheck && !log.damage.isDamaged && usesTransactions(this.#parts))
-        yield* new TransactionReplay(this.#parts, segment).completeIndexOf(segment);
-      if (log.damage.isDamaged) log.damage.update();
+      if (isFirstCheck && !this.#damage.isDamaged && usesTransactions(log))
+        yield* new TransactionReplay(log, segment).completeIndexOf(segment);
+      if (this.#damage.isDamaged) this.#damage.update();
     }
-    if (isHealed) void log.damage.mended();
+    if (isRepaired) void this.#damage.finishRepair();
     return true;
   }
 
   /** The holes of these segments have changed. The marker comes before the empty files that replace missing ones. */
   #markAndRebuild(segments: readonly LogSegment[]): void {
-    const { damage } = this.#log;
-    this.#parts.invalidateReads();
+    this.#log.reader.invalidate();
     try {
       this.#restoreSmallFiles();
     } finally {
-      damage.update();
+      this.#damage.update();
     }
     if (this.#log.isOffline) return;
     for (const segment of segments) segment.file.create();
     for (const segment of segments)
-      readNow(repairIndexes(this.#parts, segment, { mustRebuild: true }));
-    damage.update();
+      readNow(repairIndexes(this.#log, segment, { mustRebuild: true }));
+    this.#damage.update();
   }
 
   /** The small files and the inventory stand in for each other at a start, so neither may stay damaged. */
   #restoreSmallFiles(): void {
-    const { folder, topicId, leaderEpochs, listing, directory } = this.#log;
-    const { environment } = this.#parts;
-    listing.inventory?.rewrite();
-    if (!matches(() => leaderEpochs.isFileCurrent())) leaderEpochs.markUnsynced();
+    const { folder, topicId, epochs, directory, environment } = this.#log;
+    this.#listing.inventory?.rewrite();
+    if (!matches(() => epochs.isFileCurrent())) epochs.markUnsynced();
     if (
       topicId === undefined ||
       matches(() => readPartitionMetadata(environment.disk, folder) === topicId)

@@ -81,7 +81,7 @@ test("segments that were set aside stay until all their offsets are stored again
     const batches = scene.stored().slice(0, isComplete ? undefined : -1);
     host.disk.remove(log.segments[1]!.file.path);
     log.checks.checkFiles();
-    assert.ok(log.damage.setAside());
+    assert.ok(log.setDamageAside());
     for (const { bytes, baseOffset } of batches)
       if (baseOffset >= log.logEndOffset) log.appendAsFollower(bytes, 0);
     assert.ok(await scene.wait(log.damage.refetched()));

@@ -1,13 +1,11 @@
 import { MoldauError } from "../../core/errors.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { asideFolderName, STRAY_FOLDER_SUFFIX, uniqueOf } from "../file-names.ts";
-import { guarded } from "../log-failures.ts";
 import { isCoveredBy } from "../mending/offset-span.ts";
 import type { SnapshotEntry } from "../producers/producer-entry.ts";
 import { readWhile, type FileReads } from "../reading/file-reads.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import { UNKNOWN } from "../segments/segment-summary.ts";
-import type { TieredLog } from "../tiered/tiered-log.ts";
 import {
   isUnknownLog,
   lossesOf,
@@ -16,8 +14,9 @@ import {
   writeDamageMarker,
   type DamageMarker,
 } from "./damage-marker.ts";
-import type { CheckedLog } from "./segment-check.ts";
 import { replayFrom, usesTransactions } from "./transaction-replay.ts";
+import type { LocalLog } from "../local-log.ts";
+import type { LogListing } from "../inventory/log-listing.ts";
 
 /** Offsets that a segment has lost. */
 export interface DamagedRange {
@@ -30,12 +29,6 @@ export interface DamagedRange {
   readonly reason: string;
 }
 
-interface DamagedLog extends TieredLog {
-  readonly topic: string;
-  readonly partition: number;
-  extendLostEnd(offset: number): void;
-}
-
 interface DamagedSegment extends Pick<LogSegment, "baseOffset" | "loss"> {
   readonly file: Pick<LogSegment["file"], "path" | "holes">;
 }
@@ -44,7 +37,7 @@ const LOST_DIRECTORY =
   "its former log directory is gone (the real end of the log is unknown; if that disk still exists, start the node with it again)";
 
 /** The reason of the offsets by which a lost end is extended. */
-export const LOST_END = "the end of the log is lost";
+const LOST_END = "the end of the log is lost";
 
 const NO_RANGES: readonly DamagedRange[] = [];
 
@@ -52,19 +45,19 @@ const NO_RANGES: readonly DamagedRange[] = [];
 export class LogDamage {
   /** Whether a repair is expected, so that reads of damaged ranges get a retriable error. The broker sets it. */
   isRepairable = false;
-  readonly #log: DamagedLog;
-  readonly #parts: CheckedLog;
+  readonly #log: LocalLog;
+  readonly #listing: LogListing;
   #marker: DamageMarker | undefined;
   #ranges = NO_RANGES;
   #holes = NO_RANGES;
   #hidesTransactions = false;
   #isSaved = true;
-  /** Damaged segments whose records are back. They count as damaged until {@link mended} has run. */
+  /** Damaged segments whose records are back. They count as damaged until {@link finishRepair} has run. */
   #replaced: readonly DamagedSegment[] = [];
 
-  constructor(log: DamagedLog, parts: CheckedLog, marker: DamageMarker | undefined) {
+  constructor(log: LocalLog, listing: LogListing, marker: DamageMarker | undefined) {
     this.#log = log;
-    this.#parts = parts;
+    this.#listing = listing;
     this.#marker = marker;
   }
 
@@ -97,7 +90,7 @@ export class LogDamage {
 
   /** Replaces {@link filled}. False if the disk refuses. */
   setFilled(filled: readonly DamagedRange[]): boolean {
-    const marker = this.#marker ?? newMarker(this.#parts.environment.clock.nowMs());
+    const marker = this.#marker ?? newMarker(this.#log.environment.clock.nowMs());
     if (this.isDamaged || filled.length > 0) this.#save({ ...marker, filled });
     this.update();
     return this.#isSaved;
@@ -151,8 +144,8 @@ export class LogDamage {
 
   /** Brings the ranges and the marker up to date with the segments, and reports new damage. */
   update(): void {
-    const { segments, logStartOffset, logEndOffset } = this.#log;
-    const { environment } = this.#parts;
+    const { environment, logStartOffset, logEndOffset } = this.#log;
+    const segments = this.#log.segments.all;
     const damaged = [...segments.filter(({ loss }) => loss !== undefined), ...this.#replaced];
     const before = this.#ranges;
     const holes = damaged.flatMap((segment) => rangesOf(segment, logStartOffset)).sort(byOffset);
@@ -165,7 +158,7 @@ export class LogDamage {
     const unusedFrom = this.#marker?.unusedFrom ?? 0;
     if (!this.isEndLost && this.refetchTo === undefined && this.#log.logEndOffset < unusedFrom) {
       this.#ranges = before;
-      return this.#log.extendLostEnd(unusedFrom);
+      return this.extendLostEnd(unusedFrom);
     }
     const areAbortsUnknown = damaged.some(({ loss }) => loss?.areAbortsUnknown === true);
     // Without its first local segment, a log has no trace of the transactions that began in the bucket.
@@ -174,7 +167,7 @@ export class LogDamage {
     this.#hidesTransactions =
       holes.length > 0 &&
       (areAbortsUnknown || this.#replaced.length > 0) &&
-      (hasLostTieredAborts || usesTransactions(this.#parts));
+      (hasLostTieredAborts || usesTransactions(this.#log));
     // The extension of a lost end belongs to the damage that was already reported.
     const isKnown = (range: DamagedRange): boolean =>
       (range.reason === LOST_END && before.length > 0 && this.refetchTo === undefined) ||
@@ -193,14 +186,41 @@ export class LogDamage {
     if (hasChanged) environment.onDamage(this.#log.name);
   }
 
+  /** Adds lost offsets to the end of a damaged log, so that no append gets them. */
+  extendLostEnd(offset: number): void {
+    this.#log.roll();
+    const { active } = this.#log.segments;
+    const expected = { ...active.summary(), endOffset: offset };
+    active.file.holes = [
+      { position: 0, endPosition: 0, fromOffset: active.baseOffset, toOffset: offset },
+    ];
+    active.loss = { expected, reason: LOST_END, areAbortsUnknown: true };
+    active.digest.endOffset = offset;
+    this.#log.reader.invalidate();
+    this.#log.advanceEnd(offset);
+    this.update();
+  }
+
+  /** Damage ends with its records. The marker must not go before their removal is on the disk. */
+  recordsRemoved(): void {
+    if (this.ranges.length === 0) return;
+    this.#log.guard(undefined, () => {
+      this.#log.truncationSync.finishNow();
+      this.#log.environment.disk.syncDirectory(this.#log.folder);
+      this.#listing.dropStart(0);
+      this.#listing.saveNow();
+      this.update();
+    });
+  }
+
   /**
    * Removes the empty files that stand for missing segments, because the log is closed. An operator who finishes an interrupted move
    * of the folder would overwrite the real segments with them.
    */
   removeEmptyFiles(): void {
     if (this.#ranges.length === 0 || !this.#isSaved) return;
-    const { disk } = this.#parts.environment;
-    for (const { loss, file } of this.#log.segments) {
+    const { disk } = this.#log.environment;
+    for (const { loss, file } of this.#log.segments.all) {
       if ((loss?.expected.sizeBytes ?? 0) === 0 || disk.status(file.path)?.sizeBytes !== 0)
         continue;
       file.close();
@@ -217,13 +237,13 @@ export class LogDamage {
    * Moves the first damaged segment and all later ones to a folder beside the log, so that the log can be fetched again. It
    * blocks the event loop. False if the disk refuses, or a truncation is under way.
    */
-  setAside(): boolean {
+  setAside(truncateTo: (offset: number) => void): boolean {
     const log = this.#log;
-    const { disk, random, logger } = this.#parts.environment;
+    const { disk, random } = log.environment;
     const marker = this.#marker;
     const offset = this.#ranges[0]?.baseOffset;
     if (marker === undefined || offset === undefined) return marker !== undefined;
-    if (log.truncation.isUnderWay || log.isOffline) return false;
+    if (log.isTruncating || log.isOffline) return false;
     const name = asideFolderName(
       log.topic,
       log.partition,
@@ -235,7 +255,7 @@ export class LogDamage {
     this.#save({ ...marker, refetchTo, keptFolders: [...marker.keptFolders, name] });
     const isPrepared =
       this.#isSaved &&
-      guarded(log, logger, false, () => {
+      log.guard(false, () => {
         disk.makeDirectory(folder);
         disk.syncDirectory(log.directory.path);
         return true;
@@ -245,12 +265,11 @@ export class LogDamage {
       return false;
     }
     try {
-      for (const segment of log.segments.toReversed())
+      for (const segment of log.segments.all.toReversed())
         if (segment.baseOffset >= offset) segment.moveRecordsTo(folder);
       disk.syncDirectory(folder);
       this.#replaced = [];
-      if (offset <= log.localStartOffset) log.truncateFullyAndStartAt(log.logStartOffset);
-      else log.truncation.runNow(offset);
+      truncateTo(offset);
       disk.syncDirectory(log.folder);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -264,12 +283,12 @@ export class LogDamage {
   /** Ends the repair of a log that has caught up with its leader. False if it is still damaged. */
   async refetched(): Promise<boolean> {
     const log = this.#log;
-    const { environment } = this.#parts;
+    const { environment } = log;
     const marker = this.#marker;
     if (marker === undefined) return true;
     if (!(await this.#sync()) || this.#ranges.length > 0 || this.#marker !== marker)
       return !this.isDamaged;
-    if (log.recoveryPoint < marker.refetchTo || this.#hasGap) this.keepSetAside();
+    if (log.flusher.recoveryPoint < marker.refetchTo || this.#hasGap) this.keepSetAside();
     const folders = this.#foldersSetAside;
     this.#save(undefined);
     if (folders.length > 0) environment.unlinkLater(log.directory, folders, 0);
@@ -281,7 +300,7 @@ export class LogDamage {
   keepSetAside(): void {
     const folders = this.#foldersSetAside;
     if (this.#marker === undefined || folders.length === 0) return;
-    this.#parts.environment.logger.warn(
+    this.#log.environment.logger.warn(
       `${this.#log.name} ended at offset ${this.#marker.refetchTo} when it was damaged. ` +
         `Its old segments may have records that the leader lacks, so they are kept in ${folders.join(", ")}`,
     );
@@ -290,11 +309,11 @@ export class LogDamage {
 
   /** Whether offsets are missing that compaction does not explain. The leader may have lost them without noticing. */
   get #hasGap(): boolean {
-    const { config, segments } = this.#log;
+    const segments = this.#log.segments.all;
     const isBroken = ({ digest }: LogSegment, i: number): boolean =>
       digest.sum !== UNKNOWN &&
       (digest.regularBytes < Infinity || digest.endOffset < (segments[i + 1]?.baseOffset ?? 0));
-    return !config.compact && segments.some(isBroken);
+    return !this.#log.config.compact && segments.some(isBroken);
   }
 
   get #foldersSetAside(): string[] {
@@ -306,7 +325,7 @@ export class LogDamage {
     const log = this.#log;
     const { refetchTo } = this;
     if (refetchTo === undefined || log.isOffline) return;
-    if (log.logEndOffset < refetchTo) log.extendLostEnd(refetchTo);
+    if (log.logEndOffset < refetchTo) this.extendLostEnd(refetchTo);
     this.keepSetAside();
     this.#save({ ...this.#marker!, refetchTo: -1 });
     this.update();
@@ -320,7 +339,7 @@ export class LogDamage {
     return this.#isSaved;
   }
 
-  /** The records of a damaged segment are back. Call {@link mended} next. */
+  /** The records of a damaged segment are back. Call {@link finishRepair} next. */
   replaced({ baseOffset, loss, file }: LogSegment): void {
     const { path, holes } = file;
     if (loss !== undefined)
@@ -328,7 +347,7 @@ export class LogDamage {
   }
 
   /** Rebuilds what depends on the records of replaced segments, syncs it, and ends their damage. False if it has to be repeated. */
-  async mended(): Promise<boolean> {
+  async finishRepair(): Promise<boolean> {
     const replaced = this.#replaced;
     try {
       if (!(await this.#replay(replaced))) return false;
@@ -345,7 +364,7 @@ export class LogDamage {
 
   /** Writes the producers at the base offset of the first segment, unless the log still knows them. */
   async restoreSnapshot(offset: number, entries: readonly SnapshotEntry[]): Promise<void> {
-    const { producers } = this.#parts;
+    const { producers } = this.#log;
     // The start of a log without snapshots has written an empty one, or one without epochs.
     const isKnown = (producers.snapshots.readIfSoundNow(offset) ?? []).some(
       ({ epoch }) => epoch >= 0,
@@ -355,13 +374,13 @@ export class LogDamage {
 
   /** Forgets the producers whose last batches may be lost, because an unknown producer may continue with any sequence. */
   async forgetProducersBelow(offset: number): Promise<void> {
-    const { state } = this.#parts.producers;
+    const { state } = this.#log.producers;
     if (this.#log.isOffline || !state.removeIdleBelow(offset)) return;
     await this.#saveSnapshot(this.#log.logEndOffset, state.toSnapshot());
   }
 
   async #saveSnapshot(offset: number, entries: readonly SnapshotEntry[]): Promise<void> {
-    const { producers, environment } = this.#parts;
+    const { producers, environment } = this.#log;
     producers.replaceSnapshot(offset, entries);
     await producers.snapshots.syncOne(offset);
     await environment.disk.syncDirectoryAsync(this.#log.folder);
@@ -369,27 +388,25 @@ export class LogDamage {
 
   async #replay(replaced: readonly DamagedSegment[]): Promise<boolean> {
     const log = this.#log;
-    const { producers, segments } = this.#parts;
-    const first = log.segments.find((one) =>
+    const { producers, segments } = log;
+    const first = log.segments.all.find((one) =>
       replaced.some(({ baseOffset }) => baseOffset === one.baseOffset),
     );
     const isInDoubt = ({ loss }: DamagedSegment): boolean =>
       loss !== undefined && (loss.areAbortsUnknown || loss.expected.abortEntries > 0);
-    if (first === undefined || !(replaced.some(isInDoubt) || usesTransactions(this.#parts)))
-      return true;
-    const goesOn = (): boolean => !log.isOffline && log.segments.includes(first);
-    const parts = this.#parts;
+    if (first === undefined || !(replaced.some(isInDoubt) || usesTransactions(log))) return true;
+    const goesOn = (): boolean => !log.isOffline && log.segments.all.includes(first);
     const replay = function* (): FileReads<boolean> {
-      yield* replayFrom(parts, first);
+      yield* replayFrom(log, first);
       producers.rebuild(segments, log.logStartOffset, log.logEndOffset);
       producers.state.onHighWatermark(log.highWatermark);
       return true;
     };
     if ((await readWhile(replay(), goesOn)) !== true) return false;
-    for (const segment of log.segments.slice(log.segments.indexOf(first)))
+    for (const segment of log.segments.all.slice(log.segments.all.indexOf(first)))
       if (goesOn()) await segment.transactionIndex.datasync();
     if (goesOn()) await producers.snapshots.sync();
-    if (goesOn()) await parts.environment.disk.syncDirectoryAsync(log.folder);
+    if (goesOn()) await log.environment.disk.syncDirectoryAsync(log.folder);
     return true;
   }
 
@@ -401,12 +418,12 @@ export class LogDamage {
       // The log directory handles the failure.
       return false;
     }
-    await log.listing.record();
+    await this.#listing.record();
     return !log.isOffline;
   }
 
   #report(ranges: readonly DamagedRange[]): void {
-    const { logger, damageCounts } = this.#parts.environment;
+    const { logger, damageCounts } = this.#log.environment;
     for (const [path, ofFile] of Map.groupBy(ranges, (range) => range.path)) {
       const offsets = ofFile.map(({ fromOffset, toOffset }) => `${fromOffset} to ${toOffset - 1}`);
       damageCounts.found++;
@@ -418,11 +435,11 @@ export class LogDamage {
 
   #save(marker: DamageMarker | undefined): void {
     const log = this.#log;
-    const { disk, logger, reserves } = this.#parts.environment;
+    const { disk, reserves } = log.environment;
     if (this.#isSaved && JSON.stringify(marker) === JSON.stringify(this.#marker)) return;
     this.#marker = marker;
     const reserveRest = log.directory.isFull ? reserves.release(log.directory) : undefined;
-    this.#isSaved = guarded(log, logger, false, () => {
+    this.#isSaved = log.guard(false, () => {
       writeDamageMarker(disk, log.folder, marker);
       return true;
     });

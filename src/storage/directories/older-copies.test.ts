@@ -160,7 +160,7 @@ for (const isWhole of [true, false]) {
     scene.host.disk.remove(model.batches[0]!.path);
     await scene.start();
     const { log, world } = scene;
-    assert.ok(log.damage.setAside());
+    assert.ok(log.setDamageAside());
     for (const { bytes } of model.batches.toSpliced(20, isWhole ? 0 : 1))
       log.appendAsFollower(bytes, world.clock.nowMs());
     assert.ok(await scene.wait(log.damage.refetched()));

@@ -1,28 +1,17 @@
 import type { LogListing } from "../inventory/log-listing.ts";
-import type { LogEnvironment } from "../log-environment.ts";
 import { onDisk } from "../log-failures.ts";
-import type { LogDirectory } from "./log-directory.ts";
-
-interface StartedLog {
-  readonly name: string;
-  readonly directory: LogDirectory;
-  readonly listing: LogListing;
-  readonly logStartOffset: number;
-  readonly isOffline: boolean;
-  readonly onChange: (() => void) | undefined;
-  flushNames(): Promise<void>;
-}
+import type { LocalLog } from "../local-log.ts";
 
 /** The log start that survives a crash. A replica confirms no higher one, or deleted records could return. */
 export class SavedStart {
-  readonly #environment: LogEnvironment;
-  readonly #log: StartedLog;
+  readonly #log: LocalLog;
+  readonly #listing: LogListing;
   #offset: number;
   #savesUnderWay = 0;
 
-  constructor(environment: LogEnvironment, log: StartedLog) {
-    this.#environment = environment;
+  constructor(log: LocalLog, listing: LogListing) {
     this.#log = log;
+    this.#listing = listing;
     this.#offset = log.logStartOffset;
   }
 
@@ -43,13 +32,15 @@ export class SavedStart {
    */
   async save(): Promise<boolean> {
     const log = this.#log;
-    const { name, directory, listing, logStartOffset } = log;
+    const { name, directory, environment, logStartOffset } = log;
+    const listing = this.#listing;
     this.#savesUnderWay++;
     // The folder of a new log may not be on the disk. The log directory handles a failure.
-    if (listing.inventory?.get(name) === undefined) await log.flushNames().catch(() => undefined);
+    if (listing.inventory?.get(name) === undefined)
+      await log.flusher.flushNames().catch(() => undefined);
     if (!log.isOffline) {
       listing.dropStart(0);
-      await Promise.all([listing.record(), this.#environment.checkpointLogStarts(directory)]);
+      await Promise.all([listing.record(), environment.checkpointLogStarts(directory)]);
     }
     this.#savesUnderWay--;
     // Only the blocking write can use the reserve.

@@ -1,24 +1,11 @@
-import { ZERO_UUID, type Uuid } from "../../core/uuid.ts";
+import { ZERO_UUID } from "../../core/uuid.ts";
 import type { CompactionBasis } from "../../protocol/compaction-report.ts";
 import { extendedBasis, NO_BASIS } from "../cleaner/compaction-basis.ts";
-import type { LogFlusher } from "../flushing/log-flusher.ts";
-import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import { bareSummary, type SegmentSummary } from "../segments/segment-summary.ts";
 import { withoutEnd, withoutStart, type InventoryEntry } from "./inventory-entry.ts";
 import type { Inventory } from "./inventory.ts";
-
-interface ListedLog {
-  readonly name: string;
-  readonly topicId: Uuid | undefined;
-  readonly logStartOffset: number;
-  readonly safeRecoveryPoint: number;
-  readonly highWatermark: number;
-  readonly isOffline: boolean;
-  readonly segments: readonly LogSegment[];
-  readonly leaderEpochs: LeaderEpochCache;
-  readonly truncation: { readonly isUnderWay: boolean };
-}
+import type { LocalLog } from "../local-log.ts";
 
 /**
  * Keeps the entry of one log in the inventory. The entry grows after a sync, and shrinks durably before files are removed, or a
@@ -33,8 +20,7 @@ export class LogListing {
   basis = NO_BASIS;
   /** The last basis that {@link adoptBasis} has saved. */
   #savedBasis: CompactionBasis | undefined;
-  readonly #log: ListedLog;
-  readonly #flusher: LogFlusher;
+  readonly #log: LocalLog;
   /** Retention is about to delete the segments below this offset. */
   #keptFrom = 0;
   /** The log start that the file has, unless it is ahead. */
@@ -42,20 +28,19 @@ export class LogListing {
   /** The compacted segment that is about to replace others. */
   #swapping: LogSegment | undefined;
 
-  constructor(log: ListedLog, flusher: LogFlusher) {
+  constructor(log: LocalLog) {
     this.#log = log;
-    this.#flusher = flusher;
     this.#savedStart = log.logStartOffset;
   }
 
   /** Enters what the log has synced. While a removal is not on the disk, a power loss could undo it, so only the start moves. */
   refresh(): void {
     const { inventory } = this;
-    const { name, logStartOffset, truncation, isOffline } = this.#log;
-    if (inventory === undefined || this.#flusher.isUnwritten) return;
+    const { name, logStartOffset, isTruncating, isOffline, flusher } = this.#log;
+    if (inventory === undefined || flusher.isUnwritten) return;
     const old = inventory.get(name);
-    const isChanging = !isOffline && (truncation.isUnderWay || this.#swapping !== undefined);
-    if (!isChanging && this.#flusher.areRemovalsSynced && !this.#hasUnsyncedGap) {
+    const isChanging = !isOffline && (isTruncating || this.#swapping !== undefined);
+    if (!isChanging && flusher.areRemovalsSynced && !this.#hasUnsyncedGap) {
       const entry = this.describe();
       if (old === undefined || isOffline || !isSame(old, entry)) inventory.set(entry);
     } else if (old !== undefined && old.logStartOffset !== logStartOffset) {
@@ -74,7 +59,7 @@ export class LogListing {
 
   /** The number of segments that {@link keepFrom} has given up, and that are not deleted yet. */
   get unlistedCount(): number {
-    const { segments } = this.#log;
+    const segments = this.#log.segments.all;
     const index = segments.findIndex(({ baseOffset }) => baseOffset >= this.#keptFrom);
     return index < 0 ? segments.length : index;
   }
@@ -109,7 +94,7 @@ export class LogListing {
     this.#swapping = cleaned;
     const lastBase = sources.at(-1)!.baseOffset;
     const toOffset =
-      this.#log.segments.find(({ baseOffset }) => baseOffset > lastBase)?.baseOffset ??
+      this.#log.segments.all.find(({ baseOffset }) => baseOffset > lastBase)?.baseOffset ??
       lastBase + 1;
     const swap = { ...cleaned.summary(), toOffset };
     this.#lower((entry) => ({ ...entry, basis: this.basis, swaps: [...entry.swaps, swap] }));
@@ -127,8 +112,8 @@ export class LogListing {
     this.setBasis(basis);
     if (this.inventory?.get(name) === undefined) {
       // Only a log whose folder is on the disk can be listed. The log directory handles a failure.
-      this.#flusher.expectRecords();
-      await this.#flusher.flush({ complete: true }).catch(() => undefined);
+      this.#log.flusher.expectRecords();
+      await this.#log.flusher.flush({ complete: true }).catch(() => undefined);
       this.refresh();
       this.setBasis(this.basis);
     }
@@ -159,12 +144,12 @@ export class LogListing {
     await this.inventory?.save();
   }
 
-  /** Recovery would cut the log at such a gap, which only another program can have left. */
+  /** Recovery would truncate the log at such a gap, which only another program can have left. */
   get #hasUnsyncedGap(): boolean {
-    const { segments } = this.#log;
+    const segments = this.#log.segments.all;
     for (
       let i = segments.length - 1;
-      i > 0 && segments[i]!.baseOffset > this.#flusher.recoveryPoint;
+      i > 0 && segments[i]!.baseOffset > this.#log.flusher.recoveryPoint;
       i--
     )
       if (segments[i - 1]!.digest.endOffset !== segments[i]!.baseOffset) return true;
@@ -182,16 +167,15 @@ export class LogListing {
       topicId = ZERO_UUID,
       logStartOffset,
       safeRecoveryPoint: recoveryPoint,
-      leaderEpochs,
     } = this.#log;
-    const syncedTo = this.#flusher.recoveryPoint;
+    const syncedTo = this.#log.flusher.recoveryPoint;
     const segments: SegmentSummary[] = [];
-    for (const [i, { baseOffset, synced }] of this.#log.segments.entries()) {
+    for (const [i, { baseOffset, synced }] of this.#log.segments.all.entries()) {
       if (baseOffset >= this.#keptFrom && (i === 0 || baseOffset < syncedTo))
         segments.push(synced ?? bareSummary(baseOffset));
     }
     const endOffset = Math.max(syncedTo, segments.at(-1)?.endOffset ?? 0);
-    const epochs = leaderEpochs.entries.filter(({ startOffset }) => startOffset < endOffset);
+    const epochs = this.#log.epochs.entries.filter(({ startOffset }) => startOffset < endOffset);
     return {
       name,
       topicId,

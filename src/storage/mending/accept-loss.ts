@@ -58,12 +58,12 @@ export async function acceptLoss(mender: LogMender, options: LossOptions): Promi
       { abortedTransactions, ...(folder === undefined ? {} : { keptIn: folder }) },
     );
     if (isEndUnknown) {
-      log.extendLostEnd(unusedFrom);
+      log.damage.extendLostEnd(unusedFrom);
       plan = await planLoss(mender);
     }
     if (plan.addedOffsets > 0) {
       // The markers get new offsets. The log takes no appends until they are written.
-      log.extendLostEnd(log.logEndOffset + plan.addedOffsets);
+      log.damage.extendLostEnd(log.logEndOffset + plan.addedOffsets);
       plan = await planLoss(mender);
     }
     await options.beforeLoss?.(plan);

@@ -131,7 +131,8 @@ export class LogMender {
   async finish(): Promise<void> {
     // A deleted segment without records is no damage, but it cannot be synced until it is re-created.
     this.log.checks.checkFiles();
-    if (!(await this.log.damage.mended())) throw this.interrupted("its files cannot be synced");
+    if (!(await this.log.damage.finishRepair()))
+      throw this.interrupted("its files cannot be synced");
   }
 
   /** @throws MoldauError if the work was stopped, or the log has lost the segment */

@@ -2,17 +2,11 @@ import { assert } from "../../core/assert.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import type { LogDirectory } from "../directories/log-directory.ts";
 import type { AbortedTransaction } from "../indexes/transaction-index.ts";
-import type { LogEnvironment } from "../log-environment.ts";
-import type { LogParts } from "../log-parts.ts";
-import type { SentRegions } from "../regions/sent-regions.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
-import type { LogSegments } from "../segments/log-segments.ts";
 import { readCold, readNow, type FileReads } from "./file-reads.ts";
 import {
   emptyRead,
-  LogReader,
   type CachedReadOptions,
   type FoundRegion,
   type ReadOptions,
@@ -20,78 +14,61 @@ import {
 } from "./log-reader.ts";
 import { lookUp, type TimestampLookup, type TimestampSearch } from "./log-timestamps.ts";
 import { RecentRecords } from "./recent-records.ts";
-import { ReadVerifier } from "./read-verifier.ts";
 import type { LogChecks } from "../damage/log-checks.ts";
 import type { LogDamage } from "../damage/log-damage.ts";
 import { indicatesDamage, isFailedRead, LostRecordsError } from "../storage-error.ts";
+import type { LocalLog } from "../local-log.ts";
 
 /** A search may cross several segments that this process has not checked yet. */
 const CHECKS_MAX = 4;
-
-interface QueriedLog {
-  readonly name: string;
-  readonly directory: LogDirectory;
-  readonly checks: LogChecks;
-  readonly damage: LogDamage;
-  readonly isOffline: boolean;
-  readonly localStartOffset: number;
-  readonly logEndOffset: number;
-  readonly highWatermark: number;
-  readonly config: { readonly maxDecompressedMessageBytes: number };
-}
+const LOADED_PART_BYTES = 1024 * 1024;
 
 /** Runs the reads and searches of a log: for recent records on the event loop, for others on other threads. */
 export class LogQueries {
-  readonly #log: QueriedLog;
-  readonly #segments: LogSegments;
-  readonly #environment: LogEnvironment;
-  readonly #reader: LogReader;
-  readonly #verifier: ReadVerifier;
-  readonly #sent: SentRegions;
+  readonly #log: LocalLog;
+  readonly #damage: LogDamage;
+  readonly #checks: LogChecks;
   #recent: RecentRecords | undefined;
+  /** The first offset of the newest append, and its position in the active segment. */
+  #lastAppendOffset = -1;
+  #lastAppendPosition = 0;
   #reportedDamage: string | undefined;
 
-  constructor(
-    log: QueriedLog,
-    { segments, sent, epochs }: Pick<LogParts, "segments" | "sent" | "epochs">,
-    environment: LogEnvironment,
-  ) {
-    this.#sent = sent;
+  constructor(log: LocalLog, damage: LogDamage, checks: LogChecks) {
     this.#log = log;
-    this.#segments = segments;
-    this.#environment = environment;
-    this.#verifier = new ReadVerifier(epochs, environment);
-    this.#reader = new LogReader(log, segments, environment, this.#verifier);
+    this.#damage = damage;
+    this.#checks = checks;
   }
 
   /** Batches were written at `position`, and the end of the log has not moved yet. */
-  appended(segment: LogSegment, position: number, bytes: Buffer): void {
-    const nowMs = this.#environment.clock.monotonicMs();
+  appended(segment: LogSegment, position: number, bytes: Buffer, firstOffset: number): void {
+    this.#lastAppendOffset = firstOffset;
+    this.#lastAppendPosition = position;
+    const nowMs = this.#log.environment.clock.monotonicMs();
     this.#recent ??= new RecentRecords();
     this.#recent.appended(this.#log.logEndOffset, bytes.length, nowMs);
     segment.verified.written(position, position + bytes.length, nowMs);
-    this.#reader.appended(segment, position, bytes);
+    this.#log.reader.appended(segment, position, bytes);
   }
 
-  /** The log is truncated, compacted or closed, or loses segments. Reads that are under way begin again. */
-  invalidate(): void {
-    this.#reader.invalidate();
+  truncated(): void {
+    this.#lastAppendOffset = -1;
   }
 
   isRecent(offset: number): boolean {
-    return this.#recent?.has(offset, this.#environment.clock.monotonicMs()) === true;
+    return this.#recent?.has(offset, this.#log.environment.clock.monotonicMs()) === true;
   }
 
   read(fromOffset: number, options: ReadOptions): ReadResult {
     try {
-      return this.#log.checks.retrying(() => readNow(this.#read(fromOffset, options, true)));
+      return this.#checks.retrying(() => readNow(this.#read(fromOffset, options, true)));
     } catch (error) {
       return emptyRead(this.#failed(error), fromOffset);
     }
   }
 
   fetch(fromOffset: number, options: ReadOptions, checks = 0): ReadResult | Promise<ReadResult> {
-    const prefetching = this.#reader.prefetching(fromOffset);
+    const prefetching = this.#log.reader.prefetching(fromOffset);
     if (prefetching !== undefined)
       return prefetching.then(() => this.fetch(fromOffset, options, checks));
     try {
@@ -113,7 +90,7 @@ export class LogQueries {
     const failed = (): ReadResult => emptyRead(this.#failed(error), fromOffset);
     // A device that fails may take very long for the check.
     const checking =
-      checks < CHECKS_MAX && !isFailedRead(error) ? this.#log.checks.suspect(error) : undefined;
+      checks < CHECKS_MAX && !isFailedRead(error) ? this.#checks.suspect(error) : undefined;
     return (
       checking?.then((isChecked) =>
         isChecked ? this.fetch(fromOffset, options, checks + 1) : failed(),
@@ -122,20 +99,43 @@ export class LogQueries {
   }
 
   readCached(fromOffset: number, options: CachedReadOptions): ReadResult | undefined {
-    const { isOffline, damage, localStartOffset } = this.#log;
-    if (isOffline || damage.isDamaged || fromOffset < localStartOffset) return undefined;
+    const { isOffline, localStartOffset } = this.#log;
+    if (isOffline || this.#damage.isDamaged || fromOffset < localStartOffset) return undefined;
     // The records are in the active segment, so the markers that abort them are too.
-    if (options.withAborted === true && this.#segments.active.transactionIndex.count > 0)
+    if (options.withAborted === true && this.#log.segments.active.transactionIndex.count > 0)
       return undefined;
-    return this.#reader.readCached(fromOffset, options);
+    return this.#log.reader.readCached(fromOffset, options);
+  }
+
+  async loadIntoPageCache({ first, last }: Record<"first" | "last", number>): Promise<void> {
+    const log = this.#log;
+    let offset = Math.max(first, log.localStartOffset);
+    while (offset <= last && offset < log.logEndOffset && !this.isRecent(offset)) {
+      const maxBytes = offset === last ? 1 : LOADED_PART_BYTES;
+      const read = await this.fetch(offset, {
+        maxBytes,
+        upToOffset: log.logEndOffset,
+        minOneBatch: true,
+      });
+      read.release?.();
+      // The later read reports an error.
+      if (read.nextOffset <= offset) return;
+      offset = read.nextOffset;
+    }
   }
 
   /** Gives the size of the log instead of reading records that are not recent. */
   bytesBetween(fromOffset: number, toOffset: number): number {
-    const reads = this.#bytesBetween(fromOffset, toOffset);
-    if (this.isRecent(fromOffset)) return readNow(reads);
-    const step = reads.next();
-    return step.done === true ? step.value : this.#segments.sizeBytes;
+    if (fromOffset >= toOffset) return 0;
+    // A waiting fetch usually asks for the newest append, which needs no search.
+    if (fromOffset === this.#lastAppendOffset && toOffset >= this.#log.logEndOffset)
+      return this.#log.segments.active.sizeBytes - this.#lastAppendPosition;
+    return this.#log.guard(0, () => {
+      const reads = this.#bytesBetween(fromOffset, toOffset);
+      if (this.isRecent(fromOffset)) return readNow(reads);
+      const step = reads.next();
+      return step.done === true ? step.value : this.#log.segments.sizeBytes;
+    });
   }
 
   /** `undefined` if they cannot be read. */
@@ -153,9 +153,9 @@ export class LogQueries {
 
   lookUp(find: TimestampSearch): TimestampLookup | Promise<TimestampLookup> {
     return lookUp(find, {
-      segments: this.#segments,
-      verifier: this.#verifier,
-      clock: this.#environment.clock,
+      segments: this.#log.segments,
+      verifier: this.#log.reader.verifier,
+      clock: this.#log.environment.clock,
       decompressedBytesMax: this.#log.config.maxDecompressedMessageBytes,
       isOffline: () => this.#log.isOffline,
       errorCodeOf: (error) => this.#failed(error),
@@ -170,7 +170,7 @@ export class LogQueries {
       return begin();
     };
     const again = async (error: unknown): Promise<T> => {
-      if (checks === CHECKS_MAX || (await this.#log.checks.suspect(error)) !== true) throw error;
+      if (checks === CHECKS_MAX || (await this.#checks.suspect(error)) !== true) throw error;
       return this.#search(begin, checks + 1);
     };
     try {
@@ -184,16 +184,16 @@ export class LogQueries {
   }
 
   #readCold<T>(begin: () => FileReads<T>, bytes: number): T | Promise<T> {
-    const version = (): number => this.#reader.invalidations;
-    return readCold(this.#environment.coldReads, { begin, version, bytes });
+    const version = (): number => this.#log.reader.invalidations;
+    return readCold(this.#log.environment.coldReads, { begin, version, bytes });
   }
 
   *#read(fromOffset: number, options: ReadOptions, isRecent: boolean): FileReads<ReadResult> {
     const before = this.#withoutRecords(fromOffset, options);
     if (before !== undefined) return before;
-    const lostFrom = this.#log.damage.rangeFrom(fromOffset)?.fromOffset ?? Infinity;
+    const lostFrom = this.#damage.rangeFrom(fromOffset)?.fromOffset ?? Infinity;
     const isLimited = lostFrom < options.upToOffset;
-    const found = yield* this.#reader.read(
+    const found = yield* this.#log.reader.read(
       fromOffset,
       isLimited ? { ...options, upToOffset: lostFrom } : options,
       isRecent,
@@ -231,7 +231,7 @@ export class LogQueries {
     const { highWatermark } = this.#log;
     const { segment, end, prefetch } = found;
     assert(end.offset <= highWatermark, "a region must not exceed the high watermark");
-    const pinned = this.#sent.pin(segment, found, highWatermark);
+    const pinned = this.#log.sent.pin(segment, found, highWatermark);
     if (pinned === undefined) return undefined;
     const { region, release } = pinned;
     const errorCode = ErrorCode.NONE;
@@ -248,21 +248,19 @@ export class LogQueries {
     }
     const isAtEnd = fromOffset >= upToOffset || fromOffset === logEndOffset;
     if (isAtEnd) return emptyRead(ErrorCode.NONE, fromOffset);
-    const isLost = (this.#log.damage.rangeFrom(fromOffset)?.fromOffset ?? Infinity) <= fromOffset;
+    const isLost = (this.#damage.rangeFrom(fromOffset)?.fromOffset ?? Infinity) <= fromOffset;
     return isLost ? emptyRead(this.#lostCode, fromOffset) : undefined;
   }
 
   get #lostCode(): ReadResult["errorCode"] {
-    return this.#log.damage.isRepairable
-      ? ErrorCode.KAFKA_STORAGE_ERROR
-      : ErrorCode.CORRUPT_MESSAGE;
+    return this.#damage.isRepairable ? ErrorCode.KAFKA_STORAGE_ERROR : ErrorCode.CORRUPT_MESSAGE;
   }
 
   *#aborted(fromOffset: number, upToOffset: number): FileReads<AbortedTransaction[]> {
-    if (this.#log.damage.hidesTransactions) throw new LostRecordsError(this.#log.name);
+    if (this.#damage.hidesTransactions) throw new LostRecordsError(this.#log.name);
     const found: AbortedTransaction[] = [];
-    for (let i = Math.max(0, this.#segments.floorIndex(fromOffset)); ; i++) {
-      const index = this.#segments.at(i)?.transactionIndex;
+    for (let i = Math.max(0, this.#log.segments.floorIndex(fromOffset)); ; i++) {
+      const index = this.#log.segments.at(i)?.transactionIndex;
       if (index === undefined) return found;
       if (index.count > 0 && (yield* index.collect(fromOffset, upToOffset, found))) return found;
     }
@@ -274,10 +272,11 @@ export class LogQueries {
 
   /** Bytes of the log before the batch with `offset`. */
   *#positionOf(offset: number): FileReads<number> {
-    const place = offset < this.#log.logEndOffset ? yield* this.#reader.locate(offset) : undefined;
-    if (place === undefined) return this.#segments.sizeBytes;
+    const place =
+      offset < this.#log.logEndOffset ? yield* this.#log.reader.locate(offset) : undefined;
+    if (place === undefined) return this.#log.segments.sizeBytes;
     let before = 0;
-    for (const segment of this.#segments.all) {
+    for (const segment of this.#log.segments.all) {
       if (segment === place.segment) break;
       before += segment.sizeBytes;
     }
@@ -295,7 +294,7 @@ export class LogQueries {
     if (!(error instanceof MoldauError)) throw error;
     // A client asks for the damaged place again and again.
     if (error.message !== this.#reportedDamage) {
-      this.#environment.logger.error(`cannot read ${this.#log.name}: ${error.message}`);
+      this.#log.environment.logger.error(`cannot read ${this.#log.name}: ${error.message}`);
     }
     this.#reportedDamage = error.message;
     return ErrorCode.CORRUPT_MESSAGE;

@@ -1,10 +1,12 @@
-import type { LogEnvironment } from "../log-environment.ts";
-import type { LogParts } from "../log-parts.ts";
 import { ReadVerifier } from "../reading/read-verifier.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import type { SnapshotEntry } from "../producers/producer-entry.ts";
 import { PastProducers } from "./past-producers.ts";
-import { PinnedSegment, type PinnedLog } from "./pinned-segment.ts";
+import { PinnedSegment } from "./pinned-segment.ts";
+import type { LocalLog } from "../local-log.ts";
+import type { LogDamage } from "../damage/log-damage.ts";
+import type { LogChecks } from "../damage/log-checks.ts";
+import type { LogQueries } from "../reading/log-queries.ts";
 
 export interface CleanerHold {
   /** No record from here on replaces an older one. */
@@ -21,20 +23,20 @@ export interface CleanerHold {
 export class LogPins {
   /** Compaction stays below this offset, because a backup may still lack the later records. */
   savedOffset = Infinity;
-  readonly #environment: LogEnvironment;
-  readonly #log: PinnedLog;
-  readonly #segments: LogParts["segments"];
+  readonly #log: LocalLog;
+  readonly #damage: LogDamage;
+  readonly #checks: LogChecks;
   readonly #producers: PastProducers;
   // Most logs never have any.
   #pins: Set<PinnedSegment> | undefined;
   #holds: Set<CleanerHold> | undefined;
   #isRetentionWaiting = false;
 
-  constructor(environment: LogEnvironment, log: PinnedLog, parts: LogParts) {
-    this.#environment = environment;
+  constructor(log: LocalLog, damage: LogDamage, checks: LogChecks, queries: LogQueries) {
     this.#log = log;
-    this.#segments = parts.segments;
-    this.#producers = new PastProducers(environment, log, parts.producers);
+    this.#damage = damage;
+    this.#checks = checks;
+    this.#producers = new PastProducers(log, queries);
   }
 
   /**
@@ -43,9 +45,9 @@ export class LogPins {
    */
   pin(offset: number, upToOffset = Infinity): PinnedSegment | undefined {
     const log = this.#log;
-    const index = this.#segments.floorIndex(offset);
-    const segment = this.#segments.at(index);
-    const segmentEnd = this.#segments.at(index + 1)?.baseOffset ?? log.logEndOffset;
+    const index = log.segments.floorIndex(offset);
+    const segment = log.segments.at(index);
+    const segmentEnd = log.segments.at(index + 1)?.baseOffset ?? log.logEndOffset;
     const nextOffset = Math.min(segmentEnd, upToOffset);
     if (log.isOffline || segment === undefined || offset >= nextOffset) return undefined;
     const pins = (this.#pins ??= new Set());
@@ -53,12 +55,14 @@ export class LogPins {
       nextOffset,
       sizeBytes: nextOffset === segmentEnd ? segment.sizeBytes : undefined,
       producers: this.#producers,
-      verifier: new ReadVerifier(log.leaderEpochs, this.#environment),
+      damage: this.#damage,
+      checks: this.#checks,
+      verifier: new ReadVerifier(log.epochs, log.environment),
       isHeld: () => pins.has(pin),
       release: () => {
         if (!pins.delete(pin) || !this.#isRetentionWaiting) return;
         this.#isRetentionWaiting = false;
-        this.#environment.onRetentionDue(log.name);
+        log.environment.onRetentionDue(log.name);
       },
     });
     pins.add(pin);
@@ -108,7 +112,7 @@ export class LogPins {
   /** How many of the first `count` segments retention may delete. If they are fewer, it runs again after a release. */
   deletable(count: number): number {
     const first = this.#firstPinnedOffset;
-    const free = first === Infinity ? count : Math.min(count, this.#segments.floorIndex(first));
+    const free = first === Infinity ? count : Math.min(count, this.#log.segments.floorIndex(first));
     if (free < count) this.#isRetentionWaiting = true;
     return free;
   }
@@ -118,7 +122,7 @@ export class LogPins {
     for (const pin of this.#pins ?? []) if (pin.baseOffset < offset) this.#pins?.delete(pin);
   }
 
-  /** The segments from `offset` on are mended, which may change their indexes and producers. */
+  /** The segments from `offset` on are repaired, which may change their indexes and producers. */
   revokeFrom(offset: number): void {
     this.#producers.truncated();
     for (const pin of this.#pins ?? []) if (pin.nextOffset > offset) this.#pins?.delete(pin);

@@ -230,7 +230,7 @@ test("a replica that is elected while it starts from tiered storage keeps nothin
     leaderEpochs: log.leaderEpochs.entries,
     producers: log.producerState.toSnapshot(),
   };
-  const started = log.tiering.startAt(start, () => true);
+  const started = log.truncation.startAt(start, () => true);
   await clock.run({ stop: () => log.producerSnapshotOffsets.includes(20) });
   log.assignLeaderEpoch(9);
   assert.deepEqual(log.producerSnapshotOffsets, []);

@@ -1,12 +1,11 @@
 import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { batchSizeAt } from "../../records/record-batch.ts";
-import type { LogEnvironment } from "../log-environment.ts";
-import type { LogProducers } from "../producers/log-producers.ts";
 import type { SnapshotEntry } from "../producers/producer-entry.ts";
 import { ProducerState } from "../producers/producer-state.ts";
 import { DamagedFileError } from "../storage-error.ts";
-import type { TieredLog } from "./tiered-log.ts";
+import type { LocalLog } from "../local-log.ts";
+import type { LogQueries } from "../reading/log-queries.ts";
 
 /** Replayed in one turn of the event loop. */
 const PART_BYTES = 512 * 1024;
@@ -16,19 +15,17 @@ interface Snapshot {
   readonly entries: readonly SnapshotEntry[];
 }
 
-/** Finds the producer state at an earlier offset of a log: from the last sound snapshot, and the batches after it. */
+/** Finds the producer state at an earlier offset of a log: from the last valid snapshot, and the batches after it. */
 export class PastProducers {
-  readonly #environment: LogEnvironment;
-  readonly #log: TieredLog;
-  readonly #producers: LogProducers;
+  readonly #log: LocalLog;
+  readonly #queries: LogQueries;
   /** The result of the last replay. Callers ask for rising offsets, so each batch is replayed once. */
   #replayed: Snapshot | undefined;
   #truncations = 0;
 
-  constructor(environment: LogEnvironment, log: TieredLog, producers: LogProducers) {
-    this.#environment = environment;
+  constructor(log: LocalLog, queries: LogQueries) {
     this.#log = log;
-    this.#producers = producers;
+    this.#queries = queries;
   }
 
   truncated(): void {
@@ -39,8 +36,8 @@ export class PastProducers {
   /** `undefined` if the log is truncated or closed meanwhile. */
   async at(offset: number): Promise<readonly SnapshotEntry[] | undefined> {
     const log = this.#log;
-    if (offset === log.logEndOffset) return this.#producers.state.toSnapshot();
-    const { clock, producerIdExpirationMs } = this.#environment;
+    if (offset === log.logEndOffset) return log.producers.state.toSnapshot();
+    const { clock, producerIdExpirationMs } = log.environment;
     const truncations = this.#truncations;
     const hasChanged = (): boolean => log.isOffline || truncations !== this.#truncations;
     const snapshot = await this.#snapshotUpTo(offset);
@@ -49,7 +46,7 @@ export class PastProducers {
     const state = new ProducerState();
     state.restore(snapshot.entries, snapshot.offset);
     for (let next = snapshot.offset; next < offset;) {
-      const read = await log.fetch(next, {
+      const read = await this.#queries.fetch(next, {
         maxBytes: PART_BYTES,
         upToOffset: offset,
         minOneBatch: true,
@@ -75,7 +72,7 @@ export class PastProducers {
 
   /** Without a snapshot the state begins empty at the first local record, as it does in recovery. */
   async #snapshotUpTo(offset: number): Promise<Snapshot> {
-    const { snapshots } = this.#producers;
+    const { snapshots } = this.#log.producers;
     const start = Math.min(offset, this.#log.localStartOffset);
     const replayed = this.#replayed;
     const isUsable =

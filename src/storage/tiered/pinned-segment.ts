@@ -10,12 +10,7 @@ import { HEADER_WINDOW_BYTES } from "../segments/batch-scan.ts";
 import type { FoundBatch, LogSegment } from "../segments/log-segment.ts";
 import { DamagedFileError, FlushRefusedError } from "../storage-error.ts";
 import type { PastProducers } from "./past-producers.ts";
-import type { TieredLog } from "./tiered-log.ts";
-
-export interface PinnedLog extends TieredLog {
-  readonly damage: LogDamage;
-  readonly checks: LogChecks;
-}
+import type { LocalLog } from "../local-log.ts";
 
 /** The pinned records are gone or may have changed, so the copy must be given up. */
 export class PinRevokedError extends MoldauError {
@@ -54,6 +49,8 @@ interface PinOptions {
   /** `undefined` if the segment has further records. */
   readonly sizeBytes: number | undefined;
   readonly producers: PastProducers;
+  readonly damage: LogDamage;
+  readonly checks: LogChecks;
   readonly verifier: ReadVerifier;
   readonly isHeld: () => boolean;
   readonly release: () => void;
@@ -67,12 +64,12 @@ export class PinnedSegment {
   readonly segment: LogSegment;
   readonly baseOffset: number;
   readonly nextOffset: number;
-  readonly #log: PinnedLog;
+  readonly #log: LocalLog;
   readonly #options: PinOptions;
   /** The results of searches, by offset. A search waits for the disk, and pinned records do not move. */
   readonly #positions = new Map<number, number>();
 
-  constructor(log: PinnedLog, segment: LogSegment, options: PinOptions) {
+  constructor(log: LocalLog, segment: LogSegment, options: PinOptions) {
     this.segment = segment;
     this.baseOffset = segment.baseOffset;
     this.nextOffset = options.nextOffset;
@@ -92,8 +89,8 @@ export class PinnedSegment {
   async load(): Promise<SegmentContent> {
     const { segment, baseOffset, nextOffset } = this;
     // A copy may outlive all replicas, and the checksums of batches omit their offsets, epochs and indexes.
-    const isSound = await this.#checked(() => this.#log.checks.scrub(segment));
-    if (!isSound) throw this.#unverified();
+    const isUndamaged = await this.#checked(() => this.#options.checks.scrub(segment));
+    if (!isUndamaged) throw this.#unverified();
     const producers = await this.#checked(() => this.#options.producers.at(nextOffset));
     if (producers === undefined) throw this.#revoked();
     await this.#checked(() => this.#flush());
@@ -105,7 +102,7 @@ export class PinnedSegment {
     const timestamp = await this.#run(() => segment.timeIndex.bytesUpTo(greatest));
     const transaction = await this.#run(() => segment.transactionIndex.bytesBelow(nextOffset));
     this.#throwIfUnusable();
-    const epochs = this.#log.leaderEpochs;
+    const epochs = this.#log.epochs;
     return {
       sizeBytes,
       maxTimestampMs: greatest.timestamp >= 0 ? greatest.timestamp : segment.modifiedMs(),
@@ -141,7 +138,7 @@ export class PinnedSegment {
 
   /** Lets the log check the segment, because a reader has met damage in it. */
   async report(error: DamagedFileError): Promise<DamagedFileError> {
-    await this.#log.checks.suspect(error);
+    await this.#options.checks.suspect(error);
     return error;
   }
 
@@ -177,7 +174,7 @@ export class PinnedSegment {
   /** A loss of power must not take records from the log that the object store has, or new ones would get their offsets. */
   async #flush(): Promise<void> {
     try {
-      if (this.#log.recoveryPoint < this.nextOffset) await this.#log.flush();
+      if (this.#log.flusher.recoveryPoint < this.nextOffset) await this.#log.flush();
     } catch (error) {
       // The disk is full, and only copies can free it.
       if (!(error instanceof FlushRefusedError)) throw error;
@@ -208,8 +205,8 @@ export class PinnedSegment {
       return result;
     } catch (error) {
       this.#throwIfUnusable();
-      // The check may rebuild an index, or find that the records are sound.
-      const checking = this.#log.checks.suspect(error);
+      // The check may rebuild an index, or find that the records are undamaged.
+      const checking = this.#options.checks.suspect(error);
       if (checking === undefined && error instanceof DiskError) this.#log.directory.survives(error);
       if ((await checking) === true && mayRepeat) return this.#checked(work, false);
       throw error;
@@ -218,7 +215,8 @@ export class PinnedSegment {
 
   #throwIfUnusable(): void {
     if (!this.isValid) throw this.#revoked();
-    const { folder, damage } = this.#log;
+    const { folder } = this.#log;
+    const { damage } = this.#options;
     const [range] = damage.holes;
     if (damage.refetchTo !== undefined)
       throw new DamagedFileError(folder, "it is being fetched again");

@@ -1,9 +1,8 @@
 import { reportDamage } from "../log-failures.ts";
-import type { LogEnvironment } from "../log-environment.ts";
-import type { LogProducers } from "../producers/log-producers.ts";
 import type { SnapshotEntry } from "../producers/producer-entry.ts";
 import { DamagedFileError } from "../storage-error.ts";
-import type { TieredLog } from "./tiered-log.ts";
+import type { LocalLog } from "../local-log.ts";
+import type { LogPins } from "./log-pins.ts";
 
 /**
  * Saves the producer snapshots at which the local part of a log will start. Recovery cannot rebuild such a snapshot from tiered
@@ -11,16 +10,14 @@ import type { TieredLog } from "./tiered-log.ts";
  * removes snapshots and writes others without a sync.
  */
 export class StartSnapshots {
-  readonly #environment: LogEnvironment;
-  readonly #log: TieredLog;
-  readonly #producers: LogProducers;
+  readonly #log: LocalLog;
+  readonly #pins: LogPins;
   #savedTo = 0;
   #truncations = 0;
 
-  constructor(environment: LogEnvironment, log: TieredLog, producers: LogProducers) {
-    this.#environment = environment;
+  constructor(log: LocalLog, pins: LogPins) {
     this.#log = log;
-    this.#producers = producers;
+    this.#pins = pins;
   }
 
   /** The log may start at any segment that begins here or below. */
@@ -37,12 +34,12 @@ export class StartSnapshots {
   /** Raises {@link savedTo}, unless the log is truncated, closed or damaged. Rejects with a `DiskError`. */
   async saveUpTo(upToOffset: number): Promise<void> {
     const log = this.#log;
-    const { snapshots } = this.#producers;
+    const { snapshots } = log.producers;
     const truncations = this.#truncations;
     const isDue = (offset: number): boolean =>
       offset > this.savedTo && !log.isOffline && truncations === this.#truncations;
     // A crash may end the deletion after any segment, so each one needs its snapshot.
-    const offsets = log.segments
+    const offsets = log.segments.all
       .map(({ baseOffset }) => baseOffset)
       .filter((one) => one <= upToOffset);
     for (const offset of offsets) {
@@ -54,27 +51,27 @@ export class StartSnapshots {
       if (isDue(offset)) await snapshots.syncOne(offset);
     }
     const last = offsets.at(-1) ?? 0;
-    if (isDue(last)) await this.#environment.disk.syncDirectoryAsync(log.folder);
+    if (isDue(last)) await log.environment.disk.syncDirectoryAsync(log.folder);
     if (isDue(last)) this.#savedTo = last;
   }
 
   async #replayTo(offset: number): Promise<readonly SnapshotEntry[] | undefined> {
     try {
-      return await this.#log.pins.producersAt(offset);
+      return await this.#pins.producersAt(offset);
     } catch (error) {
       if (!(error instanceof DamagedFileError)) throw error;
-      reportDamage(this.#log, error, this.#environment.logger);
+      reportDamage(this.#log, error, this.#log.environment.logger);
       return undefined;
     }
   }
 
   /** The space comes from the reserve, because a full disk gets no other before the segments are deleted. */
   #write(offset: number, entries: readonly SnapshotEntry[]): void {
-    const { reserves } = this.#environment;
+    const { reserves } = this.#log.environment;
     const { directory } = this.#log;
     const reserveRest = reserves.hasSpare(directory) ? reserves.release(directory) : undefined;
     try {
-      this.#producers.replaceSnapshot(offset, entries);
+      this.#log.producers.replaceSnapshot(offset, entries);
     } finally {
       reserveRest?.();
     }

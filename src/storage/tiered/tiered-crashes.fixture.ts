@@ -50,7 +50,7 @@ const stories: Readonly<Record<string, Story>> = {
         leaderEpochs,
         producers: log.producerState.toSnapshot(),
       };
-      return clock.wait(log.tiering.startAt(start, () => true));
+      return clock.wait(log.truncation.startAt(start, () => true));
     },
     check(scene, isInterrupted) {
       assertWhole(scene);

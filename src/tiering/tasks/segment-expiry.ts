@@ -127,7 +127,7 @@ export class SegmentExpiry {
         ? epochsWithSegments(log, unconfirmed)
         : undefined;
     if (epochs === undefined) throw unconfirmedStart(this.#replica, logStartOffset);
-    log.tiering.lowerStart(epochs);
+    log.lowerLogStart(epochs);
     this.#inheritedStart = log.logStartOffset;
     logger.warn(
       `${log.name}: the log starts at offset ${log.logStartOffset} again, because nothing explains the start ${logStartOffset} on its disk`,

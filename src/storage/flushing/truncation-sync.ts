@@ -5,7 +5,7 @@ import type { LogSegment } from "../segments/log-segment.ts";
  * The sync that a log owes after a step of a truncation. It must be done before the log changes again, or a loss of power
  * could leave a gap, or bring truncated records back in front of new ones.
  */
-export class CutSync {
+export class TruncationSync {
   readonly #disk: Disk;
   readonly #folder: string;
   #owed: { readonly segment: LogSegment; readonly withFolder: boolean } | undefined;

@@ -1,4 +1,3 @@
-import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Disk } from "../../platform/disk.ts";
 import {
   asideFolderName,
@@ -7,64 +6,55 @@ import {
   STRAY_FOLDER_SUFFIX,
   uniqueOf,
 } from "../file-names.ts";
-import type { LogEnvironment } from "../log-environment.ts";
 import { copyRange } from "./file-copy.ts";
 import type { LogSegment } from "./log-segment.ts";
-
-export interface CutLog extends TopicPartition {
-  readonly name: string;
-  readonly directory: { readonly path: string };
-  readonly segments: readonly LogSegment[];
-  readonly localStartOffset: number;
-  readonly highWatermark: number;
-  readonly logEndOffset: number;
-}
+import type { LocalLog } from "../local-log.ts";
 
 /** Facts about the leader's log, which decide only how a truncation is logged. */
 export interface LeaderGaps {
-  /** The leader has some of the records that are cut. */
+  /** The leader has some of the records that are truncated. */
   readonly hasOtherGaps?: boolean;
   /** Below this offset, compaction on the leader explains the difference between the logs. */
   readonly compactedTo?: number;
 }
 
-/** Keeps the records that a follower cuts if they may be committed, because it may be their last replica. */
-export class CutRecords {
-  readonly #environment: LogEnvironment;
+/** Keeps the records that a follower truncates if they may be committed, because it may be their last replica. */
+export class TruncatedRecords {
   /** The end of the records from before the start. The checkpoint of the high watermark lags, so any may be committed. */
   #loadedEndOffset: number;
   /** The offset of the copy that failed last. The follower tries again and again, and one line in the log is enough. */
   #refusedFrom: number | undefined;
 
-  constructor(environment: LogEnvironment, loadedEndOffset: number) {
-    this.#environment = environment;
+  constructor(loadedEndOffset: number) {
     this.#loadedEndOffset = loadedEndOffset;
   }
 
   /**
-   * Copies the records from `offset` on, if they may be committed. Returns whether they may be cut now, which is not so
+   * Copies the records from `offset` on, if they may be committed. Returns whether they may be truncated now, which is not so
    * once `goesOn` is false, or if the log has lost segments meanwhile. Rejects if the copy fails.
    */
   async keep(
-    log: CutLog,
+    log: LocalLog,
     offset: number,
     goesOn: () => boolean,
     { hasOtherGaps = false, compactedTo = -1 }: LeaderGaps,
   ): Promise<boolean> {
-    const { logger } = this.#environment;
+    const { logger } = log.environment;
     const { highWatermark } = log;
     const from = Math.max(offset, log.localStartOffset);
     if (!goesOn()) return false;
     if (from >= log.logEndOffset) return true;
     if (from >= Math.max(highWatermark, this.#loadedEndOffset)) return true;
     const lacks = hasOtherGaps ? "may lack some of" : "lacks";
-    const cut = `${log.name}: the leader ${lacks} the offsets ${from} to ${log.logEndOffset - 1}`;
+    const problem = `${log.name}: the leader ${lacks} the offsets ${from} to ${log.logEndOffset - 1}`;
     let folder: string | undefined;
     try {
-      folder = await keepRecords(this.#environment, log, from, goesOn);
+      folder = await keepRecords(log, from, goesOn);
     } catch (error) {
       if (from !== this.#refusedFrom) {
-        logger.error(`${cut}, and they cannot be copied: this replica stays as it is, out of sync`);
+        logger.error(
+          `${problem}, and they cannot be copied: this replica stays as it is, out of sync`,
+        );
       }
       this.#refusedFrom = from;
       throw error;
@@ -72,12 +62,12 @@ export class CutRecords {
     if (folder === undefined) return false;
     const kept = `They are removed from the log and kept in ${folder}`;
     if (from >= highWatermark)
-      logger.warn(`${cut}, which may never have been acknowledged. ${kept}`);
+      logger.warn(`${problem}, which may never have been acknowledged. ${kept}`);
     else if (highWatermark <= compactedTo)
       logger.warn(
-        `${cut}, but has compacted its log up to offset ${compactedTo}, so newer values have probably replaced them. ${kept}`,
+        `${problem}, but has compacted its log up to offset ${compactedTo}, so newer values have probably replaced them. ${kept}`,
       );
-    else logger.error(`${cut}, and those below ${highWatermark} were committed. ${kept}`);
+    else logger.error(`${problem}, and those below ${highWatermark} were committed. ${kept}`);
     return true;
   }
 
@@ -93,22 +83,22 @@ export class CutRecords {
  * is given up leaves no folder.
  */
 async function keepRecords(
-  { disk, random }: LogEnvironment,
-  log: CutLog,
+  log: LocalLog,
   offset: number,
   goesOn: () => boolean,
 ): Promise<string | undefined> {
+  const { disk, random } = log.environment;
   const unique = uniqueOf(random.bytes(16));
   const name = asideFolderName(log.topic, log.partition, unique, STRAY_FOLDER_SUFFIX);
   const folder = `${log.directory.path}/${name}`;
-  const segments = log.segments.filter(
+  const segments = log.segments.all.filter(
     (_, i, all) => (all[i + 1]?.baseOffset ?? Infinity) > offset,
   );
   let isKept = false;
   try {
     disk.makeDirectory(folder);
     for (const segment of segments) {
-      const isValid = (): boolean => goesOn() && log.segments.includes(segment);
+      const isValid = (): boolean => goesOn() && log.segments.all.includes(segment);
       if (isValid()) await copySegment(disk, segment, { offset, folder, isValid });
       if (!isValid()) return undefined;
     }
