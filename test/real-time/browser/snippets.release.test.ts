@@ -386,7 +386,7 @@ test("code of the replay dialog copies the range", async () => {
   await dialog.getByLabel("Target topic").fill("again");
   const all = await shown(dialog);
   await dialog.getByLabel("Partition").selectOption("0");
-  const range = dialog.locator("label", { hasText: /^Records(?! per)/ }).locator("select");
+  const range = dialog.getByLabel("Records", { exact: true });
   await range.selectOption("offset");
   await dialog.getByLabel("From offset").fill("1");
   await dialog.getByLabel(/^To offset/).fill("3");
