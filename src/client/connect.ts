@@ -57,15 +57,10 @@ function shortenIfUnreachable(error: KafkaError): void {
   let { cause } = error;
   if (!(cause instanceof KafkaError) || cause.code !== "CONNECTION_FAILED") return;
   Error.captureStackTrace(error, connect);
-  Object.defineProperties(error, {
-    cause: {
-      get: () => cause,
-      set(other: unknown) {
-        cause = other;
-      },
+  Object.defineProperty(error, "cause", {
+    get: () => cause,
+    set(other: unknown) {
+      cause = other;
     },
-    errorCode: { enumerable: false },
-    fatal: { enumerable: false },
-    needsRejoin: { enumerable: false },
   });
 }
