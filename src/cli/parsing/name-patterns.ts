@@ -42,7 +42,7 @@ export function namesMatching(
   if (found.length > 0) return found;
   throw new Problem("MLD3010", `no ${noun} matches ${patterns.join(" or ")}`, {
     exitCode: ExitCode.notFound,
-    remedy: `list all names: moldau ${noun} list`,
+    remedy: listRemedy(noun),
   });
 }
 
@@ -54,10 +54,17 @@ export function notFound(noun: string, name: string, names: readonly string[]): 
   });
 }
 
+/** A broker lists only the topics and groups that the user may describe, so a missing ACL looks like a wrong name. */
+function listRemedy(noun: string): string {
+  const remedy = `list all names: moldau ${noun} list`;
+  if (noun !== "topic" && noun !== "group") return remedy;
+  return `${remedy}; with ACLs, you see only the ${noun}s that you may describe`;
+}
+
 function remedyFor(noun: string, name: string, names: readonly string[]): string {
   if (names.includes(name)) return "it was created just now: run the command again";
   const near = nearest(name, names);
-  return near === undefined ? `list all names: moldau ${noun} list` : `did you mean: ${near}`;
+  return near === undefined ? listRemedy(noun) : `did you mean: ${near}`;
 }
 
 /** Parses `orders:0,1` or `orders`; `partitions` is undefined for all partitions. */

@@ -120,7 +120,11 @@ const known: Readonly<Record<string, Known>> = {
     code: "MLD3007",
     remedy: "check --ca, --cert and --cert-key, and the passwords of stores",
   },
-  TLS_REQUIRED: { code: "MLD3008", remedy: "add --tls, and --ca if you have your own CA" },
+  TLS_REQUIRED: {
+    code: "MLD3008",
+    remedy:
+      "add --tls, and --ca if you have your own CA; or give a client file of moldau secure to --command-config",
+  },
   TLS_NOT_SPOKEN: {
     code: "MLD3008",
     remedy: "remove --tls, or give -b the port of a listener with SSL or SASL_SSL",

@@ -145,7 +145,12 @@ test("broker and client can have certificates", async () => {
 
 test("mistakes in security options are reported with a remedy", async () => {
   const cases: readonly [SecuredListener, readonly string[], Record<string, string>, RegExp][] = [
-    ["tls", [], {}, /MLD3008 .* speaks TLS, and this client does not\n {2}fix: add --tls/],
+    [
+      "tls",
+      [],
+      {},
+      /MLD3008 .* speaks TLS, and this client does not\n {2}fix: add --tls.*--command-config/,
+    ],
     ["tls", ["--tls"], {}, /MLD3008 .* no trusted CA .*\n {2}fix: .*--ca ca\.pem/],
     ["plaintext", ["--tls"], {}, /MLD3008 .* speaks plaintext.*\n {2}fix: remove --tls/],
     ["mutual", ["--ca", ca()], {}, /MLD3008 .*\n {2}fix: .*--cert me\.pem --cert-key me\.key/],
