@@ -1,12 +1,6 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type {
-  GroupDetail,
-  GroupHistory,
-  GroupPartition,
-  GroupRow,
-  Verdict,
-} from "../../shared/group-api.ts";
+import type { GroupDetail, GroupHistory, GroupPartition, Verdict } from "../../shared/group-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { Button } from "../parts/common/button.tsx";
 import { FormDialog } from "../parts/common/form-dialog.tsx";
@@ -17,6 +11,7 @@ import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.
 import { PayloadView } from "../parts/messages/payload.tsx";
 import { ResetDialog } from "../parts/groups/reset-dialog.tsx";
 import { GroupBadge } from "../parts/groups/state-badge.tsx";
+import { trendNote } from "../parts/groups/trend-note.ts";
 import { Topology } from "../parts/groups/topology.tsx";
 import { deleteGroupSnippets } from "../parts/code/change-snippets.ts";
 import { groupSnippets } from "../parts/code/snippets.ts";
@@ -130,23 +125,6 @@ export function Group({ name }: { name: string }): JSX.Element {
       ) : null}
     </Page>
   );
-}
-
-/** A lag that changes by less than this per second is steady. */
-const TREND_MIN = 0.05;
-/** A lag below this is normal for a group that keeps up. */
-const LAG_OF_NOTE = 100;
-
-function trendNote({ lag, lagTrend: trend, isStuck, failure }: GroupRow): string {
-  if (lag === undefined) return "";
-  if (lag === 0) return "at the end of the log";
-  if (!isStuck && failure === undefined && lag < LAG_OF_NOTE && Math.abs(trend) < LAG_OF_NOTE / 10)
-    return "keeps up";
-  const speed = `${format.rate(Math.abs(trend))}/s`;
-  if (trend < -TREND_MIN) {
-    return `−${speed}: caught up in ${format.duration((lag / -trend) * 1000)}`;
-  }
-  return trend > TREND_MIN ? `+${speed}: falling behind` : "steady";
 }
 
 /** A group with this many rebalances in this time rebalances too often. */
