@@ -38,3 +38,35 @@ for (const how of ["clean", "kill", "power loss"] as const) {
     assert.equal(run.broken, "log-start");
   });
 }
+
+for (const [what, sent, offset, keptBytes] of [
+  ["a retry without idempotence", { producerId: -1, attempts: 2 }, 8, 200],
+  ["retries with offsets for two duplicates", { producerId: -1, attempts: 9 }, 7, 300],
+  ["retries without offsets for a duplicate", { producerId: -1, attempts: 9 }, 3, 100],
+  ["a single attempt", { producerId: -1 }, 8, 100],
+  ["an idempotent retry", { attempts: 2 }, 8, 100],
+] as const) {
+  test(`after ${what}, a batch of 100 bytes counts as ${keptBytes} for retention`, () => {
+    const broken = [keptBytes, keptBytes + 1].map((retentionBytes) => {
+      const run = new BatchRun();
+      run.topic.retentionsBytes.add(retentionBytes);
+      run.acknowledge(run.batch(1), 0);
+      run.acknowledge(run.batch(2, sent), offset);
+      run.marks(0, { logStart: 2 });
+      return run.broken;
+    });
+    assert.deepEqual(broken, [undefined, "log-start"]);
+  });
+}
+
+test("both attempts of a batch that was given up count for retention", () => {
+  const broken = [300, 301].map((retentionBytes) => {
+    const run = new BatchRun();
+    run.topic.retentionsBytes.add(retentionBytes);
+    run.batch(1, { producerId: -1, attempts: 2, state: "given up" });
+    run.acknowledge(run.batch(2), 6);
+    run.marks(0, { logStart: 2 });
+    return run.broken;
+  });
+  assert.deepEqual(broken, [undefined, "log-start"]);
+});

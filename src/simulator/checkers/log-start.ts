@@ -80,7 +80,7 @@ export class LogStart implements Checker {
     const { retentionsMs, retentionsBytes } = partition.topic;
     const sizes = [...retentionsBytes].filter((bytes) => bytes >= 0);
     const ages = [...retentionsMs].filter((ms) => ms >= 0);
-    let keptBytes = 0;
+    let keptBytes = duplicateBytes(partition, logStart);
     let youngestTakenMs = 0;
     for (const {
       state,
@@ -103,4 +103,30 @@ export class LogStart implements Checker {
         `(${keptBytes} bytes are left, the newest deleted record is of ${youngestTakenMs})`,
     );
   }
+}
+
+/**
+ * Without idempotence, each earlier attempt of a batch may have left a duplicate, which counts for retention. A duplicate needs
+ * offsets that no acknowledged batch has, from the log start on and before the batch's own offset, if that is known.
+ */
+function duplicateBytes(partition: PartitionHistory, logStart: number): number {
+  const batches = [...partition.batches.values()];
+  const acknowledged = batches
+    .filter(({ state, baseOffset }) => state === "acknowledged" && baseOffset >= logStart)
+    .sort((a, b) => a.baseOffset - b.baseOffset);
+  const unanswered = batches.filter(({ state }) => state === "open" || state === "given up");
+  const gapLengths: number[] = [];
+  let nextOffset = logStart;
+  let bytes = 0;
+  for (const { baseOffset, valueSizes, producerId, attempts, sizeBytes } of [
+    ...acknowledged,
+    ...unanswered,
+  ]) {
+    if (baseOffset > nextOffset) gapLengths.push(baseOffset - nextOffset);
+    if (baseOffset >= 0) nextOffset = baseOffset + valueSizes.length;
+    if (producerId >= 0) continue;
+    const places = gapLengths.reduce((sum, gap) => sum + Math.floor(gap / valueSizes.length), 0);
+    bytes += Math.min(attempts - 1, places) * sizeBytes;
+  }
+  return bytes;
 }
