@@ -69,6 +69,8 @@ export class LogTruncation {
     const goesOn = (): boolean => !log.isOffline && options.isWanted();
     if (log.isTruncating || !goesOn()) return false;
     if (offset >= log.logEndOffset && options.dropsAll !== true) return true;
+    // The steps would refuse too, but only after the inventory has given up the records.
+    if (offset < this.#parts.damage.reservedTo) return false;
     log.isTruncating = true;
     try {
       // Without this check each attempt on a full disk would leave another folder of kept records.
@@ -256,6 +258,8 @@ export class LogTruncation {
   #step(offset: number, copy: KeptCopy | undefined): boolean {
     const log = this.#log;
     const { listing, checks, damage } = this.#parts;
+    // The log would be extended again after each step. Its damage must first be set aside or accepted.
+    if (offset < damage.reservedTo) return false;
     if (log.segments.first.baseOffset > offset) {
       // A higher start would make this replica, as a leader, delete the older records from the object store.
       this.restartAt(Math.min(offset, log.logStartOffset));

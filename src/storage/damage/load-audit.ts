@@ -198,12 +198,16 @@ export class LoadAudit {
     return last.digest.endOffset;
   }
 
-  #isAsListed({ digest }: LogSegment, scan: BatchScan, followsGap: boolean): boolean {
+  #isAsListed(segment: LogSegment, scan: BatchScan, followsGap: boolean): boolean {
+    const { digest } = segment;
     const { bytes, at, position, sizeBytes, lastOffset } = scan;
     const exceedsBytes = digest.sum !== UNKNOWN && position + sizeBytes > digest.sizeBytes;
     const exceedsOffsets = digest.endOffset !== UNKNOWN && lastOffset >= digest.endOffset;
+    // A check has already compared the epochs. If their file was lost, recovery has rebuilt them only up to this batch.
     const breaksSequence =
-      position < digest.regularBytes && (followsGap || this.#parts.epochs.contradicts(bytes, at));
+      position < digest.regularBytes &&
+      (followsGap ||
+        (this.#parts.epochs.contradicts(bytes, at) && !this.#checked.includes(segment)));
     return !exceedsBytes && !exceedsOffsets && !breaksSequence;
   }
 

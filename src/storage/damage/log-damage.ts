@@ -113,6 +113,11 @@ export class LogDamage {
     return Math.max(this.#log.logEndOffset, this.isEndLost ? this.#marker!.unusedFrom : 0);
   }
 
+  /** The offset to which {@link update} extends the log, because a crash has left its end unknown; otherwise 0. */
+  get reservedTo(): number {
+    return this.refetchTo === undefined ? (this.#marker?.unusedFrom ?? 0) : 0;
+  }
+
   /** Whether the log has all its known records, and lacks only the offsets that it may have used just before a crash. */
   get lacksOnlyMargin(): boolean {
     const knownTo = (this.#marker?.unusedFrom ?? 0) - UNRECORDED_OFFSETS_MAX;
@@ -155,10 +160,9 @@ export class LogDamage {
       byOffset,
     );
     // Neither retention, the bucket nor an older file shows where the log ended before its crash. Only a leader does.
-    const unusedFrom = this.#marker?.unusedFrom ?? 0;
-    if (!this.isEndLost && this.refetchTo === undefined && this.#log.logEndOffset < unusedFrom) {
+    if (!this.isEndLost && logEndOffset < this.reservedTo) {
       this.#ranges = before;
-      return this.extendLostEnd(unusedFrom);
+      return this.extendLostEnd(this.reservedTo);
     }
     const areAbortsUnknown = damaged.some(({ loss }) => loss?.areAbortsUnknown === true);
     // Without its first local segment, a log has no trace of the transactions that began in the bucket.

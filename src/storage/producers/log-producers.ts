@@ -202,9 +202,19 @@ export class LogProducers {
       segment.file.holes.some(({ toOffset }) => toOffset > fromOffset)
     )
       segment.loss.areAbortsUnknown = true;
+    // If the last records are lost, the replay ends before their hole, because the batch after it may be torn.
+    const lostEnd = segment.file.holes.find(
+      (hole) => hole.fromOffset < endOffset && endOffset <= hole.toOffset,
+    );
+    if (lostEnd !== undefined && lostEnd.fromOffset <= fromOffset) return;
     const position = segment.findBatch(fromOffset)?.position;
     if (position === undefined) return;
-    const scan = new BatchScan(segment.file, position, segment.sizeBytes, "whole");
+    const scan = new BatchScan(
+      segment.file,
+      position,
+      lostEnd?.position ?? segment.sizeBytes,
+      "whole",
+    );
     while (scan.next()) {
       const { bytes, at } = scan;
       if (lastOffsetAt(bytes, at) >= endOffset) return;

@@ -453,7 +453,8 @@ export class LogSegment {
     if (scan.scanEnd !== "whole") throw noValidBatch(this.file.path, scan.position);
     const { maxTimestamp: timestamp = -1, maxTimestampOffset: offset = 0 } =
       this.loss?.expected ?? {};
-    if (timestamp > this.maxTimestamp.timestamp) this.#maxTimestamp = { timestamp, offset };
+    if (offset !== UNKNOWN && timestamp > this.maxTimestamp.timestamp)
+      this.#maxTimestamp = { timestamp, offset };
   }
 
   /** Drops the batches from `offset` on, where a batch must begin. A `copy` of the other batches replaces the file. */
