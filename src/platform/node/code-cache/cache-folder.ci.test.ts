@@ -45,6 +45,24 @@ test("keys with the same file name do not get each other's data", (t) => {
   assert.equal(folder.read("buckeroo"), undefined);
 });
 
+test("the spies of a user's test see no call of the cache", (t) => {
+  const { folder } = filledFolder(t);
+  const shared = process.getBuiltinModule("node:fs");
+  const names = Object.keys(shared).filter(
+    (name): name is "openSync" => name.endsWith("Sync") && Reflect.get(shared, name) !== undefined,
+  );
+  const spies = [
+    ...names.map((name) => t.mock.method(shared, name)),
+    t.mock.method(Math, "random"),
+  ];
+  folder.write(entry("other"));
+  assert.deepEqual(folder.read("other"), DATA);
+  assert.deepEqual(
+    spies.filter((spy) => spy.mock.callCount() > 0).map((spy) => spy.name),
+    [],
+  );
+});
+
 const UNSAFE: Record<string, (path: string) => void> = {
   "is writable by the group": (path) => fs.chmodSync(path, 0o720),
   "is writable by all": (path) => fs.chmodSync(path, 0o1702),

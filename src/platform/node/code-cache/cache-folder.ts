@@ -3,12 +3,13 @@
  * have written it, and if its checksum is right.
  */
 import type { Stats } from "node:fs";
+import * as fs from "./file-functions.ts";
 
 // An import would load all lazy parts of these modules, and would get the mocks of a user's test.
-const fs = process.getBuiltinModule("node:fs");
 const os = process.getBuiltinModule("node:os");
 const paths = process.getBuiltinModule("node:path");
 const { crc32 } = process.getBuiltinModule("node:zlib");
+const { random } = Math;
 
 export const FOLDER_BYTES_MAX = 32 * 1024 * 1024;
 /** A smaller file counts with this size, which limits the number of files. */
@@ -54,8 +55,7 @@ export class CacheFolder {
         // The open file is checked, because the folder may have been replaced since its own check.
         const status = fs.fstatSync(file);
         if (!this.#isPrivate(status) || status.size > FOLDER_BYTES_MAX) return undefined;
-        const bytes = Buffer.allocUnsafeSlow(status.size);
-        if (fs.readSync(file, bytes) !== bytes.length) return undefined;
+        const bytes = fs.readBytes(file, status.size);
         const data = bytes.subarray(0, -CHECKSUM_BYTES - Buffer.byteLength(key));
         return bytes.subarray(data.length).equals(trailerOf(key, data)) ? data : undefined;
       } finally {
@@ -77,20 +77,21 @@ export class CacheFolder {
         this.#deleteOldest();
       }
     } catch {
-      // The disk is read-only or full.
+      // The disk is read-only or full, or another process is deleting the same old files.
     }
   }
 
   /** Readers see a whole file of one writer. The checksum finds a file that a power failure has left incomplete. */
   #replace(key: string, makeData: () => Buffer): void {
     const path = this.#fileOf(key);
-    const temporary = `${path}.${process.pid}_${Math.random().toString(36).slice(2)}`;
+    const temporary = `${path}.${process.pid}_${random().toString(36).slice(2)}`;
     const file = fs.openSync(temporary, "wx", 0o600);
     try {
       try {
         const data = makeData();
-        fs.writeFileSync(file, data);
-        fs.writeFileSync(file, trailerOf(key, data));
+        const trailer = trailerOf(key, data);
+        if (fs.writevSync(file, [data, trailer]) !== data.length + trailer.length)
+          throw new Error("only a part of the file was written");
       } finally {
         fs.closeSync(file);
       }
@@ -113,7 +114,7 @@ export class CacheFolder {
     let totalBytes = 0;
     for (const { path, status } of files.sort((a, b) => b.status.mtimeMs - a.status.mtimeMs)) {
       totalBytes += Math.max(status.size, COUNTED_BYTES_MIN);
-      if (totalBytes > FOLDER_BYTES_MAX) fs.rmSync(path, { force: true });
+      if (totalBytes > FOLDER_BYTES_MAX) fs.unlinkSync(path);
     }
   }
 

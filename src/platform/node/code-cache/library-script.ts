@@ -2,8 +2,8 @@
 import "../../../core/node-version.ts";
 import type { Context } from "node:vm";
 import { CodeCache } from "./code-cache.ts";
+import { readText } from "./file-functions.ts";
 
-const { readFileSync } = process.getBuiltinModule("node:fs");
 const { fileURLToPath } = process.getBuiltinModule("node:url");
 const vm = process.getBuiltinModule("node:vm");
 const OWN_NAME = /(?<=\/modules\/)library-script\.js$/;
@@ -19,7 +19,7 @@ export function loadCachedScript(name: string): unknown {
     const isInSandbox = vm.runInThisContext("Object") !== Object;
     const sandbox = isInSandbox ? findOwnSandbox() : undefined;
     if (isInSandbox && sandbox === undefined) return undefined;
-    const script = cache.compile(readFileSync(path, "utf8").slice("module.exports =".length), path);
+    const script = cache.compile(readText(path).slice("module.exports =".length), path);
     return sandbox === undefined ? script.runInThisContext() : script.runInContext(sandbox);
   } catch {
     // webpack keeps the path that this file had during the build. `require` reports all other problems.
