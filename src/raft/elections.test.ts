@@ -515,3 +515,13 @@ test("after the end of the leader's process a follower asks for votes, also afte
   assert.equal(stateOf(raft), "candidate 6, voted 1");
   assert.equal(lastReason(raft), "the port of the leader is closed");
 });
+
+for (const writeMs of [500, 2100, 15_000]) {
+  test(`a candidate waits for a voter that makes two writes of ${writeMs} ms, also with the shortest random timeout`, () => {
+    const raft = startNode({ election: election({ voted: key(1) }), random: () => 0 });
+    raft.electionWritten(writeMs, NOW + writeMs);
+    const roundTripMs = 100;
+    raft.tick(NOW + 3 * writeMs + roundTripMs);
+    assert.match(stateOf(raft), /^candidate/);
+  });
+}

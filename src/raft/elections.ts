@@ -187,7 +187,8 @@ export class Elections {
    */
   stateWritten(tookMs: number, nowMs: number): void {
     const { timeouts, random } = this.#options;
-    const earliestMs = nowMs + 2 * tookMs;
+    // A voter may write twice, first the new epoch and then its vote. Its response needs time too.
+    const earliestMs = nowMs + 2 * tookMs + timeouts.electionTimeoutMs / 4;
     if (4 * tookMs < timeouts.electionTimeoutMs || (this.deadlineMs ?? Infinity) >= earliestMs)
       return;
     const state = this.#state;
