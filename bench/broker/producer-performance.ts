@@ -27,6 +27,7 @@ async function produce(nodes: Nodes, topic: string, records: number): Promise<nu
 
 export const producerPerformance: Load = {
   names: ["perf-test"],
+  isOptional: true,
   metrics: [
     { name: "kafka-producer-perf-test", unit: "MB/s", goal: besideKafka("at least", 1.5) },
     { name: "kafka-producer-perf-test: CPU", unit: "CPU-s/GB", goal: besideKafka("at most", 0.42) },

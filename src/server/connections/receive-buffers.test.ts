@@ -81,3 +81,12 @@ test("small requests have a reserve of memory", () => {
   assert.equal(buffers.mayReadOn(small[11]!), true);
   buffers.close();
 });
+
+test("a large request reuses its buffer after a burst of smaller ones", () => {
+  const { buffers } = setting(65_536 * KIB);
+  const burst = Array.from({ length: 50 }, () => buffers.take(256 * KIB));
+  for (const buffer of burst) buffers.give(buffer);
+  const first = buffers.take(400 * KIB);
+  buffers.give(first);
+  assert.ok(buffers.take(400 * KIB) === first);
+});

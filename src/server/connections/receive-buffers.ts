@@ -1,3 +1,4 @@
+import { FreeBuffers } from "../../platform/free-buffers.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 
 /** All connections receive into one buffer of this size, unless part of a frame has arrived. */
@@ -70,9 +71,7 @@ export class ReceiveBuffers {
   readonly #cautious = this.shared.subarray(0, CAUTIOUS_READ_BYTES);
   readonly #maxBytes: number;
   readonly #clock: Clock;
-  /** Free buffers by size. */
-  readonly #kept = new Map<number, Buffer[]>();
-  #keptBytes = 0;
+  readonly #free = new FreeBuffers(KEPT_BYTES_MAX);
   #usedBytes = 0;
   readonly #holders = new Map<MemoryHolder, Progress>();
   readonly #waiting = new Set<MemoryHolder>();
@@ -117,25 +116,14 @@ export class ReceiveBuffers {
   take(bytes: number): Buffer {
     const size = sizeFor(bytes);
     this.#usedBytes += size;
-    const kept = this.#kept.get(size)?.pop();
-    if (kept === undefined) return Buffer.allocUnsafeSlow(size);
-    this.#keptBytes -= size;
-    return kept;
+    return this.#free.take(size);
   }
 
   /** Returns a buffer of {@link take}. */
   give(buffer: Buffer): void {
     const size = buffer.length;
     this.#usedBytes -= size;
-    if (size <= LARGEST_KEPT_BYTES && this.#keptBytes + size <= KEPT_BYTES_MAX) {
-      let kept = this.#kept.get(size);
-      if (kept === undefined) {
-        kept = [];
-        this.#kept.set(size, kept);
-      }
-      kept.push(buffer);
-      this.#keptBytes += size;
-    }
+    if (size <= LARGEST_KEPT_BYTES) this.#free.give(buffer);
     this.#scheduleWake();
   }
 

@@ -13,7 +13,7 @@ import { carryOut } from "../change-plan.ts";
 
 type ForgetOptions = Options<typeof backupForget>;
 
-/** It exits with `partial` if deleted records have to stay in the bucket. */
+/** The command exits with `partial` if deleted records have to stay in the bucket. */
 export const backupForget = changeCommand({
   name: "backup forget",
   about: "Erase the past of topics, or whole recovery points, from the bucket",
