@@ -2,7 +2,6 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { monitorEventLoopDelay } from "node:perf_hooks";
-import { parseArgs } from "node:util";
 import { connect } from "../src/client/index.ts";
 import type { Kafka } from "../src/client/kafka.ts";
 import { loadNodeConfig } from "../src/config/node-config.ts";
@@ -10,7 +9,7 @@ import { nodePlatform } from "../src/platform/node/platform.ts";
 import { startNode } from "../src/server/node.ts";
 import { silentLogger } from "../src/logging/logger.ts";
 import { root } from "../test/interop/cache.ts";
-import { printConditions, printTable, saveTable, valueText } from "./report.ts";
+import { printConditions, printTable, valueText } from "./report.ts";
 
 /** The first pass compiles the code, and is not shown. */
 const RECORD_COUNTS = [500_000, 500_000, 5_000_000];
@@ -53,9 +52,7 @@ async function measurePass(dataDirectory: string, records: number): Promise<stri
   return [records, ...times, delays.percentile(99) / 1e6, delays.max / 1e6].map(valueText);
 }
 
-export async function measureCompaction(argv: readonly string[]): Promise<void> {
-  const options = { save: { type: "boolean", default: false } } as const;
-  const { values } = parseArgs({ args: [...argv], options });
+export async function measureCompaction(): Promise<void> {
   const base = join(root, ".cache", "bench");
   mkdirSync(base, { recursive: true });
   const folder = mkdtempSync(join(base, "compaction-"));
@@ -66,7 +63,5 @@ export async function measureCompaction(argv: readonly string[]): Promise<void> 
     rows.push(await measurePass(join(folder, String(turn)), records));
   }
   const titles = ["records", "time, ms", "CPU, ms", "turns: p99, ms", "longest turn, ms"];
-  const table = [titles, ...rows.slice(1)];
-  printTable(table);
-  if (values.save) saveTable("compaction", table);
+  printTable([titles, ...rows.slice(1)]);
 }

@@ -7,7 +7,7 @@ import { withBackup } from "../test/backup/points/backed-up-cluster.fixture.ts";
 import { scratchFolder } from "../test/cli/moldau.fixture.ts";
 import { moldau, startBroker } from "../test/real-time/cli/process.fixture.ts";
 import { BUCKET, RECORDS_PER_SEGMENT } from "../test/tiering/tiered-cluster.fixture.ts";
-import { printConditions, printTable, saveTable, valueText } from "./report.ts";
+import { printConditions, printTable, valueText } from "./report.ts";
 
 const SEGMENTS = [1000, 10_000];
 const SEGMENTS_PER_ROUND = 20;
@@ -66,7 +66,7 @@ async function measure(folder: string, segments: number): Promise<string[]> {
 export async function measureRestore(args: string[]): Promise<void> {
   const { values } = parseArgs({
     args,
-    options: { save: { type: "boolean", default: false }, segments: { type: "string" } },
+    options: { segments: { type: "string" } },
   });
   printConditions("");
   const table = [
@@ -78,5 +78,4 @@ export async function measureRestore(args: string[]): Promise<void> {
     console.log(`# ${table.at(-1)!.join(" | ")}`);
   }
   printTable(table);
-  if (values.save) saveTable("restore", table);
 }

@@ -37,7 +37,7 @@ if (process.argv[2] === "client") {
   await measureConsole(process.argv.slice(3));
 } else if (process.argv[2] === "compaction") {
   const { measureCompaction } = await import("./compaction.ts");
-  await measureCompaction(process.argv.slice(3));
+  await measureCompaction();
 } else if (process.argv[2] === "slow-disk") {
   buildMoldau();
   const { measureSlowDisk } = await import("./slow-disk/run.ts");
@@ -64,7 +64,7 @@ if (process.argv[2] === "client") {
 } else if (process.argv[2] === "verify") {
   buildMoldau();
   const { measureVerification } = await import("./verify.ts");
-  await measureVerification(process.argv.slice(3));
+  await measureVerification();
 } else if (process.argv[2] === "scrub") {
   await bundleBroker();
   const { measureScrubbing } = await import("./scrub.ts");

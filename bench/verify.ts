@@ -2,11 +2,10 @@
 import assert from "node:assert/strict";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { parseArgs } from "node:util";
 import { SmallBackup } from "../src/backup/verification/small-backup.fixture.ts";
 import { jsonLines, scratchFolder } from "../test/cli/moldau.fixture.ts";
 import { moldau } from "../test/real-time/cli/process.fixture.ts";
-import { printConditions, printTable, saveTable, valueText } from "./report.ts";
+import { printConditions, printTable, valueText } from "./report.ts";
 
 const POINTS = 55;
 
@@ -43,8 +42,7 @@ async function timeVerification(folder: string, segments: number): Promise<numbe
   return row;
 }
 
-export async function measureVerification(args: string[]): Promise<void> {
-  const { save } = parseArgs({ args, options: { save: { type: "boolean" } } }).values;
+export async function measureVerification(): Promise<void> {
   printConditions("");
   const table = [["segments", "verify, ms", "with `--read-data 100%`, ms"]];
   for (const segments of [1000, 10_000]) {
@@ -53,5 +51,4 @@ export async function measureVerification(args: string[]): Promise<void> {
     table.push(row.map((value) => valueText(value)));
   }
   printTable(table);
-  if (save === true) saveTable("verify", table);
 }

@@ -108,6 +108,7 @@ export function parseOptions(suite: Suite, args: readonly string[]): Options {
   if (unknown !== undefined) usage(`there is no load ${unknown}`);
   const counts =
     !quick && rounds >= ROUNDS && target === "both" && (gigabytes ?? memoryBytes) === undefined;
+  if (save && suite.isUnsaved === true) usage(`--save has no table for ${suite.section}`);
   if (save && !counts)
     usage(
       `--save needs both products and ${ROUNDS} rounds or more, without --quick, --gigabytes or --memory`,

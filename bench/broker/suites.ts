@@ -18,6 +18,8 @@ import { create, smallRequest, wire, wireLatency } from "./wire-loads.ts";
 export interface Suite {
   /** The name of its table in the manual. */
   readonly section: string;
+  /** The manual has no table that `--save` could write. */
+  readonly isUnsaved?: boolean;
   readonly nodeCount: number;
   /** The number of separate runs whose range is saved. */
   readonly runs: number;
@@ -181,7 +183,13 @@ const cluster: Suite = {
 export function chooseSuite(args: readonly string[]): readonly [Suite, readonly string[]] {
   const named: readonly Suite[] = [
     cluster,
-    { ...cluster, section: "partitions", needsWholeMachine: true, loads: [manyPartitions] },
+    {
+      ...cluster,
+      section: "partitions",
+      isUnsaved: true,
+      needsWholeMachine: true,
+      loads: [manyPartitions],
+    },
     { section: "everyday", nodeCount: 3, runs: 1, loads: everydayLoads },
     {
       section: "sustained",
@@ -193,6 +201,7 @@ export function chooseSuite(args: readonly string[]): readonly [Suite, readonly 
     },
     {
       section: "sustained-cluster",
+      isUnsaved: true,
       nodeCount: 3,
       runs: 1,
       needsWholeMachine: true,

@@ -1,26 +1,15 @@
-/** `npm run bench -- console [--quick] [--save] [load|live|messages|large|idle|throughput]…`: measures the console. */
+/** `npm run bench -- console [--quick] [load|live|messages|large|idle|throughput]…`: measures the console. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { buildConsolePage } from "../../scripts/build/console-page.ts";
 import { root } from "../../test/interop/cache.ts";
-import { printConditions, printTable, saveTable, summary } from "../report.ts";
+import { printConditions, printTable, summary } from "../report.ts";
 import { bundleBroker } from "./console-broker.ts";
 import { firstLoad, idle, large, liveness, messages, throughput, type Note } from "./figures.ts";
 
 const parts = ["load", "live", "messages", "large", "idle", "throughput"] as const;
 type Part = (typeof parts)[number];
-
-/** The figures that `docs/reference/performance.md` shows, each with its words there. */
-const SAVED: ReadonlyMap<string, string> = new Map([
-  ["first load, console not loaded yet", "open the page for the first time after the start"],
-  ["first load", "open the page with an empty browser cache"],
-  ["first load: size", "data that the browser loads for it"],
-  ["newest messages, of 10 million", "list the newest of 10 million messages"],
-  ["1,000 topics are listed after", "list 1,000 topics with 10,000 partitions"],
-  ["scrape of /metrics with 1,000 topics", "scrape `/metrics` with these topics and 1,000 groups"],
-  ["broker, page open: longest pause", "longest pause of the broker while a page shows them"],
-]);
 
 export async function measureConsole(args: readonly string[]): Promise<void> {
   const { values, positionals } = parseArgs({
@@ -28,14 +17,10 @@ export async function measureConsole(args: readonly string[]): Promise<void> {
     allowPositionals: true,
     options: {
       quick: { type: "boolean", default: false },
-      save: { type: "boolean", default: false },
     },
   });
   const unknown = positionals.find((name) => !parts.some((part) => part === name));
   if (unknown !== undefined) throw new Error(`no part ${unknown}: ${parts.join(" ")}`);
-  if (values.save && values.quick) {
-    throw new Error("the figures of --quick are too rough to be saved");
-  }
   const wants = (part: Part): boolean => positionals.length === 0 || positionals.includes(part);
   mkdirSync(join(root, ".cache", "bench"), { recursive: true });
   await buildConsolePage();
@@ -57,9 +42,4 @@ export async function measureConsole(args: readonly string[]): Promise<void> {
   const rows = [...samples].map(([name, figure]) => [name, figure.unit, summary(figure.values)]);
   const titles = ["figure", "unit", "value"];
   printTable([titles, ...rows]);
-  const saved = rows.flatMap(([name = "", ...cells]) => {
-    const words = SAVED.get(name);
-    return words === undefined ? [] : [[words, ...cells]];
-  });
-  if (values.save) saveTable("console", [titles, ...saved]);
 }

@@ -5,7 +5,7 @@ import { parseArgs } from "node:util";
 import { connect } from "../../src/client/index.ts";
 import { root } from "../../test/interop/cache.ts";
 import { startMoldau } from "../../test/interop/moldau.ts";
-import { median, printConditions, printTable, saveTable, valueText } from "../report.ts";
+import { median, printConditions, printTable, valueText } from "../report.ts";
 import { GROWTH_LOADS } from "./growth-loads.ts";
 
 const RUNS = 3;
@@ -15,7 +15,6 @@ export async function measureGrowth(args: string[]): Promise<void> {
   const { values } = parseArgs({
     args,
     options: {
-      save: { type: "boolean", default: false },
       only: { type: "string", default: "" },
       port: { type: "string", default: "0" },
     },
@@ -62,9 +61,4 @@ export async function measureGrowth(args: string[]): Promise<void> {
     await kafka.close();
     await broker.kill();
   }
-  if (values.save)
-    saveTable(
-      "streams-growth",
-      table.map((row) => row.slice(0, -1)),
-    );
 }

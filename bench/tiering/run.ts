@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { root } from "../../test/interop/cache.ts";
-import { printConditions, printTable, saveTable, valueText } from "../report.ts";
+import { printConditions, printTable, valueText } from "../report.ts";
 import { measure, type Figures } from "./measure.ts";
 import { STORES } from "./stores.ts";
 
@@ -26,7 +26,6 @@ export async function measureTiering(args: string[]): Promise<void> {
     args,
     options: {
       quick: { type: "boolean", default: false },
-      save: { type: "boolean", default: false },
       store: { type: "string" },
       profile: { type: "string" },
     },
@@ -35,8 +34,6 @@ export async function measureTiering(args: string[]): Promise<void> {
     ([name]) => name.toLowerCase() === (values.store ?? name).toLowerCase(),
   );
   if (stores.length === 0) throw new Error("--store is seaweedfs or folder");
-  if (values.save && (values.quick || values.profile !== undefined))
-    throw new Error("the figures of --quick and --profile cannot be saved");
   const rounds = values.quick ? QUICK_ROUNDS : ROUNDS;
   printConditions(`, ${rounds} GB`);
   const columns: Figures[] = [];
@@ -54,5 +51,4 @@ export async function measureTiering(args: string[]): Promise<void> {
   ]);
   const table = [["figure", ...stores.map(([name]) => name)], ...rows];
   printTable(table);
-  if (values.save) saveTable("tiering", table, { addsNoRows: true });
 }
