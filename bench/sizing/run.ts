@@ -55,6 +55,9 @@ const PARTS: Readonly<Record<string, (isQuick: boolean) => Columns | Promise<Col
   }),
 };
 
+/** The parts whose tables are in the manual. */
+const SAVED_PARTS = new Set(["metadata", "connections", "cluster"]);
+
 /** Counts have no decimals. */
 function figureText(value: number): string {
   return Number.isInteger(value) ? value.toLocaleString("en") : valueText(value);
@@ -83,6 +86,7 @@ export async function measureSizing(args: string[]): Promise<void> {
     ]);
     const table = [["measured", ...Object.keys(measured)], ...rows];
     printTable(table);
-    if (values.save) saveTable(`sizing-${name}`, table, { addsNoRows: true });
+    if (values.save && SAVED_PARTS.has(name))
+      saveTable(`sizing-${name}`, table, { addsNoRows: true });
   }
 }
