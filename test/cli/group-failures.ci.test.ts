@@ -113,6 +113,22 @@ test("letters are run again by cause and by record, and a repetition changes not
   assert.deepEqual(await valuesIn(topic), ["a", "b"]);
 });
 
+for (const action of ["rerun", "discard"]) {
+  test(`${action} --topic changes only that dead letter topic, and refuses any other topic`, async () => {
+    const { group, topic, dead } = await failedGroup([{ offset: 1 }]);
+    const chosen = await moldau.topic();
+    await markTopic(kafka, { group, topic: chosen });
+    await kafka.producer().send(chosen, letter({ group, topic, offset: 2 }));
+    const command = ["group", action, group, "--all", "-y", "--topic"];
+    await moldau.ok([...command, chosen]);
+    assert.match((await moldau.run([...command, topic])).stderr, /does not run letters again from/);
+    assert.deepEqual(
+      [await actionsIn(kafka, dead), await actionsIn(kafka, chosen)],
+      [[], [`${action} ${group} 2`]],
+    );
+  });
+}
+
 test("a discard needs confirmation, and a letter that cannot run again gives exit code 5", async () => {
   const { group, dead } = await failedGroup([{ offset: 1, truncated: true }]);
   assert.match(

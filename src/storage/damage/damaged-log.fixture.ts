@@ -32,6 +32,7 @@ export class DamageScene {
   readonly config: LogConfig;
   readonly lines: string[] = [];
   logDirs: readonly string[] = ["/data"];
+  isOnlyReplica = false;
   manager!: LogManager;
   log!: Log;
   loadedHighWatermark = 0;
@@ -71,6 +72,7 @@ export class DamageScene {
         ({ topicId }) => (topicId === TOPIC_ID ? config : undefined),
         undefined,
         () => TOPIC_ID,
+        () => this.isOnlyReplica,
       ),
     );
     this.log = manager.logOf(PLACE) ?? manager.createLog(PLACE, { topicId: TOPIC_ID, config });
