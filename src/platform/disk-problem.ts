@@ -31,7 +31,8 @@ const problems: Readonly<Record<DiskErrorKind, DiskProblem>> = {
   },
   "read-only": {
     reason: "the file system is read-only",
-    remedy: "Mount it for writing, then start the process again.",
+    remedy:
+      "Mount it for writing, or under systemd add the folder to the unit's ReadWritePaths. Then start the process again.",
     isTemporary: false,
   },
   failed: { reason: "the device reports an error", remedy: CHECK_DEVICE, isTemporary: false },

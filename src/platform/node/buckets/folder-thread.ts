@@ -102,7 +102,10 @@ function fileError({ what }: Call, cause: unknown): ObjectStoreError {
   if (["EACCES", "EPERM", "EROFS"].includes(code)) {
     return new ObjectStoreError("denied", message, {
       cause,
-      remedy: "Run all nodes as one user, and let that user read and write the folder.",
+      remedy:
+        code === "EROFS"
+          ? "Mount the folder for writing, or under systemd add it to the unit's ReadWritePaths."
+          : "Run all nodes as one user, and let that user read and write the folder.",
     });
   }
   if (code === "ENAMETOOLONG") {
