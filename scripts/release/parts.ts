@@ -188,7 +188,7 @@ export const parts: ReadonlyMap<string, Part> = new Map(
     },
     systems: {
       about:
-        "the first start; a broker under Wine, on arm64 under qemu, on musl and without the pinned Node; the systemd unit; the workflow",
+        "the first start; a broker under Wine, on arm64 under qemu, on musl and without the pinned Node; the workflow",
       tests: ["test/real-time/systems"],
       debian: {
         mmdebstrap: "mmdebstrap",
@@ -196,9 +196,14 @@ export const parts: ReadonlyMap<string, Part> = new Map(
         "/usr/lib/wine/wine64": "wine64",
         "qemu-aarch64-static": "qemu-user-static",
         "/usr/aarch64-linux-gnu/lib/libstdc++.so.6": "libstdc++6-arm64-cross",
-        "systemd-analyze": "systemd",
       },
       condaForge: { actionlint: "actionlint" },
+    },
+    systemd: {
+      about: "the packed package under the systemd of Debian 12 and 13, in containers; needs root",
+      preparation: PACK,
+      tests: ["test/real-time/systems/systemd"],
+      debian: { mmdebstrap: "mmdebstrap" },
     },
     monitoring: {
       about: "alert rules and dashboard in a real Prometheus, and faults of a secure cluster",
