@@ -392,6 +392,29 @@ test("producing at a rate shows its progress and can be stopped", async () => {
   assert.ok((await ends()) > 0);
 });
 
+test("each way of closing a dialog stops its running action", async () => {
+  await cluster.kafka.admin.createTopic({ name: "endless", partitions: 1 });
+  await load("#/topics/endless/messages");
+  const dialog = page.getByRole("dialog");
+  for (const close of [
+    () => page.keyboard.press("Escape"),
+    () => dialog.getByRole("button", { name: "Close", exact: true }).first().click(),
+    () => page.mouse.click(1, 1),
+  ]) {
+    await page.getByRole("button", { name: "Produce", exact: true }).click();
+    await dialog.getByLabel("Number of records").fill("100000");
+    await dialog.getByLabel("Records per second").fill("20");
+    const [request] = await Promise.all([
+      page.waitForRequest((sent) => sent.method() === "POST" && sent.url().endsWith("/messages")),
+      dialog.getByRole("button", { name: "Produce 100,000" }).click(),
+    ]);
+    await Promise.all([
+      page.waitForEvent("requestfailed", (failed) => failed === request),
+      close(),
+    ]);
+  }
+});
+
 test("an invalid link opens a page with an error message", async () => {
   for (const [hash, text] of [
     ["#/topics/%E0%A4%A", /not allowed/],
