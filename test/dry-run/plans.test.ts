@@ -41,3 +41,33 @@ test("the dry run of a route has the counts and the errors of the real run", asy
     assert.deepEqual(await ask(true), await ask(false));
   }
 });
+
+test("the dry run of a command fails if the cluster would refuse the real run", async () => {
+  await using features = await Features.start();
+  const { ok, run } = commandsOf(features);
+  await ok("topic create sales -p 2");
+  const server = `--bootstrap-server ${features.cluster.bootstrap}`;
+  for (const [line, reason] of [
+    ["topic create new --replicas 9", /replica/i],
+    ["topic alter sales -p 1", /increase/],
+    [`kafka-topics ${server} --create --topic new --replication-factor 9`, /replica/i],
+    [`kafka-topics ${server} --alter --topic sales --partitions 1`, /increase/],
+    [
+      `kafka-topics ${server} --alter --topic sales --partitions 3 --replica-assignment 1,1,9`,
+      /broker/i,
+    ],
+    [
+      `kafka-configs ${server} --alter --topic sales --add-config segment.bytes=1`,
+      /segment\.bytes/,
+    ],
+    [
+      `kafka-configs ${server} --alter --user joe --add-config consumer_byte_rate=0`,
+      /consumer_byte_rate/,
+    ],
+  ] as const) {
+    const [dry, real] = [await run(`${line} --dry-run`), await run(line)];
+    assert.notEqual(real.code, 0, line);
+    assert.equal(dry.code, real.code, line);
+    assert.match(dry.stdout + dry.stderr, reason);
+  }
+});
