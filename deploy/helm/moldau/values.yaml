@@ -146,6 +146,9 @@ resources:
     cpu: 250m
     memory: 512Mi
 terminationGracePeriodSeconds: 120
+# How long the DNS of Kubernetes can answer with the old address of a pod. With several controllers,
+# a node is not ready before that, so that the others can reach it when the next node stops.
+dnsCacheSeconds: 30
 
 # With "required", no two nodes run on one machine. With "preferred", they do if there is no other machine.
 antiAffinity: preferred

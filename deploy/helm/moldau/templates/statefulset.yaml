@@ -68,6 +68,13 @@ spec:
           # A node is ready once it is in sync in all its partitions. Only then does a rolling restart go on.
           readinessProbe:
             httpGet: { path: /readyz, port: monitor }
+            {{- /*
+            minReadySeconds would not delay a drain, and many versions of Kubernetes ignore it for parallel pods.
+            The default is repeated, because --reuse-values keeps the values of an earlier chart.
+            */}}
+            {{- if ne (include "moldau.identity" . | fromJson).CONTROLLERS "1" }}
+            initialDelaySeconds: {{ ternary .Values.dnsCacheSeconds 30 (hasKey .Values "dnsCacheSeconds") | toJson }}
+            {{- end }}
             periodSeconds: 5
             timeoutSeconds: 5
           {{- end }}
