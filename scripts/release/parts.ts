@@ -51,6 +51,26 @@ const CONTAINER_PROGRAMS = {
   condaForge: { podman: "podman", buildah: "buildah", runc: "runc" },
 } as const;
 
+const helm = (file: string, about: string): Part => ({
+  about: `Helm on a real Kubernetes: ${about}; needs root`,
+  tests: [`test/real-time/kubernetes${file}`],
+  debian: {
+    ...CONTAINER_PROGRAMS.debian,
+    openssl: "openssl",
+    containerd: "containerd",
+    "/usr/lib/cni/bridge": "containernetworking-plugins",
+  },
+  condaForge: {
+    ...CONTAINER_PROGRAMS.condaForge,
+    coredns: "coredns",
+    etcd: "etcd",
+    helm: "kubernetes-helm",
+    kubectl: "kubernetes-client",
+    kubelet: "kubernetes-node",
+    "kube-apiserver": "kubernetes-server",
+  },
+});
+
 const ALL_ON_THREADS = { MOLDAU_NETWORK_THREADS: "all" };
 
 const interop = (interopGroup: string, about: string): Part => ({
@@ -116,19 +136,12 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       commands: [["package", "--only", `^(${INSTALLER_STEPS})`]],
       debian: { kcat: "kcat" },
     },
-    helm: {
-      about:
-        "the Helm chart on the control plane of Kubernetes, with its pods under podman; needs root",
-      tests: ["test/real-time/kubernetes"],
-      debian: { ...CONTAINER_PROGRAMS.debian, openssl: "openssl" },
-      condaForge: {
-        ...CONTAINER_PROGRAMS.condaForge,
-        etcd: "etcd",
-        helm: "kubernetes-helm",
-        kubectl: "kubernetes-client",
-        "kube-apiserver": "kubernetes-server",
-      },
-    },
+    helm: helm("", "the chart's objects, and the recipes for its values"),
+    "helm-upgrade": helm(
+      "/lifecycle.release.test.ts",
+      "upgrade, scaling and reinstallation while a client writes",
+    ),
+    "helm-cluster": helm("/cluster.release.test.ts", "rolling restarts, a drain and a lost quorum"),
     upgrades: {
       about: "the programs and data of each released commit must give the same with today's code",
       tests: ["test/real-time/upgrades"],

@@ -16,7 +16,7 @@ const cache = join(root, ".cache", "containers");
 /** The images and their layers, which later builds use again. */
 export const imageStore = join(cache, "images");
 
-const DEBIAN = "docker.io/library/debian:bookworm-slim";
+export const DEBIAN = "docker.io/library/debian:bookworm-slim";
 const NODE = "docker.io/library/node:24-bookworm-slim";
 
 /** The standard output of a program that must succeed. */
@@ -41,7 +41,7 @@ export function writePolicy(home: string): void {
 }
 
 /** One buildah runs at a time, and its mounts end with its own mount namespace. */
-function buildah(...args: string[]): Promise<string> {
+export function buildah(...args: string[]): Promise<string> {
   const store = ["--root", imageStore, "--runroot", join(cache, "run"), "--storage-driver=overlay"];
   const helpers = `CONTAINERS_HELPER_BINARY_DIR=${helperFolder}`;
   return outputOf([
@@ -84,6 +84,20 @@ async function makeNode(name: string): Promise<void> {
   await buildah("commit", "--rm", container, name);
 }
 
+/** Builds the Dockerfile of the project in `folder`. {@link buildImage} makes its base images. */
+export function build(folder: string, ...options: string[]): Promise<string> {
+  return buildah(
+    "build",
+    "--layers",
+    "--pull=never",
+    "--isolation=chroot",
+    ...ULIMITS.map((limit) => `--ulimit=${limit}`),
+    `--file=${join(folder, "docker", "Dockerfile")}`,
+    ...options,
+    folder,
+  );
+}
+
 /** Leaves {@link IMAGE} in {@link imageStore}. */
 export async function buildImage(): Promise<void> {
   assert.equal(process.getuid?.(), 0, "the tests with containers need Linux, and the user root");
@@ -93,18 +107,10 @@ export async function buildImage(): Promise<void> {
   const node = `localhost/node:${process.versions.node}`;
   if (!images.includes(node)) await makeNode(node);
   await buildah("tag", node, NODE);
-  const build = [
-    "build",
-    "--layers",
-    "--pull=never",
-    "--isolation=chroot",
-    ...ULIMITS.map((limit) => `--ulimit=${limit}`),
-    "--file=docker/Dockerfile",
-  ];
   // With a name, the first stage stays in the cache when the layers of earlier builds are removed.
-  await buildah(...build, "--target=build", "--tag=localhost/moldau-build", ".");
+  await build(root, "--target=build", "--tag=localhost/moldau-build");
   // Testcontainers for Node and Python read the tag as a version of Confluent Platform.
-  await buildah(...build, `--tag=${IMAGE}`, "--tag=docker.io/library/moldau:8.0.0", ".");
+  await build(root, `--tag=${IMAGE}`, "--tag=docker.io/library/moldau:8.0.0");
   // --force also removes the container that a failed build has left.
   await buildah("rmi", "--prune", "--force");
 }

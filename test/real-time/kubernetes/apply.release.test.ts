@@ -4,19 +4,19 @@ import * as fs from "node:fs";
 import { parse } from "yaml";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { CHART } from "./control-plane.fixture.ts";
-import { host, plane, recipe, shell, step, useCluster } from "./running-cluster.fixture.ts";
+import {
+  admin,
+  host,
+  inSyncCounts,
+  plane,
+  pods,
+  recipe,
+  shell,
+  step,
+  useCluster,
+} from "./running-cluster.fixture.ts";
 
 useCluster();
-
-const admin = (command: string): Promise<string> =>
-  shell(`kubectl exec kafka-0 -- /etc/moldau/admin ${command}`);
-
-async function inSyncCounts(name: string): Promise<number[]> {
-  const topic: { partitions: { isr: number[] }[] } = JSON.parse(
-    await admin(`topic describe ${name}`),
-  );
-  return topic.partitions.map(({ isr }) => isr.length);
-}
 
 step("a new cluster becomes ready with its topic, its schema and its ACLs", async () => {
   fs.writeFileSync(host.at("kafka.yaml"), markedBlock("helm-apply"));
@@ -25,11 +25,11 @@ step("a new cluster becomes ready with its topic, its schema and its ACLs", asyn
   assert.deepEqual(await inSyncCounts("orders"), [3, 3, 3, 3, 3, 3]);
   assert.deepEqual(await inSyncCounts("_schemas"), [3]);
   await recipe("credentials");
-  await shell(`podman exec -i kafka-2 moldau produce orders first -b kafka:9092 \
+  await shell(`kubectl exec -i kafka-2 -- moldau produce orders first -b kafka:9092 \
     --tls --ca /mnt/tls/ca.crt --user shop --password-file - < password`);
   const password = await plane.secret("kafka-passwords", "admin");
   const node = "kafka-0.kafka-nodes.streaming.svc.cluster.local";
-  const check = `podman exec -e 'MOLDAU_PASSWORD=${password}' kafka-2 moldau apply /mnt/apply/apply.yaml --check \
+  const check = `kubectl exec kafka-2 -- env 'MOLDAU_PASSWORD=${password}' moldau apply /mnt/apply/apply.yaml --check \
     -b ${node}:9092 --registry https://${node}:8081 --user admin --tls --ca /mnt/tls/ca.crt`;
   await assert.doesNotReject(shell(check));
 });
@@ -48,6 +48,6 @@ step(
     );
     assert.deepEqual(await inSyncCounts("added"), [3]);
     assert.equal(await admin("acl list"), "");
-    assert.match(host.logOf("kafka-0"), /is not created again/);
+    assert.match(pods.logOf("kafka-0"), /is not created again/);
   },
 );

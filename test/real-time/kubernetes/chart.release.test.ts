@@ -5,14 +5,14 @@ import * as fs from "node:fs";
 import { after, before, test } from "node:test";
 import { parseProperties } from "../../../src/config/properties.ts";
 import { moldauVersion } from "../../../src/core/version.ts";
-import { ContainerHost } from "../docker/container-host.fixture.ts";
+import { IsolatedHost } from "./isolated-host.fixture.ts";
 import { CHART, ControlPlane } from "./control-plane.fixture.ts";
 
-let host: ContainerHost;
+let host: IsolatedHost;
 let plane: ControlPlane;
 
 before(async () => {
-  host = await ContainerHost.open();
+  host = await IsolatedHost.open();
   plane = new ControlPlane(host);
   await plane.start();
   await helm("install kafka");

@@ -1,24 +1,44 @@
-/** etcd, the API server, the controller manager and kube-proxy of Kubernetes, on a {@link ContainerHost}. */
+/** The programs of Kubernetes that a cluster has only once, on an {@link IsolatedHost}. */
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { type IncomingMessage, request } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { root } from "../../../scripts/lib.ts";
-import { type ContainerHost, until } from "../docker/container-host.fixture.ts";
+import { until } from "../docker/container-host.fixture.ts";
+import type { IsolatedHost } from "./isolated-host.fixture.ts";
 import type { Resources } from "./objects.fixture.ts";
 
 export const CHART = "deploy/helm/moldau";
 export const NAMESPACE = "streaming";
-/** The one machine of the cluster. Its address exists only in the host's network namespace. */
-export const MACHINE = { name: "machine", address: "10.200.0.1" };
+/** These addresses exist only in the host's network namespace. All machines share `address`. */
+export const NETWORK = {
+  bridge: "pods",
+  address: "10.200.0.1",
+  pods: "10.200.0.0/24",
+  services: "10.96.0.0/24",
+};
+
+/** As in many clusters, CoreDNS keeps an old address or a missing name for this long. */
+export const DNS_CACHE_SECONDS = 30;
+/** CoreDNS has no upstream server. */
+const COREFILE = `cluster.local {
+  bind ${NETWORK.address}
+  errors
+  kubernetes {
+    kubeconfig .kube/config test
+    ttl ${DNS_CACHE_SECONDS}
+  }
+  cache ${DNS_CACHE_SECONDS}
+}
+`;
 
 const words = (line: string): string[] => line.trim().split(/\s+/);
 
 export class ControlPlane {
-  readonly host: ContainerHost;
+  readonly host: IsolatedHost;
 
-  constructor(host: ContainerHost) {
+  constructor(host: IsolatedHost) {
     this.host = host;
   }
 
@@ -34,7 +54,8 @@ export class ControlPlane {
         --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --endpoint-reconciler-type none
         --service-account-key-file accounts.pem --service-account-signing-key-file accounts.pem
         --service-account-issuer test --disable-admission-plugins ServiceAccount
-        --service-cluster-ip-range 10.96.0.0/24 --feature-gates PodTopologyLabelsAdmission=true`),
+        --kubelet-preferred-address-types InternalIP
+        --service-cluster-ip-range ${NETWORK.services} --feature-gates PodTopologyLabelsAdmission=true`),
     );
     await until("the API server is ready", async () => {
       const { code } = await host.attempt(words("kubectl get --raw /readyz"));
@@ -46,24 +67,25 @@ export class ControlPlane {
     await this.call("POST", "/api/v1/namespaces", { metadata: { name: NAMESPACE, labels } });
   }
 
-  /** Starts the programs that make pods, and that route the addresses of Services to them. */
+  /** Starts the programs that make and schedule pods, and that lead names and Services to them. */
   async startControllers(): Promise<void> {
     const { host } = this;
-    await host.output(words(`ip link add ${MACHINE.name} up type bridge`));
-    await host.output(words(`ip address add ${MACHINE.address}/32 dev ${MACHINE.name}`));
-    await this.call("POST", "/api/v1/nodes", {
-      metadata: { name: MACHINE.name },
-      status: { addresses: [{ type: "InternalIP", address: MACHINE.address }] },
-    });
+    // Without a fixed hardware address, that of the bridge changes when pods come and go.
+    await host.shell(`ip link add ${NETWORK.bridge} address 02:00:00:00:00:01 up type bridge
+      ip address add ${NETWORK.address}/24 dev ${NETWORK.bridge}
+      ip route add ${NETWORK.services} dev ${NETWORK.bridge}`);
+    const options = "--kubeconfig .kube/config --leader-elect=false --secure-port 0";
     host.start(
       "controllers",
-      words(`kube-controller-manager --kubeconfig .kube/config --leader-elect=false --secure-port 0
-        --controllers statefulset,job,endpointslice,disruption,garbagecollector,pvc-protection`),
+      words(`kube-controller-manager ${options} --flex-volume-plugin-dir /run/volume-plugins`),
     );
+    host.start("scheduler", words(`kube-scheduler ${options}`));
+    fs.writeFileSync(host.at("Corefile"), COREFILE);
+    host.start("dns", ["coredns"]);
     // With these zeros kube-proxy leaves the settings of the kernel alone.
     host.start(
       "proxy",
-      words(`kube-proxy --kubeconfig .kube/config --hostname-override ${MACHINE.name} --proxy-mode nftables
+      words(`kube-proxy --kubeconfig .kube/config --hostname-override machine-0 --proxy-mode nftables
         --masquerade-all --oom-score-adj 0 --conntrack-max-per-core 0
         --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0`),
     );
@@ -93,12 +115,11 @@ export class ControlPlane {
 
   /** A request to the API. A relative path is one in the namespace. A missing object gives `undefined`. */
   async call<T>(method: string, path: string, body?: object): Promise<T | undefined> {
-    const group = path === "endpointslices" ? "/apis/discovery.k8s.io/v1" : "/api/v1";
     const options = {
       socketPath: this.host.at("api.sock"),
       agent: false,
       method,
-      path: path.startsWith("/") ? path : `${group}/namespaces/${NAMESPACE}/${path}`,
+      path: path.startsWith("/") ? path : `/api/v1/namespaces/${NAMESPACE}/${path}`,
       headers: { "content-type": `application/${method === "PATCH" ? "merge-patch+" : ""}json` },
     };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {

@@ -3,62 +3,26 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { parse } from "yaml";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
-import { IMAGE } from "../docker/built-image.fixture.ts";
-import { MACHINE } from "./control-plane.fixture.ts";
+import { applicationPod } from "./application.fixture.ts";
 import { writeParentChart } from "./parent-chart.fixture.ts";
-import { host, plane, pods, shell, step, useCluster } from "./running-cluster.fixture.ts";
+import { host, plane, shell, step, useCluster } from "./running-cluster.fixture.ts";
 
-useCluster();
+/** Without racks, a third of the partitions with two replicas would be only in the zone that has two nodes. */
+const ZONES = ["east", "west"];
 
-/** Without racks, a third of the partitions with two replicas would be only in the east. */
-const ZONES = ["east", "east", "west"];
+useCluster({ zones: ZONES });
 
 const PRODUCE_THEN_SERVE = `until moldau produce orders first -b shop-moldau:9092 --tls --ca /tls/ca.crt \
   --user shop --password-file /passwords/shop; do sleep 10; done
   exec node -e 'http.createServer((_, response) => response.end()).listen(8000)'`;
 
 /** Becomes ready only after it has used its login, its topic and its ACL. */
-const APPLICATION = {
-  apiVersion: "v1",
-  kind: "Pod",
-  metadata: { name: "shop" },
-  spec: {
-    securityContext: {
-      runAsNonRoot: true,
-      fsGroup: 1000,
-      seccompProfile: { type: "RuntimeDefault" },
-    },
-    containers: [
-      {
-        name: "shop",
-        image: IMAGE,
-        command: ["bash", "-c", PRODUCE_THEN_SERVE],
-        ports: [{ name: "http", containerPort: 8000 }],
-        readinessProbe: { httpGet: { path: "/", port: "http" } },
-        securityContext: {
-          readOnlyRootFilesystem: true,
-          allowPrivilegeEscalation: false,
-          capabilities: { drop: ["ALL"] },
-        },
-        volumeMounts: ["tls", "passwords"].map((name) => ({ name, mountPath: `/${name}` })),
-      },
-    ],
-    volumes: Object.entries({ tls: "ca.crt", passwords: "shop" }).map(([name, key]) => ({
-      name,
-      secret: { secretName: `shop-moldau-${name}`, items: [{ key, path: key }] },
-    })),
-  },
-};
+const APPLICATION = applicationPod("shop-moldau", ["bash", "-c", PRODUCE_THEN_SERVE]);
 
 const admin = (command: string): Promise<string> =>
   shell(`kubectl exec shop-moldau-0 -- /etc/moldau/admin ${command}`);
 
 step("an application that needs its login to become ready is installed with --wait", async () => {
-  for (const [id, zone] of ZONES.entries()) {
-    const metadata = { name: `machine-${id}`, labels: { "topology.kubernetes.io/zone": zone } };
-    await plane.call("POST", "/api/v1/nodes", { metadata });
-    pods.machines.set(`shop-moldau-${id}`, metadata.name);
-  }
   writeParentChart(host, [APPLICATION]);
   fs.writeFileSync(host.at("shop.yaml"), markedBlock("helm-dependency"));
   fs.writeFileSync(
@@ -71,13 +35,15 @@ step("an application that needs its login to become ready is installed with --wa
 });
 
 step("each partition has a replica in each zone", async () => {
-  assert.equal(await admin("broker list --template '%{rack}'"), ZONES.join("\n"));
+  const nodes = await Promise.all([0, 1, 2].map((id) => plane.get("pods", `shop-moldau-${id}`)));
+  const zones = nodes.map(({ spec }) => ZONES.find((_, id) => spec.nodeName === `machine-${id}`));
+  assert.equal(await admin("broker list --template '%{rack}'"), zones.join("\n"));
   await admin("topic create spread --partitions 6 --replicas 2");
   const topic: { partitions: { replicas: number[] }[] } = JSON.parse(
     await admin("topic describe spread"),
   );
   assert.deepEqual(
-    topic.partitions.map(({ replicas }) => new Set(replicas.map((id) => ZONES[id])).size),
+    topic.partitions.map(({ replicas }) => new Set(replicas.map((id) => zones[id])).size),
     [2, 2, 2, 2, 2, 2],
   );
 });
@@ -85,8 +51,8 @@ step("each partition has a replica in each zone", async () => {
 step("a node takes its rack from zones.names, and refuses an unknown or wrong zone", async () => {
   // The trace of the script shows the rack without starting a second node in the pod.
   const trace = (label: string, names: string): Promise<string> =>
-    shell(`podman exec -e ZONES_POD_LABEL=${label} -e 'ZONES_NAMES=${names}' -e TLS=false \
-      shop-moldau-1 bash -x /etc/moldau/node start --help 2>&1`);
+    shell(`kubectl exec shop-moldau-1 -- env ZONES_POD_LABEL=${label} 'ZONES_NAMES=${names}' TLS=false \
+      bash -x /etc/moldau/node start --help 2>&1`);
   await assert.rejects(trace("", ""), /its rack is unknown/);
   await assert.rejects(trace("c", "a b c"), /runs in the zone c, but zones.names says b/);
   assert.match(await trace("", "a b c"), /KAFKA_BROKER_RACK=b\n/);
@@ -95,7 +61,6 @@ step("a node takes its rack from zones.names, and refuses an unknown or wrong zo
 step("a user logs in through the console's Service, with the headers of an Ingress", async () => {
   const { clusterIP } = (await plane.get("services", "shop-moldau-console")).spec;
   fs.writeFileSync(host.at("ca.crt"), await plane.secret("shop-moldau-tls", "ca.crt"));
-  await shell(`ip route add ${clusterIP} dev ${MACHINE.name}`);
   const request = (path: string, options = ""): Promise<string> =>
     shell(`curl -sS --fail-with-body --cacert ca.crt --resolve shop-moldau:8080:${clusterIP} \
       -H 'Host: kafka.example.com' -H 'Origin: https://kafka.example.com' -H 'X-Forwarded-Proto: https' \

@@ -3,15 +3,15 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { parse, parseAllDocuments } from "yaml";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
-import { ContainerHost } from "../docker/container-host.fixture.ts";
+import { IsolatedHost } from "./isolated-host.fixture.ts";
 import { CHART, ControlPlane } from "./control-plane.fixture.ts";
 import { writeParentChart } from "./parent-chart.fixture.ts";
 
-let host: ContainerHost;
+let host: IsolatedHost;
 let plane: ControlPlane;
 
 before(async () => {
-  host = await ContainerHost.open();
+  host = await IsolatedHost.open();
   plane = new ControlPlane(host);
   await plane.start();
   writeParentChart(host);
@@ -121,6 +121,18 @@ for (const [values, expected] of [
   test(`the values ${JSON.stringify(values)} choose the storage class`, async () => {
     const { spec } = parse(await helm("template new -s templates/statefulset.yaml", values));
     assert.equal(spec.volumeClaimTemplates[0].spec.storageClassName, expected);
+  });
+}
+
+for (const [values, expected] of [
+  [{}, 30],
+  [{ dnsCacheSeconds: null }, 30],
+  [{ dnsCacheSeconds: 0 }, 0],
+  [{ replicas: 1 }, undefined],
+] as const) {
+  test(`the values ${JSON.stringify(values)} choose how long readiness waits for DNS`, async () => {
+    const { spec } = parse(await helm("template new -s templates/statefulset.yaml", values));
+    assert.equal(spec.template.spec.containers[0].readinessProbe.initialDelaySeconds, expected);
   });
 }
 

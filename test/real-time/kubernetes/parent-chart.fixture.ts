@@ -1,9 +1,9 @@
 import * as fs from "node:fs";
-import type { ContainerHost } from "../docker/container-host.fixture.ts";
+import type { IsolatedHost } from "./isolated-host.fixture.ts";
 import { CHART } from "./control-plane.fixture.ts";
 
 /** Writes a chart into the folder `parent` that has these objects, and Moldau as a dependency. */
-export function writeParentChart(host: ContainerHost, objects: readonly object[] = []): void {
+export function writeParentChart(host: IsolatedHost, objects: readonly object[] = []): void {
   const dependencies = [{ name: "moldau", version: "*", condition: "moldau.enabled" }];
   const chart = { apiVersion: "v2", name: "parent", version: "1.0.0", dependencies };
   fs.cpSync(host.at(CHART), host.at("parent/charts/moldau"), { recursive: true });
