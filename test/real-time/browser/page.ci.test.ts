@@ -394,12 +394,14 @@ test("producing at a rate shows its progress and can be stopped", async () => {
 
 test("each way of closing a dialog stops its running action", async () => {
   await cluster.kafka.admin.createTopic({ name: "endless", partitions: 1 });
-  await load("#/topics/endless/messages");
+  await load("#/topics");
+  await page.evaluate('location.hash = "#/topics/endless/messages"');
   const dialog = page.getByRole("dialog");
   for (const close of [
     () => page.keyboard.press("Escape"),
     () => dialog.getByRole("button", { name: "Close", exact: true }).first().click(),
     () => page.mouse.click(1, 1),
+    () => page.goBack(),
   ]) {
     await page.getByRole("button", { name: "Produce", exact: true }).click();
     await dialog.getByLabel("Number of records").fill("100000");

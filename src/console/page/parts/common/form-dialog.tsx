@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { AsCode } from "../code/code.tsx";
 import type { Snippets } from "../code/snippets.ts";
 import { Button } from "./button.tsx";
@@ -53,12 +53,8 @@ export function FormDialog(props: FormDialogProps): JSX.Element {
     event.preventDefault();
     if (submit !== undefined) void start(submit);
   };
-  const close = (): void => {
-    stop();
-    props.onClose();
-  };
   return (
-    <Dialog title={title} onClose={close} wide={wide}>
+    <Dialog title={title} onClose={props.onClose} wide={wide}>
       <form class="page" onSubmit={onSubmit} onInput={props.onInput}>
         {props.children}
         {plan && <PlanNotice plan={plan} />}
@@ -98,5 +94,7 @@ function useAction(): {
     running.current = undefined;
     setBusy(false);
   };
-  return { isBusy, start, stop: () => running.current?.abort() };
+  const stop = (): void => running.current?.abort();
+  useEffect(() => stop, []);
+  return { isBusy, start, stop };
 }
