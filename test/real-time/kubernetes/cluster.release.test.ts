@@ -128,6 +128,7 @@ step(
     };
     await whileProducing(() => Promise.all([recipe("restart"), whileBehind()]));
     assert.deepEqual(pods.orderlyStops(), ["kafka-2", "kafka-1", "kafka-0"]);
+    assert.equal(pods.fewestInSync("orders"), 2);
     assert.deepEqual(await inSyncCounts("orders"), [3, 3, 3]);
   },
 );

@@ -92,6 +92,7 @@ whileWriting(
     await recipe("upgrade");
     assert.deepEqual(await ofNodes("spec.containers[0].image"), [IMAGE, IMAGE, IMAGE]);
     assert.deepEqual(pods.orderlyStops(), ["kafka-2", "kafka-1", "kafka-0"]);
+    assert.equal(pods.fewestInSync("orders"), 2);
     const startsMs = (await ofNodes("status.startTime")).map(Date.parse);
     for (const id of [0, 1])
       assert.ok(startsMs[id]! - startsMs[id + 1]! >= DNS_CACHE_SECONDS * 1000);

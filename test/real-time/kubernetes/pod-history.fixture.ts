@@ -27,6 +27,13 @@ export class PodHistory {
     return files.map((file) => fs.readFileSync(file, "utf8")).join("");
   }
 
+  /** The smallest number of in-sync replicas that a controller has logged for a partition of the topic. */
+  fewestInSync(topic: string): number {
+    const change = new RegExp(`${topic}-\\d+ .*has the in-sync replicas (\\[.*?\\])`, "g");
+    const changes = [...this.logOf("").matchAll(change)];
+    return Math.min(...changes.map(([, ids]) => (JSON.parse(ids!) as number[]).length));
+  }
+
   #nodeStates(): Pod[] {
     const lines = fs.readFileSync(this.#host.at("pod-states.log"), "utf8").split("\n").slice(0, -1);
     return lines
