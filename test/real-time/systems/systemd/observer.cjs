@@ -1,6 +1,6 @@
 // Records the threads and WebAssembly modules that a node starts, because it continues silently without some of them.
 const { appendFileSync } = require("node:fs");
-const { basename } = require("node:path");
+const path = require("node:path");
 const threads = require("node:worker_threads");
 
 const record = (line) => appendFileSync("/run/moldau/observed", `${line}\n`);
@@ -8,7 +8,7 @@ const record = (line) => appendFileSync("/run/moldau/observed", `${line}\n`);
 threads.Worker = class extends threads.Worker {
   constructor(entry, options) {
     super(entry, options);
-    this.on("online", () => record(basename(String(entry))));
+    this.on("online", () => record(path.basename(String(entry))));
     this.on(require("node:events").errorMonitor, (error) => record(`failed: ${error}`));
   }
 };
