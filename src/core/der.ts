@@ -14,6 +14,11 @@ export class Der {
   readonly #block: BaseBlock;
 
   private constructor(block: BaseBlock) {
+    const { idBlock, lenBlock, valueBeforeDecodeView: bytes } = block;
+    // The library lets an item continue beyond the end of its list.
+    const statedBytes = idBlock.blockLength + lenBlock.blockLength + lenBlock.length;
+    if (!lenBlock.isIndefiniteForm && bytes.length > statedBytes)
+      throw new Error("invalid ASN.1: an item is longer than its list");
     this.#block = block;
   }
 

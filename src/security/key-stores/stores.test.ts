@@ -72,3 +72,19 @@ test("a truststore without entries is refused", async () => {
   const trustStore = { setting: "ssl.truststore.location", bytes };
   await assert.rejects(openStores({ trustStore }, pacer), /it has no trusted certificate/);
 });
+
+test("an item that is longer than its list is refused at every depth", () => {
+  for (const [valid, damaged, depth] of [
+    ["3004 0402abcd", "3002 0402abcd", 0],
+    ["3006 3104 0402abcd", "3006 3102 0402abcd", 1],
+    ["3080 3006 3004 0402abcd 0000", "3080 3006 3003 0402abcd 0000", 2],
+  ] as const) {
+    const read = (hex: string): Der => {
+      let list = Der.parse(Buffer.from(hex.replaceAll(" ", ""), "hex"));
+      for (let level = 0; level < depth; level++) list = list.at(0);
+      return list;
+    };
+    assert.equal(read(valid).at(0).content.toString("hex"), "abcd");
+    assert.throws(() => read(damaged), /longer than its list/);
+  }
+});
