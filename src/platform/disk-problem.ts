@@ -15,7 +15,8 @@ export interface DiskProblem {
 
 const FREE_SPACE = "Free space on the disk, or lower retention.ms or retention.bytes of topics.";
 const CHECK_DEVICE = "Check the device and its file system, then start the process again.";
-const CHECK_PERMISSIONS = "Let the process read and write its directories, then start it again.";
+const CHECK_PERMISSIONS =
+  "Let the process read and write its directories, then start it again. If a command has run as root, give its files back with chown -R.";
 
 const problems: Readonly<Record<DiskErrorKind, DiskProblem>> = {
   full: { reason: "the disk is full", remedy: FREE_SPACE, isTemporary: true },

@@ -17,7 +17,8 @@ export class MetadataLogError extends MoldauError {
     super(message, {
       code: "METADATA_LOG_FAILED",
       cause,
-      remedy: "Check the disk of metadata.log.dir (or the first of log.dirs), then start again.",
+      remedy:
+        "Check the disk of metadata.log.dir (or the first of log.dirs) and the owners of its files, then start again.",
     });
   }
 }

@@ -2,7 +2,7 @@ import { metadataLogDirOf } from "../../config/config-checks.ts";
 import type { LoadedConfig } from "../../config/load-broker-config.ts";
 import { readProtection } from "../../controller/protection-file.ts";
 import { decideProtection } from "../../metadata/protection-decision.ts";
-import type { Protection } from "../../metadata/protection.ts";
+import { isProtected, type Protection } from "../../metadata/protection.ts";
 import { configuredProtection } from "../../server/security/protection-guard.ts";
 import { readNodeConfiguration } from "../start/node-configuration.ts";
 import { Problem } from "../terminal/problem.ts";
@@ -32,6 +32,20 @@ export function checkFolderProtection(
   throw new Problem("MLD1026", message, {
     remedy:
       "leave out your own listeners, process.roles and security settings, or move them into that file; to open the data on purpose, add --unprotected (MOLDAU_UNPROTECTED=true)",
+  });
+}
+
+/** Refuses settings without any protection if a folder that cannot be read may have the secure ones. */
+export function checkUnreadableFolders(
+  folders: readonly SecureFolder[],
+  { config }: LoadedConfig,
+): void {
+  const folder = folders.find(({ isUnreadable }) => isUnreadable);
+  if (folder === undefined || isProtected(configuredProtection(config))) return;
+  const message = `${folder.path} cannot be read, and without its settings the node would have no TLS and no logins`;
+  throw new Problem("MLD1026", message, {
+    remedy:
+      "give that folder to the node's user with chown -R; to open the data on purpose, add --unprotected (MOLDAU_UNPROTECTED=true)",
   });
 }
 

@@ -1,10 +1,15 @@
 import { X509Certificate, type KeyObject } from "node:crypto";
 import {
+  closeSync,
   existsSync,
+  fchownSync,
   mkdirSync,
+  openSync,
   readFileSync,
   realpathSync,
   renameSync,
+  rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
@@ -32,7 +37,7 @@ export class SecureFolder {
     const beside = new SecureFolder(`${resolve(dataFolder)}-secure`);
     if (beside.exists || !existsSync(dataFolder)) return beside;
     const besideTarget = new SecureFolder(`${realpathSync(dataFolder)}-secure`);
-    return besideTarget.exists ? besideTarget : beside;
+    return besideTarget.exists || besideTarget.isUnreadable ? besideTarget : beside;
   }
 
   /** The folder of these settings, if `moldau secure` made it. */
@@ -79,6 +84,17 @@ export class SecureFolder {
 
   get exists(): boolean {
     return existsSync(this.settings);
+  }
+
+  /** The folder is there, but this process cannot find out whether it has settings. */
+  get isUnreadable(): boolean {
+    if (!existsSync(this.path) || !statSync(this.path).isDirectory()) return false;
+    try {
+      statSync(this.settings, { throwIfNoEntry: false });
+      return false;
+    } catch {
+      return true;
+    }
   }
 
   /** The properties of a user's client. */
@@ -158,7 +174,26 @@ export class SecureFolder {
   /** Replaces a file at once: a node may be reading it. */
   write(name: string, text: string, mode = PRIVATE_FILE): void {
     const path = join(this.path, name);
-    writeFileSync(`${path}.new`, text, { mode });
+    // The file must be new, so that root does not give away the target of a link.
+    rmSync(`${path}.new`, { force: true });
+    const file = openSync(`${path}.new`, "wx", mode);
+    try {
+      writeFileSync(file, text);
+      this.#giveToOwner(file);
+    } finally {
+      closeSync(file);
+    }
     renameSync(`${path}.new`, path);
+  }
+
+  /** After `sudo moldau secure`, a node that runs as the folder's owner must still read the file. */
+  #giveToOwner(file: number): void {
+    const { uid, gid } = statSync(this.path);
+    if (process.getuid?.() !== 0 || uid === 0) return;
+    try {
+      fchownSync(file, uid, gid);
+    } catch {
+      // Some containers and network file systems do not let root change owners.
+    }
   }
 }

@@ -94,6 +94,25 @@ test("settings that replace the secure ones are refused even before the first st
   await assert.rejects(keystoreOf("--secure-folder @/data"), /has no server\.properties/);
 });
 
+test("beside a secure folder that cannot be read, only a start with its own protection is allowed", async () => {
+  // Unlike missing permissions, a loop of links stops root too.
+  const hidden = SecureFolder.of(`${root}/hidden`);
+  hidden.create();
+  fs.symlinkSync(hidden.settings, hidden.settings, "junction");
+  fs.mkdirSync(`${root}/hidden`);
+  fs.symlinkSync(`${root}/hidden`, `${root}/hidden-link`, "junction");
+  for (const line of [
+    "--data @/hidden",
+    "--data @/hidden-link",
+    "@/listeners --set log.dirs=@/hidden",
+  ]) {
+    await assert.rejects(load(line), { code: "MLD1026", message: /hidden-secure cannot be read/ });
+    assert.equal(await keystoreOf(`${line} --unprotected`), undefined);
+  }
+  const own = "KAFKA_LISTENERS=SSL://:9092 --set ssl.keystore.location=@/data-secure/node.pem";
+  assert.equal(await keystoreOf(`${own} --data @/hidden`), "data-secure/node.pem");
+});
+
 test("a part of the protection is refused until the data has recorded it on purpose", async () => {
   for (const [settings, message] of [
     [

@@ -10,7 +10,7 @@ import {
 } from "../start/node-configuration.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
-import { checkFolderProtection } from "./folder-protection.ts";
+import { checkFolderProtection, checkUnreadableFolders } from "./folder-protection.ts";
 import { SecureFolder } from "./secure-folder.ts";
 import type { StartOptions } from "../start/start-options.ts";
 
@@ -62,12 +62,15 @@ export function readSecuredConfiguration(
   const given = givenSettings(terminal, content);
   const isWholeNode = given.has("listeners") || given.has("process.roles");
   const usual = file === undefined && !isWholeNode ? [options.data ?? DATA_FOLDER] : [];
-  const beside = [...usual, dataFolderIn(given, options)]
-    .map((data) => SecureFolder.of(data))
-    .find(({ exists }) => exists);
+  const candidates = [...usual, dataFolderIn(given, options)].map((data) => SecureFolder.of(data));
+  const beside = candidates.find(({ exists }) => exists);
   const result = over(named ?? (isWholeNode ? undefined : beside));
   const folder = named ?? beside;
-  if (folder === undefined || override !== undefined) return result;
+  if (override !== undefined) return result;
+  if (folder === undefined) {
+    checkUnreadableFolders(candidates, result.configuration.loaded);
+    return result;
+  }
   const loaded = checkFolderProtection(terminal, folder, result.configuration.loaded);
   return { ...result, configuration: { ...result.configuration, loaded } };
 }

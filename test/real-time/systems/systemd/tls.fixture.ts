@@ -2,7 +2,14 @@
 import assert from "node:assert/strict";
 import { markedBlock } from "../../../../scripts/docs/marked-blocks.ts";
 import { type Container, until } from "./container.fixture.ts";
-import { property, reset, restart, serveNames, untilReady } from "./service.fixture.ts";
+import {
+  property,
+  reset,
+  restart,
+  serveNames,
+  untilLogged,
+  untilReady,
+} from "./service.fixture.ts";
 
 export const HOST = "kafka.example.com";
 
@@ -47,6 +54,20 @@ export async function secureOneNode(container: Container): Promise<void> {
   await assertRenews(container, `${HOST}:9092`, () =>
     container.shell(/^runuser.*/m.exec(recipe)![0]),
   );
+  await assertSecured(container, "/var/lib/moldau/data-secure");
+}
+
+export async function secureAsRoot(container: Container): Promise<void> {
+  await using _dns = await serveNames(container, { [HOST]: "127.0.1.1" });
+  await reset(container, markedBlock("systemd-settings"));
+  await container.shell(markedBlock("systemd-secure").replace("runuser -u moldau -- ", ""));
+  await untilLogged(container, /data-secure cannot be read/);
+  await container.shell(`
+    systemctl stop moldau
+    ${markedBlock("systemd-owner")}
+    moldau secure shop --data /var/lib/moldau/data`);
+  assert.equal(await container.shell("find /var/lib/moldau ! -user moldau"), "");
+  await restart(container);
   await assertSecured(container, "/var/lib/moldau/data-secure");
 }
 
