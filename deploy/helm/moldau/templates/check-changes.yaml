@@ -13,7 +13,7 @@
 {{- with (lookup "apps/v1" "StatefulSet" .Release.Namespace $name).metadata }}
 {{- $persistence := dig "annotations" "moldau/persistence" "" . }}
 {{- if and $persistence (ne $persistence (toJson $.Values.persistence)) }}
-{{- fail (printf "persistence cannot change from %s. To get more space, enlarge each PersistentVolumeClaim" $persistence) }}
+{{- fail (printf "persistence cannot change from %s. To get more space, enlarge each PersistentVolumeClaim. If the claims are still Pending, uninstall the release, delete them, and install it again" $persistence) }}
 {{- end }}
 {{- if and (eq (dig "annotations" "moldau/recovered" "" .) "true") (not $.Values.recovery.recovered) }}
 {{- fail "recovery.recovered cannot change back, because the voters are in the metadata log now" }}

@@ -16,12 +16,25 @@ namespace knows that, and such a Helm gets an answer when it lists the Secrets.
 
 {{- if or .Values.auth.enabled .Values.setupScript }}
 {{- $users := ternary (include "moldau.users" .) "" .Values.auth.enabled }}
-{{- $removed := $installed.users | default "" | splitList " " }}
+{{- $stored := include "moldau.installed" (list . "ConfigMap" "-stored-users") | fromJson }}
+{{- $removed := list $installed.users $stored.users | compact | join " " | splitList " " | uniq }}
 {{- range include "moldau.users" . | splitList " " }}{{ $removed = without $removed . }}{{ end }}
 {{- $job := dict "root" . "script" "set-users" "args" (list $users (join " " $removed) .Values.replicas)
   "hooks" "post-install,post-upgrade,post-rollback" "retries" 4 "seconds" 3600 "passwords" (print "moldau-node " $users) }}
 ---
 {{ include "moldau.hook" $job }}
+---
+# Helm writes this list only after that Job has succeeded. So a removed user is not forgotten if an upgrade fails or skips
+# its hooks. A rollback leaves the list alone, because its Job does not know the users of later revisions.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "moldau.metadata" (list . "-stored-users") | nindent 2 }}
+  annotations:
+    helm.sh/hook: post-install,post-upgrade
+    helm.sh/hook-weight: "1"
+data:
+  users: {{ quote $users }}
 
 {{- /*
 With --wait, Helm runs the hook only when all pods are ready, but the pods of a parent chart may
