@@ -195,6 +195,8 @@ export class Acceptor {
     this.#connections.add(client);
     if (needsLogin) {
       this.#logins.begin(client, () => {
+        // Other nodes keep silent connections open, to notice at once when this process ends.
+        if (client.isSilent) return;
         this.#warn("late login", client, `it has not logged in within ${LOGIN_MS_MAX} ms`);
       });
     }

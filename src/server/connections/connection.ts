@@ -140,6 +140,8 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
   /** When bytes were last received or sent, by the monotonic clock. */
   lastActiveMs: number;
   frameBeganMs: number;
+  /** The client has not sent a byte yet. */
+  isSilent = true;
   readonly remoteAddress: string;
   readonly remotePort: number;
   /** Who the client is. A login changes it. */
@@ -291,6 +293,7 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
   received(length: number): void {
     if (this.#closed) return;
     this.lastActiveMs = this.#host.clock.monotonicMs();
+    this.isSilent = false;
     this.#frames.arrived(length);
     this.#handleFrames(this.lastActiveMs);
     this.#moveIfBusy();

@@ -13,6 +13,7 @@ import {
 import { plainMessage } from "../../security/sasl/plain.ts";
 import { frameOf, type RawClient } from "../raw-client.fixture.ts";
 import { SimulatedNode } from "../simulated-node.fixture.ts";
+import { LOGIN_MS_MAX } from "./pending-logins.ts";
 
 const PASSWORD = "ada's secret";
 
@@ -122,5 +123,21 @@ node.test(
       node.warnings.join(),
       /before the login is above sasl\.server\.max\.receive\.size/,
     );
+  },
+);
+
+node.test(
+  "a connection without a login is closed, with a warning unless it was silent",
+  async () => {
+    await node.pause(2 * LOGIN_MS_MAX);
+    for (const isSilent of [true, false]) {
+      const earlier = node.warnings.length;
+      const client = await node.connect();
+      if (!isSilent) await versions(client);
+      await node.pause(LOGIN_MS_MAX + 1000);
+      await assert.rejects(versions(client));
+      const warnings = node.warnings.slice(earlier).join();
+      assert.equal(warnings.includes("has not logged in"), !isSilent);
+    }
   },
 );
