@@ -30,6 +30,23 @@ step("after a rollback, the next upgrade deletes the users of the later revision
   assert.equal(await admin("user list -o id"), "admin\nformer\nshop");
 });
 
+step("a removal is remembered until it is done, and no longer", async () => {
+  const createUser = (): Promise<string> =>
+    admin("user set brief --new-password-file /mnt/passwords/moldau-node --yes");
+  const without = "--set 'auth.users={shop,former}'";
+  // As if the Job had stored the user, and had then failed.
+  await upgrade("--no-hooks --set 'auth.users={shop,former,brief}'");
+  await createUser();
+  await upgrade(`--no-hooks ${without}`);
+  await upgrade(`--no-hooks ${without}`);
+  await upgrade(without);
+  assert.doesNotMatch(await admin("user list -o id"), /brief/);
+  await createUser();
+  await upgrade(without);
+  assert.match(await admin("user list -o id"), /brief/);
+  await admin("user delete brief --yes");
+});
+
 // This is not a step, because no node may fail in a step.
 test("an upgrade with a wrong setting is undone, and the user that it has removed is deleted", async () => {
   await assert.rejects(

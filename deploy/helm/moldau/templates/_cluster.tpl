@@ -88,3 +88,16 @@ labels:
 {{- define "moldau.passwordsSecret" -}}
 {{ .Values.auth.existingSecret | default (print (include "moldau.name" .) "-passwords") }}
 {{- end }}
+
+{{/* The users that earlier revisions may have stored and that the values no longer have, separated by spaces. */}}
+{{- define "moldau.removedUsers" -}}
+{{- $installed := include "moldau.installed" (list . "ConfigMap" "-config") | fromJson }}
+{{- $stored := include "moldau.installed" (list . "ConfigMap" "-stored-users") | fromJson }}
+{{- $lists := list $installed.users $stored.users }}
+{{- if ne (get $installed "removed-in-revision") (get $stored "revision") }}
+{{- $lists = append $lists (get $installed "removed-users") }}
+{{- end }}
+{{- $removed := compact $lists | join " " | splitList " " | uniq }}
+{{- range include "moldau.users" . | splitList " " }}{{ $removed = without $removed . }}{{ end }}
+{{- join " " $removed }}
+{{- end }}

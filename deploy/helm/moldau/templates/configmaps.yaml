@@ -18,6 +18,10 @@ data:
   server.properties: {{ include "moldau.properties" . | toJson }}
   # The next upgrade finds the removed users by this list.
   users: {{ include "moldau.users" . | quote }}
+  {{- with include "moldau.removedUsers" . }}
+  removed-users: {{ quote . }}
+  removed-in-revision: {{ quote $.Release.Revision }}
+  {{- end }}
   replicas: {{ .Values.replicas | toJson | quote }}
   uses-global-registry: {{ include "moldau.usesGlobalRegistry" . | quote }}
   {{- with .Values.setupScript }}

@@ -16,10 +16,7 @@ namespace knows that, and such a Helm gets an answer when it lists the Secrets.
 
 {{- if or .Values.auth.enabled .Values.setupScript }}
 {{- $users := ternary (include "moldau.users" .) "" .Values.auth.enabled }}
-{{- $stored := include "moldau.installed" (list . "ConfigMap" "-stored-users") | fromJson }}
-{{- $removed := list $installed.users $stored.users | compact | join " " | splitList " " | uniq }}
-{{- range include "moldau.users" . | splitList " " }}{{ $removed = without $removed . }}{{ end }}
-{{- $job := dict "root" . "script" "set-users" "args" (list $users (join " " $removed) .Values.replicas)
+{{- $job := dict "root" . "script" "set-users" "args" (list $users (include "moldau.removedUsers" .) .Values.replicas)
   "hooks" "post-install,post-upgrade,post-rollback" "retries" 4 "seconds" 3600 "passwords" (print "moldau-node " $users) }}
 ---
 {{ include "moldau.hook" $job }}
@@ -35,6 +32,7 @@ metadata:
     helm.sh/hook-weight: "1"
 data:
   users: {{ quote $users }}
+  revision: {{ quote .Release.Revision }}
 
 {{- /*
 With --wait, Helm runs the hook only when all pods are ready, but the pods of a parent chart may
