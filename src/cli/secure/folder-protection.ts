@@ -1,13 +1,22 @@
+import { existsSync } from "node:fs";
 import { metadataLogDirOf } from "../../config/config-checks.ts";
 import type { LoadedConfig } from "../../config/load-broker-config.ts";
 import { readProtection } from "../../controller/protection-file.ts";
 import { decideProtection } from "../../metadata/protection-decision.ts";
 import { isProtected, type Protection } from "../../metadata/protection.ts";
 import { configuredProtection } from "../../server/security/protection-guard.ts";
-import { readNodeConfiguration } from "../start/node-configuration.ts";
+import { DATA_FOLDER, readNodeConfiguration } from "../start/node-configuration.ts";
 import { Problem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { SecureFolder } from "./secure-folder.ts";
+
+const LISTENERS = [{ name: "", tls: true, authentication: true }];
+/** The protection of a secure folder that has not been edited. */
+const FULL_PROTECTION: Protection = {
+  authorizer: true,
+  brokerListeners: LISTENERS,
+  controllerListeners: LISTENERS,
+};
 
 /**
  * Refuses settings with less protection than those of a secure folder, because the node cannot know
@@ -25,28 +34,47 @@ export function checkFolderProtection(
   if (lost === undefined) return loaded;
   const message = `the data is secured by ${SecureFolder.shown(folder.settings)}, but the settings of this start lack ${lost}`;
   const recorded = readProtection(terminal.platform.disk, metadataLogDirOf(loaded.config));
-  if (decideProtection(configured, { secureFolder, recorded }).verdict !== "refuse") {
-    const notice = { kind: "without-effect" as const, message, settings: ["listeners"] };
-    return { ...loaded, notices: [...loaded.notices, notice] };
-  }
+  if (decideProtection(configured, { secureFolder, recorded }).verdict !== "refuse")
+    return withWarning(loaded, message);
   throw new Problem("MLD1026", message, {
     remedy:
       "leave out your own listeners, process.roles and security settings, or move them into that file; to open the data on purpose, add --unprotected (MOLDAU_UNPROTECTED=true)",
   });
 }
 
-/** Refuses settings without any protection if a folder that cannot be read may have the secure ones. */
+/** Refuses settings with less protection than a secure folder that cannot be read may have. */
 export function checkUnreadableFolders(
+  { platform }: Terminal,
   folders: readonly SecureFolder[],
   { config }: LoadedConfig,
 ): void {
   const folder = folders.find(({ isUnreadable }) => isUnreadable);
-  if (folder === undefined || isProtected(configuredProtection(config))) return;
-  const message = `${folder.path} cannot be read, and without its settings the node would have no TLS and no logins`;
+  if (folder === undefined) return;
+  const recorded = readProtection(platform.disk, metadataLogDirOf(config));
+  const evidence = { secureFolder: FULL_PROTECTION, recorded };
+  const { verdict, losses } = decideProtection(configuredProtection(config), evidence);
+  if (verdict !== "refuse") return;
+  const message = `${folder.path} cannot be read, and without its settings this start lacks ${losses[0]}`;
   throw new Problem("MLD1026", message, {
     remedy:
       "give that folder to the node's user with chown -R; to open the data on purpose, add --unprotected (MOLDAU_UNPROTECTED=true)",
   });
+}
+
+/** Adds a warning if `moldau secure` has run in the working directory for data that does not exist. */
+export function warnOfUnusedFolder(loaded: LoadedConfig): LoadedConfig {
+  const folder = SecureFolder.of(DATA_FOLDER);
+  if (!(folder.exists || folder.isUnreadable) || existsSync(DATA_FOLDER)) return loaded;
+  if (isProtected(configuredProtection(loaded.config))) return loaded;
+  return withWarning(
+    loaded,
+    `this node has no TLS and no logins, because ${folder.path} is for another data folder; to secure the node, give its data folder to moldau secure with --data`,
+  );
+}
+
+function withWarning(loaded: LoadedConfig, message: string): LoadedConfig {
+  const notice = { kind: "without-effect" as const, message, settings: ["listeners"] };
+  return { ...loaded, notices: [...loaded.notices, notice] };
 }
 
 function readFolderProtection(terminal: Terminal, folder: SecureFolder): Protection {
@@ -57,7 +85,6 @@ function readFolderProtection(terminal: Terminal, folder: SecureFolder): Protect
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
     // An edited file may be incomplete without variables or flags, so assume what it had at first.
-    const listeners = [{ name: "", tls: true, authentication: true }];
-    return { authorizer: true, brokerListeners: listeners, controllerListeners: listeners };
+    return FULL_PROTECTION;
   }
 }

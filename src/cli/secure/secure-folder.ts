@@ -88,9 +88,11 @@ export class SecureFolder {
 
   /** The folder is there, but this process cannot find out whether it has settings. */
   get isUnreadable(): boolean {
-    if (!existsSync(this.path) || !statSync(this.path).isDirectory()) return false;
+    // If the parent cannot be read, neither can the data.
+    if (!existsSync(`${dirname(this.path)}/.`)) return false;
     try {
-      statSync(this.settings, { throwIfNoEntry: false });
+      const found = statSync(this.path, { throwIfNoEntry: false });
+      if (found?.isDirectory() === true) statSync(this.settings, { throwIfNoEntry: false });
       return false;
     } catch {
       return true;

@@ -94,14 +94,17 @@ test("settings that replace the secure ones are refused even before the first st
   await assert.rejects(keystoreOf("--secure-folder @/data"), /has no server\.properties/);
 });
 
-test("beside a secure folder that cannot be read, only a start with its own protection is allowed", async () => {
+test("beside a secure folder that cannot be read, only a start with its recorded protection is allowed", async () => {
   // Unlike missing permissions, a loop of links stops root too.
   const hidden = SecureFolder.of(`${root}/hidden`);
   hidden.create();
   fs.symlinkSync(hidden.settings, hidden.settings, "junction");
   fs.mkdirSync(`${root}/hidden`);
   fs.symlinkSync(`${root}/hidden`, `${root}/hidden-link`, "junction");
+  fs.symlinkSync(hidden.settings, `${root}/also-hidden-secure`, "junction");
   for (const line of [
+    "--data @/also-hidden",
+    "--data @/hidden --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "--data @/hidden",
     "--data @/hidden-link",
     "@/listeners --set log.dirs=@/hidden",
@@ -110,6 +113,8 @@ test("beside a secure folder that cannot be read, only a start with its own prot
     assert.equal(await keystoreOf(`${line} --unprotected`), undefined);
   }
   const own = "KAFKA_LISTENERS=SSL://:9092 --set ssl.keystore.location=@/data-secure/node.pem";
+  const { config } = await load(`${own} --data @/hidden --reset-protection`);
+  writeProtection(offlinePlatform.disk, `${root}/hidden`, configuredProtection(config));
   assert.equal(await keystoreOf(`${own} --data @/hidden`), "data-secure/node.pem");
 });
 

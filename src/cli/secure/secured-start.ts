@@ -10,7 +10,11 @@ import {
 } from "../start/node-configuration.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
-import { checkFolderProtection, checkUnreadableFolders } from "./folder-protection.ts";
+import {
+  checkFolderProtection,
+  checkUnreadableFolders,
+  warnOfUnusedFolder,
+} from "./folder-protection.ts";
 import { SecureFolder } from "./secure-folder.ts";
 import type { StartOptions } from "../start/start-options.ts";
 
@@ -67,11 +71,11 @@ export function readSecuredConfiguration(
   const result = over(named ?? (isWholeNode ? undefined : beside));
   const folder = named ?? beside;
   if (override !== undefined) return result;
+  let { loaded } = result.configuration;
   if (folder === undefined) {
-    checkUnreadableFolders(candidates, result.configuration.loaded);
-    return result;
-  }
-  const loaded = checkFolderProtection(terminal, folder, result.configuration.loaded);
+    checkUnreadableFolders(terminal, candidates, loaded);
+    if (!options.development) loaded = warnOfUnusedFolder(loaded);
+  } else loaded = checkFolderProtection(terminal, folder, loaded);
   return { ...result, configuration: { ...result.configuration, loaded } };
 }
 

@@ -27,7 +27,7 @@ import { commandOf } from "../../start/banner.ts";
 import { DATA_FOLDER } from "../../start/node-configuration.ts";
 import { reportDryRun } from "../../terminal/dry-run.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { usageProblem } from "../../terminal/problem.ts";
+import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 
 const RIGHTS = [
@@ -92,6 +92,11 @@ export const secure = command({
     if (options["change-address"] && !hasAddress)
       throw usageProblem("--change-address needs --host or --port");
     const folder = SecureFolder.of(options.data ?? DATA_FOLDER);
+    if (folder.isUnreadable) {
+      const remedy =
+        "run this command as the owner of that folder, or change its owner with chown -R";
+      throw new Problem("MLD1005", `${folder.path} cannot be read`, { remedy });
+    }
     if (options.nodes !== undefined || machinesIn(folder).length > 0) {
       if (options.host.length > 0) {
         throw usageProblem(

@@ -62,6 +62,7 @@ export async function secureAsRoot(container: Container): Promise<void> {
   await reset(container, markedBlock("systemd-settings"));
   await container.shell(markedBlock("systemd-secure").replace("runuser -u moldau -- ", ""));
   await untilLogged(container, /data-secure cannot be read/);
+  await assert.rejects(container.shell(markedBlock("systemd-secure")), /MLD1005/);
   await container.shell(`
     systemctl stop moldau
     ${markedBlock("systemd-owner")}
@@ -69,6 +70,12 @@ export async function secureAsRoot(container: Container): Promise<void> {
   assert.equal(await container.shell("find /var/lib/moldau ! -user moldau"), "");
   await restart(container);
   await assertSecured(container, "/var/lib/moldau/data-secure");
+}
+
+export async function secureOtherFolder(container: Container): Promise<void> {
+  await reset(container, markedBlock("systemd-settings"));
+  await container.shell(markedBlock("systemd-secure").replace(/--data \S+/, ""));
+  await untilLogged(container, /no TLS and no logins, because .*moldau-data-secure/);
 }
 
 export async function useMachineFolder(container: Container): Promise<void> {
