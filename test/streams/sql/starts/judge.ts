@@ -6,6 +6,7 @@ import { valueAt } from "../expressions.ts";
 import { lookup } from "../join-operations.ts";
 import { formatRows, subtractRows } from "../results.ts";
 import type { Step } from "../scenario.ts";
+import { aggregations } from "../table-operations.ts";
 import { LACKS_INPUT, type Verdict } from "../trial.ts";
 import { Expectations, select, type Bounds } from "./bounds.ts";
 import {
@@ -154,12 +155,18 @@ function causesOfLookup(
   const isTableAhead = seen.choice !== "history" && reaching(table, seen.maybeConsumed).length > 0;
   if (isTableAhead)
     return [LATE, NO_OLD_ROW].map((words) => ({ step, words, excusesResults: true }));
-  if (step.operation !== lookup || table.operation !== undefined) return [];
+  if (step.operation !== lookup || lineage(table).some(isTotal)) return [];
   const rows = reaching(table, seen.events).filter((row) => !seen.deleted.includes(row));
   const records = reaching(step, seen.events);
   const isLoadedLater = records.some((record) => rows.every(({ time }) => time > record.time));
   if (!isLoadedLater && reaching(table, seen.deleted).length === 0) return [];
-  return [{ step, words: NO_OLD_ROW, isRequired: countEarly(step, expected) > 0 }];
+  const isRequired = table.operation === undefined && countEarly(step, expected) > 0;
+  return [{ step, words: NO_OLD_ROW, isRequired }];
+}
+
+/** It is normal that a total has no row yet, while `toTable` only copies the rows of a topic. */
+function isTotal({ operation }: Step): boolean {
+  return aggregations.some((one) => one === operation && one.label !== "toTable");
 }
 
 /** The number of lookups that find no row, although their key has a later record. */
