@@ -100,6 +100,37 @@ test("a lookup that is added to an existing table or total counts older records 
   }
 });
 
+test("a lookup that is added while a join by foreign key lags warns of the rows that the join has skipped", async () => {
+  await using scene = await Scene.open(1);
+  for (const name of [drivers.name, "cars"])
+    await scene.kafka.admin.createTopic({ name, partitions: 1 });
+  const producer = scene.kafka.producer();
+  const joinIn = (app: App) =>
+    app.table(rowsIn("cars")).join("n", app.table(drivers), { by: () => "k" });
+  await producer.sendAll(drivers, [at(10), at(30)]);
+  const old = streams("app");
+  joinIn(old);
+  const former = await scene.start("old", old);
+  await scene.until("the drivers are committed", async () =>
+    (await scene.kafka.admin.groupOffsets("app")).some(({ offset }) => offset === 2),
+  );
+  await former.close();
+  await producer.send(rowsIn("cars"), at(10));
+  await producer.sendAll(input, [at(20), at(40)]);
+  const app = streams("app");
+  app
+    .stream(input)
+    .lookup(joinIn(app))
+    .map(([value]) => value)
+    .to(output);
+  await using _ = await scene.start("new", app);
+  await scene.until(
+    "both records are looked up",
+    async () => (await scene.kit.broker.topic(output.name).records()).length === 2,
+  );
+  assert.deepEqual(scene.warnings, ["a record is counted as late"]);
+});
+
 test("a global table warns if its topic limits the age or the size of its records", async () => {
   await using scene = await Scene.open(1);
   for (const [name, config, warns] of [

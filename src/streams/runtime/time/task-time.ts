@@ -3,6 +3,7 @@ import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { Processor, SenderTime, TimeBounds } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
 import type { SentTime, TimeMetadata } from "../offsets/offset-metadata.ts";
+import type { InputStart } from "../offsets/start-offsets.ts";
 import type { InputTime } from "./input-time.ts";
 import type { PartitionClock } from "./partition-clock.ts";
 import { decodeSentTime } from "./repartition-times.ts";
@@ -12,6 +13,7 @@ export interface TimedInput extends TopicPartition {
   /** All records before this offset were given to the processor. */
   readonly position: number;
   readonly clock: Pick<PartitionClock, "time" | "settled" | "state">;
+  readonly start?: Pick<InputStart, "sourceTime">;
 }
 
 /** The times that a task commits with the offset of one input. */
@@ -34,12 +36,13 @@ export class TaskTime {
     this.inputs = inputs;
     this.#processor = processor;
     this.#written = written;
-    for (const { topic, time, clock } of inputs) {
+    for (const { topic, time, clock, start } of inputs) {
       for (const output of written) {
         const sent = time.committed?.sent[shortKey(output.topic)];
         if (sent !== undefined) processor.resumeSending(output.topic, decodeSentTime(sent));
       }
-      processor.resumeChangeTimes(time.changed ?? [], topic, clock.time);
+      const readUpTo = Math.max(clock.time, start?.sourceTime ?? -1);
+      processor.resumeChangeTimes(time.changed ?? [], topic, readUpTo);
       processor.settleClock(topic, clock.settled);
     }
     this.apply();
