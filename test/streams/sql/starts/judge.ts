@@ -22,6 +22,7 @@ import {
 const NO_OLD_ROW = "no row that is old enough";
 const GLOBAL_RETENTION = "can lose rows to retention";
 const MISPLACED_ROWS = /has its keys in \d+ partitions|rows (of "\w+" )?were placed by/;
+const NOT_MURMUR2 = "are not partitioned by murmur2";
 const LATE = "counted as late";
 
 /** A reason for the program to warn about a step. */
@@ -102,8 +103,10 @@ function needlessWarnings(
   if (scenario.steps.some(({ isOrdered }) => !isOrdered)) permitted.push(LATE);
   // A topic that is empty at the start shows its partitioner only later.
   for (const { name, partitioner } of scenario.topics)
-    if (partitioner !== "murmur2")
-      permitted.push(`the keys of "${name}" are not partitioned by murmur2`);
+    if (partitioner !== "murmur2") permitted.push(`the keys of "${name}" ${NOT_MURMUR2}`);
+  // The other instances follow the one that has found the misplaced key.
+  if (scenario.deployment.instances > 1 && warnings.some((line) => line.includes(NOT_MURMUR2)))
+    permitted.push("another instance has repartitioned a source");
   return warnings
     .filter((line) => !permitted.some((words) => line.includes(words)))
     .map((line) => `a warning has no cause: ${line}`);
