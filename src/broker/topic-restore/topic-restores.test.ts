@@ -65,6 +65,19 @@ test("a restore is planned again if its point expires just before the hold", () 
     assert.deepEqual(await scene.holdNames(), ["topic-restore-orders"]);
   }));
 
+test("a restore whose points keep expiring names the cause, and holds nothing", () =>
+  RestoreScene.run(async (scene, { policy }, signal) => {
+    const { restores } = arrange(scene);
+    scene.setMetadata([]);
+    let sequence = 1;
+    policy.checkWritable = async () => void savePoint(scene.bucket, ++sequence, {});
+    await assert.rejects(restores.plan(CHOICE, false, signal), {
+      code: "BACKUP_NOT_FOUND",
+      message: /thinned out faster/,
+    });
+    assert.deepEqual(await scene.holdNames(), []);
+  }));
+
 test("only confirmed metadata shows that a topic is deleted or is being restored", () =>
   RestoreScene.run(async (scene, _, signal) => {
     const { restores } = arrange(scene);

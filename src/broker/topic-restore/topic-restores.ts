@@ -65,7 +65,7 @@ export class TopicRestores {
   ): Promise<TopicRestorePlan> {
     const context = this.#context;
     await context.confirmMetadata(signal);
-    for (let attempt = 1; ; attempt++) {
+    for (let attempt = 1; attempt <= PLANS_MAX; attempt++) {
       const { plan, order } = await refusingLostObjects(
         context,
         planTopicRestore(context, context.metadata.image, choice),
@@ -76,9 +76,17 @@ export class TopicRestores {
       } catch (error) {
         // If a point was thinned out meanwhile, other points may have the same time.
         const hasExpired = error instanceof MoldauError && error.code === "BACKUP_NOT_FOUND";
-        if (!hasExpired || attempt === PLANS_MAX) throw error;
+        if (!hasExpired) throw error;
       }
     }
+    throw new MoldauError(
+      "the recovery points are thinned out faster than the restore can be planned",
+      {
+        code: "BACKUP_NOT_FOUND",
+        remedy:
+          "Repeat the restore in a few minutes. If it fails again, raise rsm.config.backup.interval.ms.",
+      },
+    );
   }
 
   restoreGroup(request: BackupRequest, signal: AbortSignal): Promise<SavedGroup> {
