@@ -272,6 +272,28 @@ for (const [behaviour, start, end, fetchOffset, pauseMs] of [
   });
 }
 
+for (const [lastEpoch, pauseMs, warnings] of [
+  [5, 0, 0],
+  [6, 20, 1],
+  [1029, 20, 1],
+] as const) {
+  test(`a refused log that ends with epoch ${lastEpoch} pauses for ${pauseMs} ms in epoch 5`, async () => {
+    const { host, leader, follow } = await fetcherWith();
+    host.disk.delays = NO_DELAYS;
+    follow({ partition: 4, records: [1, lastEpoch] });
+    leader.server.serve(listOffsetsRequest, listOffsetsResponse, ({ topics }) => ({
+      topics: found(topics[0]!.partitions[0]!.timestamp === -2 ? 0 : 9),
+    }));
+    await (await leader.next()).answer({ partitionIndex: 4, ...outOfRange });
+    const { wanted, atMs } = await leader.next();
+    assert.deepEqual([wanted, atMs], [["4@2"], pauseMs]);
+    assert.equal(
+      host.lines.filter((line) => line.includes("a later leader epoch")).length,
+      warnings,
+    );
+  });
+}
+
 for (const [event, response, expected] of [
   ["goes on after an answer", { sessionId: 9 }, [9, 2, []]],
   ["begins anew if the leader has forgotten it", { errorCode: 70, sessionId: 9 }, [0, 0, ["0@0"]]],

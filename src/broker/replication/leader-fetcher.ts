@@ -37,6 +37,7 @@ import {
   continuesLog,
   divergingOffset,
   dropUncompared,
+  lastRecordEpoch,
   moveIntoRange,
   mustFlush,
   type FetchedPartition,
@@ -707,10 +708,20 @@ export class LeaderFetcher {
         else {
           moveIntoRange(followed.partition.log, { start, end });
           this.#logTruncation(followed.partition, logEndOffset, range);
+          this.#checkLastEpoch(followed);
         }
       }
     }
     if (tiered.length > 0) await this.#tieredStarts.begin(leader, tiered);
+  }
+
+  /** A leader refuses each fetch after an epoch that it does not know. The log stays, because the leader may be the outdated one. */
+  #checkLastEpoch(followed: Followed): void {
+    if ((lastRecordEpoch(followed.partition.log) ?? -1) <= followed.leaderEpoch) return;
+    this.#postpone(followed);
+    const reason =
+      "its log has a later leader epoch than its leader; if it stays out of sync, move this replica to another broker";
+    this.#warnOnce(followed, "cannot fetch", reason);
   }
 
   #tieredStartEnded(followed: Followed, failure: string | undefined): void {
