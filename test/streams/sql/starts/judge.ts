@@ -23,6 +23,7 @@ const NO_OLD_ROW = "no row that is old enough";
 const GLOBAL_RETENTION = "can lose rows to retention";
 const MISPLACED_ROWS = /has its keys in \d+ partitions|rows (of "\w+" )?were placed by/;
 const NOT_MURMUR2 = "are not partitioned by murmur2";
+const WAITING_LOOKUP = /records for a lookup in "\w+" may still wait/;
 const LATE = "counted as late";
 
 /** A reason for the program to warn about a step. */
@@ -82,6 +83,8 @@ export function judge(story: Story, seen: Observations): Verdict {
 
 /** Stored rows never move, so a new join is rightly refused if its sides have their keys in different partitions. */
 export function judgeFailure(story: Story, message: string): Omit<Verdict, "warnings"> {
+  if (story.plot.handover !== "close" && duplicatesLookup(story) && WAITING_LOOKUP.test(message))
+    return { problems: [], reached: ["refusals to duplicate a waiting lookup"] };
   const { topics } = story.scenario;
   const isPlacedAlike = topics.every(
     ({ partitions, partitioner }) =>
@@ -92,6 +95,16 @@ export function judgeFailure(story: Story, message: string): Omit<Verdict, "warn
   return addsJoin && !isPlacedAlike && MISPLACED_ROWS.test(message)
     ? { problems: [], reached: ["refusals to move rows"] }
     : { problems: [`the program stopped: ${message}`] };
+}
+
+/** The manual asks for a stop before a second lookup of the same stream in the same table. */
+function duplicatesLookup(story: Story): boolean {
+  const old = story.oldOutputs.flatMap(lineage).filter(isLookup);
+  return newSteps(story)
+    .filter(isLookup)
+    .some(({ inputs }) =>
+      old.some((other) => other.inputs.every((input, side) => input === inputs[side])),
+    );
 }
 
 function needlessWarnings(
@@ -195,7 +208,9 @@ function judgeRefusal(
     return [`a refusal is missing: ${undecided.name} begins in the middle of its input`];
   const hasCause = added.some(
     (step) =>
-      (step.operation?.span || step.inputs[0]!.shape !== "stream") &&
+      (step.operation?.span ||
+        step.inputs[0]!.shape !== "stream" ||
+        step.operation?.label === "toTable") &&
       reaching(step, maybeConsumed).length > 0,
   );
   return refusal === undefined || hasCause ? [] : [`a refusal has no cause: ${refusal}`];
