@@ -24,6 +24,7 @@ const GLOBAL_RETENTION = "can lose rows to retention";
 const MISPLACED_ROWS = /has its keys in \d+ partitions|rows (of "\w+" )?were placed by/;
 const NOT_MURMUR2 = "are not partitioned by murmur2";
 const WAITING_LOOKUP = /records for a lookup in "\w+" may still wait/;
+const LACKING_TABLE = /the new table "\w+" would lack the records/;
 const LATE = "counted as late";
 
 /** A reason for the program to warn about a step. */
@@ -85,23 +86,29 @@ export function judge(story: Story, seen: Observations): Verdict {
 export function judgeFailure(story: Story, message: string): Omit<Verdict, "warnings"> {
   if (story.plot.handover !== "close" && duplicatesLookup(story) && WAITING_LOOKUP.test(message))
     return { problems: [], reached: ["refusals to duplicate a waiting lookup"] };
-  const { topics } = story.scenario;
-  const isPlacedAlike = topics.every(
-    ({ partitions, partitioner }) =>
-      partitions === topics[0]!.partitions && partitioner === "murmur2",
-  );
   const addsJoin =
     story.oldOutputs.length > 0 && newSteps(story).some(({ inputs }) => inputs.length > 1);
-  return addsJoin && !isPlacedAlike && MISPLACED_ROWS.test(message)
+  return addsJoin && !isPlacedAlike(story) && MISPLACED_ROWS.test(message)
     ? { problems: [], reached: ["refusals to move rows"] }
     : { problems: [`the program stopped: ${message}`] };
 }
 
-/** The manual asks for a stop before a second lookup of the same stream in the same table. */
+function isPlacedAlike({ scenario: { topics } }: Story): boolean {
+  return topics.every(
+    ({ partitions, partitioner }) =>
+      partitions === topics[0]!.partitions && partitioner === "murmur2",
+  );
+}
+
+/** The manual asks for a stop before a lookup that waits is duplicated. It never waits if both sides are sources that are placed alike. */
 function duplicatesLookup(story: Story): boolean {
   const old = story.oldOutputs.flatMap(lineage).filter(isLookup);
   return newSteps(story)
     .filter(isLookup)
+    .filter(
+      ({ inputs }) =>
+        !isPlacedAlike(story) || inputs.some(({ operation }) => operation !== undefined),
+    )
     .some(({ inputs }) =>
       old.some((other) => other.inputs.every((input, side) => input === inputs[side])),
     );
@@ -210,7 +217,7 @@ function judgeRefusal(
     (step) =>
       (step.operation?.span ||
         step.inputs[0]!.shape !== "stream" ||
-        step.operation?.label === "toTable") &&
+        (step.operation?.label === "toTable" && LACKING_TABLE.test(refusal ?? ""))) &&
       reaching(step, maybeConsumed).length > 0,
   );
   return refusal === undefined || hasCause ? [] : [`a refusal has no cause: ${refusal}`];
