@@ -1,5 +1,6 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Plan } from "../topology/plan.ts";
+import type { NewLookups } from "./offsets/new-lookups.ts";
 import type { Settings } from "./options.ts";
 import type { Pace } from "./pace/pace.ts";
 import type { StuckTasks } from "./pace/stuck-tasks.ts";
@@ -11,6 +12,7 @@ export interface RuntimeContext {
   readonly settings: Settings;
   readonly pace: Pace;
   readonly stuckTasks: StuckTasks;
+  readonly newLookups: NewLookups;
   /** Aborted when the instance has stopped working. */
   readonly stopped: AbortSignal;
   /** Asks for a turn of the processing loop. */

@@ -10,6 +10,7 @@ import { Conditions } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
 import { taskId } from "./layout.ts";
 import { logStop } from "./log-stop.ts";
+import { NewLookups } from "./offsets/new-lookups.ts";
 import type { Settings } from "./options.ts";
 import { Pace } from "./pace/pace.ts";
 import { StuckTasks } from "./pace/stuck-tasks.ts";
@@ -77,6 +78,7 @@ export class Instance implements InstanceView {
       settings,
       pace: new Pace(kafka.cluster.platform.clock, settings.transactionTimeoutMs),
       stuckTasks: new StuckTasks(settings),
+      newLookups: new NewLookups({ cluster: kafka.cluster, plan, stopped: this.#stop.signal }),
       stopped: this.#stop.signal,
       wake: () => this.#wake(),
       fail: (thrown) => this.#fail(thrown),

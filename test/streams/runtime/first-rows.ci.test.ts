@@ -100,6 +100,42 @@ test("a lookup that is added to an existing table or total counts older records 
   }
 });
 
+for (const [change, versions, late] of [
+  ["replaces another", [["cars"], ["drivers"]], 1],
+  ["follows a removed one", [["cars", "drivers"], ["drivers"]], 1],
+  ["precedes an existing one", [["cars"], ["drivers", "cars"]], 1],
+  ["is added after a version without lookups", [["cars"], [], ["drivers"]], 1],
+  ["stays in a table without later changes", [["cars"], ["cars"]], 0],
+] as const) {
+  test(`a lookup that ${change} counts ${late} of two records as late`, async () => {
+    await using scene = await Scene.open(1);
+    const producer = scene.kafka.producer();
+    for (const name of ["cars", "drivers"])
+      await scene.kafka.admin.createTopic({ name, partitions: 1 });
+    await producer.send(rowsIn("cars"), at(10));
+    await producer.sendAll(drivers, [at(10), at(30)]);
+    let written = 3;
+    for (const names of versions) {
+      const isLast = names === versions.at(-1);
+      const app = streams("app");
+      const tables = { cars: app.table(rowsIn("cars")), drivers: app.table(drivers) };
+      const stream = app.stream(input);
+      for (const name of names) stream.lookup(tables[name]);
+      // The join keeps both tables in one task in all versions.
+      tables.cars.join("both", tables.drivers);
+      await producer.sendAll(input, isLast ? [at(20), at(40)] : [at(11), at(11)]);
+      await producer.send(drivers, at(30, "other"));
+      written += 3;
+      await using running = await scene.start("a", app);
+      await scene.until("the input is committed", async () => {
+        const offsets = await scene.kafka.admin.groupOffsets("app");
+        return offsets.reduce((sum, { offset }) => sum + offset, 0) === written;
+      });
+      assert.equal(running.status().figures.late, isLast ? late : 0);
+    }
+  });
+}
+
 test("a lookup that is added while a join by foreign key lags warns of the rows that the join has skipped", async () => {
   await using scene = await Scene.open(1);
   for (const name of [drivers.name, "cars"])

@@ -9,6 +9,7 @@ import { Pace } from "../../../src/streams/runtime/pace/pace.ts";
 import { StuckTasks } from "../../../src/streams/runtime/pace/stuck-tasks.ts";
 import { prepareProgram } from "../../../src/streams/manifest/prepare.ts";
 import { Layout } from "../../../src/streams/runtime/layout.ts";
+import { NewLookups } from "../../../src/streams/runtime/offsets/new-lookups.ts";
 import { OffsetCopies } from "../../../src/streams/runtime/offsets/offset-copies.ts";
 import { startOffsets } from "../../../src/streams/runtime/offsets/start-offsets.ts";
 import { Reader } from "../../../src/streams/runtime/reading/reader.ts";
@@ -78,6 +79,7 @@ export class Parts implements AsyncDisposable {
       settings,
       pace: new Pace(cluster.platform.clock, settings.transactionTimeoutMs),
       stuckTasks: new StuckTasks(settings),
+      newLookups: new NewLookups({ cluster, plan, stopped: this.#stop.signal }),
       stopped: this.#stop.signal,
       wake() {},
       fail(thrown) {

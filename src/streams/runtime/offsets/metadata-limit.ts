@@ -11,6 +11,7 @@ const REDUCTIONS: readonly ((metadata: OffsetMetadata, plan: Plan) => OffsetMeta
     ...metadata,
     clock: undefined,
     drops: undefined,
+    tables: undefined,
     // If murmur2 has placed all keys and no plan relies on CRC-32, murmur2 alone says where the rows are.
     crc32:
       metadata.misplaced || watched.some(({ hash }) => hash === "crc32")

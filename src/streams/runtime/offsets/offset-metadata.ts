@@ -54,6 +54,8 @@ export interface OffsetMetadata {
   readonly awaited?: AwaitedTime | undefined;
   /** See `Processor.changeTimes`. */
   readonly changed?: readonly number[] | undefined;
+  /** The tables of the lookups to which `changed` belongs. */
+  readonly tables?: readonly string[] | undefined;
   /** Whether this input has had a key that murmur2 puts into another partition. */
   readonly misplaced?: true | undefined;
   /** Whether CRC-32 has placed all keys that this source has given to a task with state. */

@@ -15,7 +15,6 @@ import type { InputOffset, OffsetCopies } from "./offset-copies.ts";
 import { decodeMetadata, type OffsetMetadata } from "./offset-metadata.ts";
 import { rebuildRemedy } from "../../rebuild/skipped-input.ts";
 import { withRestores } from "./restored-task.ts";
-import { sourceTimeBefore } from "./source-times.ts";
 import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 
 /**
@@ -34,8 +33,8 @@ export interface InputStart extends InputSpec, InputOffset, StartDecision {
   readonly endOffset: number;
   /** The times of the lookups that the task made before this input replaced a source. They show the rows that it missed. */
   readonly changedBeforeMove?: OffsetMetadata["changed"];
-  /** See {@link sourceTimeBefore}. */
-  readonly sourceTime?: number;
+  /** See `NewLookups.unseenUpTo`. */
+  readonly unseenUpTo?: number | undefined;
 }
 
 /**
@@ -115,7 +114,7 @@ async function lookUp(
     inputs.map(async (input) => {
       const { topicId } = await cluster.topic(input.topic, { signal });
       const known = { ...input, topicId, metadata: decodeMetadata(committedOf(input)?.metadata) };
-      return { ...known, sourceTime: await sourceTimeBefore(context, spec, known, signal) };
+      return { ...known, unseenUpTo: await context.newLookups.unseenUpTo(spec.stage, known) };
     }),
   );
   const areOwn = found.every(({ metadata, topicId }) => metadata?.topic === shortKey(topicId));

@@ -13,6 +13,7 @@ import { exactEnds } from "../offsets/changelog-ends.ts";
 import { encodeBatches, type LastBatch } from "../offsets/last-batches.ts";
 import { reportRepartitionLoss } from "../offsets/lost-batches.ts";
 import type { MetadataLimit } from "../offsets/metadata-limit.ts";
+import { lookupTablesOf } from "../offsets/new-lookups.ts";
 import { type InputOffset, type OffsetCopies } from "../offsets/offset-copies.ts";
 import {
   encodeMetadata,
@@ -314,6 +315,7 @@ export class ActiveTask {
         commit: this.#commits,
         topic: shortKey(input.start.topicId),
         ...timeMetadataOf(times, (topic) => leaderEpochSum(this.#context.cluster, topic)),
+        tables: times.changed && lookupTablesOf(this.spec.stage),
         misplaced: input.hasMisplacedKeys || undefined,
         crc32: (input.time.isSource && input.fits("crc32")) || undefined,
         ...input.tombstones?.metadataAt(offset),

@@ -13,7 +13,7 @@ export interface TimedInput extends TopicPartition {
   /** All records before this offset were given to the processor. */
   readonly position: number;
   readonly clock: Pick<PartitionClock, "time" | "settled" | "state">;
-  readonly start?: Pick<InputStart, "sourceTime">;
+  readonly start?: Pick<InputStart, "unseenUpTo">;
 }
 
 /** The times that a task commits with the offset of one input. */
@@ -41,8 +41,9 @@ export class TaskTime {
         const sent = time.committed?.sent[shortKey(output.topic)];
         if (sent !== undefined) processor.resumeSending(output.topic, decodeSentTime(sent));
       }
-      const readUpTo = Math.max(clock.time, start?.sourceTime ?? -1);
-      processor.resumeChangeTimes(time.changed ?? [], topic, readUpTo);
+      processor.resumeChangeTimes(time.changed ?? [], topic, clock.time);
+      // The committed times belong to other lookups, so a new one resumes as if there were none.
+      if (start?.unseenUpTo !== undefined) processor.resumeChangeTimes([], topic, start.unseenUpTo);
       processor.settleClock(topic, clock.settled);
     }
     this.apply();
