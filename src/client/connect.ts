@@ -1,5 +1,5 @@
 import { nodeClientPlatform } from "../platform/node/client-platform.ts";
-import { callFields, clusterOptions, type ClientPlatform } from "./cluster/cluster-options.ts";
+import { clusterOptions, connectCall, type ClientPlatform } from "./cluster/cluster-options.ts";
 import { clientError, KafkaError } from "./errors.ts";
 import { Kafka } from "./kafka.ts";
 import type { Named, TypeOf } from "./options/kind.ts";
@@ -8,7 +8,7 @@ import { declareOptions, without } from "./options/options.ts";
 
 export const connectOptions = declareOptions({
   ...without(clusterOptions.fields, "platform", "bootstrap"),
-  ...callFields,
+  ...without(connectCall.fields, "patienceMs"),
   /** Clock, network and randomness. Default: those of the machine. */
   platform: unchecked<ClientPlatform>("clock, network and randomness"),
 });
@@ -16,13 +16,16 @@ export const connectOptions = declareOptions({
 /** Options of {@link connect}. */
 export interface ConnectOptions extends TypeOf<typeof connectOptions>, Named {}
 
+/** The clusters of real clients whose program has not thought of `lazy`. */
+export const needsBrokersToStart = new WeakSet<object>();
+
 /**
  * Connects to a cluster. Addresses are `host:port`, in a list or separated by commas; one of them has to answer. Call
  * `close()` on the client when done, or declare it with `await using`.
  *
  * If no broker listens yet, it retries until `timeoutMs` is over: allow a minute for a service that starts together
  * with its broker. Without `timeoutMs` it retries for five seconds, so that a wrong address is reported soon. After one
- * second `logger` gets a warning.
+ * second `logger` gets a warning. With `lazy: true` it does not wait for a broker.
  *
  * @throws KafkaError `BOOTSTRAP_FAILED` if no broker answers, `CANCELLED` and `TIMED_OUT` as the options say
  */
@@ -33,6 +36,7 @@ export async function connect(
   const {
     timeoutMs,
     signal,
+    lazy,
     platform = nodeClientPlatform,
     ...rest
   } = connectOptions.read(options);
@@ -42,7 +46,13 @@ export async function connect(
     throw clientError("INVALID_ADDRESS", "no broker address is given", { remedy });
   }
   try {
-    return await Kafka.connect({ platform, bootstrap: addresses, ...rest }, { timeoutMs, signal });
+    const kafka = await Kafka.connect(
+      { platform, bootstrap: addresses, ...rest },
+      { timeoutMs, signal, lazy },
+    );
+    if (lazy === undefined && platform === nodeClientPlatform)
+      needsBrokersToStart.add(kafka.cluster);
+    return kafka;
   } catch (thrown) {
     if (thrown instanceof KafkaError) shortenIfUnreachable(thrown);
     throw thrown;

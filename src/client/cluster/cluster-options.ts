@@ -42,6 +42,11 @@ export const connectCall = declareOptions({
    * without one.
    */
   patienceMs: duration(),
+  /**
+   * Returns the client at once, without asking a broker, so that a service can start during an outage. A wrong address or password
+   * then shows in later calls and warnings. Default false.
+   */
+  lazy: flag(),
 });
 
 /** Limits of connecting. */

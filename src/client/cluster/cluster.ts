@@ -104,8 +104,8 @@ export class Cluster {
   readonly #login: OwnLogin | undefined;
   readonly #outages: OutageWarnings | undefined;
   #channels = 0;
-  /** Whether any broker has ever answered. If so, silence means an outage and not a wrong address. */
-  #hasAnswered = false;
+  /** Whether any broker has ever answered, or the client is lazy. If so, silence means an outage and not a wrong address. */
+  #isStarted = false;
   #metadataError: unknown;
   #closed = false;
 
@@ -192,8 +192,10 @@ export class Cluster {
   ): Promise<Cluster> {
     const bounds = connectCall.read(call);
     const cluster = new Cluster(options, isOfControllers);
+    const { lazy = false } = bounds;
+    cluster.#isStarted = lazy;
     try {
-      await Promise.all([cluster.#firstAnswer(bounds), loadTracing()]);
+      await Promise.all([lazy ? undefined : cluster.#firstAnswer(bounds), loadTracing()]);
     } catch (thrown) {
       cluster.close();
       throw thrown;
@@ -503,7 +505,7 @@ export class Cluster {
     if (connection !== undefined) return connection;
     deadline.check(attempt.cause);
     if (known.length > 0 && known.every(({ failures }) => failures > 0)) this.#rebootstrap();
-    if (this.#hasAnswered && this.#hooks.bootstrap !== undefined) {
+    if (this.#isStarted && this.#hooks.bootstrap !== undefined) {
       const addresses = await deadline.within(this.#hooks.bootstrap());
       if (addresses !== undefined) this.#pool.setBootstrap(addresses.map(parseAddress));
     }
@@ -512,7 +514,7 @@ export class Cluster {
       .filter(({ address }) => !attempt.tried.has(addressText(address)));
     const bootstrapped = await this.#firstOf(first, deadline, attempt);
     if (bootstrapped !== undefined) return bootstrapped;
-    throw attempt.failure(this.#hasAnswered);
+    throw attempt.failure(this.#isStarted);
   }
 
   async #firstOf(
@@ -594,7 +596,7 @@ export class Cluster {
   }
 
   #onLearned(response: MetadataResponse): void {
-    this.#hasAnswered = true;
+    this.#isStarted = true;
     this.#metadataError = undefined;
     this.#pool.setNodes(this.#cache.brokers.values());
     this.#outages?.learned(response);
@@ -603,7 +605,7 @@ export class Cluster {
 
   /** Until the first response, `connect` warns or fails itself. */
   #onNotOpened(address: BrokerAddress, startedMs: number, error: unknown): void {
-    if (this.#closed || !this.#hasAnswered) return;
+    if (this.#closed || !this.#isStarted) return;
     this.#outages?.notConnected(address, startedMs, failureText(address, error));
   }
 
@@ -666,12 +668,12 @@ class Attempt {
   }
 
   /** A cluster that answered before may come back, so the error is retriable then. */
-  failure(hasAnswered: boolean): unknown {
+  failure(isStarted: boolean): unknown {
     const refusal = this.#thrown.find(isRefused);
     if (refusal !== undefined) return refusal;
     if (this.#thrown.length === 1 && !isRetriableError(this.cause)) return this.cause;
     const message = `no broker answers: ${[...this.#failures].join("; ")}`;
-    const code = hasAnswered ? "CONNECTION_CLOSED" : "BOOTSTRAP_FAILED";
+    const code = isStarted ? "CONNECTION_CLOSED" : "BOOTSTRAP_FAILED";
     return clientError(code, message, { cause: this.cause });
   }
 }

@@ -126,6 +126,8 @@ export async function everyBroker<Value>(
   deadline: Deadline,
   ask: (connection: BrokerConnection, brokerId: number) => Promise<Value>,
 ): Promise<readonly (readonly [brokerId: number, value: Value])[]> {
+  // A lazy client knows no broker yet, and an empty answer would be wrong.
+  if (cluster.brokers.size === 0) await brokerIds(cluster, deadline);
   let ids = [...cluster.brokers.keys()];
   return deadline.retry(
     () =>
