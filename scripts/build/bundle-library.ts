@@ -14,6 +14,7 @@ const dist = join(root, "dist");
 const entries = [
   "index",
   "client/index",
+  "postgres/index",
   "streams/index",
   "testing/index",
   "protocol/index",

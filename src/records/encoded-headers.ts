@@ -1,9 +1,10 @@
 import { readVarint, varintBytes, writeVarint } from "../core/varint.ts";
+import type { NewHeader } from "./build.ts";
 import { headersAt, type RecordHeader } from "./record-cursor.ts";
 
 /** Encodes headers as they follow their count in a record. */
-export function encodeHeaderList(headers: readonly RecordHeader[]): Buffer {
-  const fields = headers.flatMap(({ key, value }) => [Buffer.from(key, "utf8"), value]);
+export function encodeHeaderList(headers: readonly NewHeader[]): Buffer {
+  const fields = headers.flatMap(({ key, value }) => [Buffer.from(key), value]);
   let size = 0;
   for (const field of fields) size += varintBytes(field?.length ?? -1) + (field?.length ?? 0);
   const bytes = Buffer.allocUnsafe(size);

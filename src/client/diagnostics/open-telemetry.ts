@@ -29,6 +29,8 @@ export interface SendSpan {
   readonly headers: readonly NewHeader[];
   /** The record was written. The offset is -1 with acks 0. */
   acknowledged(partition: number, offset: number): void;
+  /** The record was stored in an outbox, and has no position yet. */
+  stored(): void;
   failed(error: unknown): void;
 }
 
@@ -211,6 +213,10 @@ class StartedSend implements SendSpan {
   acknowledged(partition: number, offset: number): void {
     this.#span.setAttribute("messaging.destination.partition.id", `${partition}`);
     if (offset >= 0) this.#span.setAttribute("messaging.kafka.offset", offset);
+    this.#span.end();
+  }
+
+  stored(): void {
     this.#span.end();
   }
 

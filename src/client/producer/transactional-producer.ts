@@ -64,10 +64,10 @@ const worthAnotherTry: ReadonlySet<string> = new Set([
 /** For each client, the ids with a transaction of `begin` that has not ended. A program may abandon one for a new producer. */
 const begunIds = new WeakMap<Cluster, Set<string>>();
 
-/** For stream programs, which wait for acknowledgements within a transaction, and give a producer up without an abort. */
+/** For stream programs and the outbox, which wait for acknowledgements within a transaction, and give a producer up without an abort. */
 export let engineOf: (
   producer: TransactionalProducer,
-) => Pick<ProducerEngine, "drain" | "sendTimes" | "onWritten" | "close">;
+) => Pick<ProducerEngine, "drain" | "sendTimes" | "onWritten" | "close" | "createsSpans">;
 
 /** For `src/kafkajs`, which writes sets of records, and continues with the same identity after a reconnect. */
 export let partsOf: (producer: TransactionalProducer) => {

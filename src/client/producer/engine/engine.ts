@@ -96,6 +96,8 @@ export type MakeIdentities = (onChange: () => void) => IdentitySource & { close(
 export class ProducerEngine {
   readonly metrics: ProducerMetrics;
   readonly options: ResolvedOptions;
+  /** If false, records keep the trace context that their headers have. */
+  createsSpans = true;
   readonly #cluster: Cluster;
   readonly #clock: Clock;
   readonly #accumulator: RecordAccumulator;
@@ -264,7 +266,7 @@ export class ProducerEngine {
     const isLate = chosen instanceof Promise;
     const partition = isLate ? undefined : chosen;
     if (isLate) key = keyAfter(chosen, key);
-    const tracing = activeTracing(this.#cluster);
+    const tracing = this.createsSpans ? activeTracing(this.#cluster) : undefined;
     const parked =
       tracing === undefined
         ? this.#take(target, key, value, headers, partition, timestamp, delivery, mayWait)

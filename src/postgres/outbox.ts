@@ -1,0 +1,176 @@
+import type { Cluster } from "../client/cluster/cluster.ts";
+import { needsBrokersToStart } from "../client/connect.ts";
+import { dependentsOf } from "../client/dependents.ts";
+import { Gauges } from "../client/diagnostics/gauges.ts";
+import type { Kafka } from "../client/kafka.ts";
+import { isObject } from "../client/options/kinds.ts";
+import { checkArgument } from "../client/options/options.ts";
+import { invalidOption } from "../client/producer/records/producer-error.ts";
+import type {
+  RecordFor,
+  TopicLike,
+  UntypedRecord,
+} from "../client/producer/records/producer-record.ts";
+import { checkTopicName } from "../client/topics/topic.ts";
+import {
+  outboxOptions,
+  relayOptions,
+  scheduleOptions,
+  storedName,
+  type OutboxOptions,
+  type OutboxSettings,
+  type RelayOptions,
+  type ScheduleOptions,
+} from "./outbox-options.ts";
+import { outboxGauges, readStatus, type OutboxStatus } from "./outbox-status.ts";
+import { Relay } from "./relay/relay.ts";
+import { claimTables } from "./tables/claim-tables.ts";
+import { Database } from "./tables/database.ts";
+import { outboxSql } from "./tables/outbox-sql.ts";
+import { EventEncoder } from "./writing/event-encoder.ts";
+import { idBytesOf, type EventIdentity } from "./writing/event-id.ts";
+import { TransactionWriter } from "./writing/transaction-writer.ts";
+
+/**
+ * Creates an outbox, without a request to the database or the brokers. Connect the client with `lazy: true`, so that the
+ * service also starts while the brokers are down.
+ *
+ * @throws KafkaError `INVALID_ARGUMENT` for invalid options
+ */
+export function postgresOutbox<Pool extends object>(
+  kafka: Kafka,
+  options: OutboxOptions<Pool>,
+): Outbox {
+  if (!isObject(kafka) || !isObject(kafka.cluster))
+    throw invalidOption(
+      "the first argument is not a client",
+      "Pass the result of `await connect(brokers, { lazy: true })`.",
+    );
+  const settings = outboxOptions.read(options);
+  checkTopicName(settings.name);
+  return new Outbox(kafka, settings);
+}
+
+/**
+ * Stores events in the application's database transaction. If that commits, each event appears in its topic exactly once and in
+ * the order of its key. The calls that take a `transaction` reject with `NO_TRANSACTION` if they get anything else.
+ */
+export class Outbox {
+  readonly #kafka: Kafka;
+  readonly #settings: OutboxSettings;
+  readonly #database: Database;
+  readonly #encoder: EventEncoder;
+  readonly #writer: TransactionWriter;
+  readonly #gauges: Gauges<OutboxStatus | undefined>;
+
+  /** Use {@link postgresOutbox}. */
+  constructor(kafka: Kafka, settings: OutboxSettings) {
+    this.#kafka = kafka;
+    this.#settings = settings;
+    this.#database = new Database(settings);
+    this.#encoder = new EventEncoder(kafka.cluster, settings.name);
+    this.#writer = new TransactionWriter(this.#database);
+    // The metric does not belong to the relay, because it must also show that no relay runs.
+    const attributes = { "moldau.outbox.name": settings.name };
+    this.#gauges = new Gauges(outboxGauges, attributes, () => this.status().catch(() => undefined));
+    this.#gauges.register();
+    dependentsOf(kafka.cluster).add({ close: () => Promise.resolve(this.#gauges.close()) });
+  }
+
+  /** Creates the tables unless they exist. Several instances may call it at the same time. */
+  async install(): Promise<void> {
+    await this.#database.run(outboxSql);
+    await claimTables(this.#database, this.#settings.name);
+  }
+
+  /**
+   * Stores an event, and resolves with the UUID that becomes its header `id`. This needs no broker, but a codec may need its
+   * schema registry. Rejects with `ENCODE_FAILED` for an invalid value, and with `MESSAGE_TOO_LARGE`.
+   */
+  send<T extends TopicLike>(transaction: object, topic: T, record: RecordFor<T>): Promise<string>;
+  async send(transaction: object, topic: TopicLike, record: UntypedRecord): Promise<string> {
+    this.#writer.check(transaction);
+    this.#gauges.register();
+    return await this.#encoder.store(topic, record, (event) =>
+      this.#writer.send(transaction, event),
+    );
+  }
+
+  /** Like {@link send}, but the event appears when it is due, with that time as its timestamp. */
+  schedule<T extends TopicLike>(
+    transaction: object,
+    topic: T,
+    record: RecordFor<T>,
+    options: ScheduleOptions,
+  ): Promise<string>;
+  async schedule(
+    transaction: object,
+    topic: TopicLike,
+    record: UntypedRecord,
+    options: ScheduleOptions,
+  ): Promise<string> {
+    this.#writer.check(transaction);
+    const due = scheduleOptions.read(options);
+    if ((due.at === undefined) === (due.inMs === undefined))
+      throw invalidOption("a scheduled event needs exactly one time", "Give either at or inMs.");
+    this.#gauges.register();
+    return await this.#encoder.store(topic, record, (event) =>
+      this.#writer.schedule(transaction, event, due),
+    );
+  }
+
+  /**
+   * Removes a scheduled event. If this resolves with true and the transaction commits, the event never appears. Resolves with
+   * false if no event with this name is scheduled, as after it became due.
+   */
+  async cancel(transaction: object, name: string): Promise<boolean> {
+    this.#writer.check(transaction);
+    checkArgument(storedName, name, "name");
+    return await this.#writer.cancel(transaction, name);
+  }
+
+  /**
+   * Stores that a group has processed an event, and resolves with false if it had done so before. Write the event's effects in the
+   * same transaction. `event` is a consumed record with the header `id`, or an id of your own.
+   */
+  async isNew(transaction: object, group: string, event: EventIdentity): Promise<boolean> {
+    this.#writer.check(transaction);
+    checkArgument(storedName, group, "group");
+    return await this.#writer.addId(transaction, group, idBytesOf(event));
+  }
+
+  /**
+   * Sends the stored events until the signal is aborted or the client is closed. Call it in every instance; one of them works
+   * at a time. The relay waits through outages of the brokers and the database, and rejects only with an {@link OutboxError}.
+   */
+  async relay(options?: RelayOptions): Promise<void> {
+    const { signal } = relayOptions.read(options);
+    const { cluster } = this.#kafka;
+    this.#gauges.register();
+    warnUnlessLazy(cluster);
+    const closing = new AbortController();
+    const stop = signal === undefined ? closing.signal : AbortSignal.any([signal, closing.signal]);
+    const running = new Relay(this.#kafka, this.#database, this.#settings, stop).run();
+    const dependent = {
+      close(): Promise<void> {
+        closing.abort();
+        return running;
+      },
+    };
+    dependentsOf(cluster).add(dependent);
+    await running.finally(() => dependentsOf(cluster).delete(dependent));
+  }
+
+  /** Reads the age of the oldest waiting event and the relay's last error from the database. */
+  status(): Promise<OutboxStatus> {
+    return readStatus(this.#database);
+  }
+}
+
+/** Without the warning, this mistake would show only at a restart during an outage. */
+function warnUnlessLazy(cluster: Cluster): void {
+  if (!needsBrokersToStart.has(cluster)) return;
+  cluster.logger.warn("this service has an outbox, but cannot start while the brokers are down", {
+    remedy: "Pass lazy: true to connect, or lazy: false if the start should fail then.",
+  });
+}

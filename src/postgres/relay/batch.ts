@@ -1,0 +1,54 @@
+import { MIB } from "../../client/options/kinds.ts";
+import type { RawRecord } from "../../client/producer/records/producer-record.ts";
+import type { HeaderValue } from "../../client/topics/headers.ts";
+import { decodeHeaderList } from "../../records/encoded-headers.ts";
+import { ID_HEADER } from "../writing/event-id.ts";
+
+export const BATCH_EVENTS_MAX = 500;
+/** A batch ends with the event that reaches this size. */
+export const BATCH_BYTES = 4 * MIB;
+
+/** A row of the table `events`, with its bytes in hexadecimal. */
+export interface EventRow {
+  readonly id: string;
+  readonly topic: string;
+  readonly partition: string | null;
+  readonly timestamp: string;
+  readonly key: string | null;
+  readonly value: string | null;
+  readonly headers: string | null;
+}
+
+/** The events of one Kafka transaction. */
+export interface Batch {
+  readonly id: string;
+  readonly events: readonly EventRow[];
+}
+
+/** Which events a batch may have: those of `onlyTopic`, or else those of all topics that are not held. */
+export interface BatchChoice {
+  readonly eventsMax: number;
+  readonly onlyTopic?: string;
+  readonly heldTopics?: readonly string[];
+}
+
+/** Whether more events may be waiting. */
+export function isFull({ events }: Batch, { eventsMax }: BatchChoice): boolean {
+  let digits = 0;
+  for (const { key, value, headers } of events)
+    digits += (key?.length ?? 0) + (value?.length ?? 0) + (headers?.length ?? 0);
+  return events.length === eventsMax || digits / 2 >= BATCH_BYTES;
+}
+
+export function recordOf(event: EventRow): RawRecord {
+  const stored = event.headers === null ? [] : decodeHeaderList(Buffer.from(event.headers, "hex"));
+  const headers = stored.map(({ key, value }): [string, HeaderValue] => [key, value]);
+  headers.push([ID_HEADER, event.id]);
+  return {
+    key: event.key === null ? null : Buffer.from(event.key, "hex"),
+    value: event.value === null ? null : Buffer.from(event.value, "hex"),
+    headers,
+    partition: event.partition === null ? undefined : Number(event.partition),
+    timestamp: Number(event.timestamp),
+  };
+}

@@ -1,0 +1,115 @@
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import { isKafkaError, isRetriableError } from "../../client/errors.ts";
+import { messageWithCausesOf } from "../../client/failures/cause.ts";
+import type { OutboxSettings } from "../outbox-options.ts";
+import type { EventRow } from "./batch.ts";
+
+const WARN_EVERY_MS = 60_000;
+const LAST_ERROR_LENGTH_MAX = 2_000;
+
+/** Logs what keeps a relay from its work, and remembers it for `status()`. */
+export class RelayProblems {
+  readonly #cluster: Cluster;
+  readonly #settings: OutboxSettings;
+  /** By the held topic, or `null` for a problem of all topics. */
+  readonly #current = new Map<string | null, string>();
+  readonly #warnedMs = new Map<string, number>();
+
+  constructor(cluster: Cluster, settings: OutboxSettings) {
+    this.#cluster = cluster;
+    this.#settings = settings;
+  }
+
+  /** The text for the database. */
+  get lastError(): string | null {
+    const text = this.#current.get(null) ?? [...this.#current.values()].join("\n");
+    return text === ""
+      ? null
+      : text.slice(0, LAST_ERROR_LENGTH_MAX).replaceAll("\0", "").toWellFormed();
+  }
+
+  /** The error of an earlier relay holds until this one has succeeded. */
+  inherit(lastError: string | null): void {
+    if (lastError !== null && this.#current.size === 0) this.#current.set(null, lastError);
+  }
+
+  solved(topic: string | undefined): void {
+    this.#current.delete(null);
+    if (topic !== undefined) this.#current.delete(topic);
+  }
+
+  failed(error: unknown): void {
+    const { name } = this.#settings;
+    const isDenied = isKafkaError(error) && error.code.endsWith("_AUTHORIZATION_FAILED");
+    const permissions = `The relay needs read and create on topic:${name}, read on group:${name}, and write on transactional-id:${name}.`;
+    this.#report(
+      null,
+      "the outbox cannot send its events, and keeps trying",
+      error,
+      isDenied ? permissions : remedyOf(error),
+    );
+  }
+
+  held({ id, topic }: EventRow, error: unknown): void {
+    const removal = `To give up this event, run: DELETE FROM ${this.#settings.schema}.events WHERE id = '${id}'`;
+    const remedy = [remedyOf(error), isRetriableError(error) ? undefined : removal]
+      .filter(Boolean)
+      .join("\n");
+    this.#report(
+      topic,
+      `the outbox holds the events of the topic ${topic}, because it cannot send the event ${id}`,
+      error,
+      remedy,
+    );
+  }
+
+  disagreed(): void {
+    this.#warn("the database and the cluster disagree on the outbox's last batch", {
+      remedy:
+        "After a restore or failover of the database, events can repeat with their ids. After a restore of the cluster, events can be missing. " +
+        "If neither happened, a copy of this database may be using the same outbox name; stop its relays.",
+    });
+  }
+
+  slowPolls(tookMs: number): void {
+    this.#warn("the outbox reads its table slowly, so events are delayed", {
+      tookMs: Math.round(tookMs),
+      remedy:
+        "Look in pg_stat_activity for an old transaction, which keeps deleted rows. Other causes are a held topic and an exhausted pool.",
+    });
+  }
+
+  #report(
+    topic: string | null,
+    message: string,
+    thrown: unknown,
+    remedy: string | undefined,
+  ): void {
+    const reason = messageWithCausesOf(thrown);
+    this.#current.set(topic, `${message}: ${reason}\n${remedy ?? ""}`.trim());
+    this.#warn(message, { reason, remedy }, isKafkaError(thrown) ? thrown.code : "");
+  }
+
+  #warn(
+    message: string,
+    fields: Readonly<Record<string, string | number | undefined>>,
+    code = "",
+  ): void {
+    const nowMs = this.#cluster.platform.clock.monotonicMs();
+    for (const [known, warnedMs] of this.#warnedMs)
+      if (nowMs - warnedMs >= WARN_EVERY_MS) this.#warnedMs.delete(known);
+    if (this.#warnedMs.has(message + code)) return;
+    this.#warnedMs.set(message + code, nowMs);
+    this.#cluster.logger.warn(message, { outbox: this.#settings.name, ...fields });
+  }
+}
+
+/** The client's remedies for these errors name options of a producer, which the user of an outbox does not have. */
+const CURES: Readonly<Record<string, string>> = {
+  MESSAGE_TOO_LARGE: "Raise the topic's max.message.bytes.",
+  TIMED_OUT: "Check the brokers with: moldau cluster health",
+};
+
+function remedyOf(error: unknown): string | undefined {
+  return isKafkaError(error) ? (CURES[error.code] ?? error.remedy) : undefined;
+}
