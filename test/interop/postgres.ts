@@ -1,70 +1,169 @@
 import assert from "node:assert/strict";
-import { chmodSync, globSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  globSync,
+  mkdtempSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { reservePort } from "../real-time/ports.fixture.ts";
 import { untilStarted } from "./broker.ts";
 import { Missing, which } from "./cache.ts";
-import { run, start } from "./processes.ts";
+import { run, start, type Running } from "./processes.ts";
+
+const STOP_MS = 10_000;
+const DEBIAN_PGBOUNCER = "/usr/sbin/pgbouncer";
+
+export interface PostgresOptions {
+  /** Settings of the server. They replace the defaults `wal_level=logical` and `fsync=off`. */
+  readonly settings?: Readonly<Record<string, string>>;
+  /** The server begins as a copy of this one, and follows it. */
+  readonly standbyOf?: Postgres;
+}
 
 /** A server of the suite's own, with logical replication. Its user `postgres` needs no password. */
 export interface Postgres extends AsyncDisposable {
   readonly port: number;
+  readonly url: string;
+  /** The main process, whose children do the work. */
+  readonly pid: number;
   /** Returns the rows, with "|" between their columns. */
   query(sql: string): Promise<string[]>;
+  /** All processes exit at once, and the server loses what it has only in memory. */
+  crash(): Promise<void>;
+  /** Stops the server if it runs, and starts it. With `port`, it takes the place of another one. */
+  restart(port?: number): Promise<void>;
 }
 
 /** Debian keeps the programs of the server out of the PATH. */
-function findProgram(name: string): string {
+export function postgresProgram(name: string): string {
   const initdb = which("initdb") ?? globSync("/usr/lib/postgresql/*/bin/initdb").at(-1);
   if (initdb !== undefined) return join(dirname(realpathSync(initdb)), name);
   throw new Missing("PostgreSQL is missing; install it (on Debian: apt-get install postgresql)");
 }
 
-/** PostgreSQL refuses to run as root. */
-function unprivileged(name: string, args: readonly string[]): [string, readonly string[]] {
-  const program = findProgram(name);
+/** PostgreSQL and PgBouncer refuse to run as root. */
+function unprivileged(program: string, args: readonly string[]): [string, readonly string[]] {
   if (process.getuid?.() !== 0) return [program, args];
   return ["setpriv", ["--reuid=nobody", "--regid=nogroup", "--clear-groups", program, ...args]];
 }
 
-export async function startPostgres(logPath: string): Promise<Postgres> {
-  await using cleanup = new AsyncDisposableStack();
-  const cwd = mkdtempSync(join(tmpdir(), "moldau-postgres-"));
-  cleanup.defer(() => rmSync(cwd, { recursive: true }));
-  chmodSync(cwd, 0o1777);
-  const [initdb, initArgs] = unprivileged("initdb", [
-    "--pgdata=data",
-    "--username=postgres",
-    "--auth=trust",
-    "--encoding=UTF8",
-    "--locale=C",
-    "--no-sync",
-  ]);
-  const created = await run(initdb, initArgs, { cwd });
-  assert.equal(created.code, 0, created.stderr);
+function unprivilegedFolder(cleanup: AsyncDisposableStack): string {
+  const folder = mkdtempSync(join(tmpdir(), "moldau-postgres-"));
+  cleanup.defer(() => rmSync(folder, { recursive: true }));
+  chmodSync(folder, 0o1777);
+  return folder;
+}
 
-  const port = await reservePort();
-  const [postgres, args] = unprivileged("postgres", [
-    "-D",
-    "data",
-    `--port=${port}`,
-    "--listen_addresses=127.0.0.1",
-    "--unix_socket_directories=",
-    "--wal_level=logical",
-    "--fsync=off",
-  ]);
-  const server = start(postgres, args, logPath, { cwd });
-  cleanup.defer(async () => void (await server.stop("SIGINT", 10_000)));
-  const url = `postgresql://postgres@127.0.0.1:${port}/postgres`;
-  const query = async (sql: string): Promise<string[]> => {
-    const { code, stdout, stderr } = await run(findProgram("psql"), ["-XAtq", "-c", sql, url], {
-      env: { PGCLIENTENCODING: "UTF8" },
-    });
-    assert.equal(code, 0, stderr);
-    return stdout.split("\n").filter((row) => row !== "");
+function urlOf(port: number): string {
+  return `postgresql://postgres@127.0.0.1:${port}/postgres`;
+}
+
+async function createData(cwd: string, primary: Postgres | undefined): Promise<void> {
+  const [name, ...args] =
+    primary === undefined
+      ? ["initdb", "--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C"]
+      : ["pg_basebackup", `--dbname=${primary.url}`, "--write-recovery-conf", "--checkpoint=fast"];
+  const created = await run(
+    ...unprivileged(postgresProgram(name), ["--pgdata=data", "--no-sync", ...args]),
+    { cwd },
+  );
+  assert.equal(created.code, 0, created.stderr);
+}
+
+export async function startPostgres(
+  logPath: string,
+  { settings, standbyOf }: PostgresOptions = {},
+): Promise<Postgres> {
+  await using cleanup = new AsyncDisposableStack();
+  const cwd = unprivilegedFolder(cleanup);
+  await createData(cwd, standbyOf);
+
+  let port = await reservePort();
+  let server: Running | undefined;
+  const stop = async (signal: NodeJS.Signals): Promise<void> =>
+    void (await server?.stop(signal, STOP_MS));
+  const restart = async (newPort = port): Promise<void> => {
+    await stop("SIGINT");
+    port = newPort;
+    const all = {
+      port,
+      listen_addresses: "127.0.0.1",
+      unix_socket_directories: "",
+      wal_level: "logical",
+      fsync: "off",
+      ...settings,
+    };
+    const args = [
+      "-D",
+      "data",
+      ...Object.entries(all).map(([name, value]) => `--${name}=${value}`),
+    ];
+    const seen = server?.output().length;
+    const running = start(...unprivileged(postgresProgram("postgres"), args), logPath, { cwd });
+    server = running;
+    await untilStarted(running, () => running.output().includes("ready to accept", seen));
   };
-  await untilStarted(server, () => server.output().includes("ready to accept connections"));
+  cleanup.defer(() => stop("SIGINT"));
+  await restart();
   const started = cleanup.move();
-  return { port, query, [Symbol.asyncDispose]: () => started.disposeAsync() };
+  return {
+    get port() {
+      return port;
+    },
+    get url() {
+      return urlOf(port);
+    },
+    get pid() {
+      return server!.pid;
+    },
+    async query(sql) {
+      const { code, stdout, stderr } = await run(
+        postgresProgram("psql"),
+        ["-XAtq", "-c", sql, urlOf(port)],
+        { env: { PGCLIENTENCODING: "UTF8" } },
+      );
+      assert.equal(code, 0, stderr);
+      return stdout.split("\n").filter((row) => row !== "");
+    },
+    crash: () => stop("SIGQUIT"),
+    restart,
+    [Symbol.asyncDispose]: () => started.disposeAsync(),
+  };
+}
+
+/** Starts PgBouncer in transaction mode. It resets each session after each transaction, so that no client can rely on one by luck. */
+export async function startPgBouncer(
+  logPath: string,
+  postgres: Postgres,
+): Promise<AsyncDisposable & { readonly url: string }> {
+  const program = which("pgbouncer") ?? DEBIAN_PGBOUNCER;
+  if (!existsSync(program))
+    throw new Missing("PgBouncer is missing; install it (on Debian: apt-get install pgbouncer)");
+  await using cleanup = new AsyncDisposableStack();
+  const cwd = unprivilegedFolder(cleanup);
+  const port = await reservePort();
+  const lines = [
+    "[databases]",
+    `postgres = host=127.0.0.1 port=${postgres.port} user=postgres`,
+    "[pgbouncer]",
+    "listen_addr = 127.0.0.1",
+    `listen_port = ${port}`,
+    "unix_socket_dir =",
+    "auth_type = any",
+    "pool_mode = transaction",
+    "server_round_robin = 1",
+    "server_reset_query_always = 1",
+    "server_login_retry = 1",
+  ];
+  writeFileSync(join(cwd, "pgbouncer.ini"), lines.join("\n"));
+  const running = start(...unprivileged(program, ["pgbouncer.ini"]), logPath, { cwd });
+  cleanup.defer(async () => void (await running.stop("SIGKILL")));
+  await untilStarted(running, () => running.output().includes("process up"));
+  const started = cleanup.move();
+  return { url: urlOf(port), [Symbol.asyncDispose]: () => started.disposeAsync() };
 }
