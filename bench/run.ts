@@ -39,8 +39,9 @@ if (process.argv[2] === "client") {
   const { measureConsole } = await import("./console/run.ts");
   await measureConsole(process.argv.slice(3));
 } else if (process.argv[2] === "compaction") {
-  const { measureCompaction } = await import("./compaction.ts");
-  await measureCompaction();
+  await bundleBroker();
+  const { measureCompaction } = await import("./compaction/run.ts");
+  await measureCompaction(process.argv.slice(3));
 } else if (process.argv[2] === "slow-disk") {
   buildMoldau();
   const { measureSlowDisk } = await import("./slow-disk/run.ts");
