@@ -13,4 +13,5 @@ export const generatedDocuments: ReadonlyMap<string, () => string> = new Map([
   ["docs/images/produce.svg", producePicture],
   ["src/core/crc32c-fold-module.ts", () => wasmModule("src/core/crc32c-fold.wat")],
   ["src/records/lz4-block-module.ts", () => wasmModule("src/records/lz4-block.wat")],
+  ["src/storage/cleaner/key-scan-module.ts", () => wasmModule("src/storage/cleaner/key-scan.wat")],
 ]);

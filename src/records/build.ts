@@ -139,12 +139,7 @@ export class BatchBuilder {
     value: NewField,
     headers: readonly NewHeader[] = NO_HEADERS,
   ): void {
-    assert(offsetDelta > this.#lastOffsetDelta, "the offsets within a batch must increase", {
-      offsetDelta,
-    });
-    if (this.#count === 0 && this.#options.deleteHorizonMs === undefined) {
-      this.#baseTimestamp = timestamp;
-    }
+    this.#begin(offsetDelta, timestamp);
     // Most text is ASCII, with as many bytes as characters; otherwise the record is written again.
     const keyGuess = key === null ? -1 : key.length;
     const valueGuess = value === null ? -1 : value.length;
@@ -153,6 +148,39 @@ export class BatchBuilder {
       const valueBytes = typeof value === "string" ? Buffer.byteLength(value) : valueGuess;
       this.#write(offsetDelta, timestamp, key, keyBytes, value, valueBytes, headers);
     }
+    this.#added(offsetDelta, timestamp);
+  }
+
+  /** Like {@link appendAt}, for a key, a value and headers that are encoded in `source[start, end)`. */
+  appendEncodedAt(
+    offsetDelta: number,
+    timestamp: number,
+    source: Buffer,
+    start: number,
+    end: number,
+  ): void {
+    this.#begin(offsetDelta, timestamp);
+    const timestampDelta = timestamp - this.#baseTimestamp;
+    const bodyBytes = 1 + varlongBytes(timestampDelta) + varintBytes(offsetDelta) + end - start;
+    this.#reserve(varintBytes(bodyBytes) + bodyBytes);
+    const bytes = this.#bytes;
+    let at = writeVarint(bytes, this.#end, bodyBytes);
+    bytes[at++] = 0;
+    at = writeVarint(bytes, writeVarlong(bytes, at, timestampDelta), offsetDelta);
+    this.#end = at + source.copy(bytes, at, start, end);
+    this.#added(offsetDelta, timestamp);
+  }
+
+  #begin(offsetDelta: number, timestamp: number): void {
+    assert(offsetDelta > this.#lastOffsetDelta, "the offsets within a batch must increase", {
+      offsetDelta,
+    });
+    if (this.#count === 0 && this.#options.deleteHorizonMs === undefined) {
+      this.#baseTimestamp = timestamp;
+    }
+  }
+
+  #added(offsetDelta: number, timestamp: number): void {
     this.#count++;
     this.#lastOffsetDelta = offsetDelta;
     if (timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp;

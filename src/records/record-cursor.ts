@@ -89,6 +89,17 @@ export class RecordCursor {
     return true;
   }
 
+  /** The number of records that follow, by the header of the batch. */
+  get left(): number {
+    return this.#left;
+  }
+
+  /** Passes `count` records that the caller has checked, and that end at `end`. */
+  skip(count: number, end: number): void {
+    this.#left -= count;
+    this.at = end;
+  }
+
   #parse(): void {
     const start = this.at;
     const length = readVarint(this);

@@ -12,7 +12,7 @@ import {
   nextOffsetAt,
   verifyChecksumAt,
 } from "../../records/record-batch.ts";
-import { BATCH_BYTES_MAX } from "../../storage/cleaner/batch-cleaner.ts";
+import { BATCH_BYTES_MAX } from "../../storage/cleaner/batch-reader.ts";
 import type { LeaderEpochEntry } from "../../storage/leader-epoch-cache.ts";
 import type { OffsetSpan } from "../../storage/mending/offset-span.ts";
 import { epochAt } from "../../tiering/catalogue/log-history.ts";

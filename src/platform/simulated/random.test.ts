@@ -45,3 +45,10 @@ test("bytes and uuids come from the seed", () => {
   assert.equal(new Set(new SimRandom(5).bytes(2000)).size > 250, true);
   assert.equal(randomUuid(new SimRandom(9)), randomUuid(new SimRandom(9)));
 });
+
+test("the secret of a hash follows from the seed, and changes no later number", () => {
+  const random = new SimRandom(1);
+  assert.deepEqual(random.hashSecret(16), new SimRandom(1).hashSecret(16));
+  assert.notDeepEqual(random.hashSecret(16), new SimRandom(2).hashSecret(16));
+  assert.equal(random.uint32(), new SimRandom(1).uint32());
+});

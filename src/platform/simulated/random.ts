@@ -51,6 +51,10 @@ export class SimRandom implements Random {
     return bytes;
   }
 
+  hashSecret(size: number): Buffer {
+    return new SimRandom(this.#state[0]!, "hash secret").bytes(size);
+  }
+
   /** A whole number from `min` to `max`, both included. */
   between(min: number, max: number): number {
     return min + this.below(max - min + 1);

@@ -1,18 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { buildBatch, type BatchOptions } from "../../records/build.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
+import { BatchBuilder, buildBatch, type BatchOptions } from "../../records/build.ts";
 import { compressionCodecs } from "../../records/compression.ts";
 import { RecordBatchView } from "../../records/record-batch.ts";
 import { ending, legacyGzip, legacyRecord } from "../producers/producer-batches.fixture.ts";
 import { NOW_MS, realFilesPlatform } from "../storage.fixture.ts";
-import {
-  cleanRecords,
-  cursorOf,
-  emptyBatch,
-  markerWithHorizon,
-  modernBatch,
-} from "./batch-cleaner.ts";
+import { cleanRecords, emptyBatch, markerWithHorizon, modernBatch } from "./batch-cleaner.ts";
+import { BatchReader } from "./batch-reader.ts";
 import { CleanerPace } from "./cleaner-pace.ts";
+import { generatedBatch, scanned, secret } from "./generated-batches.fixture.ts";
+import { KeyScanner } from "./key-scanner.ts";
 import { OffsetMap } from "./offset-map.ts";
 
 const RETENTION_MS = 1000;
@@ -66,28 +64,38 @@ function contentOf(batch: RecordBatchView) {
   }));
 }
 
-/** Cleans a batch, and checks that the kept records are unchanged. Returns their offsets and the delete horizon. */
-async function clean(
+function cleanedBytes(
   batch: RecordBatchView,
   offsets: Readonly<Record<string, number>>,
   mappedTo = 1e6,
-) {
+): Promise<Buffer | undefined> {
   const newest = new OffsetMap(10, 1000, 0.9);
-  for (const [key, offset] of Object.entries(offsets)) newest.put(Buffer.from(key), offset);
+  for (const [key, offset] of Object.entries(offsets)) newest.put(scanned(key), 0, offset);
   // Large batches wait for other threads, which a simulated world does not know of.
   const { clock } = realFilesPlatform();
   const pace = new CleanerPace(clock, {
     bytesPerSecondMax: () => Infinity,
     isStopped: () => false,
   });
-  const bytes = await cleanRecords(batch, {
+  return cleanRecords(batch, {
     newest,
     mappedTo,
     nowMs: NOW_MS,
     expiredToMs: NOW_MS,
     deleteRetentionMs: RETENTION_MS,
     pace,
+    reader: new BatchReader(() => pace.nextTurn()),
+    scanner: new KeyScanner(secret),
   });
+}
+
+/** Cleans a batch, and checks that the kept records are unchanged. Returns their offsets and the delete horizon. */
+async function clean(
+  batch: RecordBatchView,
+  offsets: Readonly<Record<string, number>>,
+  mappedTo?: number,
+) {
+  const bytes = await cleanedBytes(batch, offsets, mappedTo);
   if (bytes === undefined) return undefined;
   const cleaned = new RecordBatchView(bytes);
   assert.deepEqual(
@@ -139,6 +147,30 @@ for (const compression of compressionCodecs) {
   });
 }
 
+test("kept records have the bytes that encoding them again gives, however their producer has encoded them", async () => {
+  const shape = { count: 2000, keys: 10, largeShare: 0.002 };
+  const batch = new RecordBatchView(generatedBatch(new SimRandom(1), shape));
+  const builder = new BatchBuilder({ deleteHorizonMs: HORIZON_MS });
+  for (const { offset, timestamp, key, value, headers } of batch.records())
+    if (key !== null && String(key) !== "1")
+      builder.appendAt(offset, timestamp, key, value, headers);
+  const wanted = builder.finish({ lastOffsetDelta: batch.lastOffsetDelta });
+  assert.ok((await cleanedBytes(batch, { "1": shape.count }))?.equals(wanted));
+});
+
+test("the records of a batch stay intact while another batch is decompressed", async () => {
+  for (const compression of compressionCodecs) {
+    const open = async (key: string) =>
+      new BatchReader(() => Promise.resolve()).cursorOf(
+        batchWith([[key, "v".repeat(100)]], { compression }),
+      );
+    const cursor = await open("a");
+    await open("b");
+    cursor.next();
+    assert.equal(String(cursor.key()), "a");
+  }
+});
+
 /** Text that compression does not shorten much. */
 function noise(length: number): string {
   let state = 1;
@@ -150,6 +182,8 @@ function noise(length: number): string {
 for (const [name, batch, isAtOnce] of [
   ["a large batch without compression", batchWith([["a", noise(70_000)]]), true],
   ["a small compressed batch", batchWith([["a", noise(10_000)]], { compression: "gzip" }), true],
+  ["a usual batch of lz4", batchWith([["a", noise(70_000)]], { compression: "lz4" }), true],
+  ["a large batch of lz4", batchWith([["a", "v".repeat(2 ** 20)]], { compression: "lz4" }), false],
   ["a large compressed batch", batchWith([["a", noise(30_000)]], { compression: "gzip" }), false],
   [
     "a small batch that decompresses to much",
@@ -158,7 +192,7 @@ for (const [name, batch, isAtOnce] of [
   ],
 ] as const) {
   test(`${name} is read ${isAtOnce ? "at once" : "while other events are handled"}`, async () => {
-    const cursor = cursorOf(batch, () => Promise.resolve());
+    const cursor = new BatchReader(() => Promise.resolve()).cursorOf(batch);
     assert.equal(cursor instanceof Promise, !isAtOnce);
     assert.equal((await cursor).next(), true);
   });

@@ -1,17 +1,22 @@
+import { varintBytes } from "../../core/varint.ts";
 import { BatchBuilder, type BatchOptions } from "../../records/build.ts";
-import { decompress, type CompressionCodec } from "../../records/compression.ts";
-import { decompressInParts } from "../../records/decompress-parts.ts";
 import { LegacyBatchView } from "../../records/legacy.ts";
 import { recompressLargeBatch } from "../../records/recompress.ts";
-import { magicAt, NO_TIMESTAMP, RecordBatchView } from "../../records/record-batch.ts";
+import {
+  BATCH_HEADER_BYTES,
+  magicAt,
+  NO_TIMESTAMP,
+  RecordBatchView,
+} from "../../records/record-batch.ts";
 import { RecordCursor } from "../../records/record-cursor.ts";
+import { BATCH_BYTES_MAX, SMALL_BYTES, type BatchReader } from "./batch-reader.ts";
 import type { CleanerPace } from "./cleaner-pace.ts";
+import type { KeyScanner } from "./key-scanner.ts";
 import type { OffsetMap } from "./offset-map.ts";
+import type { ScannedKeys } from "./scanned-keys.ts";
 
-/** Larger batches are decompressed and compressed in other threads. */
-const SMALL_BYTES = 64 * 1024;
-/** The most memory that the records of one batch may take. */
-export const BATCH_BYTES_MAX = 256 * 1024 * 1024;
+/** A record usually grows by at most so much if its timestamp gets another base. */
+const GROWTH_BYTES = 6;
 
 /** The rules that decide whether a record is kept. */
 export interface CleaningRules {
@@ -24,37 +29,17 @@ export interface CleaningRules {
   /** `delete.retention.ms`. */
   readonly deleteRetentionMs: number;
   readonly pace: CleanerPace;
+  readonly reader: BatchReader;
+  /** The scanner that has made the digests in {@link newest}. */
+  readonly scanner: KeyScanner;
 }
 
-/** A cursor over the records of a batch. Large batches are decompressed in another thread. */
-export function cursorOf(
-  batch: RecordBatchView,
-  pause: () => Promise<void>,
-): RecordCursor | Promise<RecordCursor> {
-  const { compression } = batch;
-  if (compression === "none" || batch.count === 0) return batch.cursor();
-  const body = batch.body();
-  if (body.length <= SMALL_BYTES / 4) {
-    try {
-      return new RecordCursor(batch, decompress(compression, body, SMALL_BYTES));
-    } catch {
-      // The batch is larger than it says, or damaged. The other way tells which.
-    }
-  }
-  return decompressLarge(compression, body, pause).then((records) => {
-    return new RecordCursor(batch, records);
-  });
-}
-
-async function decompressLarge(
-  codec: CompressionCodec,
-  body: Buffer,
-  pause: () => Promise<void>,
-): Promise<Buffer> {
-  const parts: Buffer[] = [];
-  const options = { capBytes: BATCH_BYTES_MAX, pause };
-  for await (const part of decompressInParts(codec, body, options)) parts.push(Buffer.from(part));
-  return Buffer.concat(parts);
+/** The records of a batch that stay. */
+interface KeptRecords {
+  /** The position of each record. Its bits are inverted if the record must be encoded again. */
+  readonly starts: number[];
+  sizeBytes: number;
+  hasTombstone: boolean;
 }
 
 /**
@@ -69,52 +54,74 @@ export async function cleanRecords(
   rules: CleaningRules,
 ): Promise<Buffer | undefined> {
   const horizonMs = batch.deleteHorizonMs;
-  const keepsTombstones = horizonMs === undefined || rules.expiredToMs < horizonMs;
-  const kept: boolean[] = [];
-  let keptCount = 0;
-  let hasTombstone = false;
-  const { pace } = rules;
-  const pause = (): Promise<void> => pace.nextTurn();
-  const first = await cursorOf(batch, pause);
+  const { pace, reader, scanner } = rules;
+  const opened = reader.cursorOf(batch);
+  const first = opened instanceof Promise ? await opened : opened;
   const { bytes, at: start, end } = first;
-  while (first.next()) {
-    if (pace.isTurnOverAfterRecord()) await pause();
-    const stays =
-      first.offset >= rules.mappedTo ||
-      (first.keyLength >= 0 &&
-        first.offset >= rules.newest.get(first.key()!) &&
-        (first.valueLength >= 0 || keepsTombstones));
-    kept.push(stays);
-    if (!stays) continue;
-    keptCount++;
-    if (first.valueLength < 0) hasTombstone = true;
+  const kept: KeptRecords = { starts: [], sizeBytes: 0, hasTombstone: false };
+  for (let keys = scanner.scan(first); keys !== undefined; keys = scanner.scan(first)) {
+    chooseRecords(batch, keys, rules, kept);
+    if (pace.isTurnOverAfterRecords(keys.count)) await pace.nextTurn();
   }
-  if (keptCount === 0) return undefined;
-  const needsHorizon = hasTombstone && horizonMs === undefined;
-  if (keptCount === kept.length && !needsHorizon) return batch.slice();
+  const { starts } = kept;
+  if (starts.length === 0) return undefined;
+  const needsHorizon = kept.hasTombstone && horizonMs === undefined;
+  if (starts.length === batch.count && !needsHorizon) return batch.slice();
   const newHorizonMs = needsHorizon ? rules.nowMs + rules.deleteRetentionMs : horizonMs;
   const isLarge = end - start > SMALL_BYTES && batch.compression !== "none";
   const builder = new BatchBuilder({
     ...optionsOf(batch, newHorizonMs),
     compression: isLarge ? "none" : batch.compression,
-    initialBytes: end - start,
+    initialBytes: BATCH_HEADER_BYTES + kept.sizeBytes + starts.length * GROWTH_BYTES,
   });
   const cursor = new RecordCursor(batch, bytes, start, end);
-  for (const stays of kept) {
-    if (pace.isTurnOverAfterRecord()) await pause();
-    cursor.next();
-    if (!stays) continue;
-    const { offsetDelta, timestamp } = cursor;
-    builder.appendAt(offsetDelta, timestamp, cursor.key(), cursor.value(), cursor.headers());
+  for (let index = 0; index < starts.length; index++) {
+    if (pace.isTurnOverAfterRecords(1)) await pace.nextTurn();
+    appendRecord(builder, cursor, starts[index]!);
   }
   const cleaned = builder.finish({ lastOffsetDelta: batch.lastOffsetDelta });
   if (!isLarge) return cleaned;
   return recompressLargeBatch(new RecordBatchView(cleaned), batch.compression, {
     capBytes: BATCH_BYTES_MAX,
     batchBytesMax: BATCH_BYTES_MAX,
-    pause,
+    pause: () => pace.nextTurn(),
     keepsDeleteHorizon: true,
   });
+}
+
+function chooseRecords(
+  { baseOffset, deleteHorizonMs }: RecordBatchView,
+  keys: ScannedKeys,
+  { newest, mappedTo, expiredToMs }: CleaningRules,
+  kept: KeptRecords,
+): void {
+  const keepsTombstones = deleteHorizonMs === undefined || expiredToMs < deleteHorizonMs;
+  newest.prefetch(keys);
+  for (let row = 0; row < keys.count; row++) {
+    const offset = baseOffset + keys.offsetDelta(row);
+    const isTombstone = keys.isTombstone(row);
+    const stays =
+      offset >= mappedTo ||
+      (keys.hasKey(row) && offset >= newest.get(keys, row) && (!isTombstone || keepsTombstones));
+    if (!stays) continue;
+    const start = keys.start(row);
+    kept.starts.push(keys.canBeCopied(row) ? start : ~start);
+    kept.sizeBytes += keys.end(row) - start;
+    if (isTombstone) kept.hasTombstone = true;
+  }
+}
+
+/** Appends the record at one of {@link KeptRecords.starts}. */
+function appendRecord(builder: BatchBuilder, cursor: RecordCursor, start: number): void {
+  cursor.at = start < 0 ? ~start : start;
+  cursor.next();
+  const { offsetDelta, timestamp } = cursor;
+  if (start < 0) {
+    builder.appendAt(offsetDelta, timestamp, cursor.key(), cursor.value(), cursor.headers());
+  } else {
+    const fieldsStart = cursor.keyStart - varintBytes(cursor.keyLength);
+    builder.appendEncodedAt(offsetDelta, timestamp, cursor.bytes, fieldsStart, cursor.at);
+  }
 }
 
 /** The marker of a transaction without records. It is removed `delete.retention.ms` later. */

@@ -28,7 +28,7 @@ test("a turn of the cleaner lasts 2 ms, and so does the next one", async () => {
 test("within a batch the clock is asked after every 256 records", async () => {
   const { clock, pace } = paceOf();
   const ends = (): number[] =>
-    Array.from({ length: 512 }, (_, i) => i + 1).filter(() => pace.isTurnOverAfterRecord());
+    Array.from({ length: 512 }, (_, i) => i + 1).filter(() => pace.isTurnOverAfterRecords(1));
   assert.deepEqual(ends(), []);
   await clock.advance(2);
   assert.deepEqual(ends(), [256, 512]);

@@ -50,9 +50,12 @@ export class CleanerPace {
     return this.#delayMs > 0 || this.#clock.monotonicMs() - this.#turnStartMs >= TURN_MS;
   }
 
-  /** Counts a record, and returns whether the turn is over. One batch may have a million. */
-  isTurnOverAfterRecord(): boolean {
-    return ++this.#records % RECORDS_PER_LOOK === 0 && this.isTurnOver;
+  /** Counts records, and returns whether the turn is over. One batch may have a million. */
+  isTurnOverAfterRecords(count: number): boolean {
+    this.#records += count;
+    if (this.#records < RECORDS_PER_LOOK) return false;
+    this.#records %= RECORDS_PER_LOOK;
+    return this.isTurnOver;
   }
 
   /**

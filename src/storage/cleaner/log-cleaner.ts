@@ -9,6 +9,7 @@ import { cleanableRange, isDue, rangeHold, type CleanableRange } from "./cleanab
 import { CleanerPace, CleaningStoppedError } from "./cleaner-pace.ts";
 import { basisAt } from "./compaction-basis.ts";
 import { isEarlyRollDue } from "./early-roll.ts";
+import { SECRET_BYTES } from "./key-scanner.ts";
 import { LogCompaction } from "./log-compaction.ts";
 import { guarded } from "../log-failures.ts";
 import type { Inventory } from "../inventory/inventory.ts";
@@ -224,7 +225,7 @@ export class LogCleaner implements BackgroundWork {
 
   async #clean(due: DueLog): Promise<void> {
     const { log, range } = due;
-    const { clock, disk, logger } = this.#environment;
+    const { clock, disk, logger, random } = this.#environment;
     const before = log.sizeBytes;
     const startMs = clock.monotonicMs();
     const pace = new CleanerPace(clock, {
@@ -236,6 +237,7 @@ export class LogCleaner implements BackgroundWork {
       nowMs: clock.nowMs(),
       mapBytesMax: this.settings.dedupeBufferBytes / Math.max(this.settings.threads, 1),
       mapLoadFactor: this.settings.loadFactor,
+      secret: random.hashSecret?.(SECRET_BYTES) ?? random.bytes(SECRET_BYTES),
     });
     const cleanedTo = await compaction.run();
     // Segments before checkpoint: a power failure could bring back the old segments, which would count as compacted.

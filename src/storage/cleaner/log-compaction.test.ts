@@ -23,6 +23,7 @@ import {
 import { cleanableRange } from "./cleanable-range.ts";
 import { CleanerPace } from "./cleaner-pace.ts";
 import { CompactedLog, compactedLog } from "./compacted-log.fixture.ts";
+import { secret } from "./generated-batches.fixture.ts";
 import { LogCompaction } from "./log-compaction.ts";
 
 const MINUTE_MS = 60_000;
@@ -102,11 +103,17 @@ test("other events are handled while the records of one batch are compacted", as
     isStopped: () => false,
   });
   const range = cleanableRange(log, undefined, world.clock.nowMs())!;
-  const options = { pace, nowMs: world.clock.nowMs(), mapBytesMax: 1e6, mapLoadFactor: 0.9 };
+  const options = {
+    pace,
+    secret,
+    nowMs: world.clock.nowMs(),
+    mapBytesMax: 1e6,
+    mapLoadFactor: 0.9,
+  };
   await world.clock.wait(new LogCompaction(log, range, options).run());
   assert.equal(setting.records().length, 10_000);
-  // Three times through the records: keys, choice and copy.
-  assert.ok(turns >= (3 * 20_000) / 300, `${turns} turns`);
+  // Twice through all records, for the keys and the choice, and once through the kept ones for the copy.
+  assert.ok(turns >= (2 * 20_000 + 10_000) / 300, `${turns} turns`);
 });
 
 test("a tombstone is removed delete.retention.ms after the first pass that kept it", async () => {
@@ -295,7 +302,7 @@ async function compactAt(
     bytesPerSecondMax: () => Infinity,
     isStopped: () => false,
   });
-  const options = { pace, nowMs, mapBytesMax: 24 * (keysMax + 1), mapLoadFactor: 1 };
+  const options = { pace, secret, nowMs, mapBytesMax: 24 * (keysMax + 1), mapLoadFactor: 1 };
   return world.clock.wait(
     new LogCompaction(log, cleanableRange(log, cleanedTo, nowMs)!, options).run(),
   );
@@ -333,7 +340,7 @@ test("clean segments are not read for their keys, and a turn that has time left 
     isStopped: () => false,
   });
   const [moved, nextTurn] = [t.mock.method(pace, "moved"), t.mock.method(pace, "nextTurn")];
-  const options = { pace, nowMs: NOW_MS, mapBytesMax: 1000, mapLoadFactor: 0.9 };
+  const options = { pace, secret, nowMs: NOW_MS, mapBytesMax: 1000, mapLoadFactor: 0.9 };
   const { sizeBytes } = log.segments[0]!;
   await world.clock.wait(new LogCompaction(log, cleanableRange(log, 1, NOW_MS)!, options).run());
   // The keys of the second segment, the records of both, and one write.

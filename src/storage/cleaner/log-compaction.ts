@@ -13,18 +13,20 @@ import type { SnapshotEntry } from "../producers/producer-entry.ts";
 import { DamagedFileError } from "../storage-error.ts";
 import {
   cleanRecords,
-  cursorOf,
   emptyBatch,
   markerWithHorizon,
   modernBatch,
   type CleaningRules,
 } from "./batch-cleaner.ts";
+import { BatchReader } from "./batch-reader.ts";
 import { batchWindows } from "./batch-windows.ts";
 import type { CleanableRange } from "./cleanable-range.ts";
 import { CleanedTransactions } from "./cleaned-transactions.ts";
 import { CleaningStoppedError, type CleanerPace } from "./cleaner-pace.ts";
 import { basisAt } from "./compaction-basis.ts";
+import { KeyScanner } from "./key-scanner.ts";
 import { OffsetMap } from "./offset-map.ts";
+import type { ScannedKeys } from "./scanned-keys.ts";
 import { hasUsableOffsets } from "../segments/batch-scan.ts";
 import { addHeader } from "../segments/header-digest.ts";
 import { UNKNOWN } from "../segments/segment-summary.ts";
@@ -39,6 +41,8 @@ export interface CompactionOptions {
   readonly nowMs: number;
   readonly mapBytesMax: number;
   readonly mapLoadFactor: number;
+  /** Random bytes for the hash of the keys. */
+  readonly secret: Uint8Array;
 }
 
 /**
@@ -50,6 +54,8 @@ export class LogCompaction {
   readonly #range: CleanableRange;
   readonly #options: CompactionOptions;
   readonly #newest: OffsetMap;
+  readonly #reader: BatchReader;
+  readonly #scanner: KeyScanner;
   /** The last batch of each producer is kept, because it has the last sequence. */
   readonly #producers: ReadonlyMap<number, SnapshotEntry>;
   readonly #lastStableOffset: number;
@@ -66,6 +72,8 @@ export class LogCompaction {
     this.#options = options;
     const keys = range.endOffset - range.firstDirtyOffset;
     this.#newest = new OffsetMap(keys, options.mapBytesMax, options.mapLoadFactor);
+    this.#reader = new BatchReader(() => options.pace.nextTurn());
+    this.#scanner = new KeyScanner(options.secret);
     const entries = log.producerState
       .toSnapshot()
       .map((entry) => [entry.producerId, entry] as const);
@@ -99,6 +107,8 @@ export class LogCompaction {
       expiredToMs: this.#expiredToMs,
       deleteRetentionMs: this.#log.config.deleteRetentionMs,
       pace: this.#options.pace,
+      reader: this.#reader,
+      scanner: this.#scanner,
     };
     // Also those below the log start, which a crash can move back: without their index entries aborted records would be read.
     const transactions = await this.#transactionsFrom(this.#range.segments[0]!.baseOffset);
@@ -133,11 +143,24 @@ export class LogCompaction {
   /** Returns the first offset whose key did not fit. */
   async #collectFrom(batch: RecordBatchView): Promise<number | undefined> {
     const { pace } = this.#options;
-    const cursor = await cursorOf(batch, () => pace.nextTurn());
-    while (cursor.next()) {
-      if (pace.isTurnOverAfterRecord()) await pace.nextTurn();
-      if (cursor.keyLength < 0 || cursor.offset < this.#range.firstDirtyOffset) continue;
-      if (!this.#newest.put(cursor.key()!, cursor.offset)) return cursor.offset;
+    const scanner = this.#scanner;
+    const opened = this.#reader.cursorOf(batch);
+    const cursor = opened instanceof Promise ? await opened : opened;
+    for (let keys = scanner.scan(cursor); keys !== undefined; keys = scanner.scan(cursor)) {
+      const fullAt = this.#putKeys(keys, batch.baseOffset);
+      if (fullAt !== undefined) return fullAt;
+      if (pace.isTurnOverAfterRecords(keys.count)) await pace.nextTurn();
+    }
+    return undefined;
+  }
+
+  #putKeys(keys: ScannedKeys, baseOffset: number): number | undefined {
+    const { firstDirtyOffset } = this.#range;
+    this.#newest.prefetch(keys);
+    for (let row = 0; row < keys.count; row++) {
+      const offset = baseOffset + keys.offsetDelta(row);
+      if (!keys.hasKey(row) || offset < firstDirtyOffset) continue;
+      if (!this.#newest.put(keys, row, offset)) return offset;
     }
     return undefined;
   }

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { scanned } from "./generated-batches.fixture.ts";
 import { OffsetMap } from "./offset-map.ts";
+import { ScannedKeys } from "./scanned-keys.ts";
 
-const keyOf = (number: number): Buffer => Buffer.from(`key-${number}`);
+const keyOf = (number: number): ScannedKeys => scanned(`key-${number}`);
 
 test("a key has its newest offset, which may be 0 or very large, and an unknown key has -1", () => {
   const map = new OffsetMap(10, 1000, 0.9);
@@ -11,9 +13,9 @@ test("a key has its newest offset, which may be 0 or very large, and an unknown 
     [2, 1],
     [2, 2 ** 52],
   ] as const)
-    assert.equal(map.put(keyOf(key), offset), true);
+    assert.equal(map.put(keyOf(key), 0, offset), true);
   assert.deepEqual(
-    [1, 2, 3].map((key) => map.get(keyOf(key))),
+    [1, 2, 3].map((key) => map.get(keyOf(key), 0)),
     [0, 2 ** 52, -1],
   );
   assert.equal(map.size, 2);
@@ -28,12 +30,12 @@ for (const [name, keys, bytesMax, loadFactor, capacity] of [
 ] as const) {
   test(`a table of keys ${name}; when it is full it still updates its keys`, () => {
     const map = new OffsetMap(keys, bytesMax, loadFactor);
-    for (let key = 0; key < capacity; key++) assert.ok(map.put(keyOf(key), key));
-    assert.equal(map.put(keyOf(capacity), capacity), false);
-    assert.equal(map.put(keyOf(0), capacity), true);
+    for (let key = 0; key < capacity; key++) assert.ok(map.put(keyOf(key), 0, key));
+    assert.equal(map.put(keyOf(capacity), 0, capacity), false);
+    assert.equal(map.put(keyOf(0), 0, capacity), true);
     assert.equal(map.size, capacity);
-    for (let key = 1; key < capacity; key++) assert.equal(map.get(keyOf(key)), key);
-    assert.deepEqual([map.get(keyOf(0)), map.get(keyOf(capacity))], [capacity, -1]);
+    for (let key = 1; key < capacity; key++) assert.equal(map.get(keyOf(key), 0), key);
+    assert.deepEqual([map.get(keyOf(0), 0), map.get(keyOf(capacity), 0)], [capacity, -1]);
   });
 }
 
@@ -44,17 +46,12 @@ test("a table without memory for a key is refused, because compaction would neve
   );
 });
 
-test("keys whose digests share 32 bits are told apart", () => {
-  // Each pair has the same first slot, and shares one of the four words of its MD5 digests.
-  const pairs = [
-    [47837, 124083],
-    [138642, 159546],
-    [87087, 116559],
-    [31081, 90337],
-  ] as const;
-  for (const [first, second] of pairs) {
-    const map = new OffsetMap(1, 48, 0.5);
-    map.put(keyOf(first), 5);
-    assert.deepEqual([map.get(keyOf(first)), map.get(keyOf(second))], [5, -1]);
-  }
+test("keys whose digests differ in one bit of any word are told apart", () => {
+  // These digests all begin their search at the last slot.
+  const digest = new Int32Array(4).fill(-1);
+  const map = new OffsetMap(1, 48, 0.5);
+  map.put(new ScannedKeys(digest), 0, 5);
+  assert.equal(map.get(new ScannedKeys(digest), 0), 5);
+  for (const word of digest.keys())
+    assert.equal(map.get(new ScannedKeys(digest.with(word, -2)), 0), -1);
 });
