@@ -151,25 +151,27 @@ test("the recipe for a transaction with retries does not wait for the transactio
   assert.deepEqual(invoiced, [1]);
 });
 
-test("the outbox sends each valid row once beside an invalid one, and keeps rows that were refused", async () => {
+test("the outbox for other databases keeps refused rows, and gives each event its own id", async () => {
   await using shop = await openShop();
   using database = new DatabaseSync(":memory:");
-  database.exec(`CREATE TABLE outbox (id INTEGER PRIMARY KEY, key, event, error);
-    INSERT INTO outbox (key, event) VALUES ('a', '{"total":1}'), ('a', '{}'), ('a', '{"total":3}')`);
-  const send = (await shop.run(
-    "outbox",
+  const [add, send] = (await shop.run(
+    "other-outbox",
     { database },
-    "return sendOutbox;",
-  )) as () => Promise<number>;
-  shop.scene.broker.faults.answer("Produce", "TOPIC_AUTHORIZATION_FAILED", { times: Infinity });
-  await assert.rejects(send(), { code: "TOPIC_AUTHORIZATION_FAILED" });
-  shop.scene.broker.faults.heal();
-  assert.deepEqual([await send(), await send()], [2, 0]);
+    "return [addEvent, sendOutbox];",
+  )) as [(key: string, order: object) => Promise<void>, () => Promise<void>];
+  await assert.rejects(add("a", {}), /total/);
+  for (const total of [1, 2, 3]) {
+    await add("a", { total });
+    shop.scene.broker.faults.answer("Produce", "TOPIC_AUTHORIZATION_FAILED");
+    await assert.rejects(send(), { code: "TOPIC_AUTHORIZATION_FAILED" });
+    await send();
+  }
   const sent = await shop.scene.broker.topic(orders).records();
   assert.deepEqual(
-    sent.map((one) => `${one.headers.text("id")}:${one.value.total}`),
-    ["1:1", "3:3"],
+    sent.map((one) => one.value.total),
+    [1, 2, 3],
   );
+  assert.equal(new Set(sent.map((one) => one.headers.text("id"))).size, 3);
 });
 
 test("the recipe for a job queue tries a job five times, and then sets it aside", async () => {

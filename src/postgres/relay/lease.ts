@@ -98,7 +98,7 @@ export class Lease {
     await claimTables(
       {
         schema: this.#database.schema,
-        run: (statement, values = []) => this.#run(statement, values),
+        run: this.#run.bind(this),
       },
       name,
     );
@@ -133,7 +133,7 @@ export class Lease {
 
   /** Moves some scheduled events into the outbox. Resolves with whether more may be due. */
   async moveDueEvents(): Promise<boolean> {
-    const [moved] = await this.#run<{ count: string }>(MOVE_DUE, []);
+    const [moved] = await this.#run<{ count: string }>(MOVE_DUE);
     return Number(moved?.count) === BATCH_EVENTS_MAX;
   }
 
@@ -145,7 +145,7 @@ export class Lease {
     return Number(deleted?.count) === EXPIRED_IDS_MAX;
   }
 
-  #run<Row>(statement: string, values: Values): Promise<readonly Row[]> {
+  #run<Row>(statement: string, values: Values = []): Promise<readonly Row[]> {
     const running = this.#lastStatement.then(async () => {
       this.#abandoned.throwIfAborted();
       const deadline = this.#cluster.deadline({

@@ -41,7 +41,7 @@ export class RelayProblems {
   failed(error: unknown): void {
     const { name } = this.#settings;
     const isDenied = isKafkaError(error) && error.code.endsWith("_AUTHORIZATION_FAILED");
-    const permissions = `The relay needs read and create on topic:${name}, read on group:${name}, and write on transactional-id:${name}.`;
+    const permissions = `The relay needs read and create on topic:${name}, read on group:${name}, and write on txn:${name}.`;
     this.#report(
       null,
       "the outbox cannot send its events, and keeps trying",
