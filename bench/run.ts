@@ -53,6 +53,10 @@ if (process.argv[2] === "client") {
 } else if (process.argv[2] === "streams" && process.argv[3] === "growth") {
   const { measureGrowth } = await import("./streams/growth.ts");
   await measureGrowth(process.argv.slice(4));
+} else if (process.argv[2] === "streams" && process.argv[3] === "restore") {
+  buildMoldau();
+  const { compareRestores } = await import("./streams/restore/compare.ts");
+  await compareRestores(process.argv.slice(4));
 } else if (process.argv[2] === "streams") {
   buildMoldau();
   const { compareStreams } = await import("./streams/compare.ts");

@@ -85,7 +85,7 @@ function grownRows(
   ];
 }
 
-function goal(value: number, most: number, unit: string): string {
+export function goal(value: number, most: number, unit: string): string {
   return Number.isNaN(value)
     ? ""
     : `at most ${valueText(most)} ${unit}: ${value <= most ? "reached" : "MISSED"}`;

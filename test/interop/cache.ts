@@ -225,6 +225,11 @@ export function javaStreamsLoads(): Promise<string> {
   return compiled("java-streams-loads", "StreamsLoads.java", "streams");
 }
 
+/** The class path of the Kafka Streams program whose restore the benchmark measures, compiled. */
+export function javaStreamsRestore(): Promise<string> {
+  return compiled("java-streams-restore", "StreamsRestore.java", "streams");
+}
+
 /** The class path of the program with Spring, compiled. */
 export function javaSpring(): Promise<string> {
   return compiled("java-spring-copy", "SpringCopy.java", "spring");
