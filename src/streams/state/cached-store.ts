@@ -18,6 +18,8 @@ import { DueIndex, type DueRows, type IndexedStore } from "./due-index.ts";
 import { flatBytesOf } from "./flat-copy.ts";
 import type { UnwrittenRow } from "./key-segment.ts";
 import { NOWHERE } from "./key-table.ts";
+import type { Loads } from "./load/loads.ts";
+import type { LoadTarget, StoreLoad } from "./load/store-load.ts";
 import { PackedKeys } from "./packed-keys.ts";
 import type { RowCache } from "./row-cache.ts";
 import { inSlices } from "./row-order.ts";
@@ -27,6 +29,8 @@ import {
   NEVER,
   type ChangelogRecord,
   type CommittedStore,
+  type Load,
+  type LoadRequest,
   type Row,
   type RowAddress,
   type RowRange,
@@ -80,6 +84,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   /** The rows of `#taken` as they were sent. */
   #takenRows: (Row | undefined)[] = [];
   #dueIndex: DueIndex | undefined;
+  #load: StoreLoad | undefined;
   /** Whether the file was empty at first, and no key with rows has been evicted from `#keys`. */
   #hasKeptKeys: boolean;
   /** The checkpoint in the file, and the one that the committed rows would have. */
@@ -113,6 +118,10 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
 
   get progress(): Checkpoint {
     return this.#progress;
+  }
+
+  get load(): Load | undefined {
+    return this.#load;
   }
 
   get hasChanges(): boolean {
@@ -253,6 +262,10 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
       this.#changed.length + this.#taken.length === 0,
       "a store must have no changes while it is restored",
     );
+    if (this.#load !== undefined) {
+      this.#load.add(record);
+      return;
+    }
     const { key, slot } = addressOfRecord(this.spec, record.key);
     const cell = this.#cellAt(key, slot);
     this.#flag(cell, TAKEN);
@@ -262,7 +275,32 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     this.#repack();
   }
 
+  beginLoad(loads: Loads, request: LoadRequest): void {
+    const writeSlice = this.#stored.load?.bind(this.#stored);
+    // The file may lack cached rows, and a warm cache is worth keeping.
+    if (writeSlice === undefined || this.#keys.size + this.#packed.size > 0) return;
+    const target: LoadTarget = {
+      slotBytes: this.spec.slotBytes,
+      size: () => this.#written,
+      write: (slice, offset) => {
+        const checkpoint = { ...this.#progress };
+        if (offset !== undefined)
+          checkpoint.offsets = { ...checkpoint.offsets, [request.partition]: offset };
+        this.#written = writeSlice({ ...slice, checkpoint });
+        this.#progress = { ...this.#written };
+        // The status of a standby reads rows, which may be outdated now.
+        this.#emptyCache();
+      },
+      onEnded: () => (this.#load = undefined),
+    };
+    this.#load ??= loads.begin(target, request);
+  }
+
   advance(partition: number, offset: number, leaderEpoch?: number): void {
+    if (this.#load !== undefined) {
+      this.#load.offset = offset;
+      return;
+    }
     const { offsets, leaderEpochs } = this.#progress;
     if (offset <= (offsets[partition] ?? -1)) return;
     this.#progress.offsets = { ...offsets, [partition]: offset };
@@ -289,8 +327,8 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     for (const { slice, isLast } of inSlices(addresses, sliceRows)) {
       this.#writeSlice(slice, isLast ? reached : this.#written);
       yield;
-      const wasCleared = progress !== this.#progress;
-      if (wasCleared) return;
+      const wasClearedOrLoaded = progress !== this.#progress;
+      if (wasClearedOrLoaded) return;
     }
   }
 
@@ -305,6 +343,11 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   /** Frees the memory without writing anything. */
   release(): void {
     this.abort();
+    this.#load?.close();
+    this.#emptyCache();
+  }
+
+  #emptyCache(): void {
     for (const cached of this.#keys.values()) this.#cache.remove(cached);
     this.#keys.clear();
     this.#packed.release();
@@ -393,7 +436,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     this.#repack();
     const unpacked = this.#unpack(key);
     if (unpacked !== undefined || this.#hasAllKeys) return unpacked;
-    return this.#load(key, this.#stored.scan(key, WHOLE_KEY));
+    return this.#cacheKey(key, this.#stored.scan(key, WHOLE_KEY));
   }
 
   /** Finds a cached key without reading the file or evicting another key. */
@@ -415,7 +458,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     return this.#add(cached);
   }
 
-  #load(key: ByteString, rows: readonly Row[]): CachedKey {
+  #cacheKey(key: ByteString, rows: readonly Row[]): CachedKey {
     const cached = new CachedKey(this, key);
     cached.isComplete = rows.length <= WHOLE_KEY_ROWS_MAX;
     if (cached.isComplete) cached.cells = rows.map((row) => new Cell(cached, row.slot, row));
@@ -435,7 +478,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   }
 
   #cellAt(key: ByteString, slot: ByteString): Cell {
-    const cached = this.#read(key) ?? this.#load(key, []);
+    const cached = this.#read(key) ?? this.#cacheKey(key, []);
     const found = cached.find(slot);
     if (found !== undefined) return found;
     const cell = new Cell(cached, slot, this.#uncachedRow(cached, slot));

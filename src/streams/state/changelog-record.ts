@@ -70,9 +70,13 @@ export function addressOfRecord({ slotBytes }: Layout, key: Buffer): RowAddress 
   return { key: key.toString("latin1", start, end), slot: key.toString("latin1", end) };
 }
 
+export function dueOfRecord({ due }: ChangelogRecord): number {
+  return due === undefined ? NEVER : int64At(byteString(due), 0);
+}
+
 /** Returns `undefined` for a tombstone. */
 export function rowOfRecord({ key, slot }: RowAddress, record: ChangelogRecord): Row | undefined {
   if (record.value === null) return undefined;
-  const due = record.due === undefined ? NEVER : int64At(byteString(record.due), 0);
+  const due = dueOfRecord(record);
   return { key, slot, value: byteString(record.value), time: record.timestamp, due };
 }

@@ -3,6 +3,7 @@ import { messageOf } from "../../core/errors.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import { nextTurn } from "../../platform/next-turn.ts";
 import { seededKeyHash } from "./key-table.ts";
+import { Loads } from "./load/loads.ts";
 import { RowCache } from "./row-cache.ts";
 import { isDamage } from "./state-error.ts";
 import type { StateFolder } from "./state-folder.ts";
@@ -41,6 +42,7 @@ class OpenTasks implements InstanceState {
   readonly instanceId: string;
   readonly #options: InstanceStateOptions;
   readonly #cache: RowCache;
+  readonly #loads: Loads;
   readonly #tasks = new Map<string, TaskStores>();
   /** The errors of writes, by task. Such a task is not written again. */
   readonly #failures = new Map<string, unknown>();
@@ -57,6 +59,7 @@ class OpenTasks implements InstanceState {
       bytesMax: options.cacheBytes ?? DEFAULT_CACHE_BYTES,
       hashSeed: seededKeyHash(this.instanceId, 0),
     });
+    this.#loads = new Loads(this.#cache, options.clock, options.folder.scratch);
   }
 
   get cachedBytes(): number {
@@ -112,6 +115,7 @@ class OpenTasks implements InstanceState {
     try {
       const stores: TaskStores = new TaskStores(file, specs, {
         cache: this.#cache,
+        loads: this.#loads,
         nowMs: () => clock.nowMs(),
         onProgress: () => this.#writeLater(),
         onDiscard: (store, reason, isReset) =>

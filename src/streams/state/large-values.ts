@@ -3,7 +3,7 @@ import { sizeOfRow } from "./cached-key.ts";
 import type { Row } from "./state.ts";
 
 /** A table WITHOUT ROWID keeps 1,002 bytes of a row in its page, including the other columns. */
-const INLINE_BYTES_MAX = 960;
+export const INLINE_BYTES_MAX = 960;
 
 export function isLargeRow(row: Row): boolean {
   return sizeOfRow(row) > INLINE_BYTES_MAX;
@@ -34,7 +34,7 @@ export class LargeValues {
   }
 
   /** Returns the id of the value. */
-  add(value: Buffer): bigint {
+  add(value: Uint8Array): bigint {
     this.#isUsed = true;
     return BigInt(this.#insert.run(value).lastInsertRowid);
   }
@@ -44,7 +44,7 @@ export class LargeValues {
   }
 
   /** Deletes the large value of a row, if it has one. Call it before the row is changed. */
-  release(key: Buffer, slot: Buffer): void {
+  release(key: Uint8Array, slot: Uint8Array): void {
     if (this.#isUsed) this.#delete.run(key, slot);
   }
 

@@ -1,8 +1,17 @@
 import type { Random } from "../../platform/random.ts";
-import type { ByteString } from "./byte-string.ts";
+import { byteString, type ByteString } from "./byte-string.ts";
+import { sizeOfRow } from "./cached-key.ts";
 import { byAddress, byDue, isInRange } from "./row-order.ts";
 import { folderInUse, StateError, stateClosed } from "./state-error.ts";
-import type { Checkpoint, StateFolder, StoredRows, TaskFile } from "./state-folder.ts";
+import type {
+  Checkpoint,
+  LoadedSlice,
+  ScratchFile,
+  Slice,
+  StateFolder,
+  StoredRows,
+  TaskFile,
+} from "./state-folder.ts";
 import { NEVER, type Row, type RowAddress } from "./state.ts";
 
 /** A crash loses at most this many writes of a file. */
@@ -44,6 +53,7 @@ export class MemoryFolder {
     };
     const folder: StateFolder = {
       instanceId: this.#wipes === 0 ? this.#name : `${this.#name}-${this.#wipes}`,
+      scratch: { freeBytes: () => Infinity, open: () => openScratch(this.#name, guard) },
       open: (task) => {
         guard("read");
         const file = this.#files.get(task) ?? { stores: new Map(), unsynced: [] };
@@ -81,6 +91,22 @@ export class MemoryFolder {
     this.#files.clear();
     this.#wipes++;
   }
+}
+
+function openScratch(path: string, guard: Guard): ScratchFile {
+  const writes = new Map<number, Uint8Array>();
+  return {
+    path,
+    write(bytes, position) {
+      guard("write");
+      writes.set(position, new Uint8Array(bytes));
+    },
+    read(target, position) {
+      guard("read");
+      target.set(writes.get(position)!);
+    },
+    close: () => writes.clear(),
+  };
 }
 
 function openFile(task: string, file: MemoryFile, guardFolder: Guard): TaskFile {
@@ -148,12 +174,36 @@ function openRows(store: MemoryStore, { unsynced }: MemoryFile, guard: Guard): S
       for (const row of puts) setRow(store, row, row);
       store.checkpoint = checkpoint;
     },
+    load(loaded) {
+      const slice = decodeSlice(store, loaded);
+      this.write(slice);
+      return slice.checkpoint;
+    },
     clear() {
       beginWrite([]);
       store.keys = new Map();
       store.checkpoint = undefined;
     },
   };
+}
+
+function decodeSlice({ keys }: MemoryStore, { entries, checkpoint }: LoadedSlice): Slice {
+  const puts: Row[] = [];
+  const deletes: RowAddress[] = [];
+  let { rows, bytes } = checkpoint;
+  for (let at = 0; at < entries.end; at = entries.after(at)) {
+    const [key, slot] = [byteString(entries.key(at)), byteString(entries.slot(at))];
+    const old = keys.get(key)?.get(slot);
+    rows -= Number(old !== undefined);
+    bytes -= sizeOfRow(old);
+    if (entries.isTombstone(at)) deletes.push({ key, slot });
+    else {
+      const value = byteString(entries.value(at));
+      puts.push({ key, slot, value, time: entries.time(at), due: entries.due(at) });
+      bytes += entries.rowBytes(at);
+    }
+  }
+  return { puts, deletes, checkpoint: { ...checkpoint, rows: rows + puts.length, bytes } };
 }
 
 function setRow({ keys }: MemoryStore, { key, slot }: RowAddress, row: Row | undefined): void {

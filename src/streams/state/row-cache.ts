@@ -27,6 +27,8 @@ export class RowCache implements PackedMemory {
   packedBytes = 0;
   pinnedPackedBytes = 0;
   uncommittedRows = 0;
+  /** The memory that is reserved for loads. */
+  loadBytes = 0;
   #objectBytes = 0;
   #pinnedObjectBytes = 0;
   /** The queue of the keys that are objects and not pinned. */
@@ -41,7 +43,7 @@ export class RowCache implements PackedMemory {
   }
 
   get bytes(): number {
-    return this.#objectBytes + this.packedBytes;
+    return this.#objectBytes + this.packedBytes + this.loadBytes;
   }
 
   /** The part of `bytes` that only a commit and a write to the file can free. */

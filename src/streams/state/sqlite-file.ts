@@ -2,9 +2,18 @@ import type { DatabaseSync, SQLOutputValue, StatementSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { byteString, bytesOf, int64, type ByteString } from "./byte-string.ts";
 import { isLargeRow, LargeValues } from "./large-values.ts";
+import { NO_BYTES } from "./load/entries.ts";
+import { SqliteLoader } from "./load/sqlite-loader.ts";
 import { damaged, toStateError } from "./sqlite-errors.ts";
 import { isDamage, stateClosed } from "./state-error.ts";
-import type { Checkpoint, DueEntry, Slice, StoredRows, TaskFile } from "./state-folder.ts";
+import type {
+  Checkpoint,
+  DueEntry,
+  LoadedSlice,
+  Slice,
+  StoredRows,
+  TaskFile,
+} from "./state-folder.ts";
 import { NEVER, type Row, type RowAddress, type RowRange, type SlotRange } from "./state.ts";
 
 const FORMAT_VERSION = 1;
@@ -13,9 +22,6 @@ const FORMAT_VERSION = 1;
  */
 const LARGE_VALUES_VERSION = 2;
 const PAGE_CACHE_KIB = 1024;
-
-/** Node binds an empty buffer as NULL unless it is backed by memory. */
-const EMPTY = Buffer.allocUnsafeSlow(1).subarray(0, 0);
 
 type Columns = Record<string, SQLOutputValue>;
 
@@ -155,10 +161,13 @@ class SqliteRows implements StoredRows {
   readonly #file: SqliteFile;
   readonly #sql: Statements;
   readonly #largeValues: LargeValues;
+  readonly #createLoader: () => SqliteLoader;
+  #loader: SqliteLoader | undefined;
 
   constructor(file: SqliteFile, database: DatabaseSync, id: number) {
     this.#file = file;
     this.#largeValues = new LargeValues(database, id);
+    this.#createLoader = () => new SqliteLoader(database, id, this.#largeValues);
     const prepared = Object.entries(buildStatements(id)).map(([name, text]) => [
       name,
       database.prepare(text),
@@ -220,8 +229,18 @@ class SqliteRows implements StoredRows {
       if (puts.some(isLargeRow)) this.#file.markLargeValues();
       for (const address of deletes) this.#delete(address);
       for (const row of puts) this.#put(row);
-      const text = JSON.stringify(checkpoint);
-      this.#sql.setCheckpoint.run(text, crc32(text));
+      this.#setCheckpoint(checkpoint);
+    });
+  }
+
+  load(slice: LoadedSlice): Checkpoint {
+    return this.#file.transaction(() => {
+      this.#loader ??= this.#createLoader();
+      const { rows, bytes, hasLarge } = this.#loader.write(slice);
+      if (hasLarge) this.#file.markLargeValues();
+      const checkpoint = { ...slice.checkpoint, rows, bytes };
+      this.#setCheckpoint(checkpoint);
+      return checkpoint;
     });
   }
 
@@ -231,6 +250,11 @@ class SqliteRows implements StoredRows {
       this.#largeValues.clear();
       this.#sql.setCheckpoint.run(null, null);
     });
+  }
+
+  #setCheckpoint(checkpoint: Checkpoint): void {
+    const text = JSON.stringify(checkpoint);
+    this.#sql.setCheckpoint.run(text, crc32(text));
   }
 
   #put(row: Row): void {
@@ -270,7 +294,7 @@ class SqliteRows implements StoredRows {
 }
 
 function blob(text: ByteString): Buffer {
-  return text === "" ? EMPTY : bytesOf(text);
+  return text === "" ? NO_BYTES : bytesOf(text);
 }
 
 function count(limit: number): number {

@@ -5,10 +5,11 @@ import { writeFileAtomically } from "../../platform/disk.ts";
 import { nodeDisk } from "../../platform/node/disk.ts";
 import { identityOfFile, type FileIdentity } from "../../platform/node/file-identity.ts";
 import { nodeRandom } from "../../platform/node/random.ts";
+import { diskScratch } from "./load/disk-scratch.ts";
 import { toStateError } from "./sqlite-errors.ts";
 import { SqliteFile } from "./sqlite-file.ts";
 import { isDamage, StateError } from "./state-error.ts";
-import type { StateFolder, TaskFile } from "./state-folder.ts";
+import type { Scratch, StateFolder, TaskFile } from "./state-folder.ts";
 
 const LOCK_FILE = "instance.lock";
 const INSTANCE_FILE = "instance.json";
@@ -64,6 +65,7 @@ async function loadSqlite(): Promise<typeof DatabaseSync> {
 }
 
 class SqliteFolder implements StateFolder {
+  readonly scratch: Scratch;
   readonly #Database: typeof DatabaseSync;
   readonly #path: string;
   readonly #lock: DatabaseSync;
@@ -72,6 +74,7 @@ class SqliteFolder implements StateFolder {
   constructor(Database: typeof DatabaseSync, { path, program, onDiscard }: StateFolderOptions) {
     this.#Database = Database;
     this.#path = resolve(path, program);
+    this.scratch = diskScratch(nodeDisk, this.#path);
     this.#guarded(() => nodeDisk.makeDirectory(this.#path));
     this.#lock = this.#guarded(() => this.#takeLock());
     try {

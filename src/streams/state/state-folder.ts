@@ -1,4 +1,5 @@
 import type { ByteString } from "./byte-string.ts";
+import type { Entries } from "./load/entries.ts";
 import type { Row, RowAddress, RowRange, SlotRange, StoreSize } from "./state.ts";
 
 /**
@@ -7,10 +8,27 @@ import type { Row, RowAddress, RowRange, SlotRange, StoreSize } from "./state.ts
  */
 export interface StateFolder {
   readonly instanceId: string;
+  /** Without it, a load sorts only as many records at a time as fit into its memory. */
+  readonly scratch?: Scratch;
   /** Creates the file if there is none. */
   open(task: string): TaskFile;
   tasks(): string[];
   remove(task: string): void;
+  close(): void;
+}
+
+/** Space for temporary files, which do not outlive their process. */
+export interface Scratch {
+  freeBytes(): number;
+  open(): ScratchFile;
+}
+
+export interface ScratchFile {
+  readonly path: string;
+  write(bytes: Uint8Array, position: number): void;
+  /** Reads the bytes of one earlier write. */
+  read(target: Uint8Array, position: number): void;
+  /** Deletes the file. It does not throw. */
   close(): void;
 }
 
@@ -49,6 +67,15 @@ export interface Slice {
   readonly checkpoint: Checkpoint;
 }
 
+export interface LoadedSlice {
+  /** Rows and tombstones with distinct addresses, in order. */
+  readonly entries: Entries;
+  /** Whether the store is known to have no row at these addresses. */
+  readonly areNew: boolean;
+  /** The checkpoint to write, but with the size of the store before this slice. */
+  readonly checkpoint: Checkpoint;
+}
+
 /** The rows of one store in a file. A crash may lose the latest writes, but never a part of one. */
 export interface StoredRows {
   checkpoint(): Checkpoint | undefined;
@@ -57,6 +84,8 @@ export interface StoredRows {
   /** Lists due entries in the order of due time, key and slot. */
   dueAfter(after: DueEntry | undefined, limit: number): DueEntry[];
   write(slice: Slice): void;
+  /** Returns the checkpoint that it has written. Without this method, all records go through the cache. */
+  load?(slice: LoadedSlice): Checkpoint;
   /** Deletes the rows and the checkpoint. */
   clear(): void;
 }

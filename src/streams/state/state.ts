@@ -123,6 +123,35 @@ export interface ChangelogOffset {
   readonly leaderEpoch?: number;
 }
 
+export interface LoadRequest {
+  readonly partition: number;
+  /** The range of offsets to read. */
+  readonly from: number;
+  readonly end: number;
+  /** Called when the load has room again, has ended or has failed. */
+  readonly wake: () => void;
+}
+
+/**
+ * A restore that bypasses the cache. It gets the calls of `restore` and `restoredTo` for its store, and the store
+ * is not usable until it has ended.
+ */
+export interface Load {
+  /** The next offset to read. */
+  readonly offset: number;
+  readonly end: number;
+  /** The work that is left for the records that were read, as a number of offsets. It is at least 1. */
+  readonly backlog: number;
+  /** Whether it can take another record. */
+  readonly hasRoom: boolean;
+  /**
+   * Call it after `restoredTo` and after each `wake`. It starts to write in the background if the load is full or at its end.
+   *
+   * @throws StateError if such a write has failed
+   */
+  proceed(isAtEnd: boolean): void;
+}
+
 /** The part of a task's state that processing uses. */
 export interface WorkingState {
   store(name: string): Store;
@@ -154,6 +183,10 @@ export interface TaskState extends WorkingState {
   restore(store: string, record: ChangelogRecord): void;
   /** Notes that all records before this offset have been passed to `restore`. */
   restoredTo(position: ChangelogOffset): void;
+  /** Begins a load if the records are many, and the cache has no rows of the store. */
+  beginLoad(store: string, request: LoadRequest): void;
+  /** The unfinished load of a store. Only `clear` and `close` cancel it. */
+  loadOf(store: string): Load | undefined;
   /**
    * Notes that all stores have reached the ends of their changelogs. A commit does not imply that, since a
    * global table commits while it lags.
@@ -202,7 +235,7 @@ export interface InstanceState {
    * @throws StateError if a write in the background has failed; the promise may reject with it too
    */
   whenWritable(): Promise<void> | undefined;
-  /** The estimated memory of all cached rows. */
+  /** The estimated memory of all cached rows and of the loads. */
   readonly cachedBytes: number;
   /** Closes the open tasks and releases the folder. */
   close(): Promise<void>;

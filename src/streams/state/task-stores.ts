@@ -1,11 +1,14 @@
 import { assert } from "../../core/assert.ts";
 import { CachedStore } from "./cached-store.ts";
+import type { Loads } from "./load/loads.ts";
 import type { RowCache } from "./row-cache.ts";
 import type { TaskFile } from "./state-folder.ts";
 import type {
   ChangelogOffset,
   ChangelogRecord,
   CommittedStore,
+  Load,
+  LoadRequest,
   StoreSpec,
   TaskState,
 } from "./state.ts";
@@ -14,6 +17,7 @@ import { UndoLog } from "./undo-log.ts";
 /** The services that the stores of a task need from their instance. */
 export interface TaskHost {
   readonly cache: RowCache;
+  readonly loads?: Loads;
   nowMs(): number;
   /** Called when there is something to write. */
   onProgress(): void;
@@ -112,6 +116,15 @@ export class TaskStores implements TaskState {
   restoredTo({ store, partition, offset, leaderEpoch }: ChangelogOffset): void {
     this.store(store).advance(partition, offset, leaderEpoch);
     this.#host.onProgress();
+  }
+
+  beginLoad(store: string, request: LoadRequest): void {
+    const { loads } = this.#host;
+    if (loads !== undefined) this.store(store).beginLoad(loads, request);
+  }
+
+  loadOf(store: string): Load | undefined {
+    return this.store(store).load;
   }
 
   markCaughtUp(): void {

@@ -1,6 +1,6 @@
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import { DUE_HEADER } from "../../state/changelog-record.ts";
-import type { TaskState } from "../../state/state.ts";
+import type { Load, TaskState } from "../../state/state.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { LoggedStore, TaskSpec } from "../layout.ts";
 import { highWatermarks, type OffsetOf } from "../reading/log-bounds.ts";
@@ -14,6 +14,8 @@ interface FollowedChangelog {
   fetched: AssignedPartition;
   /** The end offset as it was last listed. */
   end: number;
+  /** The most offsets that the next load may cover. */
+  loadMax: number;
 }
 
 /** Applies the committed records of a task's changelogs to its state, for a restore or a standby. */
@@ -33,21 +35,35 @@ export class ChangelogFollower {
     this.#reader = reader;
     this.#state = state;
     this.#followed = stores.map((store) => {
-      const offset = state.committed(store.name).offset(partition);
+      const offset =
+        state.loadOf(store.name)?.offset ?? state.committed(store.name).offset(partition);
       return {
         store,
         fetched: reader.open({ topic: store.changelog.topic, partition }, offset),
         end: Infinity,
+        loadMax: Infinity,
       };
     });
   }
 
+  /** The offsets that are left to read, plus the backlog of the loads. */
   get lag(): number | undefined {
-    return fetchLag(this.#followed.map(({ fetched }) => fetched));
+    // A fetch session reports nothing about a partition that was reopened at its end.
+    const open = this.#followed.filter(
+      ({ fetched, end }) => fetched.highWatermark >= 0 || fetched.position < end,
+    );
+    const unread = fetchLag(open.map(({ fetched }) => fetched));
+    if (unread === undefined) return undefined;
+    return this.#loads.reduce((sum, { backlog }) => sum + backlog, unread);
+  }
+
+  get #loads(): Load[] {
+    return this.#followed.flatMap(({ store }) => this.#state.loadOf(store.name) ?? []);
   }
 
   /** Whether the state has all records before the ends that {@link listEnds} has found. */
   get isAtEnds(): boolean {
+    if (this.#loads.length > 0) return false;
     return this.#followed.every(({ fetched, end }) => fetched.position >= end);
   }
 
@@ -89,17 +105,36 @@ export class ChangelogFollower {
     let hasMore = false;
     for (const changelog of this.#followed) {
       if (isOutOfRange(changelog.fetched)) this.#restoreFromStart(changelog);
-      hasMore = this.#apply(changelog) || hasMore;
+      const load = this.#state.loadOf(changelog.store.name) ?? this.#beginLoad(changelog);
+      hasMore = this.#apply(changelog, load) || hasMore;
+      const { position, highWatermark } = changelog.fetched;
+      // An unclean election may have removed the end of the load.
+      load?.proceed(position >= load.end || (highWatermark >= 0 && position >= highWatermark));
     }
     return hasMore;
   }
 
-  #apply({ store: { name: store }, fetched }: FollowedChangelog): boolean {
+  /**
+   * The records that arrived during a load get another load only if they are at most half as many. So a store whose
+   * changelog keeps growing still ends up with its cache.
+   */
+  #beginLoad(changelog: FollowedChangelog): Load | undefined {
+    const { store, fetched, loadMax } = changelog;
+    const { partition, position: from, highWatermark: end } = fetched;
+    if (loadMax === 0 || end < 0) return undefined;
+    if (end - from <= loadMax)
+      this.#state.beginLoad(store.name, { partition, from, end, wake: this.#context.wake });
+    const load = this.#state.loadOf(store.name);
+    changelog.loadMax = load === undefined ? 0 : (end - from) / 2;
+    return load;
+  }
+
+  #apply({ store: { name: store }, fetched }: FollowedChangelog, load: Load | undefined): boolean {
     const from = fetched.position;
-    for (let count = 0; count < SLICE_RECORDS; count++) {
+    for (let count = 0; count < SLICE_RECORDS && load?.hasRoom !== false; count++) {
       const record = this.#reader.next(fetched);
       if (record === undefined) break;
-      const { keyBytes: key, valueBytes: value, timestamp, headers } = record;
+      const { key, value, timestamp, headers } = record;
       if (key !== null)
         this.#state.restore(store, {
           key,
@@ -121,6 +156,7 @@ export class ChangelogFollower {
     );
     this.#reader.remove([changelog.fetched]);
     this.#state.clear(changelog.store.name);
+    changelog.loadMax = Infinity;
     changelog.fetched = this.#reader.open({ topic, partition }, undefined);
   }
 
