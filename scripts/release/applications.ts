@@ -3,18 +3,20 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
-import { join } from "node:path";
+import { join, parse } from "node:path";
 import { createInterface } from "node:readline";
 import { reservePort } from "../../test/real-time/ports.fixture.ts";
-import { binary, environmentOf, root, run, type Step } from "../lib.ts";
+import { clientPackage } from "../build/small-packages/small-packages.ts";
+import { binary, environmentOf, root, run, type Outcome, type Step } from "../lib.ts";
 import { runWithSecuredBroker, writePrograms, type Commands } from "./other-runtimes.ts";
 import { withPackagedBroker } from "./packaged-broker.ts";
 import { inProject, succeeded } from "./projects.ts";
-import { SMALL_PACKAGES } from "./small-packages.ts";
+import { SMALL_PACKAGES, tarballOf } from "./small-packages.ts";
 
 const FIXTURES = join(import.meta.dirname, "fixtures", "applications");
 const BUNDLERS = ["webpack@5.114.4", "esbuild@0.28.2", "vite@8.3.4", "zod@4.6.7"];
 const NEXT = ["next@16.5.3", "react@19.3.1", "react-dom@19.3.1"];
+const PGLITE = "@electric-sql/pglite@0.6.4";
 const env = { ...environmentOf(process.execPath), NEXT_TELEMETRY_DISABLED: "1" };
 
 function bundlers(
@@ -67,22 +69,37 @@ function nextStandalone(brokerProject: string): Promise<string> {
   });
 }
 
+function compile(cwd: string, args: readonly string[]): Promise<Outcome> {
+  const types = ["--types", "node", "--typeRoots", join(root, "node_modules", "@types")];
+  const flags = ["--ignoreConfig", "--strict", "--target", "esnext", "--module", "nodenext"];
+  return run(binary("tsc"), [...flags, ...types, ...args], { cwd });
+}
+
+/** Sends an event through the outbox of the small client, as an ES module and as CommonJS, and through that of `moldau`. */
+function outboxes(tarball: string): Promise<string> {
+  return inProject([tarball, tarballOf(clientPackage), PGLITE], async (cwd) => {
+    const program = fs.readFileSync(join(FIXTURES, "outbox.ts"), "utf8");
+    const files = ["moldau-client.mts", "moldau-client.cts", "moldau.mts"];
+    for (const file of files)
+      fs.writeFileSync(join(cwd, file), program.replaceAll("moldau-client", parse(file).name));
+    // PGlite's declarations name types of Emscripten, which it does not install.
+    succeeded(await compile(cwd, ["--skipLibCheck", ...files]));
+    return await withPackagedBroker(cwd, env, async (bootstrap) => {
+      for (const file of files)
+        succeeded(
+          await run(process.execPath, [file.replace(/ts$/, "js"), bootstrap, file], { cwd, env }),
+        );
+      return "";
+    });
+  });
+}
+
 /** Compiles and runs tests that mix the small packages with the test kit. */
 async function withTestKit(cwd: string): Promise<string> {
   const [typed, jest] = ["test-kit.mts", "small.spec.cjs"];
   for (const file of [typed, jest]) fs.copyFileSync(join(FIXTURES, file), join(cwd, file));
-  const types = ["--types", "node", "--typeRoots", join(root, "node_modules", "@types")];
-  const flags = [
-    "--ignoreConfig",
-    "--noEmit",
-    "--strict",
-    "--target",
-    "esnext",
-    "--module",
-    "nodenext",
-  ];
   const outcomes = [
-    await run(binary("tsc"), [...flags, ...types, typed], { cwd }),
+    await compile(cwd, ["--noEmit", typed]),
     await run(process.execPath, [typed], { cwd }),
     await run("node_modules/.bin/jest", [jest], { cwd, env }),
   ];
@@ -103,6 +120,7 @@ export function applicationSteps(tarball: string, project: string): Step[] {
       name: "bundlers with moldau",
       run: () => bundlers([tarball], ["moldau", "moldau/kafkajs"], project),
     },
+    { name: "outbox", run: () => outboxes(tarball) },
     { name: "next.js", run: () => nextStandalone(project) },
   ];
 }

@@ -15,7 +15,7 @@ import { partsOf } from "./parts.ts";
 export type Files = Record<string, string>;
 
 export interface Code {
-  /** `lib/main.js` and the files that it loads. */
+  /** `lib/main.js`, the files that it loads, and the file of each subpath. */
   readonly files: Files;
   /** The named exports of `lib/main.js`. */
   readonly names: readonly string[];
@@ -36,16 +36,24 @@ function withoutPackages(names: readonly string[]): Plugin {
 export interface CodeOptions {
   /** The entry point, relative to `src`. */
   readonly entry: string;
+  /** Modules of `src` that are imported as `PACKAGE/MODULE`. They share the code of the entry point. */
+  readonly subpaths: readonly string[];
   /** The packages that are used if the application has them. */
   readonly optionalPeers: readonly string[];
   /** Optional packages of the client that would have no effect. */
   readonly unused: readonly string[];
 }
 
-export async function bundleCode({ entry, optionalPeers, unused }: CodeOptions): Promise<Code> {
+export async function bundleCode({
+  entry,
+  subpaths,
+  optionalPeers,
+  unused,
+}: CodeOptions): Promise<Code> {
   const input = {
     exports: join(root, "src", entry),
     "node-version": join(root, "src", "core", "node-version.ts"),
+    ...Object.fromEntries(subpaths.map((name) => [name, join(root, "src", name, "index.ts")])),
   };
   const bundle = await rolldown({
     cwd: root,
@@ -79,16 +87,24 @@ export async function bundleCode({ entry, optionalPeers, unused }: CodeOptions):
       },
       plugins: [importOptionalPeers],
     });
-    const names = chunks.find(({ name }) => name === "exports")?.exports ?? [];
+    const namesOf = (file: string): string[] =>
+      chunks.find(({ name }) => name === file)!.exports.filter((name) => name !== "default");
     const fileNames = chunks.map(({ fileName }) => fileName);
     return {
       files: {
         ...Object.fromEntries(
           chunks.map(({ fileName, code }) => [`lib/${fileName}`, linkedFile(code)]),
         ),
-        "lib/main.js": loaderFile(fileNames, "exports.js"),
+        "lib/loader.js": loaderFile(fileNames),
+        "lib/main.js": 'module.exports = require("./loader.js")("exports.js");\n',
+        ...Object.fromEntries(
+          subpaths.map((name) => [
+            `${name}.js`,
+            exportsFile(namesOf(name), `require("./lib/loader.js")("${name}.js")`, {}),
+          ]),
+        ),
       },
-      names: names.filter((name) => name !== "default"),
+      names: namesOf("exports"),
       sources: chunks.flatMap(({ moduleIds }) =>
         moduleIds.filter((id) => id.startsWith(root)).map(pathInClone),
       ),
@@ -107,8 +123,16 @@ export function entryFile(
   lib: string,
   replaced: Readonly<Record<string, string>> = {},
 ): string {
+  return exportsFile(names, `require("${lib}/main.js")`, replaced);
+}
+
+function exportsFile(
+  names: readonly string[],
+  source: string,
+  replaced: Readonly<Record<string, string>>,
+): string {
   return `"use strict";
-const main = require("${lib}/main.js");
+const main = ${source};
 
 ${names.map((name) => `exports.${name} = ${replaced[name] ?? `main.${name}`};\n`).join("")}`;
 }

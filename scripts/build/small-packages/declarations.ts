@@ -2,21 +2,24 @@
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { root } from "../../lib.ts";
-import type { Files } from "./code.ts";
+import type { CodeOptions, Files } from "./code.ts";
 import { usedDeclarations } from "./used-declarations.ts";
 
 /** The only library whose types are part of ours. */
 export const STANDARD_SCHEMA_TYPES = "node_modules/@standard-schema/spec/dist/index.d.ts";
 
-/** The declarations that `entry` needs, in the folder `types`. `entry` is relative to `src`. */
-export function declarationsOf(entry: string): Files {
+/** The declarations that a package needs, in the folder `types`. Those of a subpath begin beside its code, where every resolver looks. */
+export function declarationsOf({ entry, subpaths }: CodeOptions): Files {
   const files: Files = {
     "types/index.d.ts": `export * from "./moldau/${entry.replace(/ts$/, "js")}";\n`,
     "types/standard-schema.d.ts": fs.readFileSync(join(root, STANDARD_SCHEMA_TYPES), "utf8"),
   };
+  for (const name of subpaths)
+    files[`${name}.d.ts`] = `export * from "./types/moldau/${name}/index.js";\n`;
+  const entries = [entry.replace(/\.ts$/, ""), ...subpaths.map((name) => `${name}/index`)];
   const read = (module: string): string =>
     fs.readFileSync(join(root, "dist", `${module}.d.ts`), "utf8").replaceAll("\r\n", "\n");
-  for (const [module, text] of usedDeclarations(entry.replace(/\.ts$/, ""), read)) {
+  for (const [module, text] of usedDeclarations(entries, read)) {
     const up = "../".repeat(module.split("/").length);
     files[`types/moldau/${module}.d.ts`] = text
       .replaceAll('"@standard-schema/spec"', `"${up}standard-schema.js"`)

@@ -47,8 +47,8 @@ export function linkedFile(source: string): string {
   return `module.exports = (function (exports, loadBundled) {\n${code}\n});\n`;
 }
 
-/** The file that loads the others, and exports what `first` exports. */
-export function loaderFile(names: readonly string[], first: string): string {
+/** The file whose export is the function that loads the others. */
+export function loaderFile(names: readonly string[]): string {
   return `"use strict";
 const files = {
 ${names.map((name) => `  "${name}": () => require("./${name}"),\n`).join("")}};
@@ -66,6 +66,6 @@ function load(name) {
 }
 
 load("node-version.js");
-module.exports = load("${first}");
+module.exports = load;
 `;
 }

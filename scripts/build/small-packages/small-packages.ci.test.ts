@@ -37,8 +37,14 @@ for (const small of smallPackages) {
     const { code, output } = await run(process.execPath, ["-e", PROGRAM, ...parts], { cwd });
     assert.equal(code, 0, output);
     assert.deepEqual(
-      parts.filter((part) => output.includes(part)),
+      [...parts, ...small.subpaths].filter((part) => output.includes(part)),
       [],
     );
+    for (const subpath of small.subpaths) {
+      const program = `import * as all from "${small.name}/${subpath}"; console.log(Object.keys(all.default).sort().join());`;
+      const loaded = await run(process.execPath, ["--input-type=module", "-e", program], { cwd });
+      const source = (await import(`../../../src/${subpath}/index.ts`)) as object;
+      assert.equal(loaded.output, `${Object.keys(source).join()}\n`);
+    }
   });
 }

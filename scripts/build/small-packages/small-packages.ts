@@ -39,6 +39,7 @@ await kafka.producer({ createTopics: true }).send("greetings", { value: "hello" 
 await kafka.close();
 \`\`\``,
   entry: "index.ts",
+  subpaths: ["postgres"],
   optionalPeers: [...COMMON_PEERS, "@opentelemetry/api", "aws-msk-iam-sasl-signer-js"],
   unused: [],
   entryFiles: (names) => ({ "index.js": entryFile(names, "./lib") }),
@@ -52,6 +53,7 @@ export const dropInPackage: SmallPackage = {
   usage:
     'In `package.json`, write `"kafkajs": "npm:moldau-kafkajs@^2.6.0"`, and keep your imports.',
   entry: "kafkajs/index.ts",
+  subpaths: [],
   optionalPeers: COMMON_PEERS,
   // The drop-in leaves spans to the instrumentations of kafkajs.
   unused: ["@opentelemetry/api"],
@@ -60,7 +62,21 @@ export const dropInPackage: SmallPackage = {
 
 export const smallPackages = [clientPackage, dropInPackage];
 
-function manifestOf({ name, version, description, optionalPeers }: SmallPackage): object {
+/** `import` finds a subpath only through `exports`. The other files stay reachable, as in a package without that field. */
+function exportsOf(subpaths: readonly string[]): object {
+  const main = { types: "./types/index.d.ts", default: "./index.js" };
+  return {
+    ".": main,
+    ...Object.fromEntries(
+      subpaths.map((name) => [`./${name}`, { types: `./${name}.d.ts`, default: `./${name}.js` }]),
+    ),
+    "./index": main,
+    "./package": "./package.json",
+    "./*": "./*",
+  };
+}
+
+function manifestOf({ name, version, description, subpaths, optionalPeers }: SmallPackage): object {
   const forEachPeer = (valueOf: (peer: string) => unknown): object =>
     Object.fromEntries(optionalPeers.map((peer) => [peer, valueOf(peer)]));
   return {
@@ -72,6 +88,7 @@ function manifestOf({ name, version, description, optionalPeers }: SmallPackage)
     type: "commonjs",
     main: "index.js",
     types: "types/index.d.ts",
+    ...(subpaths.length > 0 && { exports: exportsOf(subpaths) }),
     engines: large.engines,
     peerDependencies: forEachPeer(
       (peer) => large.peerDependencies[peer] ?? `^${large.dependencies[peer]?.split(".")[0]}`,
@@ -105,7 +122,7 @@ export async function writeSmallPackage(
   const files: Files = {
     ...code.files,
     ...small.entryFiles(code.names, small.version),
-    ...(withTypes && declarationsOf(small.entry)),
+    ...(withTypes && declarationsOf(small)),
     "package.json": `${JSON.stringify(manifestOf(small), undefined, 2)}\n`,
     "README.md": readmeOf(small),
     LICENSE: fs.readFileSync(join(root, "LICENSE"), "utf8"),

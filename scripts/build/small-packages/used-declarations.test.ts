@@ -23,7 +23,7 @@ interface Local {
     'import type { Core } from "./core.ts";\n/** Internal. */\nexport declare const hidden: Core;\n';
   const files = new Map(Object.entries({ ...used, "a/open": used["a/open"] + unused }));
   assert.deepEqual(
-    usedDeclarations("index", (module) => files.get(module)!),
+    usedDeclarations(["index"], (module) => files.get(module)!),
     new Map(Object.entries(used).map(([module, text]) => [module, `${text}export {};\n`])),
   );
 });

@@ -20,13 +20,13 @@ interface Module {
   readonly kept: Set<string>;
 }
 
-/** The text of each module that `entry` needs. Modules are paths without an extension. */
+/** The text of each module that `entries` need. Modules are paths without an extension. */
 export function usedDeclarations(
-  entry: string,
+  entries: readonly string[],
   read: (module: string) => string,
 ): Map<string, string> {
   const modules = new Map<string, Module>();
-  const queue: (readonly [path: string, name: string])[] = [[entry, ALL]];
+  const queue: (readonly [path: string, name: string])[] = entries.map((entry) => [entry, ALL]);
   for (const [path, name] of queue) {
     const module = modules.get(path) ?? parse(read(path));
     modules.set(path, module);
