@@ -37,6 +37,7 @@ const commands = {
   "soak-cluster": { file: "test/real-time/soak/run.ts", startsBundle: true },
   chaos: { file: "test/chaos/run.ts", startsBundle: true },
   "stream-store": { file: "examples/stream-store/run.ts", fromSource: true, startsBundle: true },
+  "outbox-shop": { file: "examples/outbox-shop/run.ts", fromSource: true },
   nexmark: { file: "examples/nexmark/run.ts", fromSource: true },
   "streams-sql": { file: "test/streams/sql/run.ts" },
   scenarios: { file: "test/scenarios/run.ts" },
