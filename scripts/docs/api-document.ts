@@ -66,6 +66,13 @@ const pages: readonly Page[] = [
     folders: ["src/streams"],
   },
   {
+    name: "postgres",
+    title: "Outbox for PostgreSQL",
+    about:
+      "`moldau/postgres` stores events in a database transaction, and sends each exactly once.",
+    folders: ["src/postgres"],
+  },
+  {
     name: "testing",
     title: "Test kit",
     about: "`moldau/testing` runs a real broker in the process of a test.",
