@@ -1,6 +1,12 @@
+import type { Cluster } from "../client/cluster/cluster.ts";
 import type { Gauge } from "../client/diagnostics/gauges.ts";
 import { assert } from "../core/assert.ts";
 import type { Database } from "./tables/database.ts";
+
+/** All metrics of the program wait for this one, and Prometheus gives up a scrape after ten seconds. */
+const METRIC_TIMEOUT_MS = 3_000;
+/** Without a value, OpenTelemetry's SDK would repeat the last one, and an outage of the database would look healthy. */
+const UNKNOWN_AGE = -1;
 
 /** The state of an outbox. It comes from the database, so all instances report the same. */
 export interface OutboxStatus {
@@ -33,12 +39,23 @@ export async function readStatus(database: Database): Promise<OutboxStatus> {
   };
 }
 
-/** The status is `undefined` while the database does not answer. */
+/** Resolves with `undefined` if the database does not answer in time. */
+export function readStatusForMetric(
+  cluster: Cluster,
+  database: Database,
+): Promise<OutboxStatus | undefined> {
+  return cluster
+    .deadline({ timeoutMs: METRIC_TIMEOUT_MS })
+    .within(readStatus(database))
+    .catch(() => undefined);
+}
+
 export const outboxGauges: readonly Gauge<OutboxStatus | undefined>[] = [
   {
     name: "moldau.outbox.oldest.age",
-    description: "How long the oldest event has been waiting in the outbox, or 0",
+    description:
+      "How long the oldest event has been waiting in the outbox, or -1 if that is unknown",
     unit: "s",
-    valueOf: (status) => status && status.oldestAgeMs / 1_000,
+    valueOf: (status) => (status === undefined ? UNKNOWN_AGE : status.oldestAgeMs / 1_000),
   },
 ];

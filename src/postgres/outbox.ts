@@ -22,7 +22,12 @@ import {
   type RelayOptions,
   type ScheduleOptions,
 } from "./outbox-options.ts";
-import { outboxGauges, readStatus, type OutboxStatus } from "./outbox-status.ts";
+import {
+  outboxGauges,
+  readStatus,
+  readStatusForMetric,
+  type OutboxStatus,
+} from "./outbox-status.ts";
 import { Relay } from "./relay/relay.ts";
 import { claimTables } from "./tables/claim-tables.ts";
 import { Database } from "./tables/database.ts";
@@ -72,7 +77,9 @@ export class Outbox {
     this.#writer = new TransactionWriter(this.#database);
     // The metric does not belong to the relay, because it must also show that no relay runs.
     const attributes = { "moldau.outbox.name": settings.name };
-    this.#gauges = new Gauges(outboxGauges, attributes, () => this.status().catch(() => undefined));
+    this.#gauges = new Gauges(outboxGauges, attributes, () =>
+      readStatusForMetric(kafka.cluster, this.#database),
+    );
     this.#gauges.register();
     dependentsOf(kafka.cluster).add({ close: () => Promise.resolve(this.#gauges.close()) });
   }
