@@ -50,23 +50,19 @@ export const driverHandle: Kind<object> = kind("an object of the database driver
   Object(value) === value ? undefined : wrongType(path, value, "an object of the database driver"),
 );
 
-const settings = declareOptions({
+export const outboxOptions = declareOptions({
   /** The relay's transactional id, group and empty topic, such as `shop.outbox`. Each database needs its own name. */
   name: text().required(),
+  database: driverHandle.required(),
+  query: callback<OutboxQuery<never>>().required(),
   /** Topics that the relay creates if they are missing, so that the start of the service needs no broker. */
   topics: listOf(typedTopic),
   /** The PostgreSQL schema of the tables. Services that share a database each choose one. Default `moldau_outbox`. */
   schema: schemaName.or(DEFAULT_SCHEMA),
-  /** How long `isNew` remembers an id. The relay deletes older ones. Default 30 days. */
+  /** How long `isNew` remembers an id. The relay deletes older ones, by default after 30 days. Default 2,592,000,000. */
   keepIdsMs: timeout().or(30 * DAY_MS),
   /** Compression of the relay's batches. Default `none`. */
   compression: producerOptions.fields.compression,
-});
-
-export const outboxOptions = declareOptions({
-  ...settings.fields,
-  database: driverHandle.required(),
-  query: callback<OutboxQuery<never>>().required(),
 });
 
 /** Runs one statement with the parameters `$1`, `$2` … on the pool or on a transaction, and resolves with its rows. */
@@ -78,7 +74,7 @@ export type OutboxQuery<Database> = (
 
 /** Options of {@link postgresOutbox}. */
 export interface OutboxOptions<Database extends object = object>
-  extends TypeOf<typeof settings>, Named {
+  extends TypeOf<typeof outboxOptions>, Named {
   /** The pool, on which the relay runs its statements. */
   readonly database: Database;
   /** The only contact with the driver. It gets `database`, or the transaction that a call was given. */
