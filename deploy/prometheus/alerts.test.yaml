@@ -832,3 +832,66 @@ tests:
               summary: "The stream program shop has dropped late records in the last 15 minutes."
               description: moldau streams describe names the step. Check the delays and clocks of the producers, and the grace period.
       - { alertname: MoldauStreamRecordsDropped, eval_time: 26m }
+
+  # No relay runs until minute 20. Two instances of one outbox give one alert.
+  - interval: 1m
+    input_series:
+      - series: 'moldau_outbox_oldest_age{job="shop",instance="a",moldau_outbox_name="orders"}'
+        values: 0x9 60+60x9 0x9
+      - series: 'moldau_outbox_oldest_age{job="shop",instance="b",moldau_outbox_name="orders"}'
+        values: 0x9 60+60x9 0x9
+      - series: 'moldau_outbox_oldest_age_seconds{job="shop",instance="a",moldau_outbox_name="stock"}'
+        values: 0x9 60+60x9 0x9
+    alert_rule_test:
+      - { alertname: MoldauOutboxStalled, eval_time: 12m }
+      - alertname: MoldauOutboxStalled
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "shop", moldau_outbox_name: "orders" }
+            exp_annotations:
+              summary: "An event has been waiting in the outbox orders for 4m 0s."
+              description: Check that an instance runs the relay. Its log and outbox.status() have the last error and the remedy.
+          - exp_labels: { severity: "critical", job: "shop", moldau_outbox_name: "stock" }
+            exp_annotations:
+              summary: "An event has been waiting in the outbox stock for 4m 0s."
+              description: Check that an instance runs the relay. Its log and outbox.status() have the last error and the remedy.
+      - { alertname: MoldauOutboxUnknown, eval_time: 19m }
+      - { alertname: MoldauOutboxStalled, eval_time: 20m }
+
+  # Until minute 30, one outbox has no database and one has no instance. A third only replaces an instance and its exporter.
+  - interval: 1m
+    input_series:
+      - series: 'moldau_outbox_oldest_age{job="shop",instance="a",moldau_outbox_name="no-database"}'
+        values: 0x9 -1x19 0x9
+      - series: 'moldau_outbox_oldest_age_seconds{job="shop",instance="a",moldau_outbox_name="no-instance"}'
+        values: 0x9 stale _x19 0x9
+      - series: 'moldau_outbox_oldest_age{job="shop",instance="a",moldau_outbox_name="deployed"}'
+        values: 0x9 stale
+      - series: 'moldau_outbox_oldest_age_seconds{job="shop",instance="a",moldau_outbox_name="deployed"}'
+        values: _x12 0x30
+      - series: 'moldau_outbox_oldest_age{job="shop",instance="b",moldau_outbox_name="deployed"}'
+        values: -1x40
+    alert_rule_test:
+      - { alertname: MoldauOutboxUnknown, eval_time: 14m }
+      - alertname: MoldauOutboxUnknown
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "shop", moldau_outbox_name: "no-database" }
+            exp_annotations:
+              summary: "The state of the outbox no-database is unknown."
+              description: No instance reports it. Check the service and its database. If you have removed the outbox, this alert ends after a day.
+          - exp_labels: { severity: "critical", job: "shop", moldau_outbox_name: "no-instance" }
+            exp_annotations:
+              summary: "The state of the outbox no-instance is unknown."
+              description: No instance reports it. Check the service and its database. If you have removed the outbox, this alert ends after a day.
+      - { alertname: MoldauOutboxStalled, eval_time: 15m }
+      - { alertname: MoldauOutboxUnknown, eval_time: 30m }
+
+  # A service without an outbox is down.
+  - interval: 1m
+    input_series:
+      - series: 'up{job="shop",instance="a"}'
+        values: 1x9 0x30
+    alert_rule_test:
+      - { alertname: MoldauOutboxStalled, eval_time: 30m }
+      - { alertname: MoldauOutboxUnknown, eval_time: 30m }

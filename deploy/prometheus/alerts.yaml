@@ -392,6 +392,26 @@ groups:
           summary: "The stream program {{ $labels.program }} has dropped late records in the last 15 minutes."
           description: moldau streams describe names the step. Check the delays and clocks of the producers, and the grace period.
 
+      # Each instance of a service with an outbox reports this metric, with or without a relay. Some exporters append the unit.
+      - alert: MoldauOutboxStalled
+        expr: max by (job, namespace, moldau_outbox_name) ({__name__=~"moldau_outbox_oldest_age(_seconds)?"}) > 60
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "An event has been waiting in the outbox {{ $labels.moldau_outbox_name }} for {{ $value | humanizeDuration }}."
+          description: Check that an instance runs the relay. Its log and outbox.status() have the last error and the remedy.
+
+      # An instance reports -1 while its database does not answer.
+      - alert: MoldauOutboxUnknown
+        expr: |-
+          max by (job, namespace, moldau_outbox_name) (last_over_time({__name__=~"moldau_outbox_oldest_age(_seconds)?"}[1d]))
+          unless max by (job, namespace, moldau_outbox_name) ({__name__=~"moldau_outbox_oldest_age(_seconds)?"} >= 0)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The state of the outbox {{ $labels.moldau_outbox_name }} is unknown."
+          description: No instance reports it. Check the service and its database. If you have removed the outbox, this alert ends after a day.
+
       - alert: MoldauNodeBusy
         expr: kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent < 0.1
         for: 15m

@@ -221,7 +221,7 @@ export const parts: ReadonlyMap<string, Part> = new Map(
     monitoring: {
       about: "alert rules and dashboard in a real Prometheus, and faults of a secure cluster",
       tests: ["test/real-time/monitoring"],
-      debian: { prometheus: "prometheus", promtool: "prometheus" },
+      debian: { prometheus: "prometheus", promtool: "prometheus", pg_ctlcluster: "postgresql" },
     },
   }),
 );

@@ -22,6 +22,8 @@ test("each alert has a test and an entry in the manual, and uses only metrics th
     assert.deepEqual(namesIn(file, alert), namesIn("alerts.yaml", alert), file);
   }
   const known = new Set([...nodeFamilies, clusterFamilies.programLastDrop].map(({ name }) => name));
+  // outbox-metric.release.test.ts compares these with the output of an exporter.
+  known.add("moldau_outbox_oldest_age").add("moldau_outbox_name");
   for (const name of namesIn("alerts.yaml", /\b(?:moldau|kafka|process)_\w+/g))
     assert.ok(known.has(name), name);
 });
