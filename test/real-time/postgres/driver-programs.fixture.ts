@@ -1,0 +1,89 @@
+/** Turns each section of docs/develop/outbox-drivers.md into a module, beside the installed drivers. */
+import assert from "node:assert/strict";
+import { copyFileSync, realpathSync, writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
+import type { Kafka } from "../../../src/index.ts";
+import type { Outbox } from "../../../src/postgres/index.ts";
+import { here, installedCopy, root } from "../../interop/cache.ts";
+import { run } from "../../interop/processes.ts";
+
+/** The call that closes each driver's `database`. */
+export const DRIVERS: Readonly<Record<string, string>> = {
+  pg: "end()",
+  postgres: "end()",
+  prisma: "$disconnect()",
+  drizzle: "$client.end()",
+  kysely: "destroy()",
+  typeorm: "destroy()",
+  knex: "destroy()",
+  pglite: "close()",
+};
+
+export interface DriverProgram extends AsyncDisposable {
+  readonly kafka: Kafka;
+  readonly outbox: Outbox;
+  readonly database: object;
+  /** Runs a statement with the page's `query`. */
+  readonly rows: (text: string) => Promise<unknown[]>;
+  /** Runs the page's transaction, with `more` after its `send`. */
+  readonly placeOrder: (
+    order: { id: string; total: number },
+    more?: (tx: object) => Promise<unknown>,
+  ) => Promise<void>;
+}
+
+export interface DriverModule {
+  readonly open: (places: { url: string; bootstrap: string }) => Promise<DriverProgram>;
+}
+
+const IMPORT = /^import .*\n/gm;
+
+function moduleOf(driver: string, sources: string): string {
+  const code = `${markedBlock("outbox-drivers")}\n${markedBlock(`outbox-with-${driver}`)}`
+    .replace('"moldau"', `"${sources}/index.ts"`)
+    .replace('"moldau/postgres"', `"${sources}/postgres/index.ts"`)
+    .replace('"localhost:9092"', "bootstrap")
+    .replace("(order: Order)", "(order: Order, more?: (tx: object) => Promise<unknown>)")
+    .replace(/await outbox\.send\(.*/, "$& await more?.(tx);");
+  return `${code.match(IMPORT)?.join("")}
+import type { OutboxQuery } from "${sources}/postgres/index.ts";
+
+export async function open({ url, bootstrap }: { url: string; bootstrap: string }) {
+${code.replaceAll(IMPORT, "")}
+const query: OutboxQuery<typeof database> = ${/query: ([^]*?),\n\}\);/.exec(code)?.[1]};
+const rows = async (statement: string) => [...(await query(database, statement, []))];
+const close = () => kafka.close().finally(() => database.${DRIVERS[driver]});
+return { kafka, outbox, database, rows, placeOrder, [Symbol.asyncDispose]: close };
+}
+`;
+}
+
+/** Resolves with the folder, which has `DRIVER.ts` for each driver and a `tsconfig.json`. */
+export async function writeDriverPrograms(): Promise<string> {
+  const source = join(here, "outbox-drivers");
+  const cwd = await installedCopy("outbox-drivers", source);
+  const clone = relative(realpathSync(cwd), root);
+  for (const driver of Object.keys(DRIVERS))
+    writeFileSync(join(cwd, `${driver}.ts`), moduleOf(driver, `${clone}/src`));
+  const config = {
+    extends: `${clone}/tsconfig.json`,
+    compilerOptions: {
+      strict: true,
+      noUnusedParameters: false,
+      tsBuildInfoFile: "types.tsbuildinfo",
+    },
+    include: ["*.ts", `${clone}/src/**/*.d.ts`],
+  };
+  writeFileSync(join(cwd, "tsconfig.json"), JSON.stringify(config));
+  copyFileSync(join(source, "schema.prisma"), join(cwd, "schema.prisma"));
+  // Otherwise Prisma looks for updates, and downloads the engine that only its migrations need.
+  const env = { CHECKPOINT_DISABLE: "1", PRISMA_SCHEMA_ENGINE_BINARY: "/usr/bin/true" };
+  const generated = await run(
+    process.execPath,
+    ["node_modules/.bin/prisma", "generate", "--no-hints"],
+    { cwd, env },
+  );
+  assert.equal(generated.code, 0, generated.stdout + generated.stderr);
+  return realpathSync(cwd);
+}
