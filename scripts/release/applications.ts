@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
-import { join, parse } from "node:path";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { reservePort } from "../../test/real-time/ports.fixture.ts";
 import { clientPackage } from "../build/small-packages/small-packages.ts";
@@ -79,9 +79,15 @@ function compile(cwd: string, args: readonly string[]): Promise<Outcome> {
 function outboxes(tarball: string): Promise<string> {
   return inProject([tarball, tarballOf(clientPackage), PGLITE], async (cwd) => {
     const program = fs.readFileSync(join(FIXTURES, "outbox.ts"), "utf8");
-    const files = ["moldau-client.mts", "moldau-client.cts", "moldau.mts"];
-    for (const file of files)
-      fs.writeFileSync(join(cwd, file), program.replaceAll("moldau-client", parse(file).name));
+    const programs = {
+      "small.mts": program,
+      "small.cts": program,
+      "large.mts": program.replaceAll("moldau-client", "moldau"),
+      // In an application's tests, the small package's outbox gets a client of the test kit.
+      "mixed.mts": program.replace('"moldau-client"', '"moldau"'),
+    };
+    const files = Object.keys(programs);
+    for (const [file, text] of Object.entries(programs)) fs.writeFileSync(join(cwd, file), text);
     // PGlite's declarations name types of Emscripten, which it does not install.
     succeeded(await compile(cwd, ["--skipLibCheck", ...files]));
     return await withPackagedBroker(cwd, env, async (bootstrap) => {
