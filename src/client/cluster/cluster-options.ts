@@ -44,7 +44,7 @@ export const connectCall = declareOptions({
   patienceMs: duration(),
   /**
    * Returns the client at once, without asking a broker, so that a service can start during an outage. A wrong address or password
-   * then shows in later calls and warnings. Default false.
+   * then shows in later calls and warnings. Default: false.
    */
   lazy: flag(),
 });
