@@ -11,6 +11,14 @@ const HEAD_BYTES = 16;
 const NO_VALUE = -1;
 const TIME_BYTES = 8;
 const TWO_TO_32 = 2 ** 32;
+/** Up to this size, a loop copies an entry faster than a call of native code. */
+const SHORT_BYTES = 128;
+
+/** The digits of an address are the bytes of its key, a separator, the bytes of its slot, and this one. */
+export const LAST_DIGIT = 0;
+const SEPARATOR_DIGIT = 1;
+const FIRST_BYTE_DIGIT = 2;
+export const DIGITS = FIRST_BYTE_DIGIT + 256;
 
 /** Node binds an empty array as NULL unless it is backed by memory. */
 export const NO_BYTES = Buffer.allocUnsafeSlow(1).subarray(0, 0);
@@ -64,7 +72,15 @@ export class Entries {
   addCopy(source: Entries, at: number): void {
     const size = source.after(at) - at;
     const to = this.#extend(size);
-    this.#bytes.set(source.#view(at, size), to);
+    if (size > SHORT_BYTES) {
+      this.#bytes.set(source.#view(at, size), to);
+      return;
+    }
+    const from = source.#numbers;
+    const numbers = this.#numbers;
+    numbers.setInt32(to + SIZE, size);
+    for (let word = size - 4; word > 0; word -= 4)
+      numbers.setInt32(to + word, from.getInt32(at + word));
   }
 
   /** Drops all entries, and returns bytes that the caller must fill with others. */
@@ -94,6 +110,15 @@ export class Entries {
   slot(at: number): Uint8Array {
     const slotAt = at + HEAD_BYTES + this.#numbers.getInt32(at + KEY_LENGTH);
     return this.#view(slotAt, this.#numbers.getInt32(at + SLOT_LENGTH));
+  }
+
+  /** The digits order addresses as `compare` does. */
+  digit(at: number, index: number): number {
+    const keyBytes = this.#numbers.getInt32(at + KEY_LENGTH);
+    if (index < keyBytes) return FIRST_BYTE_DIGIT + this.#bytes[at + HEAD_BYTES + index]!;
+    if (index === keyBytes) return SEPARATOR_DIGIT;
+    if (index > keyBytes + this.#numbers.getInt32(at + SLOT_LENGTH)) return LAST_DIGIT;
+    return FIRST_BYTE_DIGIT + this.#bytes[at + HEAD_BYTES + index - 1]!;
   }
 
   /** Orders two entries by key, and then by slot. */

@@ -1,4 +1,4 @@
-import { crc32 } from "node:zlib";
+import { crc32c } from "../../../core/crc32c.ts";
 import { damaged } from "../sqlite-errors.ts";
 import type { ScratchFile } from "../state-folder.ts";
 import { Entries, type Cursor } from "./entries.ts";
@@ -34,7 +34,7 @@ export class Runs {
     while (this.#fill(block, source, blockBytes)) {
       const bytes = block.all();
       this.#file.write(bytes, this.fileBytes);
-      blocks.push({ position: this.fileBytes, sizeBytes: bytes.length, crc: crc32(bytes) });
+      blocks.push({ position: this.fileBytes, sizeBytes: bytes.length, crc: crc32c(bytes) });
       this.fileBytes += bytes.length;
       largestBytes = Math.max(largestBytes, bytes.length);
       if (this.fileBytes < yieldAt) continue;
@@ -93,7 +93,7 @@ class RunReader {
     const bytes = this.entries.replace(block.sizeBytes);
     this.#file.read(bytes, block.position);
     // Otherwise a damaged row would get a valid checksum in the task's file.
-    if (crc32(bytes) !== block.crc) throw damaged(this.#file.path, "a block has a wrong checksum");
+    if (crc32c(bytes) !== block.crc) throw damaged(this.#file.path, "a block has a wrong checksum");
     this.at = 0;
     return true;
   }

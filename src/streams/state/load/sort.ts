@@ -1,49 +1,93 @@
-import type { Cursor, Entries } from "./entries.ts";
+import { DIGITS, LAST_DIGIT, type Cursor, type Entries } from "./entries.ts";
 
-/** The sort yields after it has moved about this many entries, which takes a few milliseconds. */
+/** The sort yields after it has visited about this many entries, which takes a few milliseconds. */
 const STEP_ENTRIES = 65_536;
+/** Up to this many entries are sorted by insertion. */
+const FEW_ENTRIES = 12;
 /** The memory that the sort needs for an entry. */
-export const SORT_BYTES = 8;
+export const SORT_BYTES = 10;
 
-/** A merge sort that yields now and then. The last entry of an address counts as its newest. */
+/** A range of entries whose addresses are equal in their first `depth` digits. */
+interface Part {
+  readonly start: number;
+  readonly end: number;
+  readonly depth: number;
+}
+
+/** Sorts, and yields now and then. The last entry of an address counts as its newest. */
 export function* sortEntries(entries: Entries, count: number): Generator<void, Cursor> {
-  let from = positionsOf(entries, count);
-  let to: Int32Array = new Int32Array(count);
-  let moved = 0;
-  for (let width = 1; width < count; width *= 2) {
-    mergeParts(entries, { from, to }, width);
-    [from, to] = [to, from];
-    moved += count;
-    if (moved < STEP_ENTRIES) continue;
-    moved = 0;
-    yield;
+  const sort = new RadixSort(entries, count);
+  while (sort.step()) yield;
+  return new SortedEntries(entries, sort.order);
+}
+
+/** A stable radix sort that begins with the most significant digit. */
+class RadixSort {
+  /** The positions of the entries. */
+  readonly order: Int32Array;
+  readonly #entries: Entries;
+  readonly #unsorted: Part[];
+  readonly #copy: Int32Array;
+  readonly #digits: Uint16Array;
+  /** For each digit, first the number of its entries, and then the place of the next one. */
+  readonly #buckets = new Int32Array(DIGITS);
+
+  constructor(entries: Entries, count: number) {
+    const order = new Int32Array(count);
+    for (let index = 1; index < count; index++) order[index] = entries.after(order[index - 1]!);
+    this.order = order;
+    this.#entries = entries;
+    this.#unsorted = [{ start: 0, end: count, depth: 0 }];
+    this.#copy = new Int32Array(count);
+    this.#digits = new Uint16Array(count);
   }
-  return new SortedEntries(entries, from);
-}
 
-function positionsOf(entries: Entries, count: number): Int32Array {
-  const positions = new Int32Array(count);
-  for (let index = 1; index < count; index++)
-    positions[index] = entries.after(positions[index - 1]!);
-  return positions;
-}
+  /** Returns whether there may be more to do. */
+  step(): boolean {
+    for (let visited = 0; visited < STEP_ENTRIES;) {
+      const part = this.#unsorted.pop();
+      if (part === undefined) return false;
+      if (part.end - part.start <= FEW_ENTRIES) this.#sortByInsertion(part);
+      else this.#split(part);
+      visited += part.end - part.start;
+    }
+    return true;
+  }
 
-/** Merges each pair of sorted parts of this width. Equal entries keep their order. */
-function mergeParts(
-  entries: Entries,
-  { from, to }: Record<"from" | "to", Int32Array>,
-  width: number,
-): void {
-  for (let out = 0; out < from.length;) {
-    const middle = Math.min(out + width, from.length);
-    const end = Math.min(middle + width, from.length);
-    let left = out;
-    let right = middle;
-    while (left < middle && right < end)
-      to[out++] =
-        from[entries.compare(from[left]!, entries, from[right]!) <= 0 ? left++ : right++]!;
-    while (left < middle) to[out++] = from[left++]!;
-    while (right < end) to[out++] = from[right++]!;
+  #split({ start, end, depth }: Part): void {
+    const { order } = this;
+    const buckets = this.#buckets.fill(0);
+    const digits = this.#digits;
+    const copy = this.#copy;
+    let lowest = DIGITS;
+    for (let index = start; index < end; index++) {
+      const digit = this.#entries.digit(order[index]!, depth);
+      copy[index] = order[index]!;
+      digits[index] = digit;
+      buckets[digit]!++;
+      if (digit < lowest) lowest = digit;
+    }
+    for (let digit = lowest, place = start; place < end; digit++) {
+      const count = buckets[digit]!;
+      if (count > 1 && digit !== LAST_DIGIT)
+        this.#unsorted.push({ start: place, end: place + count, depth: depth + 1 });
+      if (count === end - start) return;
+      buckets[digit] = place;
+      place += count;
+    }
+    for (let index = start; index < end; index++) order[buckets[digits[index]!]!++] = copy[index]!;
+  }
+
+  #sortByInsertion({ start, end }: Part): void {
+    const { order } = this;
+    const entries = this.#entries;
+    for (let index = start + 1; index < end; index++) {
+      const at = order[index]!;
+      let place = index;
+      for (; place > start && entries.compare(order[place - 1]!, entries, at) > 0; place--)
+        order[place] = order[place - 1]!;
+      order[place] = at;
+    }
   }
 }
 

@@ -36,6 +36,7 @@ class BatchStatement {
 /** Writes the slices of a load into the tables of one store. The caller provides the transaction. */
 export class SqliteLoader {
   readonly #largeValues: LargeValues;
+  readonly #insert: BatchStatement;
   readonly #put: BatchStatement;
   readonly #measure: BatchStatement;
   readonly #delete: StatementSync;
@@ -45,6 +46,11 @@ export class SqliteLoader {
     this.#largeValues = largeValues;
     this.#delete = database.prepare(`DELETE FROM ${table} WHERE key = ? AND slot = ?`);
     // With OR FAIL, SQLite keeps no journal to undo the single statement.
+    this.#insert = new BatchStatement(
+      database,
+      6,
+      (values) => `INSERT OR FAIL INTO ${table} VALUES ${values}`,
+    );
     this.#put = new BatchStatement(
       database,
       6,
@@ -86,7 +92,7 @@ export class SqliteLoader {
       bytes += rowBytes;
       hasLarge ||= isLarge;
     }
-    this.#put.run(values);
+    (replaced.rows === 0 ? this.#insert : this.#put).run(values);
     return { rows, bytes, hasLarge };
   }
 
