@@ -40,6 +40,21 @@ const NO_HEADERS: readonly RecordHeader[] = [];
  * headers, headers; lengths are signed varints.
  */
 export class RecordCursor {
+  /**
+   * V8 fixes the size of a class's objects when it makes the seventh. If all earlier ones were collected by then, it leaves no
+   * room for fields, and every later cursor is a slow dictionary. This one is never collected.
+   */
+  static readonly empty: RecordCursor = new RecordCursor(
+    {
+      baseOffset: 0,
+      timestampType: "CreateTime",
+      baseTimestamp: -1,
+      maxTimestamp: -1,
+      baseSequence: -1,
+      count: 0,
+    },
+    Buffer.alloc(0),
+  );
   readonly bytes: Buffer;
   at: number;
   readonly end: number;
