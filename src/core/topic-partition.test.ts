@@ -5,7 +5,7 @@ import { partitionKey } from "./topic-partition.ts";
 test("each partition keeps a key of its own, however many others are used", () => {
   const keysOfAll = (): string[] =>
     Array.from({ length: 1200 }, (_, i) => `${"t".repeat(i % 60)}${i}`).flatMap((topic) =>
-      [0, 63, 64, -1, 2 ** 31 - 1, 0].map((partition) => partitionKey(topic, partition)),
+      [0, 1023, 1024, -1, 2 ** 31 - 1, 0].map((partition) => partitionKey(topic, partition)),
     );
   const keys = keysOfAll();
   assert.equal(new Set(keys).size, 1200 * 5);

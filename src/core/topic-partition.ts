@@ -11,9 +11,12 @@ export function topicPartitionName(topic: string, partition: number): string {
 
 /** V8 has to flatten, hash and compare a new string for each lookup in a map, but not a string that it has seen there. */
 const recentKeys = new Map<string, string[]>();
+/** The sum of the lengths of its arrays. */
+let slots = 0;
 /** These bounds keep the keys below 5 MB, whatever clients ask for. */
 const KEPT_TOPICS_MAX = 512;
-const KEPT_PARTITIONS = 64;
+const KEPT_PARTITIONS = 1024;
+const SLOTS_MAX = 32 * 1024;
 const KEPT_TOPIC_LENGTH_MAX = 48;
 
 /** A key for maps. `topic` is a name or an id; different partitions never have the same key. */
@@ -23,8 +26,12 @@ export function partitionKey(topic: string, partition: number): string {
   const key = `${topic}:${partition}`;
   if (topic.length > KEPT_TOPIC_LENGTH_MAX || !(partition >= 0 && partition < KEPT_PARTITIONS))
     return key;
-  if (recentKeys.size === KEPT_TOPICS_MAX) recentKeys.clear();
+  if (recentKeys.size === KEPT_TOPICS_MAX || slots >= SLOTS_MAX) {
+    recentKeys.clear();
+    slots = 0;
+  }
   const keys = recentKeys.get(topic) ?? [];
+  slots += Math.max(0, partition + 1 - keys.length);
   keys[partition] = key;
   recentKeys.set(topic, keys);
   return key;

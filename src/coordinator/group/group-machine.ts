@@ -3,6 +3,7 @@ import { ConfigResourceType, MetadataImage } from "../../metadata/image.ts";
 import type { ErrorCode } from "../../protocol/error-code.ts";
 import type { GroupMetadataValue } from "../../protocol/records/group-coordinator/group-metadata.ts";
 import type { Logger } from "../../logging/logger.ts";
+import type { RecordCursor } from "../../records/record-cursor.ts";
 import type {
   CoordinatorMachine,
   Decision,
@@ -17,6 +18,7 @@ import { ClassicGroup, EMPTY_ASSIGNMENT, newClassicGroup } from "./classic/class
 import type { CoordinatorLease } from "./coordinator-lease.ts";
 import { ConsumerGroup } from "./consumer/consumer-group.ts";
 import type { ConsumerGroupConfig } from "./consumer/consumer-group-settings.ts";
+import { GroupBatchDecoder } from "./group-batch-decoder.ts";
 import {
   decodeGroupRecord,
   encodeGroupRecord,
@@ -199,6 +201,10 @@ export class GroupMachine implements CoordinatorMachine<GroupRecord> {
 
   decode(key: Buffer, value: Buffer | null): GroupRecord | undefined {
     return decodeGroupRecord(key, value);
+  }
+
+  batchDecoder(cursor: RecordCursor): GroupBatchDecoder {
+    return new GroupBatchDecoder(cursor);
   }
 
   replay(record: GroupRecord, offset: number, producerId: number): void {

@@ -4,6 +4,9 @@ import fc from "fast-check";
 import { MoldauError } from "../../core/errors.ts";
 import type { GroupMetadataValue } from "../../protocol/records/group-coordinator/group-metadata.ts";
 import type { OffsetCommitValue } from "../../protocol/records/group-coordinator/offset-commit.ts";
+import { buildBatch } from "../../records/build.ts";
+import { RecordBatchView } from "../../records/record-batch.ts";
+import { GroupBatchDecoder } from "./group-batch-decoder.ts";
 import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from "./group-records.ts";
 
 const bytes = fc.uint8Array({ maxLength: 64 }).map((array) => Buffer.from(array));
@@ -89,6 +92,55 @@ test("an encoded record decodes to itself", () => {
       const { key, value } = encodeGroupRecord(record);
       assert.deepEqual(decodeGroupRecord(key, value), record);
     }),
+  );
+});
+
+function outcomeOf(decode: () => GroupRecord | undefined): GroupRecord | string | undefined {
+  try {
+    return decode();
+  } catch (thrown) {
+    assert.ok(thrown instanceof MoldauError, String(thrown));
+    return thrown.code;
+  }
+}
+
+/** The bytes with each one changed, cut at each length, and with one more. */
+function variantsOf(original: Buffer): Buffer[] {
+  const changed = [...original].flatMap((byte, at) => [
+    Buffer.from(original).fill(byte ^ 1, at, at + 1),
+    original.subarray(0, at),
+  ]);
+  return [...changed, Buffer.concat([original, Buffer.alloc(1)])];
+}
+
+test("a record decodes in a batch as it does alone, however little it differs from the one before it", () => {
+  const compression = fc.constantFrom("none" as const, "gzip" as const);
+  fc.assert(
+    fc.property(
+      fc.oneof({ arbitrary: offsetCommit, weight: 5 }, groupMetadata),
+      compression,
+      (record, codec) => {
+        const { key, value } = encodeGroupRecord(record);
+        const stored = [
+          ...variantsOf(key).map((other) => ({ key: other, value })),
+          ...variantsOf(value ?? Buffer.alloc(0)).map((other) => ({ key, value: other })),
+        ].flatMap((variant) => [{ key, value }, variant]);
+        const batch = buildBatch(
+          stored.map((one) => ({ ...one, timestamp: 0 })),
+          { compression: codec },
+        );
+        const cursor = new RecordBatchView(batch).cursor();
+        const decoder = new GroupBatchDecoder(cursor);
+        for (const one of stored) {
+          assert.ok(cursor.next());
+          assert.deepEqual(
+            outcomeOf(() => decoder.decode()),
+            outcomeOf(() => decodeGroupRecord(one.key, one.value)),
+          );
+        }
+      },
+    ),
+    { numRuns: 20, seed: 1 },
   );
 });
 

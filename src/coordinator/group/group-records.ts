@@ -54,16 +54,16 @@ export type GroupRecord =
 const epochGroupRecords = [consumerGroupRecords, shareGroupRecords, streamsGroupRecords];
 
 const LEGACY_OFFSET_COMMIT = 0;
-const OFFSET_COMMIT = 1;
+export const OFFSET_COMMIT = 1;
 const GROUP_METADATA = 2;
-const KEY_VERSION = 0;
+export const KEY_VERSION = 0;
 /** With the topic id as tagged field. */
 const OFFSET_COMMIT_VERSION = 4;
 /** The only version with an expire time. */
 const OFFSET_COMMIT_EXPIRING_VERSION = 1;
 const GROUP_METADATA_VERSION = 3;
 /** The int16 before each body. */
-const NUMBER_BYTES = 2;
+export const NUMBER_BYTES = 2;
 const KEY_INITIAL_BYTES = 96;
 const VALUE_INITIAL_BYTES = 64;
 

@@ -1,6 +1,7 @@
 import type { MetadataDelta } from "../../metadata/delta.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { ErrorCode } from "../../protocol/error-code.ts";
+import type { RecordCursor } from "../../records/record-cursor.ts";
 import type { Timeline } from "./timeline.ts";
 
 /** A record as it is stored in the log: key and value start with their type and version. */
@@ -8,6 +9,11 @@ export interface StoredRecord {
   readonly key: Buffer;
   /** `null` is a tombstone: it deletes the key. */
   readonly value: Buffer | null;
+}
+
+/** Decodes the record at which its cursor stands. That record must have a key. */
+export interface BatchDecoder<R> {
+  decode(): R | undefined;
 }
 
 /** Producer id of records outside transactions. */
@@ -24,6 +30,8 @@ export interface CoordinatorMachine<R> {
    * warning. Throws when a known type cannot be decoded: the shard then fails to load.
    */
   decode(key: Buffer, value: Buffer | null): R | undefined;
+  /** A faster way to the results of {@link decode}, for a machine whose log can have millions of records. */
+  batchDecoder?(cursor: RecordCursor): BatchDecoder<R>;
   /**
    * Changes the state. Must accept any order that a compacted log can have, such as records of
    * unknown groups and members. `producerId` is {@link NO_TRANSACTION} outside transactions.

@@ -4,6 +4,7 @@ import { inNextTurn } from "../../platform/next-turn.ts";
 import { errorName } from "../../protocol/error-code.ts";
 import { anyBatchesIn, type AnyBatchView } from "../../records/legacy.ts";
 import type { RecordBatchView } from "../../records/record-batch.ts";
+import type { RecordView } from "../../records/record-cursor.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { CoordinatorLog, CoordinatorReadResult } from "./coordinator-log.ts";
 import { NO_TRANSACTION, type CoordinatorMachine } from "./coordinator-machine.ts";
@@ -103,7 +104,8 @@ export class ShardLoader<R> {
     let isFound = false;
     for (const batch of anyBatchesIn(read.bytes)) {
       if (batch.nextOffset <= this.#nextOffset) continue;
-      if (batch.magic === 2 && batch.isControl) this.#replayControl(batch);
+      if (batch.magic !== 2) this.#replayLegacy(batch);
+      else if (batch.isControl) this.#replayControl(batch);
       else this.#replayRecords(batch);
       this.#nextOffset = batch.nextOffset;
       isFound = true;
@@ -114,17 +116,32 @@ export class ShardLoader<R> {
     return false;
   }
 
-  #replayRecords(batch: AnyBatchView): void {
+  #replayRecords(batch: RecordBatchView): void {
     const { machine } = this.#options;
-    const isTransactional = batch.magic === 2 && batch.isTransactional;
-    const producerId = isTransactional ? batch.producerId : NO_TRANSACTION;
-    for (const { key, value, offset } of batch.records()) {
+    const { baseOffset } = batch;
+    const producerId = batch.isTransactional ? batch.producerId : NO_TRANSACTION;
+    const cursor = batch.cursor();
+    const decoder = machine.batchDecoder?.(cursor);
+    while (cursor.next()) {
+      const offset = baseOffset + cursor.offsetDelta;
       if (offset < this.#nextOffset) continue;
-      if (key === null) throw new CoordinatorLoadError(`the record at ${offset} has no key`);
-      const record = machine.decode(key, value);
-      if (record === undefined) this.#warnOfUnknownType(key, offset);
+      const record = cursor.keyLength < 0 ? undefined : decoder?.decode();
+      if (record === undefined) this.#replayView(cursor.view(), producerId);
       else machine.replay(record, offset, producerId);
     }
+  }
+
+  #replayLegacy(batch: AnyBatchView): void {
+    for (const view of batch.records())
+      if (view.offset >= this.#nextOffset) this.#replayView(view, NO_TRANSACTION);
+  }
+
+  #replayView({ key, value, offset }: RecordView, producerId: number): void {
+    const { machine } = this.#options;
+    if (key === null) throw new CoordinatorLoadError(`the record at ${offset} has no key`);
+    const record = machine.decode(key, value);
+    if (record === undefined) this.#warnOfUnknownType(key, offset);
+    else machine.replay(record, offset, producerId);
   }
 
   #replayControl(batch: RecordBatchView): void {
