@@ -78,7 +78,15 @@ export interface DiskFile {
   closeInBackground?(): void;
 }
 
-export interface RenameOptions {
+export interface RemoveOptions {
+  /**
+   * The space of the file that loses its name may be freed a little later, on another thread. Freeing even one block can wait
+   * behind all queued writes of the device, for example if the file system discards it at once.
+   */
+  readonly freesLater?: boolean;
+}
+
+export interface RenameOptions extends RemoveOptions {
   /** The caller tries again later, so the rename waits only briefly, and then fails with the kind `busy`. */
   readonly isRepeated?: boolean;
 }
@@ -112,7 +120,7 @@ export interface Disk {
   /** Atomic; replaces a file at `to`. On Windows it waits while another program has one of the files open. */
   rename(from: string, to: string, options?: RenameOptions): void;
   /** Removes a file, if it exists. */
-  remove(path: string): void;
+  remove(path: string, options?: RemoveOptions): void;
   /** Removes a file without blocking the event loop, because large ones take long. */
   removeAsync(path: string): Promise<void>;
   /** Removes a directory and its content, if it exists. */

@@ -160,7 +160,7 @@ export class OffsetCheckpoint {
       return;
     }
     this.#written = undefined;
-    this.#disk.rename(temporary, this.path, { isRepeated: true });
+    this.#disk.rename(temporary, this.path, { isRepeated: true, freesLater: true });
     await this.#disk.syncDirectoryAsync(parentOf(this.path));
     this.#hasWritten = true;
     if (generation === this.#generation) this.#written = text;

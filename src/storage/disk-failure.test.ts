@@ -276,6 +276,34 @@ for (const name of ["replication-offset-checkpoint", "moldau-inventory"]) {
   });
 }
 
+test("old snapshots, indexes, checkpoints and inventories are not freed on the event loop", async (t) => {
+  const node = new Node();
+  await node.open({ segmentBytes: 8000, retentionBytes: 1 });
+  const { clock } = node.world;
+  const [remove, rename] = [t.mock.method(node.disk, "remove"), t.mock.method(node.disk, "rename")];
+  for (let end = 1; end <= 5; end++) {
+    node.append();
+    node.log.advanceHighWatermark(end);
+    await clock.wait(node.log.flush({ complete: true }));
+    await clock.wait(node.manager.checkpoint());
+  }
+  await clock.wait(sleep(clock, 400_000));
+  const calls = [
+    ...remove.mock.calls.map(({ arguments: [path, options] }) => ({ path, options })),
+    ...rename.mock.calls
+      .map(({ arguments: [, path, options] }) => ({ path, options }))
+      .filter(({ path }) => !path.endsWith(".deleted")),
+  ];
+  for (const suffix of [".snapshot", ".index.deleted", "offset-checkpoint", "inventory"]) {
+    const own = calls.filter(({ path }) => path.endsWith(suffix));
+    assert.deepEqual(
+      new Set(own.map(({ options }) => options?.freesLater)),
+      new Set([true]),
+      suffix,
+    );
+  }
+});
+
 const second = { topic: "orders", partition: 1 };
 
 for (const kind of ["full", "failed"] as const) {

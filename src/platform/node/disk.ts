@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import { createRequire } from "node:module";
 import { emitWarning } from "../../core/standard-error.ts";
 import { MoldauError, messageOf } from "../../core/errors.ts";
+import { Semaphore } from "../../core/semaphore.ts";
 import {
   DiskError,
   parentOf,
@@ -10,6 +11,7 @@ import {
   type DiskFile,
   type DiskLock,
   type FileStatus,
+  type RemoveOptions,
 } from "../disk.ts";
 import type { FileRegions } from "../file-region.ts";
 import { readDirect } from "./direct-reads.ts";
@@ -21,6 +23,9 @@ import { spaceOf } from "./volume-space.ts";
 import { windowsDisk } from "./windows-disk.ts";
 
 const isWindows = process.platform === "win32";
+
+/** The most removed files that wait to be closed. They count as briefly open files in `fileBudget`. */
+export const UNFREED_FILES_MAX = 16;
 
 const openFlags = {
   read: fs.constants.O_RDONLY,
@@ -178,6 +183,28 @@ function makeDirectories(path: string): void {
   fs.mkdirSync(path);
 }
 
+const freeingThread = new Semaphore(1);
+let unfreedFiles = 0;
+
+/** Runs `unlink`, which takes its name from the file at `path`. A file that is open meanwhile is freed only when it is closed. */
+function unlinkFile(path: string, options: RemoveOptions | undefined, unlink: () => void): void {
+  if (options?.freesLater !== true || unfreedFiles >= UNFREED_FILES_MAX) return unlink();
+  let fd = -1;
+  try {
+    fd = fs.openSync(path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK);
+    unlink();
+  } catch (thrown) {
+    if (fd >= 0) fs.closeSync(fd);
+    if (codeOf(thrown) === "EIO" && fd >= 0) throw thrown;
+    // The file may not exist, and shared folders of Windows refuse to replace an open file.
+    return unlink();
+  }
+  unfreedFiles++;
+  void freeingThread
+    .run(() => new Promise((resolve) => fs.close(fd, resolve)))
+    .then(() => unfreedFiles--);
+}
+
 interface FsNativeExtensions {
   /** Takes an exclusive record lock of the open file description; false if another process has it. */
   readonly tryLock: (fd: number) => boolean;
@@ -278,8 +305,12 @@ const posixDisk: Disk = {
   makeDirectory(path) {
     guarded("mkdir", path, () => makeDirectories(path));
   },
-  rename: (from, to) => guarded("rename", from, () => fs.renameSync(from, to)),
-  remove: (path) => guarded("remove", path, () => fs.rmSync(path, { force: true })),
+  rename: (from, to, options) =>
+    guarded("rename", from, () => unlinkFile(to, options, () => fs.renameSync(from, to))),
+  remove: (path, options) =>
+    guarded("remove", path, () =>
+      unlinkFile(path, options, () => fs.rmSync(path, { force: true })),
+    ),
   removeAsync: (path) =>
     new Promise((resolve, reject) => {
       fs.unlink(path, (error) => {

@@ -1,6 +1,6 @@
 import { messageOf } from "../../core/errors.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
-import type { Disk } from "../../platform/disk.ts";
+import type { Disk, RemoveOptions } from "../../platform/disk.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { yieldToEventLoop } from "../../platform/waiting.ts";
 import type { LogDirectory } from "../directories/log-directory.ts";
@@ -83,20 +83,21 @@ export class FileRemover {
       const due = this.#due;
       this.#due = [];
       for (const { directory, paths } of due) {
-        for (const path of paths) await this.#remove(directory, path);
+        for (const path of paths) await this.#remove(directory, path, { freesLater: true });
       }
     }
   }
 
-  async #remove(directory: LogDirectory, path: string): Promise<void> {
+  async #remove(directory: LogDirectory, path: string, options?: RemoveOptions): Promise<void> {
     if (this.#isStopped || directory.isOffline) return;
     try {
       const status = this.#disk.status(path);
       if (status === undefined) return;
       if (status.kind !== "directory") {
-        await this.#removeFile(path, status.sizeBytes);
+        await this.#removeFile(path, status.sizeBytes, options);
         return;
       }
+      // These files are freed at once, because NFS does not remove a folder while one of its deleted files is open.
       for (const name of this.#disk.list(path)) await this.#remove(directory, `${path}/${name}`);
       if (!this.#isStopped && !directory.isOffline) this.#disk.removeTree(path);
     } catch (error) {
@@ -104,12 +105,12 @@ export class FileRemover {
     }
   }
 
-  async #removeFile(path: string, sizeBytes: number): Promise<void> {
+  async #removeFile(path: string, sizeBytes: number, options?: RemoveOptions): Promise<void> {
     if (sizeBytes > SMALL_FILE_BYTES) {
       await this.#disk.removeAsync(path);
       return;
     }
-    this.#disk.remove(path);
+    this.#disk.remove(path, options);
     if (++this.#smallFiles % SMALL_FILES_PER_TURN === 0) await this.#nextTurn();
   }
 

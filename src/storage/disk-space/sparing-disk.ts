@@ -4,6 +4,7 @@ import type {
   DiskLock,
   FileStatus,
   OpenMode,
+  RemoveOptions,
   RenameOptions,
 } from "../../platform/disk.ts";
 import { DiskError } from "../../platform/disk.ts";
@@ -49,8 +50,8 @@ export class SparingDisk implements Disk {
     this.#disk.rename(from, to, options);
   }
 
-  remove(path: string): void {
-    this.#disk.remove(path);
+  remove(path: string, options?: RemoveOptions): void {
+    this.#disk.remove(path, options);
   }
 
   removeAsync(path: string): Promise<void> {

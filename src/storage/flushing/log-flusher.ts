@@ -312,7 +312,7 @@ export class LogFlusher {
   #removeSnapshot(offset: number): void {
     const { segments, producers } = this.#parts;
     if (segments.at(segments.floorIndex(offset))?.baseOffset !== offset)
-      producers.snapshots.remove(offset);
+      producers.snapshots.remove(offset, { freesLater: true });
   }
 
   /** An epoch without records need not be written. */

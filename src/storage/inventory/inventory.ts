@@ -155,7 +155,7 @@ export class Inventory {
       }
       // A blocking write has overtaken this one.
       if (this.#savedVersion >= version) return disk.remove(temporary);
-      disk.rename(temporary, this.#path, { isRepeated: true });
+      disk.rename(temporary, this.#path, { isRepeated: true, freesLater: true });
       await disk.syncDirectoryAsync(directory.path);
       this.#saved(version);
     } catch (error) {

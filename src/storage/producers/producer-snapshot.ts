@@ -1,7 +1,7 @@
 import { int16At, putInt16, putInt32, uint32At } from "../../core/bytes.ts";
 import { crc32c } from "../../core/crc32c.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
-import type { Disk } from "../../platform/disk.ts";
+import type { Disk, RemoveOptions } from "../../platform/disk.ts";
 import { decodeMessage, encodeMessage } from "../../protocol/codec.ts";
 import { producerSnapshot } from "../../protocol/records/storage/producer-snapshot.ts";
 import type { Logger } from "../../logging/logger.ts";
@@ -161,9 +161,9 @@ export class ProducerSnapshots {
     }
   }
 
-  remove(offset: number): void {
+  remove(offset: number, options?: RemoveOptions): void {
     this.#forget(offset);
-    this.#disk.remove(this.#path(offset));
+    this.#disk.remove(this.#path(offset), options);
   }
 
   removeWhere(matches: (offset: number) => boolean): void {
