@@ -6,7 +6,7 @@ import { crc32c } from "@node-rs/crc32";
  * The few requests that the load generator needs, encoded by hand: with Moldau's codec it would share the codec's
  * mistakes.
  */
-const apiKeys = { produce: 0, fetch: 1, metadata: 3, createTopics: 19 } as const;
+const apiKeys = { produce: 0, fetch: 1, metadata: 3, offsetFetch: 9, createTopics: 19 } as const;
 
 function text(value: string): Buffer {
   const bytes = Buffer.from(value);
@@ -147,6 +147,18 @@ export function fetchedRecords(response: Buffer): { readonly error: number; reco
   at += 4 + Math.max(aborted, 0) * 16;
   const length = response.readInt32BE(at);
   return { error, records: response.subarray(at + 4, at + 4 + Math.max(length, 0)) };
+}
+
+/** OffsetFetch v1 of one partition. */
+export function offsetFetchRequest(group: string, topic: string, partition: number): Buffer {
+  const body = [text(group), int32(1), text(topic), int32(1), int32(partition)];
+  return request(apiKeys.offsetFetch, 1, Buffer.concat(body));
+}
+
+/** The offset in an OffsetFetch v1 response for one partition; -1 with an error. */
+export function committedOffsetIn(response: Buffer): number {
+  const name = response.readInt16BE(4 + 4);
+  return Number(response.readBigInt64BE(4 + 4 + 2 + name + 4 + 4));
 }
 
 /** CreateTopics v2 of one topic. */

@@ -65,10 +65,10 @@ async function runRound({
 }
 
 /** Resolves with `false` if Apache Kafka is still compiling at the limit. Nodes that share the cores compile more slowly. */
-async function warmUp(turn: Turn, kafkaMsMax: number): Promise<boolean> {
+async function warmUp(turn: Turn, msMax: number): Promise<boolean> {
   const { contestant, brokers } = turn.nodes;
   const isKafka = contestant.product === "kafka";
-  const limitMs = (isKafka ? kafkaMsMax : MOLDAU_WARM_UP_MS_MAX) * brokers.length;
+  const limitMs = (isKafka ? msMax : Math.min(msMax, MOLDAU_WARM_UP_MS_MAX)) * brokers.length;
   return (await untilCompiled(() => runRound(turn), limitMs)) || !isKafka;
 }
 
@@ -104,8 +104,10 @@ async function measureTogether(
 ): Promise<void> {
   const { options, folder, context } = run;
   const all: Nodes[] = [];
-  for (const contestant of contestants)
-    all.push(await Nodes.start(contestant, join(folder, contestant.name), suite.nodeCount));
+  for (const contestant of contestants) {
+    const configured = { ...contestant, settings: { ...suite.settings, ...contestant.settings } };
+    all.push(await Nodes.start(configured, join(folder, contestant.name), suite.nodeCount));
+  }
   let firstLoad = options.quick ? undefined : suite.warmUp;
   for (const load of suite.loads.filter(options.isChosen)) {
     if (firstLoad !== undefined && load.isCold !== true) {
@@ -155,13 +157,14 @@ export async function compareBrokers(suite: Suite, args: readonly string[]): Pro
   printConditions(`, build ${build}`);
   if (options.keep) console.log(`# kept: ${folder}`);
   else process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
-  const { contestants, sustainedBytes, memoryBytes } = options;
+  const { contestants, sustainedBytes, sustainedRate, memoryBytes } = options;
   using _occupied = memoryBytes === undefined ? undefined : await occupyMemory(memoryBytes);
   const samples = new Samples();
   const context: LoadContext = {
     generator: await LoadGenerator.start(),
     factor: options.quick ? QUICK_FACTOR : 1,
     sustainedBytes,
+    sustainedRate,
     referenceOf: (metric) => samples.medianOf(contestants[0]!.name, metric),
   };
   const groups = suite.needsWholeMachine === true ? contestants.map((one) => [one]) : [contestants];

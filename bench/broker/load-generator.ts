@@ -10,7 +10,7 @@ const SILENCE_MS_MAX = 900_000;
 export type ClientSettings = Readonly<Record<string, string | number>>;
 
 export interface Job {
-  readonly mode: "produce" | "consume" | "transactions" | "sustained" | "everyday";
+  readonly mode: "produce" | "consume" | "transactions" | "aborts" | "sustained" | "everyday";
   /** The mode `everyday` takes several topics, separated by commas. */
   readonly topic: string;
   readonly recordBytes: number;
@@ -19,8 +19,10 @@ export interface Job {
   readonly durationMs?: number;
   /** Records per second. Without it, as many as possible. */
   readonly rate?: number;
-  /** The number of producers in the modes `transactions`, `sustained` and `everyday`. */
+  /** The number of producers in the modes `transactions`, `aborts`, `sustained` and `everyday`. */
   readonly producers?: number;
+  /** The size of a transaction in the mode `aborts`, which aborts every other one and counts the committed records. */
+  readonly transactionRecords?: number;
   /** The number of consumers that each read all records while they are produced. */
   readonly consumers?: number;
   /** Whether each of these consumers joins a group of its own. */

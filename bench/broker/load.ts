@@ -32,6 +32,8 @@ export interface LoadContext {
   readonly factor: number;
   /** The bytes that the sustained load writes. */
   readonly sustainedBytes: number;
+  /** Its rate in MB/s, if the command gives one. */
+  readonly sustainedRate: number | undefined;
   /** The median of an earlier load: that of Apache Kafka, unless Moldau runs alone. */
   readonly referenceOf: (metric: Metric) => number;
 }
@@ -53,6 +55,8 @@ export interface Load {
   readonly isLong?: boolean;
   /** A round takes so long for these contestants that a run has only one. */
   readonly singleRoundFor?: readonly ContestantName[];
+  /** The load finds the rate for the next one, so it is left out if the command gives that rate. */
+  readonly findsRate?: boolean;
   /** The load runs only if the command names it. */
   readonly isOptional?: boolean;
   prepare(nodes: Nodes, context: LoadContext): PreparedLoad | Promise<PreparedLoad>;

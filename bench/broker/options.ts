@@ -21,9 +21,11 @@ export interface Options {
   readonly counts: boolean;
   /** Whether the table goes into the manual. */
   readonly save: boolean;
-  /** The limit of the first warm-up, for each node of Apache Kafka. */
+  /** The limit of the first warm-up, for each node. */
   readonly warmUpMsMax: number;
   readonly sustainedBytes: number;
+  /** In MB/s. */
+  readonly sustainedRate: number | undefined;
   /** The memory that the run may use; `undefined` for all. */
   readonly memoryBytes: number | undefined;
   readonly isChosen: (load: Load) => boolean;
@@ -39,6 +41,7 @@ const FLAGS = {
   runs: { type: "string" },
   "warm-up": { type: "string" },
   gigabytes: { type: "string" },
+  rate: { type: "string" },
   memory: { type: "string" },
   target: { type: "string", default: "both" },
   baseline: { type: "string" },
@@ -53,7 +56,7 @@ function only(names: string | undefined): Pick<Contestant, "loadNames"> {
 
 function refuse(problem: string, names: ReadonlySet<string>): never {
   console.error(`${problem}
-usage: npm run bench [-- [cluster|everyday|partitions|sustained|sustained-cluster] [OPTION…] [NAME…]]
+usage: npm run bench [-- [cluster|everyday|catch-up|partitions|sustained|sustained-cluster] [OPTION…] [NAME…]]
 options: ${Object.keys(FLAGS)
     .map((flag) => `--${flag}`)
     .join(" ")}
@@ -67,6 +70,21 @@ function countOf(given: string | number, usage: (problem: string) => never): num
   return Number.isInteger(count) && count >= 1 ? count : usage(`${given} is not a count`);
 }
 
+function parseSustained(
+  { gigabytes, memory, rate }: Partial<Record<"gigabytes" | "memory" | "rate", string>>,
+  nodeCount: number,
+  usage: (problem: string) => never,
+): Pick<Options, "memoryBytes" | "sustainedBytes" | "sustainedRate"> {
+  const memoryBytes = memory === undefined ? undefined : Number(memory) * 1e9;
+  const sustainedBytes =
+    gigabytes === undefined
+      ? ((memoryBytes ?? totalmem()) * SUSTAINED_MEMORY_FACTOR) / nodeCount
+      : Number(gigabytes) * 1e9;
+  if (!(sustainedBytes > 0)) usage(`${gigabytes ?? memory} is not a number of gigabytes`);
+  const sustainedRate = rate === undefined ? undefined : countOf(rate, usage);
+  return { memoryBytes, sustainedBytes, sustainedRate };
+}
+
 export function parseOptions(suite: Suite, args: readonly string[]): Options {
   const names = new Set(suite.loads.flatMap((load) => load.names));
   const usage: (problem: string) => never = (problem) => refuse(problem, names);
@@ -75,16 +93,10 @@ export function parseOptions(suite: Suite, args: readonly string[]): Options {
     allowPositionals: true,
     options: FLAGS,
   });
-  const { quick, keep, save, target, baseline, threads, gigabytes } = values;
+  const { quick, keep, save, target, baseline, threads, gigabytes, memory, rate } = values;
   const rounds = countOf(values.rounds ?? (quick ? 1 : ROUNDS), usage);
   const warmUpMsMax = Number(values["warm-up"] ?? (save ? Infinity : WARM_UP_SECONDS)) * 1000;
   if (!(warmUpMsMax > 0)) usage(`--warm-up ${values["warm-up"]} is not a number of seconds`);
-  const memoryBytes = values.memory === undefined ? undefined : Number(values.memory) * 1e9;
-  const sustainedBytes =
-    gigabytes === undefined
-      ? ((memoryBytes ?? totalmem()) * SUSTAINED_MEMORY_FACTOR) / suite.nodeCount
-      : Number(gigabytes) * 1e9;
-  if (!(sustainedBytes > 0)) usage(`${gigabytes ?? values.memory} is not a number of gigabytes`);
   if (target !== "kafka" && target !== "moldau" && target !== "both")
     usage(`there is no target ${target}`);
   const products = target === "both" ? (["kafka", "moldau"] as const) : ([target] as const);
@@ -107,15 +119,15 @@ export function parseOptions(suite: Suite, args: readonly string[]): Options {
   const unknown = named.find((name) => !names.has(name));
   if (unknown !== undefined) usage(`there is no load ${unknown}`);
   const counts =
-    !quick && rounds >= ROUNDS && target === "both" && (gigabytes ?? memoryBytes) === undefined;
+    !quick && rounds >= ROUNDS && target === "both" && (gigabytes ?? memory ?? rate) === undefined;
   if (save && suite.isUnsaved === true) usage(`--save has no table for ${suite.section}`);
   if (save && !counts)
     usage(
-      `--save needs both products and ${ROUNDS} rounds or more, without --quick, --gigabytes or --memory`,
+      `--save needs both products and ${ROUNDS} rounds or more, without --quick, --gigabytes, --memory or --rate`,
     );
   const isChosen = (load: Load): boolean =>
     positionals.length === 0
-      ? load.isOptional !== true
+      ? load.isOptional !== true && (rate === undefined || load.findsRate !== true)
       : load.names.some((name) => positionals.includes(name));
   return {
     rounds,
@@ -125,8 +137,7 @@ export function parseOptions(suite: Suite, args: readonly string[]): Options {
     counts,
     save,
     warmUpMsMax,
-    sustainedBytes,
-    memoryBytes,
+    ...parseSustained(values, suite.nodeCount, usage),
     isChosen,
     contestants,
   };

@@ -7,9 +7,6 @@ import type { Nodes } from "./nodes.ts";
 import { PRODUCER } from "./record-loads.ts";
 
 const RECORD_BYTES = 1000;
-const WARM_UP_RECORDS = 6_000_000;
-/** Each round starts a cold JVM, so it must be long. */
-const ROUND_RECORDS = 1_000_000;
 
 async function produce(nodes: Nodes, topic: string, records: number): Promise<number[]> {
   const client = { ...nodes.clientSettings(), ...PRODUCER };
@@ -25,18 +22,22 @@ async function produce(nodes: Nodes, topic: string, records: number): Promise<nu
   return [(Number(perSecond) * RECORD_BYTES) / 1e6, (nodes.cpuSeconds - cpuBefore) / gigabytes];
 }
 
-export const producerPerformance: Load = {
-  names: ["perf-test"],
-  isOptional: true,
-  metrics: [
-    { name: "kafka-producer-perf-test", unit: "MB/s", goal: besideKafka("at least", 1.5) },
-    { name: "kafka-producer-perf-test: CPU", unit: "CPU-s/GB", goal: besideKafka("at most", 0.42) },
-  ],
-  isLong: true,
-  async prepare(nodes, { factor }) {
-    const run = (records: number): Promise<number[]> =>
-      nodes.withTopic((topic) => produce(nodes, topic, records * factor));
-    await run(WARM_UP_RECORDS);
-    return { round: () => run(ROUND_RECORDS) };
-  },
-};
+/** Each round starts a cold JVM, so it needs many records. An earlier load must have warmed the brokers. */
+export function producerPerformance(records: number): Load {
+  return {
+    names: ["perf-test"],
+    isOptional: true,
+    metrics: [
+      { name: "kafka-producer-perf-test", unit: "MB/s", goal: besideKafka("at least", 1.5) },
+      {
+        name: "kafka-producer-perf-test: CPU",
+        unit: "CPU-s/GB",
+        goal: besideKafka("at most", 0.42),
+      },
+    ],
+    isLong: true,
+    prepare: (nodes, { factor }) => ({
+      round: () => nodes.withTopic((topic) => produce(nodes, topic, records * factor)),
+    }),
+  };
+}

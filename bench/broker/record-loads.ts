@@ -56,22 +56,26 @@ interface ProduceOptions extends ThroughputOptions, Pick<Job, "consumers" | "use
   readonly recordBytes?: number;
   readonly producer?: ClientSettings;
   readonly roundMs?: number;
+  /** A round ends after so many records instead of a time. */
+  readonly records?: number;
 }
 
 /** One producer writes to a new topic as fast as it can. Bytes count once, however many consumers read them. */
 export function produceLoad(options: ProduceOptions): Load {
   const { names, recordBytes = KILOBYTE, producer, usesTls } = options;
-  const { consumers = 0, usesGroups = false, roundMs = ROUND_MS } = options;
+  const { consumers = 0, usesGroups = false, roundMs = ROUND_MS, records } = options;
   return {
     names,
     metrics: throughputMetrics(options),
     prepare(nodes, context) {
       const client = { ...nodes.clientSettings(usesTls), ...PRODUCER, ...producer };
-      const durationMs = roundMs * context.factor;
+      const { factor } = context;
+      const length =
+        records === undefined ? { durationMs: roundMs * factor } : { records: records * factor };
       const job = {
         mode: "produce",
         recordBytes,
-        durationMs,
+        ...length,
         consumers,
         usesGroups,
         client,

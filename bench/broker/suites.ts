@@ -1,4 +1,5 @@
 import { residentMegabytes } from "../processes.ts";
+import { CATCH_UP_SETTINGS, catchUpLoads } from "./catch-up-loads.ts";
 import { createPartitions, failover, manyPartitions } from "./cluster-loads.ts";
 import { everydayLoads } from "./everyday-loads.ts";
 import { besideKafka, type Goal, type Load } from "./load.ts";
@@ -11,7 +12,7 @@ import {
   transactionLoad,
 } from "./record-loads.ts";
 import { idleCpu, idleMemory, restart, start } from "./start-loads.ts";
-import { sustained } from "./sustained-load.ts";
+import { sustainedLoads } from "./sustained-load.ts";
 import { create, smallRequest, wire, wireLatency } from "./wire-loads.ts";
 
 /** The loads of one table. */
@@ -21,6 +22,8 @@ export interface Suite {
   /** The manual has no table that `--save` could write. */
   readonly isUnsaved?: boolean;
   readonly nodeCount: number;
+  /** Settings of the nodes of all contestants. */
+  readonly settings?: Readonly<Record<string, string>>;
   /** The number of separate runs whose range is saved. */
   readonly runs: number;
   /** Each contestant is stopped before the next one starts. Otherwise they take turns. */
@@ -76,6 +79,16 @@ const smallWithTls = produceLoad({
   },
 });
 
+/** `produce-1k` in rounds of this size: with the load generator, and then with Kafka's own tool. */
+function longRounds(megabytes: number): Load[] {
+  const records = megabytes * 1000;
+  const label = `produce 1 KB, rounds of ${megabytes / 1000} GB`;
+  return [
+    produceLoad({ names: ["produce-long", "perf-test"], label, records }),
+    producerPerformance(records),
+  ];
+}
+
 const oneNode: Suite = {
   section: "broker",
   nodeCount: 1,
@@ -92,6 +105,7 @@ const oneNode: Suite = {
       goals: PRODUCING,
       savesMainThread: true,
     }),
+    ...longRounds(1500),
     produceLoad({
       names: ["produce-100b"],
       label: "produce 100 B",
@@ -171,8 +185,8 @@ const cluster: Suite = {
   warmUp,
   loads: [
     failover,
-    producerPerformance,
     produceLoad({ names: ["produce-1k"], label: "produce 1 KB" }),
+    ...longRounds(600),
     produceAndConsume,
     latency,
     createPartitions,
@@ -192,12 +206,19 @@ export function chooseSuite(args: readonly string[]): readonly [Suite, readonly 
     },
     { section: "everyday", nodeCount: 3, runs: 1, loads: everydayLoads },
     {
+      section: "catch-up",
+      nodeCount: 2,
+      runs: 1,
+      settings: CATCH_UP_SETTINGS,
+      loads: catchUpLoads,
+    },
+    {
       section: "sustained",
       nodeCount: 1,
       runs: 1,
       needsWholeMachine: true,
       warmUp,
-      loads: [sustained],
+      loads: sustainedLoads,
     },
     {
       section: "sustained-cluster",
@@ -206,7 +227,7 @@ export function chooseSuite(args: readonly string[]): readonly [Suite, readonly 
       runs: 1,
       needsWholeMachine: true,
       warmUp,
-      loads: [sustained],
+      loads: sustainedLoads,
     },
   ];
   const suite = named.find(({ section }) => section === args[0]);

@@ -15,6 +15,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.ToLongFunction;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.Callback;
@@ -34,6 +35,8 @@ public class LoadGenerator {
     /** More than fit into a batch, so that compression finds no whole record twice. */
     private static final int VALUES = 4096;
     private static final int TRANSACTION_RECORDS = 100;
+    /** Among the records that `consume` reads, only those of aborted transactions have a key. */
+    private static final byte[] ABORTED_KEY = {0};
     private static final Duration POLL = Duration.ofMillis(10);
     private static final ExecutorService THREADS = Executors.newCachedThreadPool();
     private static final BufferedReader INPUT = new BufferedReader(new InputStreamReader(System.in));
@@ -99,6 +102,7 @@ public class LoadGenerator {
                 }
             }
             case "transactions" -> commitTransactions();
+            case "aborts" -> abortEveryOtherTransaction();
             case "sustained" -> new Sustained().run();
             case "everyday" -> {
                 try (var load = new EverydayLoad(job, settings)) {
@@ -200,7 +204,7 @@ public class LoadGenerator {
             byte[] value = values[(int) (sent % VALUES)];
             if (rate > 0) {
                 long dueNs = startNs + sent * 1_000_000_000 / rate;
-                for (long waitNs; (waitNs = dueNs - System.nanoTime()) > 0; ) LockSupport.parkNanos(waitNs);
+                waitUntil(dueNs);
                 ByteBuffer.wrap(value).putLong(dueNs);
             }
             producer.send(new ProducerRecord<>(topic, value), check);
@@ -210,12 +214,17 @@ public class LoadGenerator {
         return sent;
     }
 
+    private static void waitUntil(long dueNs) {
+        for (long waitNs; (waitNs = dueNs - System.nanoTime()) > 0; ) LockSupport.parkNanos(waitNs);
+    }
+
     private long consume(KafkaConsumer<byte[], byte[]> consumer) {
         long count = 0;
         while (count < expected) {
             var records = consumer.poll(POLL);
             long nowNs = System.nanoTime();
             for (ConsumerRecord<byte[], byte[]> record : records) {
+                check(record.key() == null, "a consumer got an aborted record");
                 if (count < latencies.length) latencies[(int) count] = nowNs - ByteBuffer.wrap(record.value()).getLong();
                 count++;
             }
@@ -224,23 +233,45 @@ public class LoadGenerator {
     }
 
     private String commitTransactions() throws Exception {
+        long durationNs = number("durationMs", 0) * 1_000_000;
+        return withTransactionalProducers(producer -> {
+            long committed = 0;
+            for (; System.nanoTime() - startNs < durationNs; committed++) {
+                producer.beginTransaction();
+                for (int n = 0; n < TRANSACTION_RECORDS; n++) producer.send(new ProducerRecord<>(topic, values[n]));
+                producer.commitTransaction();
+            }
+            return committed;
+        });
+    }
+
+    /** Each producer commits its last transaction, so a consumer that has all committed records has passed all aborted ones. */
+    private String abortEveryOtherTransaction() throws Exception {
+        long size = number("transactionRecords", 1), pairs = number("records", 0) / number("producers", 1) / size / 2;
+        return withTransactionalProducers(producer -> {
+            for (int i = 0; i < 2 * pairs; i++) {
+                boolean aborts = i % 2 == 0;
+                producer.beginTransaction();
+                for (int n = 0; n < size; n++) producer.send(new ProducerRecord<>(topic, aborts ? ABORTED_KEY : null, values[n]));
+                // An abort would drop the records that are not sent yet.
+                producer.flush();
+                if (aborts) producer.abortTransaction();
+                else producer.commitTransaction();
+            }
+            return pairs * size;
+        });
+    }
+
+    /** Runs a load with each producer at once. The result has the sum of their counts. */
+    private String withTransactionalProducers(ToLongFunction<KafkaProducer<byte[], byte[]>> work) throws Exception {
         List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
         List<Callable<Long>> loads = new ArrayList<>();
-        long durationNs = number("durationMs", 0) * 1_000_000;
         for (int i = 0; i < number("producers", 1); i++) {
             settings.put("transactional.id", topic + "-" + i);
             var producer = newProducer();
             producer.initTransactions();
             producers.add(producer);
-            loads.add(() -> {
-                long committed = 0;
-                for (; System.nanoTime() - startNs < durationNs; committed++) {
-                    producer.beginTransaction();
-                    for (int n = 0; n < TRANSACTION_RECORDS; n++) producer.send(new ProducerRecord<>(topic, values[n]));
-                    producer.commitTransaction();
-                }
-                return committed;
-            });
+            loads.add(() -> work.applyAsLong(producer));
         }
         start();
         long committed = 0;
@@ -253,7 +284,7 @@ public class LoadGenerator {
     /**
      * Many producers write records with keys, and a consumer that starts late checks each of them. A value begins with its
      * position among the records of its key, and the rest follows from key and position. The first tenth of the records
-     * warms the broker and does not count.
+     * warms the broker and does not count. At a fixed rate, a latency counts from the time at which the producer's turn was due.
      */
     private class Sustained {
         private static final int KEYS_PER_PRODUCER = 1000;
@@ -262,19 +293,23 @@ public class LoadGenerator {
         private static final int STEPS_PER_MS = 10;
 
         private final long records = number("records", 0);
+        private final long rate = number("rate", 0);
         private final int producerCount = (int) number("producers", 1);
         /** The number of acknowledgements by their latency, up to five minutes. */
         private final AtomicIntegerArray histogram = new AtomicIntegerArray(300_000 * STEPS_PER_MS);
         private volatile long sent;
         private volatile long consumed;
         private Future<Double> catchUp;
+        private long turnDueNs;
 
         String run() throws Exception {
             List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
             while (producers.size() < producerCount) producers.add(newProducer());
             int[] positions = new int[producerCount * KEYS_PER_PRODUCER];
+            turnDueNs = System.nanoTime();
             send(producers, positions, records / 10, false);
             start();
+            turnDueNs = startNs;
             send(producers, positions, records / 3, true);
             catchUp = THREADS.submit(this::verify);
             for (int tenths = 4; tenths <= 10; tenths++) {
@@ -293,12 +328,16 @@ public class LoadGenerator {
             byte[] value = new byte[values[0].length];
             for (long n = sent; n < end; sent = ++n) {
                 if (catchUp != null && n % RECORDS_PER_TURN == 0) waitForConsumer();
+                if (rate > 0 && n % RECORDS_PER_TURN == 0) {
+                    turnDueNs += RECORDS_PER_TURN * 1_000_000_000L / rate;
+                    waitUntil(turnDueNs);
+                }
                 long turn = n / RECORDS_PER_TURN;
                 int producer = (int) (turn % producerCount);
                 long ownCount = turn / producerCount * RECORDS_PER_TURN + n % RECORDS_PER_TURN;
                 int key = producer * KEYS_PER_PRODUCER + (int) (ownCount % KEYS_PER_PRODUCER);
                 fill(value, key, positions[key]++);
-                long sentNs = System.nanoTime();
+                long sentNs = rate > 0 ? turnDueNs : System.nanoTime();
                 producers.get(producer).send(new ProducerRecord<>(topic, ByteBuffer.allocate(4).putInt(key).array(), value), (metadata, error) -> {
                     if (error != null) failure = error;
                     long step = (System.nanoTime() - sentNs) * STEPS_PER_MS / 1_000_000;
