@@ -185,7 +185,7 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       about:
         "the parts of the interop suite that need the machine alone, such as the kills of stream programs",
       interopGroup: "load",
-      debian: CLIENT_PROGRAMS,
+      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/pgbouncer": "pgbouncer" },
     },
     "stream-store": {
       runsAlone: true,

@@ -22,7 +22,10 @@ export interface SecuredKafka {
 }
 
 /** Makes certificates, starts the broker with its users, and writes down what clients need. */
-export async function startSecuredKafka(folder: string): Promise<SecuredKafka> {
+export async function startSecuredKafka(
+  folder: string,
+  moreSettings: Readonly<Record<string, string>> = {},
+): Promise<SecuredKafka> {
   const ports = await reservePorts(listenerNames);
   const controllerPort = await reservePort();
   const { settings, known } = prepareSecured(folder, {
@@ -35,7 +38,7 @@ export async function startSecuredKafka(folder: string): Promise<SecuredKafka> {
     logPath: join(folder, "kafka.log"),
     port: ports.plaintext,
     controllerPort,
-    settings,
+    settings: { ...settings, ...moreSettings },
     formatArgs: scramArgs(),
   });
   const pkcs12 = await pkcs12Of(folder, known.clients.alice);

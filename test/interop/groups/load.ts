@@ -2,6 +2,7 @@ import type { Group } from "../part.ts";
 import { batchReadersPart } from "../parts/batch-readers.ts";
 import { clientMemoryPart } from "../parts/client-memory.ts";
 import { failuresPart } from "../parts/failures.ts";
+import { outboxPart } from "../parts/outbox.ts";
 import { sendfilePart } from "../parts/sendfile.ts";
 import { streamKillsParts } from "../parts/stream-kills.ts";
 import { workersPart } from "../parts/workers.ts";
@@ -12,6 +13,7 @@ export const load: Group = [
   ...streamKillsParts,
   failuresPart,
   workersPart,
+  outboxPart,
   batchReadersPart,
   clientMemoryPart,
 ];
