@@ -42,7 +42,10 @@ await kafka.close();
   subpaths: ["postgres"],
   optionalPeers: [...COMMON_PEERS, "@opentelemetry/api", "aws-msk-iam-sasl-signer-js"],
   unused: [],
-  entryFiles: (names) => ({ "index.js": entryFile(names, "./lib") }),
+  entryFiles: (names) => ({
+    "index.js": entryFile(names, "./lib"),
+    "index.d.ts": 'export * from "./types/index.js";\n',
+  }),
 };
 
 export const dropInPackage: SmallPackage = {
@@ -62,7 +65,7 @@ export const dropInPackage: SmallPackage = {
 
 export const smallPackages = [clientPackage, dropInPackage];
 
-/** `import` finds a subpath only through `exports`. The other files stay reachable, as in a package without that field. */
+/** `import` finds a subpath only through `exports`. That field hides each path that it does not list. */
 function exportsOf(subpaths: readonly string[]): object {
   const main = { types: "./types/index.d.ts", default: "./index.js" };
   return {
@@ -71,8 +74,11 @@ function exportsOf(subpaths: readonly string[]): object {
       subpaths.map((name) => [`./${name}`, { types: `./${name}.d.ts`, default: `./${name}.js` }]),
     ),
     "./index": main,
-    "./package": "./package.json",
-    "./*": "./*",
+    "./index.js": main,
+    "./package.json": "./package.json",
+    // The compiler writes such paths into an application's own declarations.
+    "./types/*": { types: "./types/*.d.ts" },
+    "./types/*.js": { types: "./types/*.d.ts" },
   };
 }
 
