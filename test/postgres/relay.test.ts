@@ -280,3 +280,14 @@ test("a relay waits for each permission that the manual lists, and needs no othe
   }
   assert.deepEqual(await scene.delivered(), ["1"]);
 });
+
+test("a fenced relay does not advise a name for each instance", async () => {
+  await using scene = await OutboxScene.open();
+  const { kafka, outbox } = await scene.relaying();
+  await commit(outbox, ["1"]);
+  await scene.delivered();
+  await kafka.admin.fenceProducers(["shop.outbox"]);
+  await commit(outbox, ["2"]);
+  assert.deepEqual(await scene.delivered(), ["1", "2"]);
+  scene.assertWarned(/PRODUCER_FENCED.*another instance has taken over/);
+});

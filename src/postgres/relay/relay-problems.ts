@@ -104,9 +104,14 @@ export class RelayProblems {
   }
 }
 
+const FENCED =
+  "This is harmless after a pause of the process, because another instance has taken over. If it repeats, a producer or a copy of the database uses the outbox's name.";
+
 /** The client's remedies for these errors name options of a producer, which the user of an outbox does not have. */
 const CURES: Readonly<Record<string, string>> = {
   MESSAGE_TOO_LARGE: "Raise the topic's max.message.bytes.",
+  INVALID_PRODUCER_EPOCH: FENCED,
+  PRODUCER_FENCED: FENCED,
   TIMED_OUT: "Check the brokers with: moldau cluster health",
 };
 

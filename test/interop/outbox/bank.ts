@@ -148,8 +148,8 @@ export class Bank implements AsyncDisposable {
     const figures = await audit(this.#postgres, nodes.bootstrap, this.#commitOrder);
     assert.doesNotMatch(
       this.#relays.output,
-      /disagree|DELETE FROM/,
-      "no relay may report a loss, or advise one",
+      /disagree|DELETE FROM|unique transactional id/,
+      "no relay may report a loss, or give harmful advice",
     );
     return figures;
   }
