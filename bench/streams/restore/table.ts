@@ -17,6 +17,7 @@ const ROWS: readonly Row[] = [
   ["empty", "empty folder, µs of CPU per row", "rowMicroseconds", "empty kafka", 1.5],
   ["empty", "empty folder, peak resident MB", "peakMegabytes"],
   ["empty", "empty folder, longest turn of the event loop, ms", "longestTurnMs"],
+  ["empty", "empty folder, µs of CPU for the first query of a row", "readMicroseconds"],
   ["versions", "three versions of each key, µs of CPU per row", "rowMicroseconds"],
   ["tenfold", "ten times the keys, µs of CPU per row", "rowMicroseconds", "empty moldau", 1.5],
   ["tenfold", "ten times the keys, peak resident MB", "peakMegabytes", "empty moldau"],

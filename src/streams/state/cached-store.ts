@@ -18,6 +18,7 @@ import { DueIndex, type DueRows, type IndexedStore } from "./due-index.ts";
 import { flatBytesOf } from "./flat-copy.ts";
 import type { UnwrittenRow } from "./key-segment.ts";
 import { NOWHERE } from "./key-table.ts";
+import type { Entries } from "./load/entries.ts";
 import type { Loads } from "./load/loads.ts";
 import type { LoadTarget, StoreLoad } from "./load/store-load.ts";
 import { PackedKeys } from "./packed-keys.ts";
@@ -288,12 +289,37 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
           checkpoint.offsets = { ...checkpoint.offsets, [request.partition]: offset };
         this.#written = writeSlice({ ...slice, checkpoint });
         this.#progress = { ...this.#written };
-        // The status of a standby reads rows, which may be outdated now.
-        this.#emptyCache();
+        if (this.#hasAllKeys && loads.fitIntoCache()) this.#cacheLoaded(slice.entries);
+        else this.#emptyCache();
       },
       onEnded: () => (this.#load = undefined),
     };
     this.#load ??= loads.begin(target, request);
+  }
+
+  /** Applies entries that the file already has, so that the cache still has all keys. */
+  #cacheLoaded(entries: Entries): void {
+    let cached: CachedKey | undefined;
+    for (let at = 0; at < entries.end; at = entries.after(at)) {
+      const address = entries.decodeAddress(at);
+      if (cached?.key !== address.key) {
+        if (cached !== undefined && this.#packsCommitted) this.pack(cached);
+        cached = this.#peek(address.key) ?? this.#cacheKey(address.key, []);
+      }
+      if (!cached.isComplete) continue;
+      const old = cached.find(address.slot);
+      const row = entries.decodeRow(at, address);
+      const cell = row && new Cell(cached, row.slot, row);
+      if (old !== undefined) cached.remove(old);
+      if (cell !== undefined) cached.insert(cell);
+      this.#cache.resize(cached, (cell?.memoryBytes ?? 0) - (old?.memoryBytes ?? 0));
+      if (!cached.hasManyCells) continue;
+      this.#forget(cached);
+      cached = this.#cacheKey(address.key, []);
+      cached.isComplete = false;
+    }
+    this.#dueIndex = undefined;
+    this.#repack();
   }
 
   advance(partition: number, offset: number, leaderEpoch?: number): void {

@@ -1,5 +1,5 @@
 import type { Random } from "../../platform/random.ts";
-import { byteString, type ByteString } from "./byte-string.ts";
+import type { ByteString } from "./byte-string.ts";
 import { sizeOfRow } from "./cached-key.ts";
 import { byAddress, byDue, isInRange } from "./row-order.ts";
 import { folderInUse, StateError, stateClosed } from "./state-error.ts";
@@ -192,16 +192,13 @@ function decodeSlice({ keys }: MemoryStore, { entries, checkpoint }: LoadedSlice
   const deletes: RowAddress[] = [];
   let { rows, bytes } = checkpoint;
   for (let at = 0; at < entries.end; at = entries.after(at)) {
-    const [key, slot] = [byteString(entries.key(at)), byteString(entries.slot(at))];
-    const old = keys.get(key)?.get(slot);
+    const address = entries.decodeAddress(at);
+    const row = entries.decodeRow(at, address);
+    const old = keys.get(address.key)?.get(address.slot);
     rows -= Number(old !== undefined);
-    bytes -= sizeOfRow(old);
-    if (entries.isTombstone(at)) deletes.push({ key, slot });
-    else {
-      const value = byteString(entries.value(at));
-      puts.push({ key, slot, value, time: entries.time(at), due: entries.due(at) });
-      bytes += entries.rowBytes(at);
-    }
+    bytes += sizeOfRow(row) - sizeOfRow(old);
+    if (row === undefined) deletes.push(address);
+    else puts.push(row);
   }
   return { puts, deletes, checkpoint: { ...checkpoint, rows: rows + puts.length, bytes } };
 }

@@ -1,5 +1,12 @@
+import { byteStringAt } from "../byte-string.ts";
 import { dueOfRecord } from "../changelog-record.ts";
-import { NEVER, type ChangelogRecord, type StoreSpec } from "../state.ts";
+import {
+  NEVER,
+  type ChangelogRecord,
+  type Row,
+  type RowAddress,
+  type StoreSpec,
+} from "../state.ts";
 
 /** The fields in the head of an entry, with four bytes each. */
 const SIZE = 0;
@@ -31,12 +38,12 @@ export class Entries {
   /** The position after the last entry. */
   end = 0;
   #memory: ArrayBufferLike;
-  #bytes: Uint8Array;
+  #bytes: Buffer;
   #numbers: DataView;
 
   constructor(capacityBytes = 0) {
     this.#memory = Buffer.allocUnsafeSlow(capacityBytes).buffer;
-    this.#bytes = new Uint8Array(this.#memory);
+    this.#bytes = Buffer.from(this.#memory);
     this.#numbers = new DataView(this.#memory);
   }
 
@@ -112,6 +119,26 @@ export class Entries {
     return this.#view(slotAt, this.#numbers.getInt32(at + SLOT_LENGTH));
   }
 
+  decodeAddress(at: number): RowAddress {
+    const slotAt = at + HEAD_BYTES + this.#numbers.getInt32(at + KEY_LENGTH);
+    return {
+      key: byteStringAt(this.#bytes, at + HEAD_BYTES, slotAt),
+      slot: byteStringAt(this.#bytes, slotAt, slotAt + this.#numbers.getInt32(at + SLOT_LENGTH)),
+    };
+  }
+
+  /** Returns `undefined` for a tombstone. */
+  decodeRow(at: number, { key, slot }: RowAddress): Row | undefined {
+    if (this.isTombstone(at)) return undefined;
+    const keyAt = at + HEAD_BYTES;
+    const value = byteStringAt(
+      this.#bytes,
+      keyAt + key.length + slot.length,
+      keyAt + this.rowBytes(at),
+    );
+    return { key, slot, value, time: this.time(at), due: this.due(at) };
+  }
+
   /** The digits order addresses as `compare` does. */
   digit(at: number, index: number): number {
     const keyBytes = this.#numbers.getInt32(at + KEY_LENGTH);
@@ -184,7 +211,7 @@ export class Entries {
     if (at + byBytes > this.#bytes.length) {
       const kept = this.all();
       this.#memory = Buffer.allocUnsafeSlow(at + byBytes + (at >> 1)).buffer;
-      this.#bytes = new Uint8Array(this.#memory);
+      this.#bytes = Buffer.from(this.#memory);
       this.#numbers = new DataView(this.#memory);
       this.#bytes.set(kept);
     }

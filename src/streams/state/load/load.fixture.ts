@@ -20,8 +20,8 @@ export class ModelLog {
     this.#changes = Array.from({ length: records }, () => ({
       isDeleted: random.below(5) === 0,
       row: {
-        key: keys[random.below(keys.length)]!,
-        slot: text(slotBytes === "any" ? random.below(3) : slotBytes),
+        key: keys[random.below(random.below(8) === 0 ? 2 : keys.length)]!,
+        slot: text(slotBytes === "any" ? random.below(5) : slotBytes),
         // A value that looks like the id of a large value must not be taken for one.
         value: `${random.below(10)}`.repeat(
           random.below(40) === 0 ? 945 + random.below(20) ** 3 : random.below(4),
@@ -66,6 +66,8 @@ export class ModelLog {
       task.store("sales").firstDue(0),
       rows.find(({ due }) => due < 0),
     );
-    for (const row of rows.slice(0, 20)) assert.deepEqual(store.get(row.key, row.slot), row);
+    const rowsByKey = Map.groupBy(rows, ({ key }) => key);
+    for (const key of new Set(this.#changes.map(({ row }) => row.key)))
+      assert.deepEqual(task.store("sales").scan(key), rowsByKey.get(key) ?? []);
   }
 }

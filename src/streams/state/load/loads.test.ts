@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { DiskError, type Disk } from "../../../platform/disk.ts";
 import { nodeDisk } from "../../../platform/node/disk.ts";
 import { SimRandom } from "../../../platform/simulated/random.ts";
+import { WHOLE_KEY_ROWS_MAX } from "../cached-key.ts";
 import { instanceState } from "../instance-state.ts";
 import { MemoryFolder } from "../memory-folder.ts";
 import { SqliteFile } from "../sqlite-file.ts";
@@ -38,7 +39,7 @@ for (const [seed, slotBytes] of (["any", 0, 2] as const).entries()) {
       [4_000],
       [30_000],
       [30_000, noSpace],
-      [500_000],
+      [250_000],
     ] as const) {
       const database = new DatabaseSync(":memory:");
       const { task, clock, instance } = start(folderOf(database, scratch), log, cacheBytes);
@@ -87,7 +88,7 @@ for (const fault of ["a power failure", "a full disk", "a close", "a clear", "a 
 test("a load whose rows fill the disk between two slices is completed after a kill", async () => {
   const log = new ModelLog(new SimRandom(4), 2, 3_000);
   let partial = 0;
-  for (const pages of [10, 40, 60]) {
+  for (const pages of [10, 35, 45]) {
     const database = new DatabaseSync(":memory:");
     const first = start(folderOf(database), log, 200_000);
     database.exec(`PRAGMA max_page_count = ${pages}`);
@@ -144,6 +145,40 @@ for (const code of ["STATE_DISK_FULL", "STATE_DAMAGED"]) {
     assert.equal(task.committed("sales").size().rows, 0);
   });
 }
+
+test("rows that fit into the cache are cached after their load, also over several rounds", async (t) => {
+  for (const [slotBytes, megabytes] of [
+    [0, 2],
+    ["any", 2],
+    ["any", 16],
+  ] as const) {
+    const log = new ModelLog(new SimRandom(8), slotBytes, 2_400);
+    const file = new SqliteFile(new DatabaseSync(":memory:"), "task", assert.fail);
+    const stored = file.store("sales");
+    t.mock.method(file, "store", () => stored);
+    const [scans, slices] = [t.mock.method(stored, "scan"), t.mock.method(file, "transaction")];
+    const memory = new MemoryFolder("one").open();
+    const scratch = { freeBytes: () => 0, open: assert.fail };
+    const open = (name: string) => (name === "0" ? file : memory.open(name));
+    const { task, clock, instance } = start({ ...memory, scratch, open }, log, megabytes * 1e6);
+    // Other loads make the buffer small.
+    for (let other = 1; other < 12 * megabytes; other++)
+      instance
+        .openTask(`${other}`, [log.spec])
+        .beginLoad("sales", { partition: 0, from: 0, end: 10_000, wake() {} });
+    task.beginLoad("sales", { partition: 0, from: 0, end: megabytes * 1_200, wake() {} });
+    for (; log.feed(task); await clock.step()) task.store("sales").firstDue(0);
+    await log.finish(task, clock);
+    assert.ok(slices.mock.callCount() > 4);
+    // The small cache evicts large values, and no cache keeps a key with many rows.
+    for (const key of megabytes === 16
+      ? new Set(scans.mock.calls.map((call) => call.arguments[0]))
+      : [])
+      assert.ok(stored.scan(key, {}).length > WHOLE_KEY_ROWS_MAX);
+    await clock.finish(instance.close());
+    assert.equal(instance.cachedBytes, 0);
+  }
+});
 
 test("few records go through the cache, and so do all records of a store with cached rows", async () => {
   const log = new ModelLog(new SimRandom(7), 0, 300);

@@ -11,7 +11,7 @@ const CACHE_SHARE = 1 / 2;
 /** With a larger buffer, one pass of the sort would block the event loop for too long. */
 const SHARE_BYTES_MAX = 8 * 1024 * 1024;
 const SHARE_BYTES_MIN = 1024;
-/** Fewer records go through the cache, which is then warm. In a small cache, the limit is one record for each KiB. */
+/** Fewer records go through the cache. In a small cache, the limit is one record for each KiB. */
 const RECORDS_MIN = 10_000;
 /** The runs may take this much space, or as much as the rows that their stores already have. A crash loses them. */
 const RUN_BYTES_MAX = 2 ** 30;
@@ -29,6 +29,7 @@ export class Loads implements LoadHost {
   /** The loads that have work, in the order of their next steps. */
   readonly #queue = new Set<StoreLoad>();
   #isStepDue = false;
+  #areTooLarge = false;
 
   constructor(cache: RowCache, clock: Clock, scratch: Scratch | undefined) {
     this.#cache = cache;
@@ -51,7 +52,17 @@ export class Loads implements LoadHost {
     this.#open.delete(load);
     this.#queue.delete(load);
     this.#divideMemory();
-    if (this.#open.size === 0) this.staging = new Entries();
+    if (this.#open.size > 0) return;
+    this.staging = new Entries();
+    this.#areTooLarge = false;
+  }
+
+  /** Whether the rows of the loads should fit into the rest of the cache. After a no, that stays so until all have ended. */
+  fitIntoCache(): boolean {
+    let bytes = this.#cache.loadBytes;
+    for (const load of this.#open) bytes += load.expectedBytes;
+    this.#areTooLarge ||= bytes > this.#cache.bytesMax;
+    return !this.#areTooLarge;
   }
 
   hasSpaceForRun(): boolean {

@@ -46,7 +46,10 @@ export class StoreLoad implements Load {
   offset: number;
   readonly #host: LoadHost;
   readonly #wake: () => void;
+  readonly #from: number;
   #roundStart: number;
+  /** The size of all earlier buffers. */
+  #earlierBytes = 0;
   #buffer = new Entries();
   #buffered = 0;
   #runs: Runs | undefined;
@@ -60,6 +63,7 @@ export class StoreLoad implements Load {
     this.target = target;
     this.end = end;
     this.offset = from;
+    this.#from = from;
     this.#roundStart = from;
     this.#host = host;
     this.#wake = wake;
@@ -67,6 +71,13 @@ export class StoreLoad implements Load {
 
   get runBytes(): number {
     return this.#runs?.fileBytes ?? 0;
+  }
+
+  /** The size of all its records, extrapolated from those that were read. */
+  get expectedBytes(): number {
+    const bytesPerOffset =
+      (this.#earlierBytes + this.#buffer.end) / Math.max(1, this.offset - this.#from);
+    return bytesPerOffset * (this.end - this.#from);
   }
 
   get backlog(): number {
@@ -121,6 +132,9 @@ export class StoreLoad implements Load {
     let source: Cursor = yield* sortEntries(this.#buffer, this.#buffered);
     if (this.#runs === undefined && !isLast && host.hasSpaceForRun())
       this.#runs = new Runs(host.openScratch());
+    this.#earlierBytes += this.#buffer.end;
+    this.#buffer.end = 0;
+    this.#buffered = 0;
     const runs = this.#runs;
     if (runs === undefined) yield* this.#endRound(source);
     else {
@@ -132,8 +146,6 @@ export class StoreLoad implements Load {
         yield* this.#endRound(source);
       }
     }
-    this.#buffer.end = 0;
-    this.#buffered = 0;
     if (isLast) this.close();
   }
 
