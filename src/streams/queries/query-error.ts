@@ -1,7 +1,8 @@
 import { MoldauError } from "../../core/errors.ts";
 
 const remedies = {
-  STATE_UNAVAILABLE: "Retry, or give the query a longer timeoutMs.",
+  STATE_UNAVAILABLE:
+    "Try again after a pause. `moldau streams describe` shows whether the instances run, and how much they have left to restore. In a deployment, stop an old instance only when isReady() of the new one is true.",
   NO_ENDPOINT: "Start every instance with the option endpoint.",
   ENDPOINT_REFUSED: "Give every instance of the program the same endpoint.secret.",
   KEYS_MISPLACED:
