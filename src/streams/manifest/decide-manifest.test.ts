@@ -5,7 +5,7 @@ import type { Sources } from "../topology/api.ts";
 import type { StreamsOptions } from "../topology/options.ts";
 import type { Plan } from "../topology/plan.ts";
 import { session, tumbling, type Windows } from "../topology/windows.ts";
-import { decodeManifest, encodeManifest, isSameManifest } from "./manifest.ts";
+import { decodeManifest, encodeManifest, isSameManifest, NO_LAYOUT } from "./manifest.ts";
 import { counting, orders, payments, plan, rekeyed } from "./plans.fixture.ts";
 import { refunds, returns, start, type Changes } from "./manifests.fixture.ts";
 
@@ -405,4 +405,11 @@ test("a source that only shares its tasks with a store may grow", () => {
   assert.deepEqual(start(merged, before, { orders: { partitions: tasks + 1 } }).topics, [
     { ...before.topics[0], partitions: tasks + 1 },
   ]);
+});
+
+test("a handover does not change the names of the topics that were checked before it", () => {
+  const previous = start(counting(["a"]));
+  const next = counting(["a", "b"], { renamed: { a: "b" } });
+  const handedOver = { ...previous, revision: previous.revision + 1, layout: NO_LAYOUT };
+  assert.deepEqual(start(next, handedOver).topics, start(next, previous).topics);
 });

@@ -1,9 +1,11 @@
 import { renamedSorters } from "../placement/stored-plan.ts";
+import { originalName } from "../rebuild/unused-copies.ts";
 import type { StepSettings } from "../topology/description.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
 import { changeOfSides, withSides } from "./join-sides.ts";
 import {
   layoutOf,
+  NO_LAYOUT,
   requiredVersion,
   type InternalTopic,
   type KnownTopic,
@@ -69,9 +71,7 @@ export function decideManifest(plan: Plan, situation: ClusterFacts): Manifest {
     const old = kept.get(planned);
     // A renamed or dropped step may still have the topic of this name.
     if (old === undefined)
-      return taken.has(planned.topic)
-        ? { ...next, topic: `${plan.name}-${planned.name}.r${revision}-${planned.role}` }
-        : next;
+      return taken.has(planned.topic) ? { ...next, topic: uniqueName(plan, next, previous) } : next;
     refuseMisreading(plan, { old, next });
     refuseLoss(plan, old, found.get(old.topic));
     return {
@@ -109,6 +109,16 @@ export function decideManifest(plan: Plan, situation: ClusterFacts): Manifest {
     retired,
     suspended,
   };
+}
+
+/** A handover does not count, so that topics get the names that were checked, or created by an administrator, before it. */
+function uniqueName(
+  plan: Plan,
+  { name, role }: InternalTopic,
+  previous: Manifest | undefined,
+): string {
+  const revision = (previous?.revision ?? 0) + (previous?.layout === NO_LAYOUT ? 0 : 1);
+  return `${plan.name}-${name}.r${revision}-${role}`;
 }
 
 /** The existing topics that a plan continues, each with its role and name in the plan. */
@@ -239,7 +249,7 @@ function refuseOrphans(
   undeclared: readonly InternalTopic[],
   added: readonly WantedTopic[],
 ): void {
-  const [first] = undeclared;
+  const first = undeclared.find(({ step }) => originalName(step) === step) ?? undeclared[0];
   if (first === undefined) return;
   const steps = [...new Set(undeclared.map(({ step }) => `"${step}"`))].join(", ");
   const alike = added.find(
@@ -250,10 +260,15 @@ function refuseOrphans(
     store === undefined || store.step in (plan.options.startFrom ?? {})
       ? ""
       : ` Then also choose ${startChoices(plan, store.step)}.`;
+  // A copy has processed other records than its successor needs, so it must never be renamed.
+  const renaming =
+    originalName(first.step) === first.step
+      ? `If a step has a new name, pass \`renamed: { "${first.step}": "${alike?.step ?? "NEW-NAME"}" }\` to \`streams\`. `
+      : "";
   throw refusal(
     "TOPOLOGY_CHANGED",
     `the program "${plan.name}" has state of ${steps}, which this topology does not use`,
-    `If a step has a new name, pass \`renamed: { "${first.step}": "${alike?.step ?? "NEW-NAME"}" }\` to \`streams\`. To delete the state, pass \`dropped: [${steps}]\`.${choice}`,
+    `${renaming}To delete the state, pass \`dropped: [${steps}]\`.${choice}`,
   );
 }
 

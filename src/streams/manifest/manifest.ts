@@ -191,6 +191,9 @@ export function layoutOf(plan: Plan): string {
   return createHash("sha256").update(parts.sort().join("\n")).digest("hex").slice(0, 16);
 }
 
+/** No plan has this layout, so each instance that finds it in the manifest stops. */
+export const NO_LAYOUT = "handover";
+
 function canonical(data: object): string {
   return JSON.stringify(data, (_name, value: unknown) => {
     if (typeof value !== "object" || value === null || Array.isArray(value)) return value;

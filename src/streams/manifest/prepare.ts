@@ -18,6 +18,7 @@ import {
   type InternalTopic,
   type KnownTopic,
   type Manifest,
+  type ManifestChange,
 } from "./manifest.ts";
 import { openOwnTopics } from "./own-topics.ts";
 import type { Preparation } from "./preparation.ts";
@@ -34,12 +35,13 @@ import { checkSettings, type TopicLimits } from "./topic-settings.ts";
 import { deleteRetired, superseded, verifyFirstStart, verifyUpgrade } from "./upgrade.ts";
 import { refuseLostManifest, refuseLostRevision } from "./lost-manifest.ts";
 import { decideMessageLimits, raiseMessageLimits } from "./message-limits.ts";
-import { readGroup, sumOffsets } from "./program-group.ts";
+import { readGroup, readMembers, sumOffsets } from "./program-group.ts";
 import { outlineOf } from "../rebuild/rebuilt-plan.ts";
 import { planStart, recordStart, type PlannedStart } from "../starts/plan-start.ts";
 import { reportRefusal } from "../status/refused-start.ts";
 import { followRestores } from "./restored-topics.ts";
 import { SourceHistory } from "./source-history.ts";
+import { describeChangelog, TakeoverDeferred, verifyTopics } from "./takeover.ts";
 
 /** Long enough for the coordinator to abort the transaction of an instance that crashed. */
 const TIMEOUT_MS = 120_000;
@@ -54,6 +56,8 @@ export interface PrepareOptions extends Pick<
   readonly replicationFactor?: number | undefined;
   /** The caller must end it. An instance that only restarts itself has none, because it must not stop another version. */
   readonly handover?: Handover;
+  /** Throws {@link TakeoverDeferred} instead of stopping the instances of another version. */
+  readonly defersTakeover?: boolean;
 }
 
 /** Stops the instances of the previous version, and keeps them from starting again until it is ended. */
@@ -63,6 +67,7 @@ export interface Handover {
 }
 
 interface Start extends PlannedStart {
+  readonly defersTakeover: boolean;
   readonly handover: Handover | undefined;
 }
 
@@ -99,7 +104,7 @@ export async function prepareProgram(
     misplacedSource,
     deadline: kafka.cluster.deadline({ signal, timeoutMs: TIMEOUT_MS }),
   });
-  const { handover } = options;
+  const { handover, defersTakeover = false } = options;
   const first = begin(declared, options.signal);
   const prepared = first.deadline.retry(async () => {
     const topics = await findNamedTopics(first);
@@ -115,7 +120,11 @@ export async function prepareProgram(
     const { plan } = start;
     const preparation = { ...first, plan };
     await createDeadLetterTopics(preparation);
-    const manifest = await agree(preparation, stored, topics, { ...start, handover });
+    const manifest = await agree(preparation, stored, topics, {
+      ...start,
+      handover,
+      defersTakeover,
+    });
     if (stored !== undefined) await raiseMessageLimits(preparation, manifest);
     const others = [...new Set([...topics.keys(), ...plan.deadLetterTopics])].map((topic) => ({
       topic,
@@ -230,15 +239,7 @@ export class PreparedProgram {
   }
 
   changelogOf(store: string): Changelog {
-    const { topic, topicId } = this.#internal("changelog", store);
-    const { deleteRetentionMs, recordBytesMax } = this.#limits.get(topic)!;
-    return {
-      topic,
-      topicId: topicId!,
-      clusterId: this.#clusterId,
-      deleteRetentionMs,
-      rowBytesMax: recordBytesMax,
-    };
+    return describeChangelog(this.#internal("changelog", store), this.#limits, this.#clusterId);
   }
 
   #internal(role: InternalTopic["role"], name: string): InternalTopic {
@@ -420,13 +421,15 @@ async function recordPlan(
   // aborted manifests.
   const warnings = new Set(await verify?.());
   if (start?.refusal !== undefined) throw start.refusal;
+  await growChangelogs(preparation, next.topics, topics);
+  if (start !== undefined && stored !== undefined)
+    await prepareTakeover(preparation, start, { previous: stored, next });
   // Only a version that has passed all checks may stop the running one.
   if (start?.needsHandover === true) {
     if (start.handover === undefined) throw superseded(plan.name);
     await start.handover.stopInstances(preparation, stored!);
     throw overtaken(plan.name);
   }
-  await growChangelogs(preparation, next.topics, topics);
   await writeManifest(preparation, next, async (transaction) => {
     if (previous !== undefined) await confirmMoves(preparation, previous, named);
     await verify?.();
@@ -435,4 +438,17 @@ async function recordPlan(
   for (const warning of warnings)
     preparation.kafka.cluster.logger.warn(warning, { program: plan.name });
   return next;
+}
+
+async function prepareTakeover(
+  preparation: Preparation,
+  { needsHandover = false, defersTakeover }: Start,
+  { previous, next }: ManifestChange,
+): Promise<void> {
+  const stopsInstances =
+    needsHandover ||
+    (previous.layout !== next.layout && (await readMembers(preparation)).hasInstances);
+  if (!stopsInstances) return;
+  const kept = await verifyTopics(preparation, next);
+  if (defersTakeover) throw new TakeoverDeferred(preparation.plan, kept);
 }

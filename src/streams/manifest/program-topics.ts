@@ -76,14 +76,7 @@ export async function createInternalTopics(
   messageLimits: ReadonlyMap<string, readonly number[]>,
 ): Promise<InternalTopic[]> {
   const missing = topics.filter(({ topicId }) => topicId === undefined);
-  const found = await create(
-    preparation,
-    missing.map(({ topic, partitions, role }) => ({
-      name: topic,
-      partitions,
-      choices: settingChoices(role, messageLimits.get(topic)),
-    })),
-  );
+  const found = await create(preparation, requestsFor(missing, messageLimits));
   await refuseTaken(preparation, missing);
   return topics.map((topic) => {
     if (topic.topicId !== undefined) return topic;
@@ -91,6 +84,31 @@ export async function createInternalTopics(
     const stateId = `${topic.name}~${topicId.slice(0, STATE_SUFFIX_LENGTH)}`;
     return { ...topic, topicId, ...(topic.role === "changelog" && { stateId }) };
   });
+}
+
+/** Throws the error with which the cluster would refuse to create these topics. */
+export async function validateInternalTopics(
+  preparation: Preparation,
+  missing: readonly InternalTopic[],
+  messageLimits: ReadonlyMap<string, readonly number[]>,
+): Promise<void> {
+  const requests = requestsFor(missing, messageLimits);
+  const outcomes = await createWithFallback(preparation, requests, { validateOnly: true });
+  for (const { name, error } of outcomes.values()) {
+    if (error?.code === "TOPIC_ALREADY_EXISTS") throw notYetKnown(name);
+    if (error !== undefined) throw explainRefusal(preparation, error, requests);
+  }
+}
+
+function requestsFor(
+  topics: readonly InternalTopic[],
+  messageLimits: ReadonlyMap<string, readonly number[]>,
+): TopicRequest[] {
+  return topics.map(({ topic, partitions, role }) => ({
+    name: topic,
+    partitions,
+    choices: settingChoices(role, messageLimits.get(topic)),
+  }));
 }
 
 /**

@@ -2,6 +2,7 @@
  * A rollback suspends the steps that the newer version has added. Their topics stay, because the
  * older version may have been started by mistake, but their state falls behind.
  */
+import { isUnusedCopy } from "../rebuild/unused-copies.ts";
 import type { Plan } from "../topology/plan.ts";
 import { upstreamTopics } from "./lineage.ts";
 import type { InternalTopic, ManifestChange } from "./manifest.ts";
@@ -45,6 +46,7 @@ export function repartitionsToDrain(
   ]);
   return previous.topics.filter((old) => {
     if (old.role !== "repartition" || inUse.has(old.topic)) return false;
+    if (isUnusedCopy(plan, previous, old)) return false;
     const isSuspended = next.suspended.some(({ topic }) => topic === old.topic);
     return !isSuspended || (old.feeds?.some((topic) => inUse.has(topic)) ?? true);
   });

@@ -29,6 +29,7 @@ export interface TopicRequest {
 export async function createWithFallback(
   preparation: Preparation,
   topics: readonly TopicRequest[],
+  { validateOnly = false } = {},
 ): Promise<Map<string, Outcome<CreatedTopic>>> {
   const { kafka, deadline, replicationFactor } = preparation;
   const results = new Map<string, Outcome<CreatedTopic>>();
@@ -39,12 +40,13 @@ export async function createWithFallback(
         replicationFactor,
         config: choices[attempt],
       })),
-      callOptions(deadline),
+      { ...callOptions(deadline), validateOnly },
     );
     for (const [index, topic] of pending.entries()) {
       const outcome = outcomes[index]!;
       results.set(topic.name, outcome);
-      if (attempt > 0 && outcome.error === undefined) logFallback(preparation, topic, attempt);
+      if (attempt > 0 && !validateOnly && outcome.error === undefined)
+        logFallback(preparation, topic, attempt);
     }
     pending = pending.filter(
       ({ choices }, index) =>

@@ -4,6 +4,7 @@ import { json as jsonCodec } from "../../client/topics/codec.ts";
 import { topic } from "../../client/topics/topic.ts";
 import { planOf, streams } from "../app.ts";
 import { decideManifest } from "../manifest/decide-manifest.ts";
+import { outlineOf } from "../rebuild/rebuilt-plan.ts";
 import { a, b } from "../task/task.fixture.ts";
 import { testStreams } from "../testing/test-streams.ts";
 import type { Sources } from "../topology/api.ts";
@@ -22,7 +23,10 @@ function plan(build: (app: Sources) => unknown): Plan {
 function after(earlier: Plan, misplaced: string[] = []): Partial<SourceFacts> {
   const topics = new Map(["a", "b"].map((name) => [name, { topic: name, partitions: 3 }]));
   return {
-    previous: decideManifest(earlier, { previous: undefined, topics, nowMs: 0 }),
+    previous: {
+      ...decideManifest(earlier, { previous: undefined, topics, nowMs: 0 }),
+      steps: outlineOf(earlier),
+    },
     misplaced,
     notCrc32: ["a", "b"],
   };
@@ -34,6 +38,8 @@ const count = plan((app) => app.stream(b).count("n"));
 const lookup = plan((app) => app.stream(a).lookup(app.table(b)));
 const rekeyed = plan((app) => app.stream(a).keyBy("k", String).lookup(app.table(b)));
 const json = plan((app) => app.table(withJsonKeys("a")).join("j", app.table(withJsonKeys("b"))));
+const apart = plan((app) => [app.stream(a).count("n"), app.table(b)]);
+const rekeyedApart = plan((app) => [app.stream(a).keyBy("k", String).count("n"), app.table(b)]);
 const moved = withMoves(lookup, [{ topic: "b", partitions: 3, isCanonical: false }]);
 const sixIn = (wide: string) => ({ partitionsOf: (name: string) => (name === wide ? 6 : 3) });
 const RECODED = "a.moved-canonical 3, b.moved-canonical 3";
@@ -104,6 +110,30 @@ const cases: [
   ["JSON keys", json, "murmur2", "murmur2", {}, RECODED],
   ["JSON keys with state", json, "murmur2", "murmur2", after(json), "watch a, watch b"],
   ["rows that producers have placed", lookup, "unknown", "crc32", after(lookup, ["b"]), ""],
+  [
+    "a new join of known sources",
+    lookup,
+    "murmur2",
+    "crc32",
+    after(apart, ["b"]),
+    "b.moved 3, watch a",
+  ],
+  [
+    "misplaced rows that no sample shows",
+    lookup,
+    "murmur2",
+    "murmur2",
+    after(apart, ["b"]),
+    "b.moved 3, watch a",
+  ],
+  [
+    "a new join with a known keyBy",
+    rekeyed,
+    "murmur2",
+    "crc32",
+    after(rekeyedApart, ["b"]),
+    "b.moved 3",
+  ],
   ["an earlier move", lookup, "murmur2", "murmur2", after(moved), "b.moved 3, watch a"],
   ["an earlier move without its join", table, "unknown", "unknown", after(moved), "b.moved 3"],
   ["new JSON keys", json, "murmur2", "crc32", {}, "a.moved-canonical 3, b.moved-canonical 3"],

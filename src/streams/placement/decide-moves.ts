@@ -6,12 +6,15 @@ import type { InternalTopic, Manifest } from "../manifest/manifest.ts";
 import { refusal, resetRemedy } from "../manifest/refusal.ts";
 import { needsAllBranches, needsGate } from "../topology/joint-effects.ts";
 import type { KeyGroup, Plan, SourceMove, WatchedSource } from "../topology/plan.ts";
+import { joinsSeparateTopics } from "./former-joins.ts";
 import { deviates, type Partitioner } from "./partitioner-sample.ts";
 import type { KeyHash } from "./partitioners.ts";
 
 export interface SourceFacts {
   readonly partitionsOf: (source: string) => number;
-  readonly previous?: Pick<Manifest, "inputs" | "topics" | "retired" | "rebuilds"> | undefined;
+  readonly previous?:
+    | Pick<Manifest, "inputs" | "topics" | "retired" | "rebuilds" | "steps">
+    | undefined;
   readonly partitioners?: ReadonlyMap<string, Partitioner>;
   /** The sources of which the program has committed keys that murmur2 puts into other partitions. */
   readonly misplaced?: readonly string[];
@@ -85,7 +88,7 @@ function decideGroup(
   facts: SourceFacts,
   stored: readonly SourceMove[],
 ): Placement {
-  const { partitionsOf, partitioners, misplaced = [] } = facts;
+  const { partitionsOf, partitioners, previous, misplaced = [] } = facts;
   const members = findMembers(plan, group, facts, stored);
   const { kept, direct, repartitions, existing, known, stateful } = members;
   const hash = chooseHash(plan, members, facts);
@@ -94,7 +97,9 @@ function decideGroup(
   const hasGrown = stateful.some(({ topic, partitions }) => partitionsOf(topic) > partitions);
   // No repartition would find these rows, so the manifest refuses the source.
   if (hasGrown && isPlacedByProducers) return UNCHANGED;
-  const fitting = direct.filter((topic) => !deviates(partitioners?.get(topic), hash));
+  const fitting = direct
+    .filter((topic) => !deviates(partitioners?.get(topic), hash))
+    .filter((topic) => !isPlacedByProducers || !misplaced.includes(topic));
   const partitions =
     [...repartitions, ...kept, ...existing, ...stateful].find((fixed) => fixed.partitions)
       ?.partitions ?? largest((fitting.length > 0 ? fitting : direct).map(partitionsOf));
@@ -108,7 +113,9 @@ function decideGroup(
   // An existing repartition keeps its canonical keys only if it meets no source directly.
   const mustRecode = mayRecode && (isSampled || existing.length > 0);
   if (!mustRecode && direct.every((topic) => partitionsOf(topic) === partitions)) {
-    const isNew = kept.length + existing.length + known.length < group.topics.length;
+    const isNew =
+      kept.length + existing.length + known.length < group.topics.length ||
+      (previous?.steps !== undefined && joinsSeparateTopics(group, direct, previous.steps));
     const allUse = (shared: Partitioner | undefined): boolean =>
       group.topics.every((topic) => direct.includes(topic) && partitioners?.get(topic) === shared);
     // No sample proves that two custom partitioners agree, so joined sources stay only for their stored rows.

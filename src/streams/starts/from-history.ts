@@ -13,6 +13,7 @@ import { keptTopics } from "../manifest/decide-manifest.ts";
 import type { InternalTopic, Manifest } from "../manifest/manifest.ts";
 import { refusal, startFromLine } from "../manifest/refusal.ts";
 import { outlineOf } from "../rebuild/rebuilt-plan.ts";
+import { isUnusedCopy } from "../rebuild/unused-copies.ts";
 import { followRenames } from "../rebuild/version-changes.ts";
 import { allInputsOf, reachable, type Step } from "../topology/graph.ts";
 import type { Plan } from "../topology/plan.ts";
@@ -52,10 +53,13 @@ export function decideHistory(plan: Plan, facts: HistoryFacts): History | undefi
       : [],
   );
   const scope = scopeOf(plan, [...names, ...upstream], previous);
-  const replaced = [...keptTopics(plan, previous)].flatMap(([{ name }, old]) =>
+  const rebuilt = [...keptTopics(plan, previous)].flatMap(([{ name }, old]) =>
     scope.keptNames.has(name) ? [] : old,
   );
-  refuseLostState(plan, names, replaced, facts);
+  refuseLostState(plan, names, rebuilt, facts);
+  // The new scope no longer records these copies, so no later plan would drop them.
+  const unused = previous.topics.filter((old) => isUnusedCopy(plan, previous, old));
+  const replaced = [...new Set([...rebuilt, ...unused])];
   const { rebuilds, offsets } = decideOffsets(scope, {
     committed: places.map(({ topic, partition, offset }) => ({ topic, partition, offset })),
     targets: places

@@ -2,14 +2,12 @@ import { removeMembers } from "../../client/admin/groups.ts";
 import type { AssignorMember } from "../../client/group/assignors/assignor.ts";
 import { ClassicMember } from "../../client/group/classic/classic-member.ts";
 import { readManifest, writeManifest } from "../manifest/manifest-topic.ts";
-import type { Manifest } from "../manifest/manifest.ts";
+import { NO_LAYOUT, type Manifest } from "../manifest/manifest.ts";
 import type { Preparation } from "../manifest/preparation.ts";
 import type { Handover } from "../manifest/prepare.ts";
 import { PLACEHOLDER_PREFIX, readMembers } from "../manifest/program-group.ts";
 import { ASSIGNOR, assignTasks } from "../runtime/group/assign-tasks.ts";
 
-/** No plan has this layout, so each instance that finds it in the manifest stops. */
-const NO_LAYOUT = "handover";
 const POLL_MS = 200;
 const LEAVE_MS = 2_000;
 

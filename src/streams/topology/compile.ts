@@ -152,7 +152,7 @@ function meetsSource(groups: readonly KeyGroup[], topic: string): boolean {
 }
 
 /** Merges the groups that share a member. */
-function mergeOverlapping<T>(groups: readonly (readonly T[])[]): T[][] {
+export function mergeOverlapping<T>(groups: readonly (readonly T[])[]): T[][] {
   let result: T[][] = [];
   for (const group of groups) {
     const touched = result.filter((other) => group.some((member) => other.includes(member)));
