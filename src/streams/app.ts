@@ -1,5 +1,5 @@
 import type { Kafka } from "../client/kafka.ts";
-import { startStreams, type Running, type StartOptions } from "./runtime/start.ts";
+import { startStreams, type RunningInstance, type StartOptions } from "./runtime/start.ts";
 import type { Sources } from "./topology/api.ts";
 import { compile } from "./topology/compile.ts";
 import type { TopologyDescription } from "./topology/description.ts";
@@ -14,7 +14,7 @@ export interface App extends Sources {
   /** The steps as JSON. No step can be added afterwards. */
   describe(): TopologyDescription;
   /** Starts an instance. All instances with the same program name share the partitions. */
-  start(kafka: Kafka, options?: StartOptions): Promise<Running>;
+  start(kafka: Kafka, options?: StartOptions): Promise<RunningInstance>;
 }
 
 class Program extends SourceSteps {
@@ -35,7 +35,7 @@ class Program extends SourceSteps {
     return this.plan.description;
   }
 
-  async start(kafka: Kafka, options?: StartOptions): Promise<Running> {
+  async start(kafka: Kafka, options?: StartOptions): Promise<RunningInstance> {
     return startStreams(this.plan, kafka, options);
   }
 }

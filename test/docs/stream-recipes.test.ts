@@ -11,6 +11,7 @@ import {
   type App,
   type StreamsTest,
 } from "../../src/streams/index.ts";
+import { MemoryFolder } from "../../src/streams/state/memory-folder.ts";
 import { runWith } from "../client/documented-program.fixture.ts";
 import { KitScene } from "../client/kit-scene.fixture.ts";
 import { startTarget } from "../client/target.fixture.ts";
@@ -184,6 +185,30 @@ test("the recipe for a service sets a bad record aside, and stops at SIGTERM", a
   const [committed] = await (await scene.connect()).admin.groupOffsets("shop.order-counts");
   const letters = await scene.broker.topic("shop-failed").records();
   assert.deepEqual([committed?.offset, letters.length], [2, 1]);
+});
+
+test("the recipe for a probe passes until SIGTERM", async () => {
+  await using scene = await KitScene.open();
+  const kafka = await scene.connect();
+  await kafka.admin.ensure(orders);
+  const app = streams("probed");
+  app.table(orders);
+  const process = new EventEmitter();
+  const handler = Promise.withResolvers<(request: object, response: object) => void>();
+  const createServer = (handle: Awaited<typeof handler.promise>) => {
+    handler.resolve(handle);
+    return { listen: () => ({ close: (done: () => void) => done() }) };
+  };
+  const given = { app, kafka, process, createServer, folder: new MemoryFolder("a").open() };
+  const service = runWith(given, markedBlock("streams-probe"));
+  const handle = await handler.promise;
+  const codes: number[] = [];
+  const response = { writeHead: (code: number) => ({ end: () => codes.push(code) }) };
+  handle({ url: "/ready" }, response);
+  process.emit("SIGTERM");
+  for (const url of ["/ready", "/alive"]) handle({ url }, response);
+  await service;
+  assert.deepEqual(codes, [200, 503, 200]);
 });
 
 test("the recipe for time closes a window after its grace period", async () => {

@@ -8,15 +8,17 @@ import type { InstanceState } from "../state/state.ts";
 import type { Plan, QueryPlan } from "../topology/plan.ts";
 import { Conditions } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
-import { taskId } from "./layout.ts";
+import { taskId, type TaskSpec } from "./layout.ts";
 import { logStop } from "./log-stop.ts";
 import { NewLookups } from "./offsets/new-lookups.ts";
 import type { Settings } from "./options.ts";
 import { Pace } from "./pace/pace.ts";
 import { StuckTasks } from "./pace/stuck-tasks.ts";
+import type { Readiness } from "./readiness.ts";
 import { inBackground } from "./retries.ts";
 import { TaskManager } from "./task-manager.ts";
 import { GlobalTable, type GlobalSource } from "./tasks/global-table.ts";
+import { KeptState } from "./tasks/kept-state.ts";
 import type { LocalTask } from "./tasks/local-task.ts";
 import { Processors } from "./tasks/processors.ts";
 import type { InstanceView, Phase, TaskView } from "./view.ts";
@@ -39,6 +41,9 @@ export interface InstanceParts {
   /** A program that has only global tables has no manifest and no group. */
   readonly program: PreparedProgram | undefined;
   readonly globals: readonly GlobalSource[];
+  /** The tasks that an instance without a `program` loads into its folder, for the instance that follows it. */
+  readonly kept?: readonly TaskSpec[];
+  readonly readiness: Readiness;
   readonly endpoint: string | undefined;
   /** The counters of the instance that this one replaces. */
   readonly counted?: ReturnType<InstanceView["counters"]>;
@@ -60,6 +65,7 @@ export class Instance implements InstanceView {
   readonly #gate: WriteGate;
   readonly #processors: Processors;
   #manager: TaskManager | undefined;
+  #kept: KeptState | undefined;
   #globals: readonly GlobalTable[] = [];
   #lifecycle: "open" | "reopening" | "closing" | "closed" = "open";
   #failure: { readonly error: unknown } | undefined;
@@ -111,16 +117,20 @@ export class Instance implements InstanceView {
 
   async #start(): Promise<void> {
     const { stopped } = this.#context;
-    const { program, state, endpoint } = this.#parts;
+    const { program, state, endpoint, readiness, kept } = this.#parts;
     const conditions = this.#conditions;
     this.#openGlobals();
-    await conditions.until(() => stopped.aborted || this.#areGlobalsLoaded);
+    this.#kept = kept && new KeptState(this.#context, this.#processors, state, kept);
+    await conditions.until(
+      () => stopped.aborted || (this.#areGlobalsLoaded && this.#kept?.tasks.areLoaded !== false),
+    );
     if (program === undefined || stopped.aborted) return;
     this.#manager = new TaskManager(this.#context, {
       program,
       state,
       endpoint,
       conditions,
+      readiness,
       gate: this.#gate,
       processors: this.#processors,
     });
@@ -140,6 +150,30 @@ export class Instance implements InstanceView {
   }
 
   readonly #closeOnSignal = (): void => void this.close();
+
+  /** Begins to load what the instance needs to be ready. */
+  requestReadiness(): void {
+    this.#parts.readiness.request();
+    this.#checkReadiness();
+  }
+
+  #checkReadiness(): void {
+    const { readiness } = this.#parts;
+    const manager = this.#manager;
+    if (readiness.state !== "loading" || this.#lifecycle !== "open") return;
+    manager?.updateSpares();
+    if (this.phase !== "running") return;
+    if (manager !== undefined && !(manager.group.isInSession && manager.tasks.areLoaded)) return;
+    const { platform, logger } = this.kafka.cluster;
+    readiness.reach(platform.clock.monotonicMs());
+    logger.info("the instance is ready to take over", { program: this.plan.name });
+    this.#wake();
+  }
+
+  get readiness(): InstanceView["readiness"] {
+    const isClosing = this.#lifecycle === "closing" || this.#lifecycle === "closed";
+    return isClosing ? undefined : this.#parts.readiness.state;
+  }
 
   get memberId(): string {
     return this.#manager?.group.memberId ?? "";
@@ -274,8 +308,10 @@ export class Instance implements InstanceView {
       for (const table of this.#globals) hasMore = table.step(this.#gate.hasRoom) || hasMore;
       if (hasMore) this.#gate.rowsCommitted();
       if (this.#manager?.step(this.#areGlobalsLoaded) === true) hasMore = true;
+      if (this.#kept?.step(this.#gate) === true) hasMore = true;
       this.#gate.step();
     }
+    this.#checkReadiness();
     this.#manager?.endTurn();
     if (hasMore) this.#wake();
   }
@@ -298,7 +334,7 @@ export class Instance implements InstanceView {
 
   async #reopen(): Promise<void> {
     this.#lifecycle = "reopening";
-    await Promise.all([this.#manager?.tasks.reopen(), this.#closeGlobals()]);
+    await Promise.all([(this.#manager ?? this.#kept)?.tasks.reopen(), this.#closeGlobals()]);
     if (this.#stop.signal.aborted) return;
     this.#openGlobals();
     this.#lifecycle = "open";
@@ -314,7 +350,11 @@ export class Instance implements InstanceView {
   async #release(): Promise<void> {
     const { settings, state, onStopped } = this.#parts;
     settings.signal?.removeEventListener("abort", this.#closeOnSignal);
-    await Promise.allSettled([onStopped(this.#failure?.error), this.#manager?.close()]);
+    await Promise.allSettled([
+      onStopped(this.#failure?.error),
+      this.#manager?.close(),
+      this.#kept?.close(),
+    ]);
     this.#lifecycle = "closed";
     const closed = await Promise.allSettled([this.#closeGlobals(), state.close()]);
     if (this.#failure !== undefined) throw this.#failure.error;

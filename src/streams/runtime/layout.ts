@@ -1,5 +1,7 @@
+import { largest } from "../../core/lists.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { PreparedProgram } from "../manifest/prepare.ts";
+import type { KeptChangelogs } from "../manifest/takeover.ts";
 import type { Changelog, StoreSpec } from "../state/state.ts";
 import type { InputPlan, Plan, RepartitionPlan, StagePlan } from "../topology/plan.ts";
 
@@ -61,6 +63,29 @@ export class Layout {
   get partitions(): InputSpec[] {
     return this.tasks.flatMap(({ inputs }) => inputs);
   }
+}
+
+export function changelogsOf(tasks: readonly TaskSpec[]): TopicPartition[] {
+  return tasks.flatMap(({ stores, partition }) =>
+    stores.map(({ changelog: { topic } }) => ({ topic, partition })),
+  );
+}
+
+/** The tasks of a version that has not taken over yet. They have no inputs, and only the stores that exist. */
+export function keptTasks(plan: Plan, kept: KeptChangelogs): TaskSpec[] {
+  return plan.stages.flatMap((stage) => {
+    const stores = stage.stores
+      .filter(({ name }) => kept.has(name))
+      .map(({ name, slotBytes }) => ({ name, slotBytes, changelog: kept.get(name)!.changelog }));
+    const counts = stores.map(({ name }) => kept.get(name)!.partitions);
+    return Array.from({ length: largest(counts, 0) }, (_, partition) => ({
+      id: taskId(stage.name, partition),
+      stage,
+      partition,
+      inputs: [],
+      stores,
+    }));
+  });
 }
 
 export function inputsOfTask(

@@ -5,6 +5,7 @@ import {
   count,
   duration,
   flag,
+  oneOf,
   unchecked,
   whole,
 } from "../../client/options/kinds.ts";
@@ -25,6 +26,16 @@ export const startOptions = declareOptions({
   cacheBytes: bytes({ min: 1 }).or(DEFAULT_CACHE_BYTES),
   /** How many other instances keep a copy of each task's state. Default 0. */
   standbys: count(0).or(0),
+  /**
+   * The tasks whose state the instance loads before it is ready. With `"all"`, any other instance can then stop without
+   * a restore. Choose `"assigned"` if the whole state does not fit on one instance. Default `all`.
+   */
+  readyWith: oneOf("all", "assigned").or("all"),
+  /**
+   * A version with other sources or stateful steps loads the existing state before it stops the old instances, and
+   * `start` waits for that. It needs a `folder`. Default false.
+   */
+  loadFirst: flag().or(false),
   /** Where this instance answers the queries of other instances. */
   endpoint: unchecked<EndpointOptions>("the options of an endpoint"),
   /** The replication factor of the topics that the program creates. Default: the broker's default. */

@@ -1,7 +1,9 @@
+import { dependentsOf } from "../../client/dependents.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { isObject } from "../../client/options/kinds.ts";
 import { invalidArgument } from "../../client/options/options.ts";
 import { prepareProgram, type PrepareOptions } from "../manifest/prepare.ts";
+import { TakeoverDeferred } from "../manifest/takeover.ts";
 import { openEndpoint, type Endpoint } from "../queries/endpoint.ts";
 import type { TableQueries } from "../queries/queries.ts";
 import { GroupHandover } from "../starts/handover.ts";
@@ -10,7 +12,10 @@ import { openMemoryState, openStateFolder } from "../state/sqlite-folder.ts";
 import type { InstanceState } from "../state/state.ts";
 import type { StatusPublisher } from "../status/status-publisher.ts";
 import type { Plan } from "../topology/plan.ts";
+import { Instance } from "./instance.ts";
+import { keptTasks } from "./layout.ts";
 import { startOptions, type Settings, type StartOptions } from "./options.ts";
+import { Readiness } from "./readiness.ts";
 import { Supervisor, type OpenedParts } from "./supervisor.ts";
 import { findGlobalSources } from "./tasks/global-sources.ts";
 
@@ -29,14 +34,31 @@ export interface Running extends TableQueries, AsyncDisposable {
   close(): Promise<void>;
 }
 
+/** The instance that `start` returns. It can tell a deployment when an old instance may stop. */
+export interface RunningInstance extends Running {
+  /**
+   * Whether the instance has the state to take over from the others, for a readiness probe. The first call begins to
+   * load that state. Once it is true, it stays true until the instance closes or fails.
+   */
+  isReady(): boolean;
+  /** Resolves when `isReady()` is true. Rejects with the instance's error, or with `CANCELLED` if it is closed. */
+  ready(): Promise<void>;
+}
+
 /** Starts an instance. Resolves when its global tables are loaded and its first tasks are restored. */
 export async function startStreams(
   plan: Plan,
   kafka: Kafka,
   options?: StartOptions,
-): Promise<Running> {
+): Promise<RunningInstance> {
   const settings = startOptions.read(options);
-  const state = await openState(plan, kafka, settings);
+  if (settings.loadFirst && settings.folder === undefined) {
+    throw invalidArgument({
+      message: "loadFirst needs a folder",
+      remedy: "Set folder. It may be a temporary directory.",
+    });
+  }
+  let state = await openState(plan, kafka, settings);
   const handover = new GroupHandover(settings.sessionTimeoutMs);
   let endpoint: Endpoint | undefined;
   try {
@@ -47,10 +69,19 @@ export async function startStreams(
       const program =
         plan.stages.length === 0 ? undefined : await prepareProgram(kafka, plan, call);
       const placed = program?.plan ?? plan;
-      const globals = await findGlobalSources(kafka, placed, call.signal, program);
+      const globals = await findGlobalSources(kafka, placed, call.signal, (store) =>
+        program?.changelogOf(store),
+      );
       return { kafka, plan: placed, settings, state: opened, program, globals };
     };
-    const parts = await open(state, { handover });
+    const parts = await open(state, { handover, defersTakeover: settings.loadFirst }).catch(
+      async (thrown: unknown) => {
+        if (!(thrown instanceof TakeoverDeferred)) throw thrown;
+        await loadKeptState({ kafka, settings, state }, thrown);
+        state = await openState(plan, kafka, settings);
+        return open(state, { handover });
+      },
+    );
     const supervisor = new Supervisor(parts, endpoint, async ({ source }, signal) => {
       const reopened = await openState(plan, kafka, settings);
       return open(reopened, { signal, misplacedSource: source }).catch(async (thrown: unknown) => {
@@ -65,7 +96,41 @@ export async function startStreams(
   }
 }
 
-async function run(supervisor: Supervisor): Promise<Running> {
+/** Fills the folder and closes it. The old version notices nothing, because this instance stays out of the group. */
+async function loadKeptState(
+  parts: Pick<OpenedParts, "kafka" | "settings" | "state">,
+  { plan, kept }: TakeoverDeferred,
+): Promise<void> {
+  const { kafka, settings } = parts;
+  kafka.cluster.logger.info("loading the state before the previous version is stopped", {
+    program: plan.name,
+  });
+  const instance = new Instance({
+    ...parts,
+    plan,
+    program: undefined,
+    kept: keptTasks(plan, kept),
+    globals: await findGlobalSources(
+      kafka,
+      plan,
+      settings.signal,
+      (store) => kept.get(store)?.changelog,
+    ),
+    readiness: new Readiness(settings),
+    endpoint: undefined,
+    onStopped: () => Promise.resolve(),
+  });
+  const dependents = dependentsOf(kafka.cluster).add(instance);
+  try {
+    await instance.start();
+    await instance.close();
+    await instance.ended;
+  } finally {
+    dependents.delete(instance);
+  }
+}
+
+async function run(supervisor: Supervisor): Promise<RunningInstance> {
   const { queries } = supervisor;
   await supervisor.started;
   return {
@@ -74,6 +139,8 @@ async function run(supervisor: Supervisor): Promise<Running> {
     all: queries.all.bind(queries),
     windows: queries.windows.bind(queries),
     watch: queries.watch.bind(queries),
+    isReady: () => supervisor.isReady(),
+    ready: () => supervisor.ready(),
     status: () => supervisor.status(),
     close: () => supervisor.close(),
     [Symbol.asyncDispose]: () => supervisor.close(),

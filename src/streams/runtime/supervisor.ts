@@ -6,9 +6,10 @@ import { Queries } from "../queries/queries.ts";
 import { StatusPublisher } from "../status/status-publisher.ts";
 import { Instance, type InstanceParts } from "./instance.ts";
 import { logStop } from "./log-stop.ts";
+import { Readiness } from "./readiness.ts";
 import { retry } from "./retries.ts";
 
-export type OpenedParts = Omit<InstanceParts, "endpoint" | "onStopped">;
+export type OpenedParts = Omit<InstanceParts, "endpoint" | "onStopped" | "readiness">;
 type Reopen = (cause: PlanOutdated, signal: AbortSignal) => Promise<OpenedParts>;
 
 /** Runs an instance, and replaces it if its plan lacks a repartition. Queries and watches continue meanwhile. */
@@ -19,11 +20,14 @@ export class Supervisor {
   readonly #endpoint: Endpoint | undefined;
   readonly #started = Promise.withResolvers<void>();
   readonly #closed = new AbortController();
+  readonly #readiness: Readiness;
+  #hasStopped = false;
   #current: { readonly instance: Instance; readonly publisher: StatusPublisher };
 
   constructor(parts: OpenedParts, endpoint: Endpoint | undefined, reopen: Reopen) {
     this.#first = parts;
     this.#endpoint = endpoint;
+    this.#readiness = new Readiness(parts.settings);
     const dependents = dependentsOf(parts.kafka.cluster).add(this);
     this.#current = this.#create(parts);
     this.queries = new Queries(this.#current.instance, endpoint);
@@ -39,6 +43,25 @@ export class Supervisor {
     return this.#started.promise;
   }
 
+  isReady(): boolean {
+    if (this.#isClosing) return false;
+    this.#current.instance.requestReadiness();
+    return this.#readiness.state === "ready";
+  }
+
+  async ready(): Promise<void> {
+    if (this.isReady()) return;
+    await Promise.race([this.#readiness.reached, this.ended]);
+    if (!this.#isClosing) return;
+    await this.ended;
+    throw clientError("CANCELLED", `this instance of ${this.#first.plan.name} is closed`);
+  }
+
+  get #isClosing(): boolean {
+    const { signal } = this.#first.settings;
+    return this.#hasStopped || this.#closed.signal.aborted || signal?.aborted === true;
+  }
+
   status(): ReturnType<StatusPublisher["status"]> {
     return this.#current.publisher.status();
   }
@@ -52,6 +75,7 @@ export class Supervisor {
     const instance: Instance = new Instance({
       ...parts,
       endpoint: this.#endpoint?.address,
+      readiness: this.#readiness,
       onStopped: (cause) =>
         cause instanceof PlanOutdated ? publisher.close(undefined) : this.#finish(cause),
     });
@@ -60,6 +84,7 @@ export class Supervisor {
   }
 
   #finish(cause: unknown): Promise<unknown> {
+    this.#hasStopped = true;
     return Promise.allSettled([this.queries.close(cause), this.#current.publisher.close(cause)]);
   }
 

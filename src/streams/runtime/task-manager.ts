@@ -11,11 +11,12 @@ import { waitBestEffort, type Conditions } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
 import { taskSignature } from "./group/assign-tasks.ts";
 import { TaskGroup } from "./group/task-group.ts";
-import { Layout, type TaskSpec } from "./layout.ts";
+import { changelogsOf, Layout, type TaskSpec } from "./layout.ts";
 import { verifyRepartitions } from "./offsets/lost-batches.ts";
 import { MisplacedKeys } from "./offsets/misplaced-keys.ts";
 import { OffsetCopies } from "./offsets/offset-copies.ts";
 import { Purger } from "./offsets/purger.ts";
+import type { Readiness } from "./readiness.ts";
 import { highWatermarks } from "./reading/log-bounds.ts";
 import { Reader } from "./reading/reader.ts";
 import { every, inBackground, retry } from "./retries.ts";
@@ -47,6 +48,7 @@ export interface TaskManagerParts {
   readonly gate: WriteGate;
   readonly processors: Processors;
   readonly conditions: Conditions;
+  readonly readiness: Readiness;
   readonly endpoint: string | undefined;
 }
 
@@ -68,13 +70,11 @@ export class TaskManager {
   /** The ids of the tasks that are being revoked or closed. */
   readonly #finishing = new Set<string>();
   #isClosing = false;
+  #hasSpares = false;
 
   constructor(context: RuntimeContext, parts: TaskManagerParts) {
     const { program, state, processors, endpoint } = parts;
     const layout = new Layout(context.plan, program);
-    const changelogs = layout.tasks.flatMap(({ stores, partition }) =>
-      stores.map(({ changelog: { topic } }) => ({ topic, partition })),
-    );
     this.#context = context;
     this.#parts = parts;
     this.#layout = layout;
@@ -87,7 +87,7 @@ export class TaskManager {
       processors,
       repartitions: layout.repartitions,
       inputReader: new Reader(context, layout.partitions),
-      changelogReader: new Reader(context, changelogs),
+      changelogReader: new Reader(context, changelogsOf(layout.tasks)),
       limitsOf: (topic) => program.limitsOf(topic),
       copies: new OffsetCopies(context),
       whenStartable: () => Promise.all([this.#checked, this.#committer.whenDecided()]),
@@ -174,6 +174,7 @@ export class TaskManager {
     const { gate } = this.#parts;
     this.#services.inputReader.throwFailure();
     this.#services.changelogReader.throwFailure();
+    this.updateSpares();
     if (!areGlobalsLoaded) this.#dropRunningCalls();
     const { active } = this.tasks;
     for (const task of active)
@@ -184,6 +185,18 @@ export class TaskManager {
     const { hasMore, hasRestored } = this.tasks.step(() => mayGrow && gate.hasRoom);
     if (hasRestored) gate.rowsCommitted();
     return hasMore || pace.isTimeUp;
+  }
+
+  /**
+   * Spare copies are standbys that the leader has not assigned. Any version of the assignor still prefers them, because
+   * each JoinGroup reports them as warm.
+   */
+  updateSpares(): void {
+    const nowMs = this.#context.cluster.platform.clock.monotonicMs();
+    const wanted = this.#parts.readiness.wantsSpares(nowMs);
+    if (wanted === this.#hasSpares) return;
+    this.#hasSpares = wanted;
+    this.#assign();
   }
 
   async #purge(tasks: readonly ActiveTask[], signal: AbortSignal): Promise<void> {
@@ -230,8 +243,10 @@ export class TaskManager {
         clock.monotonicMs() + (leftMs > 0 ? Math.min(leftMs, TICK_MS_MAX) : TICK_MS_MIN),
       );
     }
-    const warming =
-      this.group.isRebalancing || this.#isClosing ? [] : (this.group.assignment?.warming ?? []);
+    // A task that moved here before the instance is ready would share the thread with the remaining loads.
+    const isLoading = this.#parts.readiness.state === "loading";
+    if (this.group.isRebalancing || this.#isClosing || isLoading) return;
+    const warming = this.group.assignment?.warming ?? [];
     if (warming.length > 0 && warming.every((id) => this.tasks.find(id)?.isWarm === true))
       this.group.rejoin("standbys have caught up");
   }
@@ -287,7 +302,8 @@ export class TaskManager {
       if (this.group.owns(spec)) wanted.set(spec, "active");
       else {
         this.#finishing.delete(spec.id);
-        if (standby.has(spec.id)) wanted.set(spec, "standby");
+        const isSpare = this.#hasSpares && spec.stores.length > 0;
+        if (isSpare || standby.has(spec.id)) wanted.set(spec, "standby");
       }
     }
     this.tasks.assign(wanted);

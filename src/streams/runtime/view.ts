@@ -47,6 +47,7 @@ export interface InstanceView {
   /** The member id, or an empty string while the instance is not in the group. */
   readonly memberId: string;
   readonly phase: Phase;
+  readonly readiness?: "loading" | "ready" | undefined;
   /** The topics in which the instance has seen signs of equal keys in different partitions. */
   readonly splitTopics?: readonly string[];
   /** The number of tasks of a stage. */

@@ -33,7 +33,7 @@ export function buildInstanceStatus(
   rates: ReadonlyMap<string, number> | undefined,
   nowMs: number,
 ): InstanceStatus {
-  const { plan, memberId, phase, splitTopics = [] } = view;
+  const { plan, memberId, phase, readiness, splitTopics = [] } = view;
   const tasks = view.tasks();
   const owned = [...tasks.filter(({ role }) => role !== "standby"), ...view.globals()];
   const counters = view.counters();
@@ -84,6 +84,7 @@ export function buildInstanceStatus(
     memberId,
     atMs: nowMs,
     phase,
+    ...(readiness && { readiness }),
     endpoint: active && view.ownerOf(active.stage, active.partition)?.endpoint,
     tasks: tasks.map((task) => describeTask(plan, task)),
     ...(splitTopics.length > 0 && { splitTopics }),

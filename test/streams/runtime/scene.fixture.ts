@@ -3,7 +3,13 @@ import { json, topic, type ConnectOptions, type Kafka } from "../../../src/clien
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { planOf } from "../../../src/streams/app.ts";
 import { prepareProgram } from "../../../src/streams/manifest/prepare.ts";
-import { streams, type App, type Running, type StartOptions } from "../../../src/streams/index.ts";
+import {
+  streams,
+  type App,
+  type Running,
+  type RunningInstance,
+  type StartOptions,
+} from "../../../src/streams/index.ts";
 import type { TestBrokerOptions } from "../../../src/testing/index.ts";
 import { KitScene, numbers } from "../../client/kit-scene.fixture.ts";
 
@@ -82,7 +88,7 @@ export class Scene implements AsyncDisposable {
     app: App,
     options: StartOptions = {},
     client: ConnectOptions = {},
-  ): Promise<Running> {
+  ): Promise<RunningInstance> {
     const ignore = (): void => undefined;
     const logger = {
       error: ignore,

@@ -66,6 +66,7 @@ const instance = field.object(
     clientId: field.text(""),
     host: field.text(""),
     phase: field.text("unknown if it does not report"),
+    readiness: optional(field.text("loading or ready, if the program has a readiness probe")),
     endpoint: optional(field.text("host:port for queries")),
     tasks: optional(field.list(task, "")),
     figures,

@@ -4,6 +4,7 @@ import type {
   StreamTask,
   StreamWait,
 } from "../../../client/admin/stream-programs/program-types.ts";
+import { sumOf } from "../../../client/admin/stream-programs/program-status.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
 import { renderTable, type Column } from "../../output/table.ts";
 import type { GroupDescriptionItem } from "./group-shape.ts";
@@ -61,6 +62,24 @@ const instanceColumns: readonly Column<Instance>[] = [
   { field: "endpoint", wide: true },
 ];
 
+const restoreColumns: readonly Column<Instance>[] = [
+  { title: "loading client", of: ({ clientId }) => clientId, shrinks: true },
+  { field: "host", shrinks: true },
+  { title: "tasks left", of: (instance) => loadingTasks(instance).length, right: true },
+  {
+    title: "records left",
+    of: (instance) => sumOf(loadingTasks(instance).map(({ restoreLag }) => restoreLag)),
+    right: true,
+  },
+  { field: "readiness" },
+];
+
+function loadingTasks({ tasks = [] }: Instance): StreamTask[] {
+  return tasks.filter(
+    ({ role, restoreLag }) => role === "restoring" || (role === "standby" && restoreLag !== 0),
+  );
+}
+
 const timeColumns: readonly Column<StreamTask>[] = [
   { field: "stage", shrinks: true },
   { title: "slowest task", of: ({ partition }) => partition, right: true },
@@ -100,6 +119,7 @@ export function programText(
   const { health, steps, instances, failure } = program;
   const times = slowestTasks(instances);
   const waits = longestWaits(instances);
+  const loading = instances.filter((instance) => loadingTasks(instance).length > 0);
   const paint = paintFor(terminal, terminal.stdout);
   return [
     `\n${paint.bold("Program of moldau/streams")}  ${paint[healthColor(health.state)](health.state)}\n`,
@@ -121,5 +141,8 @@ export function programText(
     ...(instances.length === 0
       ? []
       : [renderTable(terminal, { items: instances, columns: instanceColumns }, wide)]),
+    ...(loading.length === 0
+      ? []
+      : [renderTable(terminal, { items: loading, columns: restoreColumns }, wide)]),
   ].join("\n");
 }

@@ -56,8 +56,17 @@ export async function describeFound(
     return { ...step, figures: figuresOfAll(counted.map(ofInstance), step.isGlobal) };
   });
   const instances = members.map(({ memberId, clientId, host }, index) => {
-    const { phase = "unknown", endpoint, tasks, figures = {} } = statuses[index] ?? {};
-    return { memberId, clientId, host, phase, endpoint, tasks, figures };
+    const { phase = "unknown", readiness, endpoint, tasks, figures = {} } = statuses[index] ?? {};
+    return {
+      memberId,
+      clientId,
+      host,
+      phase,
+      ...(readiness && { readiness }),
+      endpoint,
+      tasks,
+      figures,
+    };
   });
   const failure = state === "stopped" ? newest?.failure : undefined;
   const program: Omit<StreamProgram, "health"> = {

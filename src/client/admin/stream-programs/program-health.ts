@@ -80,6 +80,14 @@ function healthOfStopped({ name, failure }: Program, last: LastStatus | undefine
   };
 }
 
+function describeRestore(tasks: readonly StreamTask[]): string {
+  const restoring = tasks.filter(({ role }) => role === "restoring");
+  const left = sumOf(restoring.map(({ restoreLag }) => restoreLag));
+  return left === undefined || left === 0
+    ? "An instance is loading its state."
+    : `An instance is loading its state. The restore has ${countText(left, "changelog record")} left.`;
+}
+
 function findTransition(
   { name, state, instances }: Program,
   tasks: readonly StreamTask[],
@@ -93,7 +101,7 @@ function findTransition(
     };
   }
   if (state === "restoring" || instances.some(({ phase }) => phase === "restoring"))
-    return { state: "restoring", reason: "An instance is loading its state." };
+    return { state: "restoring", reason: describeRestore(tasks) };
   const left = sumOf(tasks.map(({ rebuildLag = 0 }) => rebuildLag)) ?? 0;
   if (left === 0) return undefined;
   return {

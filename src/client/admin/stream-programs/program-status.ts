@@ -66,6 +66,7 @@ const status = declareData({
   memberId: text().required(),
   atMs: count(0).required(),
   phase: text().required(),
+  readiness: text(),
   endpoint: text(),
   tasks: listOf(task).required(),
   programTasks: count(0).required(),

@@ -140,6 +140,8 @@ export interface InstanceStatus {
   readonly atMs: number;
   /** The phase of the instance, such as `running`, `rebalancing` or `restoring`. */
   readonly phase: string;
+  /** `loading` or `ready`. It is missing until the program calls `isReady()` or `ready()`, and after a close. */
+  readonly readiness?: string | undefined;
   readonly endpoint?: string | undefined;
   readonly tasks: readonly StreamTask[];
   /** The number of tasks in the whole program. */
@@ -159,7 +161,7 @@ export interface InstanceStatus {
 /** A member of a program's group. Without a recent status its phase is `unknown`. */
 export interface StreamInstance extends Pick<
   InstanceStatus,
-  "memberId" | "phase" | "endpoint" | "figures"
+  "memberId" | "phase" | "readiness" | "endpoint" | "figures"
 > {
   readonly clientId: string;
   readonly host: string;

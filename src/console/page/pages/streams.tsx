@@ -154,10 +154,13 @@ const instanceColumns: readonly TableColumn<StreamInstance>[] = [
   },
   {
     title: "State",
-    cell: ({ tasks = [], phase }) => (
-      <PhaseBadge
-        of={tasks.some(({ stall }) => stall && stall.cause !== "quiet") ? "stalled" : phase}
-      />
+    cell: ({ tasks = [], phase, readiness }) => (
+      <>
+        <PhaseBadge
+          of={tasks.some(({ stall }) => stall && stall.cause !== "quiet") ? "stalled" : phase}
+        />
+        {readiness === "loading" ? <span class="muted small"> not ready</span> : null}
+      </>
     ),
   },
   { title: "Tasks", cell: ({ tasks }) => (tasks === undefined ? <Unknown /> : tasksText(tasks)) },

@@ -16,6 +16,7 @@ class Member {
   active: readonly string[] = [];
   standby: readonly string[] = [];
   stored: readonly string[] = [];
+  spares: readonly string[] = [];
 
   constructor(memberId: string) {
     this.memberId = memberId;
@@ -32,9 +33,16 @@ function rebalance(tasks: readonly TaskSpec[], members: readonly Member[], stand
       active,
       standby,
       stored,
+      spares,
       signature = taskSignature(tasks),
     }) => {
-      const data = { join: "", signature, standbys, warm: [...active, ...standby], stored };
+      const data = {
+        join: "",
+        signature,
+        standbys,
+        warm: [...active, ...standby, ...spares],
+        stored,
+      };
       return {
         memberId,
         instanceId: memberId,
@@ -115,6 +123,26 @@ test("after any joins and leaves each task has one owner and its standbys, evenl
     }
   });
   fc.assert(property, { numRuns: 60 });
+});
+
+test("with spare copies on a new instance, no task goes to an instance without its state", () => {
+  const counts = fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 4 });
+  const names = fc.shuffledSubarray(["a", "c", "e", "g"], { minLength: 1 });
+  const property = fc.property(counts, names, fc.nat(3), (stages, old, rebalances) => {
+    const tasks = stages.flatMap((count, at) => tasksOf([`in${at}`], { count, hasState: true }));
+    const members = old.map((name) => new Member(name));
+    settle(tasks, members);
+    for (const name of old) {
+      members.push(Object.assign(new Member(`d${name}`), { spares: tasks.map(({ id }) => id) }));
+      for (let round = 0; round < rebalances; round++) rebalance(tasks, members);
+      members.shift();
+      const warm = members.map(({ active, standby, spares }) => [...active, ...standby, ...spares]);
+      rebalance(tasks, members);
+      assert.ok(members.every(({ active }, at) => active.every((id) => warm[at]!.includes(id))));
+      settle(tasks, members);
+    }
+  });
+  fc.assert(property, { numRuns: 40, seed: 1 });
 });
 
 const two = tasksOf(["in"], { count: 2, hasState: true });

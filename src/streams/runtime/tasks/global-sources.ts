@@ -1,16 +1,18 @@
 import type { Kafka } from "../../../client/kafka.ts";
-import type { PreparedProgram } from "../../manifest/prepare.ts";
 import { findExpectedTopics } from "../../manifest/program-topics.ts";
 import { checkSettings } from "../../manifest/topic-settings.ts";
+import type { Changelog } from "../../state/state.ts";
 import type { Plan } from "../../topology/plan.ts";
 import type { GlobalSource } from "./global-table.ts";
+
+type ChangelogOf = (store: string) => Changelog | undefined;
 
 /** Looks up the topics of the global tables. The Read permission is enough. */
 export async function findGlobalSources(
   kafka: Kafka,
   plan: Plan,
   signal: AbortSignal | undefined,
-  program?: PreparedProgram,
+  changelogOf?: ChangelogOf,
 ): Promise<GlobalSource[]> {
   const sources: GlobalSource[] = [];
   for (const stage of plan.globals) {
@@ -36,7 +38,8 @@ export async function findGlobalSources(
         remedy: "Set cleanup.policy=compact for the topic.",
       });
     }
-    const resets = holdsFirstRows && program !== undefined ? tableIdsOf(program, topic) : "";
+    const resets =
+      holdsFirstRows && changelogOf !== undefined ? tableIdsOf(plan, topic, changelogOf) : "";
     // No manifest guards these rows. Their format is part of the id, so that a change of the format reloads
     // the table.
     const changelog = {
@@ -52,10 +55,10 @@ export async function findGlobalSources(
 }
 
 /** A reset changes these ids. The first rows are then loaded again, because the table no longer gets the old ones. */
-function tableIdsOf(program: PreparedProgram, topic: string): string {
-  return program.plan.stages
+function tableIdsOf(plan: Plan, topic: string, changelogOf: ChangelogOf): string {
+  return plan.stages
     .flatMap(({ stores }) => stores)
     .filter(({ kind, name }) => kind === "table" && name.startsWith(topic))
-    .map(({ name }) => program.changelogOf(name).topicId)
+    .map(({ name }) => changelogOf(name)?.topicId)
     .join();
 }

@@ -73,6 +73,11 @@ export class LocalTask {
     return lag === undefined ? this.#wasCaughtUp : lag <= WARM_LAG_MAX;
   }
 
+  /** Whether the state has reached the ends of its changelogs, and has stayed near them. */
+  get isLoaded(): boolean {
+    return this.#wasCaughtUp && this.isWarm;
+  }
+
   view(): TaskView {
     const { spec, state, active } = this;
     const waiting = this.duty === "active" ? "restoring" : "standby";

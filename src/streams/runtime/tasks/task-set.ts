@@ -43,13 +43,19 @@ export class TaskSet {
     );
   }
 
+  /** Whether each task, active or not, has its state. */
+  get areLoaded(): boolean {
+    return [...this.#wanted.keys()].every(({ id }) => this.find(id)?.isLoaded === true);
+  }
+
   find(id: string): LocalTask | undefined {
     return this.#open.get(id);
   }
 
   localState(): Pick<SubscriptionData, "warm" | "stored"> {
     const warm = this.all.filter(({ isWarm }) => isWarm).map(({ spec }) => spec.id);
-    return { warm, stored: this.#state.storedTasks() };
+    // State in memory has no files, but a copy that has fallen behind is still better than none.
+    return { warm, stored: [...new Set([...this.#state.storedTasks(), ...this.#open.keys()])] };
   }
 
   /** Tasks that lose their duty stop at once. The others begin in the next step. */
