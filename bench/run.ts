@@ -57,6 +57,10 @@ if (process.argv[2] === "client") {
   buildMoldau();
   const { compareRestores } = await import("./streams/restore/compare.ts");
   await compareRestores(process.argv.slice(4));
+} else if (process.argv[2] === "streams" && process.argv[3] === "deployment") {
+  buildMoldau();
+  const { measureDeployment } = await import("./streams/deployment.ts");
+  await measureDeployment(process.argv.slice(4));
 } else if (process.argv[2] === "streams") {
   buildMoldau();
   const { compareStreams } = await import("./streams/compare.ts");
