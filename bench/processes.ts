@@ -65,3 +65,22 @@ export async function costOf<T>(
 export function openDescriptors(pid: number): number {
   return readdirSync(`/proc/${pid}/fd`).length;
 }
+
+/** The CPU seconds of a process and of its children, also those that have exited. */
+export function familyCpuSeconds(pid: number): number {
+  let ticks = 0;
+  for (const name of readdirSync("/proc").filter((one) => /^\d+$/.test(one))) {
+    try {
+      const stat = readFileSync(`/proc/${name}/stat`, "utf8");
+      const fields = stat
+        .slice(stat.lastIndexOf(")") + 2)
+        .split(" ")
+        .map(Number);
+      if (Number(name) === pid || fields[1] === pid)
+        ticks += fields.slice(11, 15).reduce((a, b) => a + b);
+    } catch {
+      // The process has exited since it was listed.
+    }
+  }
+  return ticks / ticksPerSecond;
+}

@@ -1,0 +1,134 @@
+/** `npm run bench -- outbox`: the relay of `moldau/postgres` beside pg-boss. */
+import assert from "node:assert/strict";
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempDisposableSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import pg from "pg";
+import { connect, type Consumer } from "../../src/client/index.ts";
+import { startMoldau } from "../../test/interop/moldau.ts";
+import { startPostgres } from "../../test/interop/postgres.ts";
+import { median, printConditions, printTable, saveTable, valueText } from "../report.ts";
+import { NAMES, openContestant, TOPIC, type Name } from "./contestants.ts";
+import { Loads, type Cost, type Servers } from "./loads.ts";
+
+export async function compareOutbox(args: string[]): Promise<void> {
+  const flag = { type: "boolean", default: false } as const;
+  const { quick, save } = parseArgs({ args, options: { quick: flag, save: flag } }).values;
+  printConditions();
+  await using cleanup = new AsyncDisposableStack();
+  const figures = await measure(await startAll(cleanup), quick);
+  const table = [
+    ["figure", ...NAMES],
+    ...[...figures].map(([row, values]) => [
+      row,
+      ...NAMES.map((name) => valueText(median(values[name] ?? []))),
+    ]),
+  ];
+  printTable(table);
+  if (save && !quick)
+    saveTable("outbox", table, {
+      method: "Medians of three rounds after a warm-up; the larger sizes ran once.",
+    });
+}
+
+async function startAll(cleanup: AsyncDisposableStack): Promise<ReadonlyMap<Name, Loads>> {
+  const { path } = cleanup.use(mkdtempDisposableSync(join(tmpdir(), "moldau-bench-outbox-")));
+  const settings = { fsync: "on", wal_level: "replica" };
+  const postgres = cleanup.use(await startPostgres(join(path, "postgres.log"), { settings }));
+  const args = ["--console", "off", "--schema-registry", "off"];
+  const broker = await startMoldau({
+    dataDir: join(path, "data"),
+    logPath: join(path, "broker.log"),
+    args,
+  });
+  cleanup.defer(() => broker.stop());
+  const bootstrap = `127.0.0.1:${broker.port}`;
+  const kafka = cleanup.use(await connect(bootstrap));
+  await kafka.admin.createTopic({ name: TOPIC, partitions: 3 });
+  const consumer = kafka.consume(TOPIC, { from: "earliest" });
+  const pool = cleanup.adopt(new pg.Pool({ connectionString: postgres.url }), (open) => open.end());
+  const writer = cleanup.adopt(await pool.connect(), (open) => open.release());
+  await writer.query("CREATE TABLE orders (number integer)");
+  const servers: Servers = {
+    brokerPid: broker.process.pid,
+    postgresPid: postgres.pid,
+    writer,
+    writerPid: (await writer.query<{ pid: number }>("SELECT pg_backend_pid() AS pid")).rows[0]!.pid,
+    receive: (count) => receive(consumer, count),
+  };
+  const all = new Map<Name, Loads>();
+  for (const name of NAMES) {
+    const contestant = await openContestant(name, kafka, pool);
+    cleanup.defer(() => contestant.close?.());
+    const relay = fork(join(import.meta.dirname, "relay-process.ts"), [
+      name,
+      bootstrap,
+      postgres.url,
+    ]);
+    cleanup.defer(() => void relay.kill());
+    await once(relay, "message");
+    all.set(name, new Loads(servers, contestant, relay, name === "outbox"));
+  }
+  return all;
+}
+
+async function receive(consumer: Consumer<typeof TOPIC>, count: number): Promise<number[]> {
+  const timesMs = Array.from({ length: count }, () => 0);
+  for (let left = count; left > 0;) {
+    const records = await consumer.poll(60_000);
+    assert(records.length > 0, "the relay must deliver all events");
+    for (const { key } of records) timesMs[Number(String(key))] = performance.now();
+    left -= records.length;
+  }
+  assert(!timesMs.includes(0), "each event must arrive once");
+  return timesMs;
+}
+
+type Figures = Map<string, Partial<Record<Name, number[]>>>;
+
+async function measure(all: ReadonlyMap<Name, Loads>, isQuick: boolean): Promise<Figures> {
+  const figures: Figures = new Map();
+  const note = (name: Name, row: string, value: number): void => {
+    const values = figures.get(row) ?? {};
+    figures.set(row, { ...values, [name]: [...(values[name] ?? []), value] });
+  };
+  const noteCost = (name: Name, load: string, { micros, megabytes }: Cost): void => {
+    note(name, `${load}: CPU µs per event`, micros);
+    note(name, `${load}: relay's peak MB`, megabytes);
+  };
+  const backlog = isQuick ? 5_000 : 20_000;
+  for (let round = 0; round <= (isQuick ? 1 : 3); round++) {
+    for (const [name, loads] of all) {
+      console.log(`# ${name}, round ${round}`);
+      const steady = await loads.steady(300);
+      const cost = await loads.backlog(backlog);
+      if (round === 0) continue;
+      noteCost(name, `backlog of ${valueText(backlog)}`, cost);
+      const delaysMs = steady.delaysMs.toSorted((a, b) => a - b);
+      note(name, "50 events a second: CPU µs per event", steady.micros);
+      note(name, "from the commit to the consumer: median ms", median(delaysMs));
+      note(
+        name,
+        "from the commit to the consumer: p99 ms",
+        delaysMs[Math.floor(0.99 * delaysMs.length)]!,
+      );
+    }
+  }
+  for (const [name, loads] of all) {
+    const [withoutMs, withMs] = await loads.transactions();
+    note(name, "transaction with one row: ms", median(withoutMs));
+    note(name, "the same with one event: ms", median(withMs));
+  }
+  const outbox = all.get("outbox")!;
+  noteCost("outbox", `backlog of ${valueText(10 * backlog)}`, await outbox.backlog(10 * backlog));
+  for (const count of [backlog, 50 * backlog])
+    noteCost(
+      "outbox",
+      `${valueText(backlog)} of ${valueText(count)} scheduled events are due`,
+      await outbox.scheduled({ count, due: backlog }),
+    );
+  return figures;
+}
