@@ -310,7 +310,9 @@ test("the metric has the age of the oldest waiting or due event, although no rel
   const report = await scene.until("the metric is registered", () => callbacks[0]);
   const hours: number[] = [];
   const collect = async (): Promise<void> =>
-    await report({ observe: (_, seconds) => hours.push(Math.round(seconds / 3_600)) });
+    await report({
+      observe: (_, seconds) => hours.push(seconds < 0 ? seconds : Math.round(seconds / 3_600)),
+    });
   await collect();
   await outbox.install();
   await database.transaction((tx) =>
@@ -324,7 +326,7 @@ test("the metric has the age of the oldest waiting or due event, although no rel
   await collect();
   await database.exec("UPDATE moldau_outbox.scheduled SET due_at = now() - interval '2 hours'");
   await collect();
-  assert.deepEqual([hours, (await outbox.status()).hasRelay], [[0, 1, 2], false]);
+  assert.deepEqual([hours, (await outbox.status()).hasRelay], [[-1, 0, 1, 2], false]);
 });
 
 test("an event has the trace context of its call, not that of the relay", async (t) => {
