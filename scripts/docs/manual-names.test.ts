@@ -18,7 +18,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
     "plugin.name topic.prefix heartbeat.action.query topic.creation.default.partitions topic.creation.default.replication.factor topic.creation.default.cleanup.policy",
   Deno: "--allow-net --allow-env --allow-read --allow-ffi",
   "Docker, Helm and Kubernetes":
-    "--cap-drop --no-hooks --force-conflicts --rollback-on-failure --cascade nativeSidecar --set-file volumeBindingMode dnsCacheSeconds auth.users apply.file apply.schemas",
+    "--cap-drop --no-hooks --force-conflicts --rollback-on-failure --cascade nativeSidecar readinessProbe startupProbe maxUnavailable emptyDir --set-file volumeBindingMode dnsCacheSeconds auth.users apply.file apply.schemas",
   esbuild: "--banner",
   Jest: "useFakeTimers doNotFake nextTick queueMicrotask",
   "Kafka Connect":
