@@ -210,6 +210,25 @@ test("a backlog is read in batches of limited rows and bytes, without pauses", a
   assert.ok(times[2]! - times[0]! < 100);
 });
 
+test("a relay pauses longer after a batch than after an empty poll", async () => {
+  await using scene = await OutboxScene.open();
+  const polls: { readonly atMs: number; readonly events: number }[] = [];
+  const { outbox } = await scene.relaying({
+    async query(db, text, values) {
+      const rows = await query(db, text, values);
+      if (text.includes("encode(key"))
+        polls.push({ atMs: scene.kit.broker.clock.nowMs(), events: rows.length });
+      return rows;
+    },
+  });
+  await commit(outbox, ["1"]);
+  const batch = (): number => polls.findIndex(({ events }) => events > 0);
+  await scene.until("two more polls", () => batch() >= 0 && polls.length > batch() + 2);
+  const [sent, empty, next] = polls.slice(batch()).map(({ atMs }) => atMs);
+  assert.ok(empty! - sent! >= 200, `${empty! - sent!} ms after a batch`);
+  assert.ok(next! - empty! < 200, `${next! - empty!} ms after an empty poll`);
+});
+
 test("slow polls lengthen the pause, with a warning", async () => {
   await using scene = await OutboxScene.open();
   let polls = 0;

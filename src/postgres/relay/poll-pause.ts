@@ -1,4 +1,6 @@
-const PAUSE_MS = 100;
+const IDLE_PAUSE_MS = 100;
+/** A Kafka transaction costs as much as some hundreds of events, so a steady flow is collected for longer. */
+const BATCH_PAUSE_MS = 200;
 const PAUSE_MAX_MS = 2_000;
 /** A pause is this many times as long as a poll, which limits the relay's share of a busy database. */
 const PAUSE_FACTOR = 5;
@@ -15,11 +17,12 @@ export class PollPause {
     this.#onSlow = onSlow;
   }
 
-  after(pollMs: number): number {
+  after(pollMs: number, hadEvents: boolean): number {
     this.#recentMs.shift();
     this.#recentMs.push(pollMs);
     const fastestMs = this.#recentMs.reduce((a, b) => Math.min(a, b));
     if (fastestMs >= SLOW_POLL_MS) this.#onSlow(fastestMs);
-    return Math.min(Math.max(PAUSE_MS, PAUSE_FACTOR * fastestMs), PAUSE_MAX_MS);
+    const leastMs = hadEvents ? BATCH_PAUSE_MS : IDLE_PAUSE_MS;
+    return Math.min(Math.max(leastMs, PAUSE_FACTOR * fastestMs), PAUSE_MAX_MS);
   }
 }

@@ -142,7 +142,8 @@ export class Relay {
       const hasMore = isFull(batch, choice);
       this.#problems.solved(choice.onlyTopic);
       if (choice.onlyTopic !== undefined) this.#held.succeeded(choice.onlyTopic, hasMore);
-      else if (!hasMore) await sleep(this.#clock, this.#pause.after(polledMs - beganMs), over);
+      else if (!hasMore)
+        await sleep(this.#clock, this.#pause.after(polledMs - beganMs, first !== undefined), over);
     }
     // The last batch is deleted now, because its note may expire before the next start.
     await this.#lease.nextBatch(sentId, { eventsMax: 0 });
