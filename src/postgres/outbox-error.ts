@@ -2,7 +2,7 @@ import { MoldauError } from "../core/errors.ts";
 
 /** Every `code` of an {@link OutboxError}. */
 export type OutboxErrorCode =
-  /** The first argument is a pool, or its transaction has not begun or has ended. */
+  /** The first argument is a pool, or its transaction has not begun, has ended, or is on the relay's connection. */
   | "NO_TRANSACTION"
   /** The database does not have the outbox's tables. */
   | "TABLES_MISSING"

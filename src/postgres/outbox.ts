@@ -33,7 +33,13 @@ import { claimTables } from "./tables/claim-tables.ts";
 import { Database } from "./tables/database.ts";
 import { outboxSql } from "./tables/outbox-sql.ts";
 import { EventEncoder } from "./writing/event-encoder.ts";
-import { idBytesOf, type EventIdentity } from "./writing/event-id.ts";
+import {
+  DOUBTFUL_ID_WARNING,
+  eventIdOf,
+  sharedIdError,
+  type EventIdentity,
+} from "./writing/event-id.ts";
+import { SharedConnectionCheck } from "./writing/shared-connection.ts";
 import { TransactionWriter } from "./writing/transaction-writer.ts";
 
 /**
@@ -65,8 +71,10 @@ export class Outbox {
   readonly #settings: OutboxSettings;
   readonly #database: Database;
   readonly #encoder: EventEncoder;
+  readonly #sharedConnection: SharedConnectionCheck;
   readonly #writer: TransactionWriter;
   readonly #gauges: Gauges<OutboxStatus | undefined>;
+  #hasWarnedOfIds = false;
 
   /** Use {@link postgresOutbox}. */
   constructor(kafka: Kafka, settings: OutboxSettings) {
@@ -74,7 +82,8 @@ export class Outbox {
     this.#settings = settings;
     this.#database = new Database(settings);
     this.#encoder = new EventEncoder(kafka.cluster, settings.name);
-    this.#writer = new TransactionWriter(this.#database);
+    this.#sharedConnection = new SharedConnectionCheck(this.#database);
+    this.#writer = new TransactionWriter(this.#database, this.#sharedConnection);
     // The metric does not belong to the relay, because it must also show that no relay runs.
     const attributes = { "moldau.outbox.name": settings.name };
     this.#gauges = new Gauges(outboxGauges, attributes, () =>
@@ -103,7 +112,7 @@ export class Outbox {
     );
   }
 
-  /** Like {@link send}, but the event appears when it is due, with that time as its timestamp. */
+  /** Like {@link send}, but the event appears when it is due. Its timestamp is the time of its appearance, not that of `record`. */
   schedule<T extends TopicLike>(
     transaction: object,
     topic: T,
@@ -128,7 +137,7 @@ export class Outbox {
 
   /**
    * Removes a scheduled event. If this resolves with true and the transaction commits, the event never appears. Resolves with
-   * false if no event with this name is scheduled, as after it became due.
+   * false if no event with this name is scheduled, as after a relay has taken it. While no relay runs, that is later than its due time.
    */
   async cancel(transaction: object, name: string): Promise<boolean> {
     this.#writer.check(transaction);
@@ -138,12 +147,24 @@ export class Outbox {
 
   /**
    * Stores that a group has processed an event, and resolves with false if it had done so before. Write the event's effects in the
-   * same transaction. `event` is a consumed record with the header `id`, or an id of your own.
+   * same transaction. `event` is a consumed record with the header `id`, or an id of your own. Rejects with `INVALID_ARGUMENT` if
+   * several records have inherited one id, as the results of a `flatMap` do.
    */
   async isNew(transaction: object, group: string, event: EventIdentity): Promise<boolean> {
     this.#writer.check(transaction);
     checkArgument(storedName, group, "group");
-    return await this.#writer.addId(transaction, group, idBytesOf(event));
+    const { bytes, copyAt, isDoubtful } = eventIdOf(event);
+    if (isDoubtful && !this.#hasWarnedOfIds) {
+      this.#hasWarnedOfIds = true;
+      const { message, remedy } = DOUBTFUL_ID_WARNING;
+      this.#kafka.cluster.logger.warn(message, { group, remedy });
+    }
+    const add = (id: Uint8Array): Promise<boolean> => this.#writer.addId(transaction, group, id);
+    if (copyAt === undefined) return await add(bytes);
+    // The position tells a repeated delivery from another result of the same event.
+    if (!(await add(Buffer.concat([bytes, Buffer.from(` ${copyAt}`)])))) return false;
+    if (await add(bytes)) return true;
+    throw sharedIdError(copyAt);
   }
 
   /**
@@ -154,6 +175,7 @@ export class Outbox {
     const { signal } = relayOptions.read(options);
     const { cluster } = this.#kafka;
     this.#gauges.register();
+    this.#sharedConnection.relayStarts();
     warnUnlessLazy(cluster);
     const closing = new AbortController();
     const stop = signal === undefined ? closing.signal : AbortSignal.any([signal, closing.signal]);

@@ -16,8 +16,13 @@ import { KitScene } from "../client/kit-scene.fixture.ts";
 // Optimizing PostgreSQL's WebAssembly would take longer than the tests.
 setFlagsFromString("--liftoff-only");
 /** One database serves all tests of a file. Its clock is real, while that of the brokers and relays is virtual. */
-export const database = await PGlite.create();
-after(() => database.close());
+export let database: PGlite;
+
+/** Each test file calls this, because files that share a process load this module only once. */
+export async function openDatabase(): Promise<void> {
+  database = await PGlite.create();
+  after(() => database.close());
+}
 
 export const orders = topic("orders", { key: "string", value: "string", partitions: 3 });
 export const query: OutboxQuery<PGlite> = async (db, text, values) =>

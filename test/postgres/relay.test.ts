@@ -9,9 +9,12 @@ import {
   database,
   expireLease,
   orders,
+  openDatabase,
   OutboxScene,
   query,
 } from "./outbox-scene.fixture.ts";
+
+await openDatabase();
 
 test("a service starts and takes orders while the brokers are down", async () => {
   await using scene = await OutboxScene.open();
@@ -252,8 +255,10 @@ test("a second database with the same name is refused without disturbing the fir
   await commit(outbox, ["second"]);
   await assert.rejects(outbox.relay(), {
     code: "NAME_CONFLICT",
+    message: /an earlier or another database that is also named/,
     remedy: /moldau group delete shop.outbox$/,
   });
+  assert.match(String((await outbox.status()).lastError), /has stopped.*\n.*moldau group delete/);
   await commit(first.outbox, ["first"]);
   assert.deepEqual([await scene.delivered(), scene.warnings], [["first"], []]);
   await first.kafka.close();

@@ -5,7 +5,9 @@ import { test } from "node:test";
 import { topic } from "../../src/client/index.ts";
 import { outboxSql } from "../../src/postgres/index.ts";
 import { TABLES_VERSION } from "../../src/postgres/tables/outbox-sql.ts";
-import { commit, database, orders, OutboxScene } from "./outbox-scene.fixture.ts";
+import { commit, database, orders, openDatabase, OutboxScene } from "./outbox-scene.fixture.ts";
+
+await openDatabase();
 
 function sampleOf(version: number): string {
   return readFileSync(

@@ -3,8 +3,18 @@ import { test } from "node:test";
 import * as otel from "@opentelemetry/api";
 import { z } from "zod";
 import { json, topic } from "../../src/client/index.ts";
-import { postgresOutbox } from "../../src/postgres/index.ts";
-import { commit, countRows, database, orders, OutboxScene, query } from "./outbox-scene.fixture.ts";
+import { postgresOutbox, type EventIdentity } from "../../src/postgres/index.ts";
+import {
+  commit,
+  countRows,
+  database,
+  orders,
+  openDatabase,
+  OutboxScene,
+  query,
+} from "./outbox-scene.fixture.ts";
+
+await openDatabase();
 
 test("an event arrives as the producer would have written it, and one that is rolled back never does", async () => {
   await using scene = await OutboxScene.open();
@@ -31,7 +41,10 @@ test("an event arrives as the producer would have written it, and one that is ro
   await kafka.admin.createTopic({ name: "direct", partitions: 3 });
   await kafka.producer().sendAll(
     "direct",
-    records.map((record, at) => ({ ...record, headers: { ...record.headers, id: ids[at] } })),
+    records.map((record, at) => ({
+      ...record,
+      headers: { ...record.headers, id: ids[at], "moldau.outbox.topic": "orders" },
+    })),
   );
   const read = async (name: string): Promise<unknown[]> =>
     (await scene.kit.broker.topic(name).records())
@@ -265,6 +278,48 @@ test("isNew is true once for each group and id, until the id expires", async () 
   await scene.kit.pause(500);
   assert.equal(await countRows("processed"), 2);
   assert.deepEqual(await ask(), [false, false, true, true]);
+});
+
+test("isNew never skips a record silently because another one has the same header", async () => {
+  await using scene = await OutboxScene.open();
+  const { kafka, outbox } = await scene.relaying();
+  await commit(outbox, ["order"]);
+  await scene.delivered();
+  const { headers } = (await scene.kit.broker.topic(orders).records())[0]!;
+  const written = async (name: string, records: readonly { headers: object }[]) => {
+    await kafka.admin.ensure(topic(name, { partitions: 1 }));
+    await kafka.producer().sendAll(name, records.map((one) => ({ value: "v", ...one })) as never);
+    return await scene.kit.broker.topic(name).records();
+  };
+  const isNew = (group: string, event: EventIdentity): Promise<boolean> =>
+    database.transaction((tx) => outbox.isNew(tx, group, event));
+
+  const [first, second] = await written("lines", [{ headers }, { headers }]);
+  assert.deepEqual([await isNew("parts", first!), await isNew("parts", first!)], [true, false]);
+  for (let attempt = 0; attempt < 2; attempt++)
+    await assert.rejects(isNew("parts", second!), { message: /lines-0@1 has inherited/ });
+  assert.equal(await isNew("parts", second!.headers.text("id")!), false);
+
+  const letter = { ...headers.toJSON(), "moldau.deadletter.topic": "orders" };
+  const [rerun] = await written("letters", [{ headers: letter }]);
+  await kafka.producer().send("orders", { key: "k", value: "repeated", headers });
+  const [original, repeated] = await scene.kit.broker.topic(orders).records();
+  const answers = [];
+  for (const record of [original, repeated, rerun]) answers.push(await isNew("whole", record!));
+  assert.deepEqual([answers, scene.warnings], [[true, false, false], []]);
+
+  const ids = ["0A1B2C3D-0000-4000-8000-000000000000", "42", "43"];
+  const foreign = await written(
+    "foreign",
+    ids.map((id) => ({ headers: { id } })),
+  );
+  const warnings = [];
+  for (const record of foreign) {
+    assert.equal(await isNew("foreign", record), true);
+    warnings.push(scene.warnings.length);
+  }
+  assert.deepEqual(warnings, [0, 1, 1]);
+  scene.assertWarned(/is not a UUID/);
 });
 
 test("mistakes in the set-up are refused with their remedy", async () => {

@@ -51,12 +51,12 @@ export class BatchNote {
     }
     if (note["id"] === this.#database.id && note["name"] === this.#database.name)
       return note["batch"];
-    throw new OutboxError(
-      "NAME_CONFLICT",
-      `the outbox ${name} belongs to another database, named ${note["name"]}`,
-      {
-        remedy: `Give each database its own outbox name. If this database replaces the other one, as after a reset, run: ${commandFor("group delete", name, [])}`,
-      },
-    );
+    const owner =
+      note["name"] === this.#database.name
+        ? `an earlier or another database that is also named ${note["name"]}`
+        : `another database, named ${note["name"]}`;
+    throw new OutboxError("NAME_CONFLICT", `the outbox ${name} belongs to ${owner}`, {
+      remedy: `Give each database its own outbox name. If this database replaces the other one, as after a reset, run: ${commandFor("group delete", name, [])}`,
+    });
   }
 }

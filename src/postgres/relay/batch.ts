@@ -2,7 +2,7 @@ import { MIB } from "../../client/options/kinds.ts";
 import type { RawRecord } from "../../client/producer/records/producer-record.ts";
 import type { HeaderValue } from "../../client/topics/headers.ts";
 import { decodeHeaderList } from "../../records/encoded-headers.ts";
-import { ID_HEADER } from "../writing/event-id.ts";
+import { ID_HEADER, TOPIC_HEADER } from "../writing/event-id.ts";
 
 export const BATCH_EVENTS_MAX = 500;
 /** A batch ends with the event that reaches this size. */
@@ -43,7 +43,7 @@ export function isFull({ events }: Batch, { eventsMax }: BatchChoice): boolean {
 export function recordOf(event: EventRow): RawRecord {
   const stored = event.headers === null ? [] : decodeHeaderList(Buffer.from(event.headers, "hex"));
   const headers = stored.map(({ key, value }): [string, HeaderValue] => [key, value]);
-  headers.push([ID_HEADER, event.id]);
+  headers.push([ID_HEADER, event.id], [TOPIC_HEADER, event.topic]);
   return {
     key: event.key === null ? null : Buffer.from(event.key, "hex"),
     value: event.value === null ? null : Buffer.from(event.value, "hex"),

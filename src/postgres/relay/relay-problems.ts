@@ -1,6 +1,7 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { isKafkaError, isRetriableError } from "../../client/errors.ts";
 import { messageWithCausesOf } from "../../client/failures/cause.ts";
+import type { OutboxError } from "../outbox-error.ts";
 import type { OutboxSettings } from "../outbox-options.ts";
 import type { EventRow } from "./batch.ts";
 
@@ -48,6 +49,11 @@ export class RelayProblems {
       error,
       isDenied ? permissions : remedyOf(error),
     );
+  }
+
+  /** The relay rejects with this error, so it is not logged. */
+  stopped({ message, remedy }: OutboxError): void {
+    this.#current.set(null, `the relay has stopped: ${message}\n${remedy}`);
   }
 
   held({ id, topic }: EventRow, error: unknown): void {

@@ -66,7 +66,10 @@ export class Relay {
         if (taken === undefined) await sleep(this.#clock, LEASE_EVERY_MS, this.#stop);
         else await this.#attempt(taken);
       } catch (error) {
-        if (error instanceof OutboxError) throw error;
+        if (error instanceof OutboxError) {
+          this.#problems.stopped(error);
+          throw error;
+        }
         if (this.#stop.aborted || (isKafkaError(error) && error.code === "CLOSED")) return;
         this.#problems.failed(error);
         await this.#lease.release(this.#problems.lastError);

@@ -23,14 +23,14 @@ import { newUuid } from "../../platform/uuid-v4.ts";
 import { BATCH_HEADER_BYTES } from "../../records/record-batch.ts";
 import type { NewHeader } from "../../records/build.ts";
 import { encodeHeaderList } from "../../records/encoded-headers.ts";
-import { ID_HEADER } from "./event-id.ts";
+import { ID_HEADER, TOPIC_HEADER } from "./event-id.ts";
 
 /** Kafka's default for `max.message.bytes`. */
 const DEFAULT_MESSAGE_BYTES_MAX = 1_048_588;
 const partitionNumber = whole();
 const timestampMs = offset();
 
-/** An event as it is stored. `headers` lacks the header `id`, which the relay adds. */
+/** An event as it is stored. `headers` lacks the two that the relay adds. */
 export interface EncodedEvent {
   readonly id: string;
   readonly topic: string;
@@ -115,7 +115,11 @@ export class EventEncoder {
       throw encodeFailed(name, "key", new TypeError("a record of a compacted topic needs a key"));
     const bytes =
       BATCH_HEADER_BYTES +
-      recordBound(key, value, [...headers, { key: ID_HEADER, value: Buffer.from(id) }]);
+      recordBound(key, value, [
+        ...headers,
+        { key: ID_HEADER, value: Buffer.from(id) },
+        { key: TOPIC_HEADER, value: Buffer.from(name) },
+      ]);
     const bytesMax = Math.min(
       Number(config["max.message.bytes"] ?? DEFAULT_MESSAGE_BYTES_MAX),
       RECORD_BYTES_MAX,
@@ -137,7 +141,7 @@ async function copyOf(field: EncodedField): Promise<Uint8Array | null> {
 
 /** If two events had one id, `isNew` would skip the second. So an id from a consumed record is replaced, and any other is refused. */
 function headersWithoutId(topic: TopicLike, record: UntypedRecord): readonly NewHeader[] {
-  const headers = encodeHeaders(topic, record);
+  const headers = encodeHeaders(topic, record).filter(({ key }) => key !== TOPIC_HEADER);
   if (!headers.some(({ key }) => key === ID_HEADER)) return headers;
   const isInherited =
     encodedHeadersOf(record.headers) !== undefined &&

@@ -2,6 +2,7 @@ import { OutboxError } from "../outbox-error.ts";
 import type { ScheduleOptions } from "../outbox-options.ts";
 import type { Database, Values } from "../tables/database.ts";
 import type { EncodedEvent } from "./event-encoder.ts";
+import type { SharedConnectionCheck } from "./shared-connection.ts";
 
 const TRANSACTION_ID = "SELECT pg_current_xact_id()::text AS id";
 const IS_SAME_TRANSACTION = "pg_current_xact_id()::text = $1::text";
@@ -43,11 +44,13 @@ const ADD_ID = reporting(`
  */
 export class TransactionWriter {
   readonly #database: Database;
+  readonly #sharedConnection: SharedConnectionCheck;
   /** Changes keep the order of their calls, even if the program does not await them and a codec is asynchronous. */
   readonly #lastCalls = new WeakMap<object, Promise<unknown>>();
 
-  constructor(database: Database) {
+  constructor(database: Database, sharedConnection: SharedConnectionCheck) {
     this.#database = database;
+    this.#sharedConnection = sharedConnection;
   }
 
   send(transaction: object, encoding: Promise<EncodedEvent>): Promise<boolean> {
@@ -106,6 +109,7 @@ export class TransactionWriter {
       // Even a call that fails leaves no statement running.
       await Promise.allSettled([asking, values, this.#lastCalls.get(transaction)]);
       const [current] = await asking;
+      await this.#sharedConnection.check(transaction, current?.id);
       const [result] = await this.#database.runIn<{ changed: string }>(transaction, statement, [
         current?.id ?? null,
         ...(await values),

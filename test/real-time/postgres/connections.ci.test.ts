@@ -1,5 +1,6 @@
 /** The rules of the outbox that only several connections to a real PostgreSQL can show. */
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,6 +8,7 @@ import { after, before, test } from "node:test";
 import { topic, type Kafka } from "../../../src/client/index.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { postgresOutbox, type Outbox } from "../../../src/postgres/index.ts";
 import { testBroker, type TestBroker } from "../../../src/testing/index.ts";
 import { startPostgres, type Postgres } from "../../interop/postgres.ts";
 import { Service, type Connection } from "./service.fixture.ts";
@@ -187,6 +189,51 @@ test("a second pool, and a connection without BEGIN, are refused and change noth
   assert.equal(await shop.count(`${shop.name}.processed`), 0);
   shop.startRelay();
   assert.deepEqual(await shop.delivered(), ["kept"]);
+});
+
+test("a transaction on the relay's own connection is refused, but not one that a pool finds in its context", async () => {
+  await using shop = await openShop();
+  const current = new AsyncLocalStorage<Connection>();
+  const only = await shop.begin();
+  await only.query("COMMIT");
+  const relaying = async (
+    connectionOfPool: () => Pick<Connection, "query">,
+    work: (outbox: Outbox) => Promise<unknown>,
+  ): Promise<void> => {
+    const database = {};
+    const outbox = postgresOutbox(kafka, {
+      name: shop.name,
+      schema: shop.name,
+      topics: [topic(shop.topic, { partitions: 1 })],
+      database,
+      query: async (handle, text, values) =>
+        (await (handle === database ? connectionOfPool() : only).query<object>(text, values)).rows,
+    });
+    const stop = new AbortController();
+    const relay = outbox.relay({ signal: stop.signal });
+    await only.query("BEGIN");
+    await current.run(only, () => work(outbox));
+    await only.query("COMMIT");
+    await shop.untilSent();
+    stop.abort();
+    await relay;
+  };
+  await relaying(
+    () => only,
+    async (outbox) => {
+      for (const call of [
+        () => outbox.send({}, shop.topic, { value: "refused" }),
+        () => outbox.schedule({}, shop.topic, { value: "refused" }, { inMs: 0 }),
+        () => outbox.isNew({}, "billing", "1"),
+      ])
+        await assert.rejects(call, { ...NO_TRANSACTION, message: /shares its connection/ });
+    },
+  );
+  await relaying(
+    () => current.getStore() ?? shop.pool,
+    (outbox) => outbox.send({}, shop.topic, { value: "sent" }),
+  );
+  assert.deepEqual(await shop.delivered(), ["sent"]);
 });
 
 test("a send that outlives its rollback does not join the next transaction of the connection", async () => {

@@ -50,7 +50,7 @@ test("the program of the guide bills an order, cancels its reminder, and outlive
     await billed("24");
     await kafka.close();
     await pool.end();
-    return [isInTime, await relaying];`;
+    return [isCancelled, await relaying];`;
   assert.deepEqual(
     await runWith({ ...names, json, topic, postgresOutbox, pg, billed, postgres }, program),
     [true, undefined],
