@@ -300,7 +300,12 @@ const rows = {
     sentence: "the group has no member with this id",
   },
   MEMBER_ID_REQUIRED: { cause: "group", rejoin: true },
-  INVALID_SESSION_TIMEOUT: { cause: "group" },
+  INVALID_SESSION_TIMEOUT: {
+    cause: "group",
+    sentence: "the broker does not allow this session timeout",
+    remedy:
+      "Set sessionTimeoutMs between the broker's group.min.session.timeout.ms and group.max.session.timeout.ms.",
+  },
   REBALANCE_IN_PROGRESS: { cause: "group", rejoin: true, sentence: "the group is rebalancing" },
   INVALID_COMMIT_OFFSET_SIZE: { cause: "group" },
   OFFSET_METADATA_TOO_LARGE: { cause: "group" },
@@ -371,7 +376,11 @@ const rows = {
     cause: "transaction",
     sentence: "the state of the transaction does not allow this",
   },
-  INVALID_TRANSACTION_TIMEOUT: { cause: "transaction" },
+  INVALID_TRANSACTION_TIMEOUT: {
+    cause: "transaction",
+    sentence: "the broker does not allow this transaction timeout",
+    remedy: "Set transactionTimeoutMs to at most the broker's transaction.max.timeout.ms.",
+  },
   CONCURRENT_TRANSACTIONS: {
     cause: "transaction",
     sentence: "the previous transaction is still being completed",
