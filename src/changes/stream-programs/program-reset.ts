@@ -11,7 +11,10 @@ import { offsetsBeforeReset, resetProgram } from "./reset-program.ts";
 import { programTargets } from "./program-offsets.ts";
 import { findLosses } from "./reset-losses.ts";
 import { planStepReset, resetSteps } from "./reset-steps.ts";
-import { readStoredManifest } from "../../client/admin/stream-programs/stored-manifest.ts";
+import {
+  readStoredManifest,
+  withoutRetired,
+} from "../../client/admin/stream-programs/stored-manifest.ts";
 import { describeStates } from "./reset-states.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
 import { ownSubject, type Plan } from "../plan.ts";
@@ -55,7 +58,6 @@ export async function planProgramReset(
   const manifest = part?.manifest ?? (await readStoredManifest(cluster, name));
   const states = describeStates(await findLosses(cluster, program, manifest, moves), part);
   const topics = part?.deletedTopics ?? program.internalTopics;
-  const deleted = new Map([[name, topics]]);
   const what =
     part === undefined
       ? `${name}, and delete its`
@@ -63,7 +65,7 @@ export async function planProgramReset(
   return {
     changes: [
       ...moves.map((move) => offsetChange(name, move)),
-      ...topicDeletions(deleted),
+      ...topicDeletions(new Map([[name, topics]])),
       ...states.changes,
       {
         kind: "group",
@@ -80,7 +82,7 @@ export async function planProgramReset(
         : ownSubject(change),
     warnings: [
       ...moveWarnings({ name, positions: committed }, moves, logOf),
-      ...(await lostStateWarnings(cluster, deleted)),
+      ...(await lostStateWarnings(cluster, new Map([[name, withoutRetired(topics, manifest)]]))),
     ],
     question: `Reset ${what} state with ${countText(topics.length, "internal topic")}${states.although}?`,
     countsOffsets: true,

@@ -34,7 +34,7 @@ export interface StreamsOptions {
   readonly futureMsMax?: number | undefined;
   /** Steps that keep their state under a new name: `{ oldName: "newName" }`. */
   readonly renamed?: Readonly<Record<string, string>> | undefined;
-  /** The names of former steps whose state may be deleted. */
+  /** The names of former steps whose state may be deleted. After a rolling deployment, a later start deletes their topics. */
   readonly dropped?: readonly string[] | undefined;
   /**
    * Where steps begin that are added to an existing program, by their names. `"history"` builds a step from the

@@ -20,6 +20,7 @@ const manifest = declareData({
   inputs: listOf(declareData({ topic: text().required(), topicId: text() })).required(),
   topics: listOf(internalTopic).required(),
   suspended: listOf(internalTopic).or([]),
+  retired: listOf(internalTopic).or([]),
   steps: listOf(outlineStep),
   rebuilds: rebuildsField,
 });
@@ -60,4 +61,12 @@ export async function readStoredManifest(
   const values = await latestValues(cluster, manifestTopicOf(program), Infinity, call);
   const found = dataIn(values.get(MANIFEST_KEY), manifest);
   return found && { ...found, values };
+}
+
+/** Leaves out the topics of dropped steps, which only wait for their deletion. */
+export function withoutRetired(
+  topics: readonly string[],
+  stored: StoredManifest | undefined,
+): string[] {
+  return topics.filter((name) => stored?.retired.some(({ topic }) => topic === name) !== true);
 }
