@@ -32,7 +32,7 @@ import {
 } from "./program-topics.ts";
 import { ProgramRefused, refusal } from "./refusal.ts";
 import { checkSettings, type TopicLimits } from "./topic-settings.ts";
-import { deleteRetired, superseded, verifyFirstStart, verifyUpgrade } from "./upgrade.ts";
+import { deleteRetired, verifyFirstStart, verifyUpgrade } from "./upgrade.ts";
 import { refuseLostManifest, refuseLostRevision } from "./lost-manifest.ts";
 import { decideMessageLimits, raiseMessageLimits } from "./message-limits.ts";
 import { readGroup, readMembers, sumOffsets } from "./program-group.ts";
@@ -40,7 +40,9 @@ import { outlineOf } from "../rebuild/rebuilt-plan.ts";
 import { planStart, recordStart, type PlannedStart } from "../starts/plan-start.ts";
 import { reportRefusal } from "../status/refused-start.ts";
 import { followRestores } from "./restored-topics.ts";
+import { verifyRunnable, type InstanceSettings } from "./runnable.ts";
 import { SourceHistory } from "./source-history.ts";
+import { superseded } from "./superseded.ts";
 import { describeChangelog, TakeoverDeferred, verifyTopics } from "./takeover.ts";
 
 /** Long enough for the coordinator to abort the transaction of an instance that crashed. */
@@ -58,6 +60,8 @@ export interface PrepareOptions extends Pick<
   readonly handover?: Handover;
   /** Throws {@link TakeoverDeferred} instead of stopping the instances of another version. */
   readonly defersTakeover?: boolean;
+  /** The instance that will run the program. If the brokers would refuse it, the previous version stays. */
+  readonly instance?: InstanceSettings;
 }
 
 /** Stops the instances of the previous version, and keeps them from starting again until it is ended. */
@@ -68,6 +72,7 @@ export interface Handover {
 
 interface Start extends PlannedStart {
   readonly defersTakeover: boolean;
+  readonly instance: InstanceSettings | undefined;
   readonly handover: Handover | undefined;
 }
 
@@ -104,7 +109,7 @@ export async function prepareProgram(
     misplacedSource,
     deadline: kafka.cluster.deadline({ signal, timeoutMs: TIMEOUT_MS }),
   });
-  const { handover, defersTakeover = false } = options;
+  const { handover, instance, defersTakeover = false } = options;
   const first = begin(declared, options.signal);
   const prepared = first.deadline.retry(async () => {
     const topics = await findNamedTopics(first);
@@ -123,6 +128,7 @@ export async function prepareProgram(
     const manifest = await agree(preparation, stored, topics, {
       ...start,
       handover,
+      instance,
       defersTakeover,
     });
     if (stored !== undefined) await raiseMessageLimits(preparation, manifest);
@@ -291,7 +297,7 @@ export class PreparedProgram {
     const { revision, formerLayouts } = this.#agreement.manifest;
     if (isSameProgram(this.#plan, stored)) return new PlanOutdated();
     if (stored.revision >= revision || !formerLayouts.includes(stored.layout))
-      return superseded(name);
+      return superseded(this.#plan, stored);
     const message = `the manifest of "${name}" has gone back to an earlier version, as after a reset or an unclean election`;
     return refusal("PROGRAM_RESET", message, "Start the instance again.");
   }
@@ -387,7 +393,7 @@ async function recordPlan(
   const isFormerLayout = previous?.formerLayouts.includes(layoutOf(plan)) === true;
   const group = isFormerLayout ? await readGroup(preparation) : undefined;
   // Check this first, because the advice to drop the state of the newer version would be wrong.
-  if (group?.isRunning === true) throw superseded(plan.name);
+  if (group?.isRunning === true) throw superseded(plan, previous!);
   const listed = [...(previous?.topics ?? []), ...(previous?.suspended ?? [])].map(
     ({ topic }) => topic,
   );
@@ -421,12 +427,17 @@ async function recordPlan(
   // aborted manifests.
   const warnings = new Set(await verify?.());
   if (start?.refusal !== undefined) throw start.refusal;
+  // This also applies to a stopped program, whose previous version may not be able to start after the write.
+  const replacesVersion =
+    stored !== undefined && (stored.layout !== next.layout || start?.needsHandover === true);
+  if (replacesVersion && start?.instance !== undefined)
+    await verifyRunnable(preparation, next, start.instance);
   await growChangelogs(preparation, next.topics, topics);
   if (start !== undefined && stored !== undefined)
     await prepareTakeover(preparation, start, { previous: stored, next });
   // Only a version that has passed all checks may stop the running one.
   if (start?.needsHandover === true) {
-    if (start.handover === undefined) throw superseded(plan.name);
+    if (start.handover === undefined) throw superseded(plan, stored!);
     await start.handover.stopInstances(preparation, stored!);
     throw overtaken(plan.name);
   }

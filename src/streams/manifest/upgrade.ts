@@ -11,6 +11,7 @@ import { findMovedStores } from "./moved-state.ts";
 import { readGroup, readMembers, type GroupState, type ProgramOffset } from "./program-group.ts";
 import { findOutdatedStores, repartitionsToDrain } from "./rollback.ts";
 import { verifyRemovedSorters } from "./sorter-stores.ts";
+import { recomputeRemedy, superseded } from "./superseded.ts";
 import { keptTopics } from "./decide-manifest.ts";
 import { isRewound } from "../starts/decide-new-state.ts";
 import { reachable, recordInputsOf, type Step } from "../topology/graph.ts";
@@ -72,7 +73,7 @@ export async function verifyUpgrade(
   // A supervisor restarts the instances that an upgrade has stopped. They must not then stop the new
   // instances.
   if (group.isRunning && previous.formerLayouts.includes(next.layout))
-    throw superseded(preparation.plan.name);
+    throw superseded(preparation.plan, previous);
   await verifyNewTables(preparation, change, group);
   await verifyDrained(preparation, change, group);
   const suspended = previous.topics.filter((old) =>
@@ -118,13 +119,15 @@ function verifyResumed(
   change: ManifestChange,
   group: GroupState,
 ): string[] {
-  return findOutdatedStores(plan, change, group).map(({ changelog: { step }, input }) => {
+  const outdated = findOutdatedStores(plan, change, group);
+  const changelogs = outdated.map(({ changelog }) => changelog);
+  return outdated.map(({ changelog: { step }, input }) => {
     const message = `the state of "${step}" lacks the records of "${input}" that an older version has read since the rollback`;
     if (acceptOffsets === true) return message;
     throw refusal(
       "TOPOLOGY_CHANGED",
       message,
-      `To continue without these records, start once with acceptOffsets: true. Or ${startOverRemedy(plan, step)}`,
+      `Keep the older version from restarting. ${recomputeRemedy(plan, changelogs)}To continue without these records, start once with acceptOffsets: true. ${resetRemedy(plan.name)}`,
     );
   });
 }
@@ -196,14 +199,6 @@ async function verifyDrained(
       "Run the version that has this step until it has no lag. To give up these records, delete the topic.",
     );
   }
-}
-
-export function superseded(program: string): Error {
-  return refusal(
-    "TOPOLOGY_SUPERSEDED",
-    `a version of "${program}" with other sources or stateful steps has taken over`,
-    "Replace this instance with that version. To go back to this version, stop all instances first.",
-  );
 }
 
 /** Deletes the topics of dropped steps once no instance can use them. If that fails, the next start tries again. */

@@ -14,7 +14,7 @@ import { messageOf } from "../../core/errors.ts";
 import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../wire/backoff.ts";
 import { DUE_HEADER } from "../state/changelog-record.ts";
-import type { ChangelogRecord } from "../state/state.ts";
+import type { ChangelogRecord, InstanceState } from "../state/state.ts";
 import { PARTITIONERS } from "../placement/partitioners.ts";
 import type { Output } from "../task/contract.ts";
 import { waitBestEffort } from "./conditions.ts";
@@ -46,6 +46,10 @@ export interface CommitterOwner {
   onFailed(commits: readonly TaskCommit[]): void;
   /** Called after `onFailed` if a broker has refused a record. Rejects if a retry would not help. */
   onRefused(refusal: KafkaError): Promise<void>;
+}
+
+export function transactionalIdOf(program: string, { instanceId }: InstanceState): string {
+  return `${program}-${instanceId}`;
 }
 
 /** Writes the outputs, changed rows and offsets of tasks in one transaction at a time. */

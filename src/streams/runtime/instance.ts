@@ -47,6 +47,8 @@ export interface InstanceParts {
   readonly endpoint: string | undefined;
   /** The counters of the instance that this one replaces. */
   readonly counted?: ReturnType<InstanceView["counters"]>;
+  /** Called after each turn of the loop. */
+  readonly onTurn: () => void;
   /** Stops the queries and the status, before the instance's state is closed. */
   readonly onStopped: (cause: unknown) => Promise<unknown>;
 }
@@ -182,7 +184,7 @@ export class Instance implements InstanceView {
   get phase(): Phase {
     const manager = this.#manager;
     if (this.#lifecycle === "closing" || this.#lifecycle === "closed") return this.#lifecycle;
-    if (!this.#areGlobalsLoaded) return "restoring";
+    if (!this.#areGlobalsLoaded || this.#parts.kept !== undefined) return "restoring";
     if (manager === undefined) return this.#parts.program === undefined ? "running" : "starting";
     if (manager.group.isRebalancing) return "rebalancing";
     return manager.tasks.isRestoring ? "restoring" : "running";
@@ -229,7 +231,7 @@ export class Instance implements InstanceView {
   tasks(): TaskView[] {
     return this.#lifecycle === "closed"
       ? []
-      : (this.#manager?.tasks.all.map((task) => this.#taskView(task)) ?? []);
+      : ((this.#manager ?? this.#kept)?.tasks.all.map((task) => this.#taskView(task)) ?? []);
   }
 
   globals(): TaskView[] {
@@ -313,6 +315,7 @@ export class Instance implements InstanceView {
     }
     this.#checkReadiness();
     this.#manager?.endTurn();
+    this.#parts.onTurn();
     if (hasMore) this.#wake();
   }
 

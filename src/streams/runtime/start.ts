@@ -10,8 +10,10 @@ import { GroupHandover } from "../starts/handover.ts";
 import { instanceState } from "../state/instance-state.ts";
 import { openMemoryState, openStateFolder } from "../state/sqlite-folder.ts";
 import type { InstanceState } from "../state/state.ts";
-import type { StatusPublisher } from "../status/status-publisher.ts";
+import { StatusPublisher } from "../status/status-publisher.ts";
 import type { Plan } from "../topology/plan.ts";
+import { transactionalIdOf } from "./committer.ts";
+import { ASSIGNOR } from "./group/assign-tasks.ts";
 import { Instance } from "./instance.ts";
 import { keptTasks } from "./layout.ts";
 import { startOptions, type Settings, type StartOptions } from "./options.ts";
@@ -65,7 +67,9 @@ export async function startStreams(
     if (settings.endpoint !== undefined)
       endpoint = await openEndpoint(kafka.cluster, plan.name, settings.endpoint);
     const open = async (opened: InstanceState, more?: PrepareOptions): Promise<OpenedParts> => {
-      const call = { ...settings, ...more };
+      const transactionalId = transactionalIdOf(plan.name, opened);
+      const instance = { ...settings, assignor: ASSIGNOR, transactionalId };
+      const call = { ...settings, instance, ...more };
       const program =
         plan.stages.length === 0 ? undefined : await prepareProgram(kafka, plan, call);
       const placed = program?.plan ?? plan;
@@ -105,7 +109,7 @@ async function loadKeptState(
   kafka.cluster.logger.info("loading the state before the previous version is stopped", {
     program: plan.name,
   });
-  const instance = new Instance({
+  const instance: Instance = new Instance({
     ...parts,
     plan,
     program: undefined,
@@ -118,8 +122,10 @@ async function loadKeptState(
     ),
     readiness: new Readiness(settings),
     endpoint: undefined,
-    onStopped: () => Promise.resolve(),
+    onTurn: () => publisher.reportProgress(),
+    onStopped: (cause) => publisher.close(cause),
   });
+  const publisher = new StatusPublisher(instance, settings.commitMs);
   const dependents = dependentsOf(kafka.cluster).add(instance);
   try {
     await instance.start();

@@ -9,7 +9,7 @@ import { logStop } from "./log-stop.ts";
 import { Readiness } from "./readiness.ts";
 import { retry } from "./retries.ts";
 
-export type OpenedParts = Omit<InstanceParts, "endpoint" | "onStopped" | "readiness">;
+export type OpenedParts = Omit<InstanceParts, "endpoint" | "onTurn" | "onStopped" | "readiness">;
 type Reopen = (cause: PlanOutdated, signal: AbortSignal) => Promise<OpenedParts>;
 
 /** Runs an instance, and replaces it if its plan lacks a repartition. Queries and watches continue meanwhile. */
@@ -76,6 +76,7 @@ export class Supervisor {
       ...parts,
       endpoint: this.#endpoint?.address,
       readiness: this.#readiness,
+      onTurn: () => publisher.reportProgress(),
       onStopped: (cause) =>
         cause instanceof PlanOutdated ? publisher.close(undefined) : this.#finish(cause),
     });

@@ -6,7 +6,7 @@ import type { PreparedProgram } from "../manifest/prepare.ts";
 import { SourceWatch } from "../placement/source-watch.ts";
 import type { InstanceState } from "../state/state.ts";
 import type { QueryPlan } from "../topology/plan.ts";
-import { Committer } from "./committer.ts";
+import { Committer, transactionalIdOf } from "./committer.ts";
 import { waitBestEffort, type Conditions } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
 import { taskSignature } from "./group/assign-tasks.ts";
@@ -95,7 +95,7 @@ export class TaskManager {
     };
     this.tasks = new TaskSet(this.#services, state);
     const sources = new SourceWatch(context, (topic) => program.partitionsOf(topic));
-    this.#committer = new Committer(context, `${context.plan.name}-${state.instanceId}`, {
+    this.#committer = new Committer(context, transactionalIdOf(context.plan.name, state), {
       crc32Topics: new Map(
         layout.repartitions
           .filter(({ format }) => format["hash"] === "crc32")

@@ -1,4 +1,5 @@
 import { removeMembers } from "../../client/admin/groups.ts";
+import { isRetriableError } from "../../client/errors.ts";
 import type { AssignorMember } from "../../client/group/assignors/assignor.ts";
 import { ClassicMember } from "../../client/group/classic/classic-member.ts";
 import { readManifest, writeManifest } from "../manifest/manifest-topic.ts";
@@ -38,7 +39,14 @@ export class GroupHandover implements Handover {
       program: plan.name,
     });
     await this.end();
-    await this.#join(preparation, stored);
+    await this.#join(preparation, stored).catch(async (thrown: unknown) => {
+      // No rebalance has stopped the instances, but their next check would. The write fails if another start has followed.
+      if (stored.layout !== NO_LAYOUT && !isRetriableError(thrown))
+        await Promise.allSettled([
+          writeManifest(preparation, { ...stored, revision: stored.revision + 2 }),
+        ]);
+      throw thrown;
+    });
     while (
       (await readMembers(preparation)).hasInstances &&
       (await readManifest(preparation))?.layout === NO_LAYOUT

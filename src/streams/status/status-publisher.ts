@@ -28,6 +28,8 @@ export class StatusPublisher {
   #countedMs: number;
   #rates: Map<string, number> | undefined;
   #failure: StreamFailure | undefined;
+  /** The milestones in the last status that was written. */
+  #reported: readonly boolean[] = [];
   #isSending = false;
   #hasWarned = false;
 
@@ -48,6 +50,13 @@ export class StatusPublisher {
       return stall === undefined ? task : { ...task, stall };
     });
     return { ...status, tasks, ...(failure && { failure }) };
+  }
+
+  /** Writes the status early if a load has reached a milestone that the last status lacked. */
+  reportProgress(): void {
+    if (!this.#reported.includes(false) || this.#isSending || this.#timer === undefined) return;
+    if (milestonesOf(this.#view).some((isReached, at) => isReached && !this.#reported[at]))
+      void this.#publish();
   }
 
   /** Writes a last status, which distinguishes a failed instance from a closed one. */
@@ -81,6 +90,7 @@ export class StatusPublisher {
     const topic = statusTopicOf(plan.name);
     this.#isSending = true;
     try {
+      this.#reported = milestonesOf(this.#view);
       this.#stalls.observe(this.#view.tasks(), this.#clock.monotonicMs());
       this.#producer ??= new Producer(kafka.cluster, { ...WRITE_LARGE_RECORDS, idempotent: false });
       await this.#producer.send(topic, {
@@ -97,6 +107,7 @@ export class StatusPublisher {
     } finally {
       this.#isSending = false;
     }
+    this.reportProgress();
   }
 
   async #dropProducer(): Promise<void> {
@@ -104,4 +115,15 @@ export class StatusPublisher {
     this.#producer = undefined;
     await producer?.close({ drainMs: 0 }).catch(() => undefined);
   }
+}
+
+/** Whether the records left to load are known, whether the instance's own tasks run, and whether no readiness is awaited. */
+function milestonesOf(view: InstanceView): boolean[] {
+  const { phase, readiness } = view;
+  const hasTasks = phase === "restoring" || phase === "running";
+  return [
+    hasTasks && view.tasks().every(({ restoreLag }) => restoreLag !== undefined),
+    phase === "running",
+    readiness !== "loading",
+  ];
 }

@@ -84,6 +84,39 @@ test("an instance loads spare copies only if it is asked, and is ready only with
   await closed;
 });
 
+test("the status has the size of a restore before any fetch, and its end without a delay", async () => {
+  await using scene = await Scene.open(1);
+  const old = await scene.start("a", counting());
+  await scene.feed();
+  await scene.untilCounted();
+  const added = await scene.start("b", counting());
+  const reported = async () =>
+    (await scene.kafka.admin.describeStreamProgram("app")).instances.find(
+      ({ clientId }) => clientId === "b",
+    );
+  const nextReport = async (): Promise<void> => {
+    const end = async () => (await scene.kafka.admin.topicOffsets("app-status"))[0]!.latest;
+    for (const before = await end(); (await end()) === before;) await scene.kit.pause(50);
+  };
+  scene.faults.answer("Fetch", "NOT_LEADER_OR_FOLLOWER", { client: "b", times: Infinity });
+  added.isReady();
+  await scene.kit.pause(2 * STATUS_EVERY_MS);
+  const left = (await reported())?.tasks?.[0]?.restoreLag;
+  assert.ok(left !== undefined && left > 0);
+
+  scene.faults.answer("ListOffsets", "NOT_LEADER_OR_FOLLOWER", { client: "b", times: Infinity });
+  await old.close();
+  await scene.until("the task has moved", () => rolesOf(added).includes("restoring"));
+  assert.equal(added.status().tasks[0]?.restoreLag, left);
+
+  await nextReport();
+  scene.faults.heal();
+  await added.ready();
+  await scene.kit.pause(50);
+  const { phase, readiness } = (await reported())!;
+  assert.deepEqual([phase, readiness], ["running", "ready"]);
+});
+
 test("a program with only a global table is ready when it has started", async () => {
   await using scene = await Scene.open(1);
   const app = streams("app");

@@ -12,7 +12,7 @@ import type {
   StreamHealth,
   StreamProgram,
 } from "./program-types.ts";
-import { decideHealth, unknownHealth } from "./program-health.ts";
+import { decideHealth, unknownHealth, withOutsideLoads } from "./program-health.ts";
 
 /** A member whose last status is older counts as not reporting. This leaves room for clocks that differ. */
 const STATUS_AGE_MS_MAX = 7 * STATUS_EVERY_MS;
@@ -49,7 +49,14 @@ export async function describeFound(
   const state = isResetting ? "resetting" : stateOf(group, statuses);
   // While tasks move, some are in no status or in two, and a sum would be wrong.
   const counted = state === "running" || state === "restoring" ? statuses : [];
-  const newest = statuses.find((status) => status !== undefined) ?? all.at(-1);
+  // An instance loads its global tables, and with `loadFirst` its state, before it joins the group.
+  const outside = all.filter(
+    ({ memberId, phase, atMs }) => memberId === "" && phase === "restoring" && atMs >= oldestMs,
+  );
+  const newest =
+    statuses.find((status) => status !== undefined) ??
+    all.findLast((status) => !outside.includes(status)) ??
+    all.at(-1);
   const steps = (newest?.steps ?? []).map((step) => {
     const ofInstance = (status: InstanceStatus | undefined): StreamFigures =>
       status?.steps.find(({ id, kind }) => id === step.id && kind === step.kind)?.figures ?? {};
@@ -85,7 +92,8 @@ export async function describeFound(
     state === "running" && reported.length === statuses.length ? sumDrops(reported) : undefined;
   const evidence = { last: newest, resettingSteps, splitTopics, tombstoneGaps, drops };
   const counts = drops && { drops, earlyLookups: program.figures.early };
-  return { ...program, health: { ...decideHealth(program, evidence), ...counts } };
+  const health = withOutsideLoads(decideHealth(program, evidence), outside);
+  return { ...program, health: { ...health, ...counts } };
 }
 
 /** For lists, which one unreadable program must not break. Returns `undefined` if there is no such program. */

@@ -80,6 +80,22 @@ function healthOfStopped({ name, failure }: Program, last: LastStatus | undefine
   };
 }
 
+/** Mentions the instances that load their state before they join the group. They do not change the program's state. */
+export function withOutsideLoads(
+  health: StreamHealth,
+  loading: readonly InstanceStatus[],
+): StreamHealth {
+  if (loading.length === 0) return health;
+  const left = sumOf(loading.flatMap(({ tasks }) => tasks.map(({ restoreLag }) => restoreLag)));
+  const subject =
+    loading.length === 1
+      ? "A new instance is loading its state before it joins"
+      : `${loading.length} new instances are loading their state before they join`;
+  const progress =
+    left === undefined || left === 0 ? "" : `, with ${countText(left, "changelog record")} left`;
+  return { ...health, reason: `${health.reason} ${subject}${progress}.` };
+}
+
 function describeRestore(tasks: readonly StreamTask[]): string {
   const restoring = tasks.filter(({ role }) => role === "restoring");
   const left = sumOf(restoring.map(({ restoreLag }) => restoreLag));

@@ -57,6 +57,14 @@ export class ChangelogFollower {
     return this.#loads.reduce((sum, { backlog }) => sum + backlog, unread);
   }
 
+  /** The lag for the status. It uses the listed ends until each changelog has been fetched, which may take long. */
+  get recordsLeft(): number | undefined {
+    let left = this.#loads.reduce((sum, { backlog }) => sum + backlog, 0);
+    for (const { fetched, end } of this.#followed)
+      left += fetchLag([fetched]) ?? Math.max(0, end - Math.max(0, fetched.position));
+    return left === Infinity ? undefined : left;
+  }
+
   get #loads(): Load[] {
     return this.#followed.flatMap(({ store }) => this.#state.loadOf(store.name) ?? []);
   }

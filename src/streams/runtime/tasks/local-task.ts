@@ -60,6 +60,8 @@ export class LocalTask {
   /** Runs once when the follower has reached its ends. */
   #onRestored: (() => void) | undefined;
   #wasCaughtUp = false;
+  /** The records that the previous duty left unread. The status shows them until the ends are listed again. */
+  #leftBefore: number | undefined;
 
   constructor(services: TaskServices, spec: TaskSpec, state: TaskState) {
     this.#services = services;
@@ -76,6 +78,12 @@ export class LocalTask {
   /** Whether the state has reached the ends of its changelogs, and has stayed near them. */
   get isLoaded(): boolean {
     return this.#wasCaughtUp && this.isWarm;
+  }
+
+  get #recordsLeft(): number | undefined {
+    return this.#follower === undefined
+      ? undefined
+      : (this.#follower.recordsLeft ?? this.#leftBefore);
   }
 
   view(): TaskView {
@@ -97,7 +105,7 @@ export class LocalTask {
         }),
       ),
       firstDue: (store) => state.store(store).firstDue(Number.MAX_SAFE_INTEGER)?.due,
-      restoreLag: active === undefined ? this.#follower?.lag : 0,
+      restoreLag: active === undefined ? this.#recordsLeft : 0,
       streamTime: active?.processor.streamTime,
       awaitedGlobal: active?.awaitedGlobal,
       drops: active?.drops.committed,
@@ -297,6 +305,8 @@ export class LocalTask {
   /** Ends the task's duty, and drops uncommitted work. */
   stop(): void {
     const { active } = this;
+    const left = this.#recordsLeft;
+    if (this.duty !== undefined) this.#leftBefore = left === 0 ? undefined : left;
     this.#stop.abort();
     this.#follower?.close();
     this.#follower = undefined;
