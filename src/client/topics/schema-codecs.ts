@@ -9,7 +9,7 @@ import { TOP_LEVEL_BYTES, type SchemaType } from "../../schemas/schema-format.ts
 import { SchemaSerde } from "../../schemas/schema-serde.ts";
 import { SUBJECT_STRATEGIES } from "../../schemas/subject-names.ts";
 import { schemaHeaderOf } from "../../schemas/wire-format.ts";
-import { tlsOptions } from "../cluster/cluster-options.ts";
+import { tlsOptions, type ClientPlatform } from "../cluster/cluster-options.ts";
 import { anyOf, flag, listOf, oneOf, text, timeout, unchecked, whole } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import type { TypeOf } from "../options/kind.ts";
@@ -123,6 +123,14 @@ function serdeFor(registry: string | RegistryOptions, http: HttpCaller, clock: C
     serdes.set(key, serde);
   }
   return serde;
+}
+
+/** The schemas of a registry, as the codecs of a client see them. */
+export function serdeForClient(
+  registry: string | RegistryOptions,
+  { registryHttp, clock }: ClientPlatform,
+): SchemaSerde {
+  return serdeFor(registry, registryHttp ?? nodeHttp, clock);
 }
 
 function schemaCodec<In, Out>(

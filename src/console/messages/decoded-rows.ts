@@ -3,7 +3,7 @@ import type { MessageRow } from "../shared/message-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { rowOf, type RawRecord } from "./message-row.ts";
 import { WHOLE_BYTES_MAX } from "./payload.ts";
-import { Turns } from "./turns.ts";
+import { Turns } from "../../platform/turns.ts";
 
 /** Messages, and their bytes, that are decoded without a pause for the event loop. */
 const SLICE_ROWS = 250;

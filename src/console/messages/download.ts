@@ -5,7 +5,7 @@ import { decoded } from "./decoded-rows.ts";
 import { incompleteRead } from "./incomplete-read.ts";
 import { inTimeOrder } from "./message-order.ts";
 import type { PageRequest } from "./message-reader.ts";
-import { Turns } from "./turns.ts";
+import { Turns } from "../../platform/turns.ts";
 
 /** Messages in a download of the newest ones without a search. */
 const NEWEST_MESSAGES = 500;

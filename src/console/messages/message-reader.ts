@@ -10,7 +10,7 @@ import { rowOf, shownBytes, type RawRecord } from "./message-row.ts";
 import { PageRows, type FinishRows } from "./page-rows.ts";
 import { RecordSearch, type MessageSearch } from "./record-search.ts";
 import { Budget, SCAN_BOUNDS, type ScanBounds } from "./scan-budget.ts";
-import { Turns } from "./turns.ts";
+import { Turns } from "../../platform/turns.ts";
 import { incompleteRead } from "./incomplete-read.ts";
 import { byTime, inTimeOrder } from "./message-order.ts";
 

@@ -11,7 +11,7 @@ import type { ConsoleSchemas } from "../schemas/console-schemas.ts";
 import { encodeJson } from "../schemas/topic-schema.ts";
 import type { Produced, ProduceProgress, ProduceRequest } from "../shared/message-api.ts";
 import { schemaChoice, type SchemaChoice } from "../shared/schema-api.ts";
-import { Turns } from "./turns.ts";
+import { Turns } from "../../platform/turns.ts";
 import { afterChanges } from "../audit/change-outcome.ts";
 
 const CALL_MAX_MS = 15_000;

@@ -8,7 +8,7 @@ import type { Masks } from "./masks.ts";
 import type { RecordContent } from "./record-copies.ts";
 import type { RawRecord } from "./message-row.ts";
 import { TextPattern } from "./text-pattern.ts";
-import { Turns } from "./turns.ts";
+import { Turns } from "../../platform/turns.ts";
 
 /**
  * Schemas that a search looks up in vain. After that it asks the registry for no others: bytes of another format may

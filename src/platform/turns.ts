@@ -1,5 +1,5 @@
-import type { Clock } from "../../platform/clock.ts";
-import { yieldToEventLoop } from "../../platform/waiting.ts";
+import type { Clock } from "./clock.ts";
+import { yieldToEventLoop } from "./waiting.ts";
 
 /** A loop works so long before other work of the process gets its turn. */
 const TURN_MAX_MS = 3;

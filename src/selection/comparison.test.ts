@@ -1,0 +1,100 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseComparisons } from "./comparison.ts";
+import { RecordDecoder } from "./record-decoder.ts";
+import { RecordFilter } from "./record-filter.ts";
+import type { Conditions, SelectableRecord } from "./selection.ts";
+
+function recordOf(value: string | Buffer | null): SelectableRecord {
+  const headers = [
+    { key: "try.count", value: Buffer.from("1") },
+    { key: "try.count", value: Buffer.from("12") },
+    { key: "user", value: Buffer.from('{"name":"ada"}') },
+  ];
+  const bytes = value === null ? null : Buffer.from(value);
+  const place = { topic: "orders", partition: 2, offset: 7, timestamp: 1000 };
+  return { ...place, key: Buffer.from("42"), value: bytes, headers };
+}
+
+function filterOf(conditions: Conditions): RecordFilter {
+  return new RecordFilter(conditions, new RecordDecoder());
+}
+
+test("each operator decides below, at and above its constant", () => {
+  const accepted = { "=": [2], "!=": [1, 3], "<": [1], "<=": [1, 2], ">": [3], ">=": [2, 3] };
+  for (const [operator, expected] of Object.entries(accepted)) {
+    for (const quote of ["", '"']) {
+      const filter = filterOf({ where: parseComparisons(`value.n${operator}${quote}2${quote}`) });
+      const matches = (n: number): unknown => filter.matches(recordOf(`{"n":${quote}${n}${quote}}`));
+      assert.deepEqual([1, 2, 3].filter(matches), expected, `${operator}${quote}`);
+    }
+  }
+});
+
+test("a comparison reads every kind of field and constant", () => {
+  const cases: [where: string, value: string | null, isMatch: boolean][] = [
+    ["value.id = 9007199254740993", '{"id":9007199254740993}', true],
+    ["value.id = 9007199254740993", '{"id":9007199254740992}', false],
+    ["value.total > 100", '{"total":"100.01"}', true],
+    ["value.total > 100", '{"total":"99.5"}', false],
+    ["value.total == 1e2", '{"total":100.0}', true],
+    ["value.total < -0.5", '{"total":-1}', true],
+    ["value.zip = 01234", '{"zip":"01234"}', true],
+    ["value.zip = 1234", '{"zip":"01234"}', false],
+    ["value.city = 'New York' AND value.paid === true", '{"city":"New York","paid":true}', true],
+    ['value.note = "a and b" && value.n <> 1', '{"note":"a and b","n":1}', false],
+    ["value.day >= 2026-01-31", '{"day":"2026-02-01T10:00"}', true],
+    ["value.items[1].sku = b", '{"items":[{"sku":"a"},{"sku":"b"}]}', true],
+    ["value.unit price = 3", '\uFEFF {"unit price":3}', true],
+    ["value.a.b = 1", '{"a.b":1}', true],
+    ["value.constructor != null", "{}", false],
+    ["value.state != paid", "{}", true],
+    ["value.state = null", '{"state":"null"}', false],
+    ["value = null", null, true],
+    ["value = done", "done", true],
+    ["key = 42 and partition = 2 and offset < 8 and topic = orders", null, true],
+    ["headers.try.count > 9 and headers.user.name = ada", null, true],
+  ];
+  for (const [where, value, isMatch] of cases) {
+    const filter = filterOf({ where: parseComparisons(where) });
+    assert.equal(filter.matches(recordOf(value)), isMatch, `${where} in ${value}`);
+  }
+});
+
+test("a text that could be misunderstood is refused", () => {
+  const texts = [
+    ...["total > 1", "value.total", "value.total >", "value.a = 1 or value.b = 2", "value.a = 1 and"],
+    ...["value.a = 1 || value.b = 2", "value.city = New York", "value.items[*].sku = a", "value.a => 1"],
+    ...["value..a = 1", "value.a > null", "timestamp > 2026-01-31", "headers = a", "offset.a = 1"],
+    ...["value.a = “north”", String.raw`value.a = "\q"`, `value.a = ${"a".repeat(2000)}`],
+  ];
+  for (const text of texts)
+    assert.throws(() => parseComparisons(text), { code: "INVALID_ARGUMENT" }, text);
+});
+
+test("the notes name the records that a comparison could not decide, and a misspelt field", async () => {
+  const values = ['{"total":5}', '{"total":"many"}', "{}", '{"total":', Buffer.from([0, 0, 0, 0, 9])];
+  const notesOf = async (where: string): Promise<string[]> => {
+    const filter = filterOf({ where: parseComparisons(where) });
+    for (const value of values) await filter.matches(recordOf(value));
+    return filter.notes();
+  };
+  const [unreadable, words, ...others] = await notesOf("value.total > 1");
+  assert.match(unreadable ?? "", /2 records in which value.total cannot be read/);
+  assert.match(words ?? "", /1 record in which value.total is not a number/);
+  assert.deepEqual(others, []);
+  assert.match((await notesOf("value.totl > 1")).join(" "), /None .* has the field value.totl/);
+  assert.deepEqual(await notesOf("key = 1"), []);
+});
+
+test("a text is found in any case, and a part of JSON with any spaces", () => {
+  const cases: [text: string, value: string, isMatch: boolean][] = [
+    ['"Total": 5', '{"total":5}', true],
+    ['{"a":["x y"]', '{ "a" : [\n"x  y" ] }', true],
+    ['"a":"x.y"', '{"a": "xzy"}', false],
+    ['"a":"x y"', '{"a": "xy"}', false],
+    ["TRY.count", "{}", true],
+  ];
+  for (const [text, value, isMatch] of cases)
+    assert.equal(filterOf({ text }).matches(recordOf(value)), isMatch, `${text} in ${value}`);
+});

@@ -1,0 +1,47 @@
+import { countText } from "../core/quantity-text.ts";
+import type { Field } from "./field.ts";
+import { HIDDEN, UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
+import { selectionRefusal, type SelectableRecord } from "./selection.ts";
+
+/** Reads one field of many records, and remembers what could make an answer misleading. */
+export class FieldReader {
+  readonly #field: Field;
+  readonly #decoder: RecordDecoder;
+  #read = 0;
+  #present = 0;
+  #unreadable = 0;
+
+  constructor(field: Field, decoder: RecordDecoder) {
+    this.#field = field;
+    this.#decoder = decoder;
+  }
+
+  /**
+   * Returns the field's value, `undefined` if the record lacks it, or {@link UNREADABLE}.
+   *
+   * @throws MoldauError if a mask hides the field, because the answer would reveal it or be wrong
+   */
+  read(record: SelectableRecord): unknown {
+    const value = this.#decoder.field(record, this.#field);
+    if (value === HIDDEN) {
+      throw selectionRefusal(
+        `${this.#field.text} is hidden in ${record.topic}, so it can be neither compared nor counted`,
+        "Choose another field.",
+      );
+    }
+    this.#read++;
+    if (value === UNREADABLE) this.#unreadable++;
+    else if (value !== undefined) this.#present++;
+    return value;
+  }
+
+  *notes(): Generator<string> {
+    const { text, root } = this.#field;
+    if (this.#unreadable > 0) {
+      const part = root === "headers" ? "header" : root;
+      yield `The answer leaves out ${countText(this.#unreadable, "record")} in which ${text} cannot be read. Such a ${part} is not JSON, or its schema is unknown.`;
+    }
+    if (this.#present === 0 && this.#read > this.#unreadable)
+      yield `None of the records that were checked has the field ${text}.`;
+  }
+}

@@ -1,0 +1,62 @@
+import { selectionRefusal } from "./selection.ts";
+
+const CONTENT_ROOTS = ["key", "value", "headers"] as const;
+const PLACE_ROOTS = ["topic", "partition", "offset", "timestamp"] as const;
+/** The syntax of other path languages. Such a field would be missing in every record. */
+const FOREIGN_SYNTAX = /[[\]*?"']|\.\.|\.$/;
+
+/** A field of records, such as `value.total`, `headers.source` or `partition`. */
+export interface Field {
+  /** The field as the user wrote it. */
+  readonly text: string;
+  readonly root: (typeof CONTENT_ROOTS)[number] | (typeof PLACE_ROOTS)[number];
+  /** The names below the root, separated by dots. It is empty for the root itself. */
+  readonly path: string;
+}
+
+/** @throws MoldauError if the text is not a field */
+export function parseField(written: string): Field {
+  const text = written.trim();
+  const [first = "", ...names] = text.replaceAll(/\[(\d+)\]/g, ".$1").split(".");
+  const root = [...CONTENT_ROOTS, ...PLACE_ROOTS].find((known) => known === first);
+  const path = names.join(".");
+  if (root === undefined) {
+    throw selectionRefusal(
+      `"${text}" is not a field of records`,
+      "Begin it with value, key or headers, as in value.total, or use topic, partition, offset or timestamp.",
+    );
+  }
+  if (names.length > 0 && FOREIGN_SYNTAX.test(`.${path}`)) {
+    throw selectionRefusal(
+      `the field "${text}" is not understood`,
+      "Separate names with dots, and choose one item of a list by its index, as in value.items[0].price.",
+    );
+  }
+  if (path !== "" && PLACE_ROOTS.some((place) => place === root))
+    throw selectionRefusal(`${root} has no field "${path}"`, `Write only ${root}.`);
+  if (path === "" && root === "headers")
+    throw selectionRefusal("the field lacks the name of a header", "Write it like headers.source.");
+  return { text, root, path };
+}
+
+/**
+ * The value at a path, or `undefined`. Names may contain dots, so the path can be cut at any of them. If the way leads through
+ * `opaque`, that is the result.
+ */
+export function valueAt(value: unknown, path: string, opaque?: string): unknown {
+  if (opaque !== undefined && value === opaque) return opaque;
+  if (typeof value !== "object" || value === null || JSON.isRawJSON(value)) return undefined;
+  if (Object.hasOwn(value, path)) return Reflect.get(value, path);
+  for (let dot = path.indexOf("."); dot >= 0; dot = path.indexOf(".", dot + 1)) {
+    const name = path.slice(0, dot);
+    if (!Object.hasOwn(value, name)) continue;
+    const found = valueAt(Reflect.get(value, name), path.slice(dot + 1), opaque);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+/** A string as it is, and anything else as JSON. */
+export function valueText(value: unknown): string {
+  return typeof value === "string" ? value : JSON.stringify(value);
+}

@@ -1,0 +1,151 @@
+import { countText } from "../core/quantity-text.ts";
+import type { MessageSchema } from "../schemas/schema-format.ts";
+import { isComparable, meets, type Comparison } from "./comparison.ts";
+import { FieldReader } from "./field-reader.ts";
+import { valueText } from "./field.ts";
+import { partsOf, UNREADABLE, type Part, type RecordDecoder } from "./record-decoder.ts";
+import type { Conditions, RecordContent, SelectableRecord } from "./selection.ts";
+import { TextPattern } from "./text-pattern.ts";
+
+type IsIn = (text: string) => boolean;
+
+interface FieldTest {
+  readonly comparison: Comparison;
+  readonly reader: FieldReader;
+  /** The records whose field has no order with the constant. */
+  incomparable: number;
+}
+
+/** Decides which records meet the conditions of a selection. It never finds what a mask hides. */
+export class RecordFilter {
+  readonly #decoder: RecordDecoder;
+  readonly #key: Buffer | undefined;
+  readonly #text: TextPattern | undefined;
+  readonly #isText: IsIn;
+  readonly #isPattern: IsIn | undefined;
+  readonly #tests: readonly FieldTest[];
+  /** The parts whose schemas the conditions need. */
+  readonly #parts: readonly Part[];
+
+  constructor({ key, text = "", pattern, where = [] }: Conditions, decoder: RecordDecoder) {
+    this.#decoder = decoder;
+    this.#key = key;
+    this.#text = text === "" ? undefined : new TextPattern(text);
+    this.#isText = (content) => this.#text?.isIn(content) === true;
+    this.#isPattern = pattern && ((content) => pattern.test(content));
+    this.#tests = where.map((comparison) => ({
+      comparison,
+      reader: new FieldReader(comparison.field, decoder),
+      incomparable: 0,
+    }));
+    const parts = partsOf(where.map(({ field }) => field));
+    if (key !== undefined) parts.push("key");
+    this.#parts = text === "" && pattern === undefined ? parts : ["key", "value"];
+  }
+
+  /**
+   * Returns a promise only while a schema is loaded.
+   *
+   * @throws SchemaProblem if the registry does not answer
+   * @throws MoldauError if a compared field is hidden
+   */
+  matches(record: SelectableRecord): boolean | Promise<boolean> {
+    const loading = this.#decoder.load(record, this.#parts);
+    return loading === undefined ? this.#matches(record) : loading.then(() => this.#matches(record));
+  }
+
+  /** Says what the comparisons could not decide so far, in whole sentences. Every front end shows these with its answer. */
+  notes(): string[] {
+    const notes = this.#tests.flatMap(({ comparison: { field, constant }, reader, incomparable }) => {
+      const kind = typeof constant === "string" ? "a string" : "a number";
+      const note = `The answer leaves out ${countText(incomparable, "record")} in which ${field.text} is not ${kind}.`;
+      return [...reader.notes(), ...(incomparable > 0 ? [note] : [])];
+    });
+    return [...new Set(notes)];
+  }
+
+  #matches(record: SelectableRecord): boolean {
+    if (this.#key !== undefined && !this.#hasKey(record, this.#key)) return false;
+    if (this.#text !== undefined && !this.#hasText(record, this.#text)) return false;
+    if (this.#isPattern !== undefined && !this.#hasPattern(record, this.#isPattern)) return false;
+    for (const test of this.#tests) {
+      const value = test.reader.read(record);
+      if (value === UNREADABLE) return false;
+      if (meets(test.comparison, value)) continue;
+      if ((value ?? null) !== null && !isComparable(test.comparison, value)) test.incomparable++;
+      return false;
+    }
+    return true;
+  }
+
+  #hasKey(record: SelectableRecord, key: Buffer): boolean {
+    if (record.key === null) return false;
+    if (record.key.equals(key)) return this.#decoder.shown(record).key?.equals(key) === true;
+    const decoded = this.#decoder.decoded(record, "key");
+    if (decoded === undefined) return false;
+    const wanted = key.toString("utf8");
+    return decoded === wanted || JSON.stringify(decoded) === wanted;
+  }
+
+  #hasText(record: SelectableRecord, text: TextPattern): boolean {
+    return (
+      this.#hasTextIn(record, "value", text) ||
+      this.#hasTextIn(record, "key", text) ||
+      this.#isInHeaders(record, this.#isText)
+    );
+  }
+
+  #hasTextIn(record: SelectableRecord, part: Part, text: TextPattern): boolean {
+    const bytes = record[part];
+    if (bytes === null) return false;
+    const schema = this.#decoder.schemaOf(record, part);
+    if (schema !== undefined && !mayBeIn(schema, bytes, text)) return false;
+    const decoded = schema && this.#decoder.decoded(record, part);
+    if (decoded === undefined) return this.#isInBytes(record, part, this.#isText);
+    return text.isInJson(JSON.stringify(decoded));
+  }
+
+  #hasPattern(record: SelectableRecord, isIn: IsIn): boolean {
+    return (
+      this.#hasPatternIn(record, "value", isIn) ||
+      this.#hasPatternIn(record, "key", isIn) ||
+      this.#isInHeaders(record, isIn)
+    );
+  }
+
+  #hasPatternIn(record: SelectableRecord, part: Part, isIn: IsIn): boolean {
+    const decoded = this.#decoder.decoded(record, part);
+    if (decoded === undefined) return this.#isInBytes(record, part, isIn);
+    const text = valueText(decoded);
+    // JSON has escapes that the pattern need not have.
+    return isIn(text) || (text.includes("\\") && this.#isInBytes(record, part, isIn));
+  }
+
+  /** Masking is slow, so only a record that has the text is masked and searched again. */
+  #isInBytes(record: SelectableRecord, part: Part, isIn: IsIn): boolean {
+    const bytes = record[part];
+    if (bytes === null || !isIn(bytes.toString("utf8"))) return false;
+    const shown = this.#decoder.shown(record)[part];
+    return shown === bytes || (shown !== null && isIn(shown.toString("utf8")));
+  }
+
+  #isInHeaders(record: SelectableRecord, isIn: IsIn): boolean {
+    return hasHeader(record, isIn) && hasHeader(this.#decoder.shown(record), isIn);
+  }
+}
+
+/** Whether a message may have the text. Decoding takes far longer than looking at the bytes. */
+function mayBeIn(schema: MessageSchema, bytes: Buffer, pattern: TextPattern): boolean {
+  if (schema.schemaType === "JSON")
+    return bytes.includes("\\") || pattern.isIn(bytes.toString("utf8"));
+  const { word } = pattern;
+  if (word === undefined || schema.addsWord(word)) return true;
+  return bytes.toString("utf8").toLowerCase().includes(word);
+}
+
+function hasHeader({ headers }: RecordContent, isIn: IsIn): boolean {
+  for (const { key, value } of headers) {
+    if (isIn(key) || isIn(value?.toString("utf8") ?? "")) return true;
+  }
+  return false;
+}

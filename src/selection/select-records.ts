@@ -1,0 +1,100 @@
+import type { LogPosition } from "../client/admin/log-positions.ts";
+import type { Kafka } from "../client/kafka.ts";
+import type { TypeOf } from "../client/options/kind.ts";
+import { abortSignal, anyOf, count, date, duration, listOf, offset, oneOf, text, whole } from "../client/options/kinds.ts";
+import { checkArgument, declareOptions, oneField } from "../client/options/options.ts";
+import type { Headers } from "../client/topics/headers.ts";
+import { registryOptions, serdeForClient } from "../client/topics/schema-codecs.ts";
+import { parseComparisons } from "./comparison.ts";
+import { valueText } from "./field.ts";
+import { RecordDecoder, type Part } from "./record-decoder.ts";
+import { SelectionScan } from "./selection-scan.ts";
+import type { SelectableRecord } from "./selection.ts";
+
+const position = anyOf(
+  oneOf("earliest", "latest"),
+  oneField({ time: anyOf(duration(), date()), offset: offset(), last: count(0) }),
+);
+
+const selectOptions = declareOptions({
+  /** Reads only these partitions of each topic. Default: all. */
+  partitions: listOf(whole()),
+  /** Where to begin in each partition, as for a consumer. Default `earliest`. */
+  from: position.or("earliest"),
+  /** Stops before this position. Default `latest`, which is the end at the start of the loop. */
+  until: position.or("latest"),
+  /** The exact key. A key with a schema is compared as its decoded text. */
+  key: text(),
+  /** A text in the key, the value or a header, ignoring case. */
+  text: text(),
+  /** Comparisons of fields, such as `value.total > 100 and value.region = "north"`. */
+  where: text(),
+  /** The schema registry that decodes keys and values: its URL, or an object with the URL and credentials. */
+  registry: anyOf(text(), registryOptions),
+  /** Ends the loop early. */
+  signal: abortSignal(),
+});
+
+/** Options of {@link selectRecords}. */
+export interface SelectOptions extends TypeOf<typeof selectOptions> {}
+
+/** A record that {@link selectRecords} has found. */
+export interface SelectedRecord {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestamp: number;
+  /** The key as text. With a schema, that is its JSON, or the string that it encodes. */
+  readonly key: string | null;
+  /** The value as text, like the key. Null is a tombstone. */
+  readonly value: string | null;
+  readonly headers: Headers;
+}
+
+/**
+ * Finds committed records as the console and `moldau consume` do. If the answer lacks records, as those of an unavailable
+ * partition, the client logs a warning at the end.
+ *
+ * @throws MoldauError `INVALID_ARGUMENT` if `where` is not understood
+ */
+export async function* selectRecords(
+  { cluster }: Kafka,
+  topics: string | readonly string[],
+  options: SelectOptions = {},
+): AsyncGenerator<SelectedRecord, void, undefined> {
+  checkArgument(anyOf(text(), listOf(text())), topics, "topics");
+  const { from, until, key, where = "", registry, signal, ...rest } = selectOptions.read(options);
+  const decoder = new RecordDecoder(
+    registry === undefined ? undefined : serdeForClient(registry, cluster.platform),
+  );
+  const selection = {
+    ...rest,
+    topics: typeof topics === "string" ? [topics] : topics,
+    from: logPositionOf(from),
+    until: logPositionOf(until),
+    key: key === undefined ? undefined : Buffer.from(key),
+    where: parseComparisons(where),
+  };
+  const scan = new SelectionScan(cluster, selection, { decoder, signal });
+  for await (const records of scan.batches()) {
+    for (const record of records) {
+      const { topic, partition, offset, timestamp, headers } = record;
+      await decoder.load(record, ["key", "value"]);
+      const [keyText, value] = [textOf(record, "key", decoder), textOf(record, "value", decoder)];
+      yield { topic, partition, offset, timestamp, key: keyText, value, headers };
+    }
+  }
+  if (signal?.aborted !== true) for (const note of scan.notes()) cluster.logger.warn(note);
+}
+
+function textOf(record: SelectableRecord, part: Part, decoder: RecordDecoder): string | null {
+  const decoded = decoder.decoded(record, part);
+  return decoded === undefined ? (record[part]?.toString("utf8") ?? null) : valueText(decoded);
+}
+
+function logPositionOf(place: NonNullable<SelectOptions["from"]>): LogPosition {
+  if (typeof place === "string") return { kind: place };
+  if ("time" in place) return { kind: "time", timestampMs: Number(place.time) };
+  if ("last" in place) return { kind: "last", count: place.last };
+  return { kind: "offset", offset: place.offset };
+}
