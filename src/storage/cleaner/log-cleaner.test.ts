@@ -79,10 +79,13 @@ test("a compaction leaves a line in the log and a checkpoint, which the next pro
   const setting = await compactedLog();
   await write(setting, "a");
   const before = setting.log.sizeBytes;
+  // The line leaves out records that the compaction has not touched.
+  setting.append([["b", "1"]]);
+  const untouched = setting.log.sizeBytes - before;
   await round(setting);
   assert.equal(
     setting.lines.at(-1),
-    `info: compacted accounts-0 up to offset 2: ${before} bytes became ${setting.log.sizeBytes}`,
+    `info: compacted accounts-0 up to offset 2: ${before} bytes became ${setting.log.sizeBytes - untouched}`,
   );
   assert.deepEqual(await checkpointOf(setting), ["accounts 0 2"]);
   await setting.world.clock.wait(setting.manager.close());

@@ -226,7 +226,6 @@ export class LogCleaner implements BackgroundWork {
   async #clean(due: DueLog): Promise<void> {
     const { log, range } = due;
     const { clock, disk, logger, random } = this.#environment;
-    const before = log.sizeBytes;
     const startMs = clock.monotonicMs();
     const pace = new CleanerPace(clock, {
       bytesPerSecondMax: () => this.settings.bytesPerSecondMax,
@@ -249,8 +248,9 @@ export class LogCleaner implements BackgroundWork {
     this.#failures.delete(log);
     this.lastSuccessMs = clock.monotonicMs();
     this.#compactionMs = this.lastSuccessMs - startMs;
+    const { beforeBytes, afterBytes } = compaction.sizes;
     logger.info(
-      `compacted ${log.name} up to offset ${cleanedTo}: ${before} bytes became ${log.sizeBytes}`,
+      `compacted ${log.name} up to offset ${cleanedTo}: ${beforeBytes} bytes became ${afterBytes}`,
     );
     this.#writeCheckpoint(log.directory);
   }

@@ -65,6 +65,8 @@ export class LogCompaction {
    * would keep a deleted key or an open transaction for good.
    */
   readonly #expiredToMs: number;
+  /** The sizes of the rewritten segments. The log's own size also changes with appends and retention. */
+  readonly sizes = { beforeBytes: 0, afterBytes: 0 };
 
   constructor(log: Log, range: CleanableRange, options: CompactionOptions) {
     this.#log = log;
@@ -208,6 +210,8 @@ export class LogCompaction {
       this.#log.listing.beginSwap(cleaned, sources);
       await this.#log.listing.save();
       this.#options.pace.throwIfStopped();
+      for (const { sizeBytes } of sources) this.sizes.beforeBytes += sizeBytes;
+      this.sizes.afterBytes += cleaned.sizeBytes;
       isPlaced = this.#log.replaceSegments(sources, cleaned);
     } finally {
       this.#log.listing.endSwap();
