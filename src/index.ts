@@ -5,4 +5,8 @@
 import "./core/node-version.ts";
 export * from "./client/index.ts";
 export { moldauVersion as version } from "./core/version.ts";
-export { selectRecords, type SelectedRecord, type SelectOptions } from "./selection/select-records.ts";
+export {
+  selectRecords,
+  type SelectedRecord,
+  type SelectOptions,
+} from "./selection/select-records.ts";

@@ -25,7 +25,8 @@ test("each operator decides below, at and above its constant", () => {
   for (const [operator, expected] of Object.entries(accepted)) {
     for (const quote of ["", '"']) {
       const filter = filterOf({ where: parseComparisons(`value.n${operator}${quote}2${quote}`) });
-      const matches = (n: number): unknown => filter.matches(recordOf(`{"n":${quote}${n}${quote}}`));
+      const matches = (n: number): unknown =>
+        filter.matches(recordOf(`{"n":${quote}${n}${quote}}`));
       assert.deepEqual([1, 2, 3].filter(matches), expected, `${operator}${quote}`);
     }
   }
@@ -63,17 +64,36 @@ test("a comparison reads every kind of field and constant", () => {
 
 test("a text that could be misunderstood is refused", () => {
   const texts = [
-    ...["total > 1", "value.total", "value.total >", "value.a = 1 or value.b = 2", "value.a = 1 and"],
-    ...["value.a = 1 || value.b = 2", "value.city = New York", "value.items[*].sku = a", "value.a => 1"],
-    ...["value..a = 1", "value.a > null", "timestamp > 2026-01-31", "headers = a", "offset.a = 1"],
-    ...["value.a = “north”", String.raw`value.a = "\q"`, `value.a = ${"a".repeat(2000)}`],
+    "total > 1",
+    "value.total",
+    "value.total >",
+    "value.a = 1 or value.b = 2",
+    "value.a = 1 and",
+    "value.a = 1 || value.b = 2",
+    "value.city = New York",
+    "value.items[*].sku = a",
+    "value.a => 1",
+    "value..a = 1",
+    "value.a > null",
+    "timestamp > 2026-01-31",
+    "headers = a",
+    "offset.a = 1",
+    "value.a = “north”",
+    String.raw`value.a = "\q"`,
+    `value.a = ${"a".repeat(2000)}`,
   ];
   for (const text of texts)
     assert.throws(() => parseComparisons(text), { code: "INVALID_ARGUMENT" }, text);
 });
 
 test("the notes name the records that a comparison could not decide, and a misspelt field", async () => {
-  const values = ['{"total":5}', '{"total":"many"}', "{}", '{"total":', Buffer.from([0, 0, 0, 0, 9])];
+  const values = [
+    '{"total":5}',
+    '{"total":"many"}',
+    "{}",
+    '{"total":',
+    Buffer.from([0, 0, 0, 0, 9]),
+  ];
   const notesOf = async (where: string): Promise<string[]> => {
     const filter = filterOf({ where: parseComparisons(where) });
     for (const value of values) await filter.matches(recordOf(value));

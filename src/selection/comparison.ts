@@ -1,6 +1,6 @@
 import { compareDecimals, decimalOf, type Decimal } from "./decimal.ts";
 import { parseField, valueText, type Field } from "./field.ts";
-import { selectionRefusal } from "./selection.ts";
+import { selectionRefusal } from "./refusal.ts";
 
 /** The length of the text that {@link parseComparisons} accepts. */
 export const COMPARISONS_LENGTH_MAX = 2000;

@@ -2,12 +2,20 @@
 import type { Cluster } from "../client/cluster/cluster.ts";
 import { countText } from "../core/quantity-text.ts";
 import { Turns } from "../platform/turns.ts";
-import { addDecimals, compareDecimals, decimalOf, formatDecimal, ZERO, type Decimal } from "./decimal.ts";
+import {
+  addDecimals,
+  compareDecimals,
+  decimalOf,
+  formatDecimal,
+  ZERO,
+  type Decimal,
+} from "./decimal.ts";
 import { FieldReader } from "./field-reader.ts";
 import { valueText, type Field } from "./field.ts";
 import { partsOf, UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
 import { SelectionScan, type ScanProgress } from "./selection-scan.ts";
-import { selectionRefusal, type SelectableRecord, type Selection } from "./selection.ts";
+import { selectionRefusal } from "./refusal.ts";
+import type { SelectableRecord, Selection } from "./selection.ts";
 import { TimeSeries } from "./time-series.ts";
 
 /** The number of different values by which records are counted, and the length of each. */
@@ -154,9 +162,15 @@ class Tally {
     const remedy =
       'Narrow the selection, choose another field, or pipe "moldau consume" into DuckDB.';
     if (this.#totals.size >= DISTINCT_VALUES_MAX)
-      throw selectionRefusal(`${name} has more than ${DISTINCT_VALUES_MAX} different values`, remedy);
+      throw selectionRefusal(
+        `${name} has more than ${DISTINCT_VALUES_MAX} different values`,
+        remedy,
+      );
     if (value !== null && value.length > VALUE_LENGTH_MAX)
-      throw selectionRefusal(`${name} has a value of more than ${VALUE_LENGTH_MAX} characters`, remedy);
+      throw selectionRefusal(
+        `${name} has a value of more than ${VALUE_LENGTH_MAX} characters`,
+        remedy,
+      );
     const total = { count: 0, amount: ZERO };
     this.#totals.set(value, total);
     return total;

@@ -1,7 +1,8 @@
 import { countText } from "../core/quantity-text.ts";
 import type { Field } from "./field.ts";
 import { HIDDEN, UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
-import { selectionRefusal, type SelectableRecord } from "./selection.ts";
+import { selectionRefusal } from "./refusal.ts";
+import type { SelectableRecord } from "./selection.ts";
 
 /** Reads one field of many records, and remembers what could make an answer misleading. */
 export class FieldReader {

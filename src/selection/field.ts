@@ -1,4 +1,4 @@
-import { selectionRefusal } from "./selection.ts";
+import { selectionRefusal } from "./refusal.ts";
 
 const CONTENT_ROOTS = ["key", "value", "headers"] as const;
 const PLACE_ROOTS = ["topic", "partition", "offset", "timestamp"] as const;

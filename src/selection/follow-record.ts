@@ -12,7 +12,8 @@ import { listNames } from "./partition-ranges.ts";
 import { HIDDEN, type RecordDecoder } from "./record-decoder.ts";
 import { RecordFilter } from "./record-filter.ts";
 import { SelectionScan } from "./selection-scan.ts";
-import { selectionRefusal, type SelectableRecord, type Selection } from "./selection.ts";
+import { selectionRefusal } from "./refusal.ts";
+import type { SelectableRecord, Selection } from "./selection.ts";
 import { WaitingGroups } from "./waiting-groups.ts";
 
 /** The number of records in a trail. */
@@ -68,7 +69,10 @@ export function parseTraceId(text: string): string {
 }
 
 /** The key and the trace id of a record, unless they are hidden. A decoded key also finds the same key under another schema id. */
-export async function marksOf(record: SelectableRecord, decoder: RecordDecoder): Promise<TrailMarks> {
+export async function marksOf(
+  record: SelectableRecord,
+  decoder: RecordDecoder,
+): Promise<TrailMarks> {
   await decoder.load(record, ["key"]);
   const decoded = decoder.decoded(record, "key");
   const key = decoded === undefined ? decoder.shown(record).key : Buffer.from(valueText(decoded));

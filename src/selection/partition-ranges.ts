@@ -4,7 +4,8 @@ import { valuesOf } from "../client/admin/outcome.ts";
 import type { Cluster } from "../client/cluster/cluster.ts";
 import { AuthorizationError } from "../client/errors.ts";
 import { topicPartitionName, type TopicPartition } from "../core/topic-partition.ts";
-import { selectionRefusal, type Selection } from "./selection.ts";
+import { selectionRefusal } from "./refusal.ts";
+import type { Selection } from "./selection.ts";
 
 const CALL_MAX_MS = 10_000;
 /** The names that a note lists. */

@@ -51,16 +51,20 @@ export class RecordFilter {
    */
   matches(record: SelectableRecord): boolean | Promise<boolean> {
     const loading = this.#decoder.load(record, this.#parts);
-    return loading === undefined ? this.#matches(record) : loading.then(() => this.#matches(record));
+    return loading === undefined
+      ? this.#matches(record)
+      : loading.then(() => this.#matches(record));
   }
 
   /** Says what the comparisons could not decide so far, in whole sentences. Every front end shows these with its answer. */
   notes(): string[] {
-    const notes = this.#tests.flatMap(({ comparison: { field, constant }, reader, incomparable }) => {
-      const kind = typeof constant === "string" ? "a string" : "a number";
-      const note = `The answer leaves out ${countText(incomparable, "record")} in which ${field.text} is not ${kind}.`;
-      return [...reader.notes(), ...(incomparable > 0 ? [note] : [])];
-    });
+    const notes = this.#tests.flatMap(
+      ({ comparison: { field, constant }, reader, incomparable }) => {
+        const kind = typeof constant === "string" ? "a string" : "a number";
+        const note = `The answer leaves out ${countText(incomparable, "record")} in which ${field.text} is not ${kind}.`;
+        return [...reader.notes(), ...(incomparable > 0 ? [note] : [])];
+      },
+    );
     return [...new Set(notes)];
   }
 

@@ -1,7 +1,18 @@
 import type { LogPosition } from "../client/admin/log-positions.ts";
 import type { Kafka } from "../client/kafka.ts";
 import type { TypeOf } from "../client/options/kind.ts";
-import { abortSignal, anyOf, count, date, duration, listOf, offset, oneOf, text, whole } from "../client/options/kinds.ts";
+import {
+  abortSignal,
+  anyOf,
+  count,
+  date,
+  duration,
+  listOf,
+  offset,
+  oneOf,
+  text,
+  whole,
+} from "../client/options/kinds.ts";
 import { checkArgument, declareOptions, oneField } from "../client/options/options.ts";
 import type { Headers } from "../client/topics/headers.ts";
 import { registryOptions, serdeForClient } from "../client/topics/schema-codecs.ts";

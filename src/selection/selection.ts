@@ -1,5 +1,4 @@
 import type { LogPosition } from "../client/admin/log-positions.ts";
-import { MoldauError } from "../core/errors.ts";
 import type { Comparison } from "./comparison.ts";
 
 /** What a record must contain. It must meet all conditions that are set. */
@@ -40,9 +39,4 @@ export interface SelectableRecord extends RecordContent {
 
 export function hasConditions({ key, text = "", pattern, where = [] }: Conditions): boolean {
   return key !== undefined || text !== "" || pattern !== undefined || where.length > 0;
-}
-
-/** The error for a selection that cannot be answered as it is. */
-export function selectionRefusal(message: string, remedy: string): MoldauError {
-  return new MoldauError(message, { code: "INVALID_ARGUMENT", remedy });
 }

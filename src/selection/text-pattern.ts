@@ -39,8 +39,10 @@ export class TextPattern {
 /** Finds a part of JSON with any spaces between its tokens. Each run of spaces follows a literal character, so it is read only twice. */
 function withAnySpacing(text: string): RegExp {
   const tokens = text.split(/([[\]{}:,"])/).map((token) => token.trim());
-  const sources = tokens.filter(Boolean).map((token) =>
-    token.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`).replaceAll(/\s+/g, String.raw`\s+`),
-  );
+  const sources = tokens
+    .filter(Boolean)
+    .map((token) =>
+      token.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`).replaceAll(/\s+/g, String.raw`\s+`),
+    );
   return new RegExp(sources.join(String.raw`\s*`));
 }

@@ -48,7 +48,10 @@ export class TimeSeries<Name> {
   amountsOf(name: Name): Decimal[] {
     const { fromMs, stepMs, buckets } = this.axis;
     const amounts = this.#series.get(name);
-    return Array.from({ length: buckets }, (_, index) => amounts?.get(fromMs + index * stepMs) ?? ZERO);
+    return Array.from(
+      { length: buckets },
+      (_, index) => amounts?.get(fromMs + index * stepMs) ?? ZERO,
+    );
   }
 
   #put(name: Name, timeMs: number, amount: Decimal): void {

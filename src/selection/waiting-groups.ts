@@ -31,7 +31,10 @@ export class WaitingGroups {
         const read = value?.partitions.filter(({ isDeadLetterTopic }) => !isDeadLetterTopic) ?? [];
         for (const [topic, partitions] of Map.groupBy(read, (one) => one.topic)) {
           const readers = this.#readers.get(topic) ?? [];
-          readers.push({ group, committed: new Map(partitions.map((one) => [one.partition, one.committed])) });
+          readers.push({
+            group,
+            committed: new Map(partitions.map((one) => [one.partition, one.committed])),
+          });
           this.#readers.set(topic, readers);
         }
       }

@@ -6,9 +6,20 @@ import type { Kafka } from "../../src/client/kafka.ts";
 import { Masks } from "../../src/console/messages/masks.ts";
 import { avro, selectRecords, topic } from "../../src/index.ts";
 import { parseComparisons } from "../../src/selection/comparison.ts";
-import { countRecords, DISTINCT_VALUES_MAX, type CountRequest, type RecordCount } from "../../src/selection/count-records.ts";
+import {
+  countRecords,
+  DISTINCT_VALUES_MAX,
+  type CountRequest,
+  type RecordCount,
+} from "../../src/selection/count-records.ts";
 import { parseField } from "../../src/selection/field.ts";
-import { followRecord, parseTraceId, TRAIL_RECORDS_MAX, type Trail, type TrailMarks } from "../../src/selection/follow-record.ts";
+import {
+  followRecord,
+  parseTraceId,
+  TRAIL_RECORDS_MAX,
+  type Trail,
+  type TrailMarks,
+} from "../../src/selection/follow-record.ts";
 import { RecordDecoder } from "../../src/selection/record-decoder.ts";
 import { KitScene, numbers } from "../client/kit-scene.fixture.ts";
 
@@ -19,14 +30,26 @@ function at(timestampMs: number): LogPosition {
   return { kind: "time", timestampMs };
 }
 
-function count(kafka: Kafka, request: Partial<CountRequest>, masks: string[] = []): Promise<RecordCount> {
-  const decoder = new RecordDecoder(undefined, new Masks(masks));
+function decoderWith(masks: readonly string[]): RecordDecoder {
+  return new RecordDecoder(undefined, masks.length === 0 ? undefined : new Masks(masks));
+}
+
+function count(
+  kafka: Kafka,
+  request: Partial<CountRequest>,
+  masks: string[] = [],
+): Promise<RecordCount> {
+  const decoder = decoderWith(masks);
   return countRecords(kafka.cluster, { topics: ["orders"], ...ALL, ...request }, { decoder });
 }
 
 function follow(kafka: Kafka, marks: TrailMarks, masks: string[] = []): Promise<Trail<string>> {
-  const decoder = new RecordDecoder(undefined, new Masks(masks));
-  return followRecord(kafka.cluster, { ...marks, ...ALL }, { decoder, show: ({ value }) => String(value) });
+  const decoder = decoderWith(masks);
+  return followRecord(
+    kafka.cluster,
+    { ...marks, ...ALL },
+    { decoder, show: ({ value }) => String(value) },
+  );
 }
 
 async function withOrders(scene: KitScene, partitions = 3): Promise<Kafka> {
@@ -74,13 +97,17 @@ test("counts, sums and their charts equal SQLite's, with late, early and aborted
   });
   const chosen = `FROM orders WHERE cents <= 25050 AND time >= ${fromMs} AND time < ${untilMs}`;
   const rows = database
-    .prepare(`SELECT region, count(*) AS n, sum(cents) AS cents ${chosen} GROUP BY 1 ORDER BY 3 DESC`)
+    .prepare(
+      `SELECT region, count(*) AS n, sum(cents) AS cents ${chosen} GROUP BY 1 ORDER BY 3 DESC`,
+    )
     .all();
   assert.deepEqual(
     answer.rows.map((row) => [row.value, row.count, row.sum]),
     rows.map(({ region, n, cents }) => [region, n, String(Number(cents) / 100)]),
   );
-  const bucket = database.prepare(`SELECT total(cents) AS cents ${chosen} AND region IS ? AND time BETWEEN ? AND ?`);
+  const bucket = database.prepare(
+    `SELECT total(cents) AS cents ${chosen} AND region IS ? AND time BETWEEN ? AND ?`,
+  );
   assert.ok(answer.stepMs <= 60_000 && answer.fromMs <= fromMs);
   for (const { value, series } of answer.rows) {
     assert.ok(answer.fromMs + series.length * answer.stepMs >= untilMs);
@@ -91,19 +118,28 @@ test("counts, sums and their charts equal SQLite's, with late, early and aborted
     assert.deepEqual(series, expected);
   }
   const whole = await count(kafka, {});
-  assert.equal(whole.rows[0]?.series.reduce((sum, one) => sum + one), orders.length);
+  assert.equal(
+    whole.rows[0]?.series.reduce((sum, one) => sum + one),
+    orders.length,
+  );
 });
 
 test("an answer says that an open transaction, an unavailable partition or a stop has cut it short", async () => {
   await using scene = await KitScene.open({ brokers: 3 });
   const kafka = await scene.connect();
   await kafka.admin.createTopic({ name: "orders", partitions: 3, replicationFactor: 1 });
-  await kafka.producer().sendAll("orders", numbers(6).map((n) => ({ value: "{}", partition: n % 3 })));
+  await kafka.producer().sendAll(
+    "orders",
+    numbers(6).map((n) => ({ value: "{}", partition: n % 3 })),
+  );
   const transaction = await kafka.transactionalProducer("t").begin();
   await transaction.send("orders", { value: "{}", partition: 1 });
   await kafka.producer().send("orders", { value: "{}", partition: 1 });
   const held = await count(kafka, {});
-  assert.deepEqual([held.count, held.notes], [6, ["The answer ends at a transaction that is still open in orders-1."]]);
+  assert.deepEqual(
+    [held.count, held.notes],
+    [6, ["The answer ends at a transaction that is still open in orders-1."]],
+  );
   await transaction.abort();
 
   const stop = new AbortController();
@@ -113,9 +149,12 @@ test("an answer says that an open transaction, an unavailable partition or a sto
   assert.deepEqual(stopped.notes, ["The search was stopped before its end."]);
 
   const { partitions } = await kafka.admin.describeTopic("orders");
-  await scene.broker.stopBroker(partitions[2]?.leader ?? -1);
+  await scene.broker.faults.stop({ broker: partitions[2]?.leader ?? -1 });
   const partial = await count(kafka, {});
-  assert.deepEqual([partial.count, partial.notes], [5, ["The answer lacks records of partitions that are unavailable: orders-2."]]);
+  assert.deepEqual(
+    [partial.count, partial.notes],
+    [5, ["The answer lacks records of partitions that are unavailable: orders-2."]],
+  );
 });
 
 test("a hidden field is neither compared nor counted, and a trail names the topics that hide their keys", async () => {
@@ -123,23 +162,38 @@ test("a hidden field is neither compared nor counted, and a trail names the topi
   const kafka = await withOrders(scene);
   const value = JSON.stringify({ user: { email: "a@b", age: 3 }, total: 1 });
   await kafka.producer().send("orders", { key: "k", value, headers: { pin: "1" } });
-  const hiding = { "value.user.email": "value.user", "value.user.age": "value.*.age", key: "key", "headers.pin": "headers" };
+  const hiding = {
+    "value.user.email": "value.user",
+    "value.user.age": "value.*.age",
+    key: "key",
+    "headers.pin": "headers",
+  };
   for (const [name, mask] of Object.entries(hiding)) {
     const field = parseField(name);
-    for (const request of [{ by: field }, { sum: field }, { where: parseComparisons(`${name} != 1`) }])
+    for (const request of [
+      { by: field },
+      { sum: field },
+      { where: parseComparisons(`${name} != 1`) },
+    ])
       await assert.rejects(count(kafka, request, [mask]), /is hidden in orders/, name);
   }
   const whole = await count(kafka, { by: parseField("value.user") }, ["value.user.email"]);
   assert.equal(whole.rows[0]?.value, '{"email":"***","age":3}');
   const { steps, notes } = await follow(kafka, { key: Buffer.from("k") }, ["key"]);
-  assert.deepEqual([steps, notes], [[], ["The answer may lack records whose key is hidden, in orders."]]);
+  assert.deepEqual(
+    [steps, notes],
+    [[], ["The answer may lack records whose key is hidden, in orders."]],
+  );
 });
 
 test("a count and a trail are refused only beyond their limits", async () => {
   await using scene = await KitScene.open();
   const kafka = await withOrders(scene);
   const send = (values: number[]): Promise<unknown> =>
-    kafka.producer().sendAll("orders", values.map((n) => ({ key: "k", value: String(n) })));
+    kafka.producer().sendAll(
+      "orders",
+      values.map((n) => ({ key: "k", value: String(n) })),
+    );
   const [byValue, key] = [{ by: parseField("value") }, Buffer.from("k")];
   await send(numbers(DISTINCT_VALUES_MAX));
   assert.equal((await count(kafka, byValue)).rows.length, DISTINCT_VALUES_MAX);
@@ -157,18 +211,40 @@ test("a trail has the records of a key or trace in order, with dead letters and 
   const producer = kafka.producer();
   const timestamp = kafka.cluster.platform.clock.nowMs() - 60_000;
   const headers = { traceparent: `00-${TRACE}-00f067aa0ba902b7-01` };
-  const letter = { "kafka_dlt-original-topic": "orders", "kafka_dlt-exception-message": "no stock" };
-  await producer.send("mails", { key: "ada", value: "mailed", timestamp: timestamp + 250, headers });
+  const letter = {
+    "kafka_dlt-original-topic": "orders",
+    "kafka_dlt-exception-message": "no stock",
+  };
+  await producer.send("mails", {
+    key: "ada",
+    value: "mailed",
+    timestamp: timestamp + 250,
+    headers,
+  });
   await producer.send("mails", { key: "k2", value: "other" });
   await producer.send("failed", { key: "k", value: "letter", timestamp, headers: letter });
   await producer.send("orders", { key: "k", value: "placed", timestamp, partition: 2 });
-  await producer.send("orders", { key: "k", value: "paid", timestamp: timestamp + 1000, partition: 0 });
+  await producer.send("orders", {
+    key: "k",
+    value: "paid",
+    timestamp: timestamp + 1000,
+    partition: 0,
+  });
   await kafka.admin.alterGroupOffsets("billing", [{ topic: "orders", partition: 2, offset: 1 }]);
   await kafka.admin.alterGroupOffsets("audit", [{ topic: "mails", partition: 0, offset: 0 }]);
-  const { steps, notes } = await follow(kafka, { key: Buffer.from("k"), traceId: parseTraceId(TRACE.toUpperCase()) });
+  const { steps, notes } = await follow(kafka, {
+    key: Buffer.from("k"),
+    traceId: parseTraceId(TRACE.toUpperCase()),
+  });
   assert.deepEqual(notes, []);
   assert.deepEqual(
-    steps.map((step) => [step.record, step.foundBy, step.afterMs, step.letter?.message, step.waitingGroups]),
+    steps.map((step) => [
+      step.record,
+      step.foundBy,
+      step.afterMs,
+      step.letter?.message,
+      step.waitingGroups,
+    ]),
     [
       ["placed", "key", undefined, undefined, []],
       ["letter", "key", 0, "no stock", []],
@@ -179,12 +255,25 @@ test("a trail has the records of a key or trace in order, with dead letters and 
 });
 
 test("selectRecords compares keys and fields that have a schema", async () => {
-  await using scene = await KitScene.open({ registry: true });
+  await using scene = await KitScene.open({ schemaRegistry: true });
   const kafka = await withOrders(scene);
-  const { registry } = scene.broker;
-  const schema = { type: "record", name: "Order", fields: [{ name: "total", type: ["null", "int"] }] };
-  const orders = topic("orders", { key: avro({ registry, schema: '"string"' }), value: avro({ registry, schema }) });
-  await kafka.producer().sendAll(orders, numbers(6).map((total) => ({ key: `k${total % 2}`, value: { total } })));
-  const found = await Array.fromAsync(selectRecords(kafka, "orders", { registry, key: "k1", where: "value.total > 1", text: "TOTAL" }));
-  assert.deepEqual(found.map(({ key, value }) => `${key} ${value}`), ['k1 {"total":3}', 'k1 {"total":5}']);
+  const registry = scene.broker.schemaRegistry.url;
+  const schema = {
+    type: "record",
+    name: "Order",
+    fields: [{ name: "total", type: ["null", "int"] }],
+  };
+  const orders = topic("orders", {
+    key: avro({ registry, schema: '"string"' }),
+    value: avro({ registry, schema }),
+  });
+  await kafka.producer().sendAll(
+    orders,
+    numbers(6).map((total) => ({ key: `k${total % 2}`, value: { total } })),
+  );
+  const options = { registry, key: "k1", where: "value.total > 1", text: "TOTAL" };
+  const found: string[] = [];
+  for await (const { key, value } of selectRecords(kafka, "orders", options))
+    found.push(`${key} ${value}`);
+  assert.deepEqual(found, ['k1 {"total":3}', 'k1 {"total":5}']);
 });
