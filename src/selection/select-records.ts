@@ -27,7 +27,7 @@ const position = anyOf(
   oneField({ time: anyOf(duration(), date()), offset: offset(), last: count(0) }),
 );
 
-const selectOptions = declareOptions({
+export const selectOptions = declareOptions({
   /** Reads only these partitions of each topic. Default: all. */
   partitions: listOf(whole()),
   /** Where to begin in each partition, as for a consumer. Default `earliest`. */
