@@ -32,7 +32,7 @@ export const selectOptions = declareOptions({
   partitions: listOf(whole()),
   /** Where to begin in each partition, as for a consumer. Default `earliest`. */
   from: position.or("earliest"),
-  /** Stops before this position. Default `latest`, which is the end at the start of the loop. */
+  /** Stops before this position. The end is that at the start of the loop. Default `latest`. */
   until: position.or("latest"),
   /** The exact key. A key with a schema is compared as its decoded text. */
   key: text(),
