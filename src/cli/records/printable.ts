@@ -17,10 +17,10 @@ export interface PrintableRecord {
 
 export interface PrintableHeader {
   readonly key: string;
-  readonly value: Uint8Array | null;
+  readonly value: Buffer | null;
 }
 
 /** The value of a header as text; empty for null. */
 export function headerText({ value }: PrintableHeader): string {
-  return value === null ? "" : Buffer.from(value).toString("utf8");
+  return value === null ? "" : value.toString("utf8");
 }

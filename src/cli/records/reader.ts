@@ -1,6 +1,7 @@
 import { KafkaError } from "../../client/errors.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { PrintableRecord } from "./printable.ts";
+import type { RecordChoice } from "./record-choice.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { Problem } from "../terminal/problem.ts";
 
@@ -40,11 +41,6 @@ export interface RecordSource {
   ): Promise<readonly PrintableRecord[]>;
 }
 
-/** Selects the records to print. */
-export type Matches = (record: PrintableRecord) => boolean;
-/** Decodes records for `Matches`, and returns them with the bytes that were decoded. */
-export type Prepare = (records: readonly PrintableRecord[]) => Promise<readonly PrintableRecord[]>;
-
 /** Reads records until a limit is reached, and passes on those that match. */
 export class RecordReader {
   taken = 0;
@@ -52,23 +48,20 @@ export class RecordReader {
   failure: Problem | undefined;
   readonly #consumer: RecordSource;
   readonly #limits: ReadLimits;
-  readonly #matches: Matches | undefined;
+  readonly #matches: RecordChoice["matches"] | undefined;
   readonly #signal: AbortSignal;
-  readonly #prepare: Prepare | undefined;
   readonly #positions = new Map<string, ReadPosition>();
 
   constructor(
     consumer: RecordSource,
     limits: ReadLimits,
-    matches: Matches | undefined,
+    matches: RecordChoice["matches"] | undefined,
     signal: AbortSignal,
-    prepare?: Prepare,
   ) {
     this.#consumer = consumer;
     this.#limits = limits;
     this.#matches = matches;
     this.#signal = signal;
-    this.#prepare = prepare;
   }
 
   /** The offsets for a group to commit: after the last record that was passed on or skipped. */
@@ -87,7 +80,7 @@ export class RecordReader {
     let lastMs = clock.monotonicMs();
     while (!this.#signal.aborted && this.taken < count && !this.#isPast()) {
       const records = await this.#poll(waitMs);
-      const wanted = this.#select((await this.#prepare?.(records)) ?? records);
+      const wanted = await this.#select(records);
       if (wanted.length > 0) await take(wanted);
       this.taken += wanted.length;
       await afterPoll?.();
@@ -127,7 +120,7 @@ export class RecordReader {
     }
   }
 
-  #select(records: readonly PrintableRecord[]): readonly PrintableRecord[] {
+  async #select(records: readonly PrintableRecord[]): Promise<PrintableRecord[]> {
     const { count, until } = this.#limits;
     const wanted: PrintableRecord[] = [];
     for (const record of records) {
@@ -137,7 +130,8 @@ export class RecordReader {
       if (end !== undefined && offset >= end) continue;
       if (this.taken + wanted.length >= count) break;
       this.#positions.set(name, { topic, partition, offset: offset + 1 });
-      if (this.#matches === undefined || this.#matches(record)) wanted.push(record);
+      const match = this.#matches?.(record) ?? true;
+      if (typeof match === "boolean" ? match : await match) wanted.push(record);
     }
     return wanted;
   }

@@ -2,12 +2,12 @@ import { SchemaLabels } from "../../console/schemas/schema-labels.ts";
 import { messageOf } from "../../core/errors.ts";
 import { jsonForm } from "../../schemas/json-form.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
-import { SchemaSerde } from "../../schemas/schema-serde.ts";
+import type { SchemaSerde } from "../../schemas/schema-serde.ts";
 import { schemaHeaderOf } from "../../schemas/wire-format.ts";
-import { isRegistryOutage, type RegistryClient } from "../../schemas/registry-client.ts";
-import { Problem, problemOf } from "../terminal/problem.ts";
+import { isRegistryOutage } from "../../schemas/registry-client.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { PrintableRecord } from "./printable.ts";
+import { throwUndecodable } from "./record-choice.ts";
 import { utf8Text } from "./record-json.ts";
 import type { Decoded, Decoder } from "./types.ts";
 import { subjectName } from "../../schemas/subject-names.ts";
@@ -24,10 +24,10 @@ export class SchemaDecoder {
   readonly #results = new WeakMap<Buffer, Decoded | Error>();
   #hasWarned = false;
 
-  constructor(terminal: Terminal, client: RegistryClient) {
+  constructor(terminal: Terminal, serde: SchemaSerde) {
     this.#terminal = terminal;
-    this.#serde = new SchemaSerde(client, terminal.platform.clock);
-    this.#labels = new SchemaLabels(client, terminal.platform.clock);
+    this.#serde = serde;
+    this.#labels = new SchemaLabels(serde.client, terminal.platform.clock);
   }
 
   /** For output that has the bytes and the reason if decoding fails. It warns once if the registry is the reason. */
@@ -40,16 +40,8 @@ export class SchemaDecoder {
       );
     });
 
-  /** For filters, and for output that has only the text. Without the registry they would be wrong, so the command ends. */
-  readonly strictDecoder: Decoder = (bytes) =>
-    this.#result(bytes, (problem) => {
-      const { code, message, exitCode } = problemOf(problem);
-      throw new Problem(code, `a record cannot be decoded, because ${message}`, {
-        remedy: "try again, or read the bytes without the registry: --registry ''",
-        exitCode,
-        cause: problem,
-      });
-    });
+  /** For output that has only the text. */
+  readonly strictDecoder: Decoder = (bytes) => this.#result(bytes, throwUndecodable);
 
   readonly prepare = async (
     records: readonly PrintableRecord[],
@@ -88,8 +80,7 @@ export class SchemaDecoder {
 
   async #decode(record: PrintableRecord, part: "key" | "value"): Promise<void> {
     const { topic, [part]: bytes } = record;
-    // A filter may have decoded it before.
-    if (bytes === null || this.#results.has(bytes)) return;
+    if (bytes === null) return;
     const header = headerOf(record, part);
     const subject = subjectName("topic", { topic, part });
     try {

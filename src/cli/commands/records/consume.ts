@@ -1,4 +1,9 @@
-import { resolvePositions, type LogPosition } from "../../../client/admin/log-positions.ts";
+import {
+  resolvePositions,
+  type LogPosition,
+  type PartitionOffset,
+  type PositionQuery,
+} from "../../../client/admin/log-positions.ts";
 import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
 import { findTopicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
@@ -7,6 +12,11 @@ import { Consumer, insideOf } from "../../../client/consumer/consumer.ts";
 import { KafkaError } from "../../../client/errors.ts";
 import { pushAll } from "../../../core/lists.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
+import type { Clock } from "../../../platform/clock.ts";
+import type { SchemaSerde } from "../../../schemas/schema-serde.ts";
+import { openTransactionNotes } from "../../../selection/partition-ranges.ts";
+import { RecordDecoder } from "../../../selection/record-decoder.ts";
+import { hasConditions } from "../../../selection/selection.ts";
 import { command, alias, type Options } from "../../command-line/command.ts";
 import {
   connectionOptions,
@@ -15,22 +25,16 @@ import {
   type ConnectionOptions,
 } from "../../command-line/common-options.ts";
 import { choice, flag, givenOf, text, texts } from "../../command-line/option.ts";
-import { hasRegistry } from "../../connection/settings.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { isCsvFormat, RECORD_FORMATS } from "../../parsing/choices.ts";
 import { parsePosition } from "../../parsing/log-position.ts";
 import { parseNumbers, wholeName } from "../../parsing/name-patterns.ts";
 import { fetchingOf } from "../../records/client-properties.ts";
-import { filterOf, grepOf, isFiltered } from "../../records/filter.ts";
+import { conditionsOf, serdeOf } from "../../records/conditions.ts";
 import { readerGone } from "../../records/pipe-reader.ts";
 import type { PrintableRecord } from "../../records/printable.ts";
-import {
-  RecordReader,
-  type Matches,
-  type Prepare,
-  type ReadLimits,
-  type ReadPosition,
-} from "../../records/reader.ts";
+import { RecordReader, type ReadLimits, type ReadPosition } from "../../records/reader.ts";
+import { bothOf, choiceOf, type RecordChoice } from "../../records/record-choice.ts";
 import { makePrinter, type RecordPrinter } from "../../records/record-printer.ts";
 import type { SchemaDecoder } from "../../records/schema-decoder.ts";
 import { decoderOf, typesOf } from "../../records/types.ts";
@@ -40,11 +44,12 @@ import {
   partitionNumbersOf,
   partitionsOf,
 } from "../../resources/topics.ts";
-import { recordShape } from "../../records/record-json.ts";
+import { recordShape, type Decoders } from "../../records/record-json.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { paintFor, write, writeUnescaped, type Terminal } from "../../terminal/terminal.ts";
+import { printWarnings } from "../../terminal/warnings.ts";
 import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
 
 /** Output is written in chunks of this size. */
@@ -67,8 +72,6 @@ type ReadingOptions = Partial<
     | "partition"
     | "regex"
     | "uncommitted"
-    | "grep"
-    | "key-is"
   >
 >;
 
@@ -87,8 +90,7 @@ export interface Reading {
   readonly until: LogPosition | undefined;
   readonly limits: Omit<ReadLimits, "until">;
   readonly uncommitted: boolean;
-  readonly matches: Matches | undefined;
-  readonly prepare: Prepare | undefined;
+  readonly choice?: RecordChoice | undefined;
 }
 
 const recordOutput = {
@@ -149,17 +151,17 @@ export const consumeCommand = command({
   examples: [
     ["moldau consume orders -n 10", "the first ten"],
     ["moldau consume orders --from -10 -e", "the last ten of each partition"],
-    ["moldau consume orders --from 15m --grep error", "records of the last 15 minutes with a word"],
+    ["moldau consume orders --from 15m --text error", "records of the last 15 minutes with a word"],
+    ["moldau consume orders -e --where 'value.total > 100'", "records by a field"],
     ["moldau consume orders --from latest -g billing", "new records, as a member of a group"],
     ["moldau consume orders -e -o raw > values.txt", "all values, one per line"],
     ["moldau consume counts -d key=int64 -d value=json", "keys are numbers, values JSON"],
   ],
   shape: recordShape,
   async run({ terminal, args: topics, options }): Promise<ExitCode> {
-    const schemas = await schemaDecoderOf(terminal, options);
-    const reading = readingOf(terminal, topics, options, "earliest", schemas);
-    const printer = await printerOf(terminal, topics, options, schemas);
-    await consume(terminal, options, reading, printer);
+    const reading = readingOf(terminal, topics, options, "earliest");
+    const { choice, printer } = await choiceAndPrinterOf(terminal, topics, options);
+    await consume(terminal, options, { ...reading, choice }, printer);
     return ExitCode.ok;
   },
 });
@@ -181,7 +183,7 @@ export const tail = command({
     count: {
       ...readingOptions.count,
       about:
-        "print this many of the newest records, then stop; with --from, --grep or --key-is the first ones",
+        "print this many of the newest records, then stop; with --from or a condition such as --text, the first ones",
     },
     decode,
     serdes: decodeAlias,
@@ -196,17 +198,10 @@ export const tail = command({
   ],
   shape: recordShape,
   async run({ terminal, args: topics, options }): Promise<ExitCode> {
-    const schemas = await schemaDecoderOf(terminal, options);
-    const reading = tailOf(terminal, topics, options, schemas);
-    const printer = await printerOf(terminal, topics, options, schemas);
-    const { from } = reading;
-    await consume(
-      terminal,
-      options,
-      reading,
-      printer,
-      from.kind === "last" ? from.count : undefined,
-    );
+    const reading = tailOf(terminal, topics, options);
+    const { choice, printer } = await choiceAndPrinterOf(terminal, topics, options);
+    const newest = reading.from.kind === "last" ? reading.from.count : undefined;
+    await consume(terminal, options, { ...reading, choice }, printer, newest);
     return ExitCode.ok;
   },
 });
@@ -218,24 +213,23 @@ function tailOf(
   terminal: Terminal,
   topics: readonly string[],
   options: Options<typeof tail>,
-  schemas: SchemaDecoder | undefined,
 ): Reading {
   const count = options.count;
-  const isCountedFromEnd = givenOf(options, ["from", "grep", "key-is", "until"]).length === 0;
+  const isCountedFromEnd =
+    givenOf(options, ["from", "until"]).length === 0 && !hasConditions(conditionsOf(options));
   if (count === undefined || !isCountedFromEnd) {
-    return readingOf(terminal, topics, options, "-10", schemas);
+    return readingOf(terminal, topics, options, "-10");
   }
-  const reading = readingOf(terminal, topics, options, `-${count}`, schemas);
+  const reading = readingOf(terminal, topics, options, `-${count}`);
   return { ...reading, limits: { ...reading.limits, count: Infinity, untilEnd: true } };
 }
 
-/** The reading that the options describe; `from` is the default position. `schemas` decodes records for filters. */
+/** The reading that the options describe; `from` is the default position. */
 export function readingOf(
   terminal: Terminal,
   topics: readonly string[],
   options: ReadingOptions,
   from: string,
-  schemas?: SchemaDecoder,
 ): Reading {
   const group = options.group;
   const partition = options.partition;
@@ -261,8 +255,6 @@ export function readingOf(
       idleMs: options.idle ?? Infinity,
     },
     uncommitted: options.uncommitted === true,
-    matches: filterOf(options, schemas?.strictDecoder),
-    prepare: isFiltered(options) ? schemas?.prepare : undefined,
   };
   const isEnd = reading.from.kind === "earliest" || reading.from.kind === "latest";
   if (group !== undefined && !isEnd) {
@@ -274,44 +266,36 @@ export function readingOf(
   return reading;
 }
 
-async function printerOf(
+async function choiceAndPrinterOf(
   terminal: Terminal,
   topics: readonly string[],
   options: Options<typeof consumeCommand | typeof tail>,
-  schemas: SchemaDecoder | undefined,
-): Promise<RecordPrinter> {
+): Promise<{ readonly choice: RecordChoice | undefined; readonly printer: RecordPrinter }> {
+  const conditions = conditionsOf(options);
+  const types: Decoders = typesOf([...options.decode, ...options.serdes], decoderOf);
+  const serde = await serdeOf(terminal, options);
+  const schemas = serde && (await schemaDecoderOf(terminal, serde));
   const format = options.output ?? (terminal.stdout.isTTY === true ? "table" : "ndjson");
   const template = options.template ?? options.format;
   const hasOnlyText = template !== undefined || format === "raw" || isCsvFormat(format);
   const bySchema = hasOnlyText ? schemas?.strictDecoder : schemas?.decoder;
-  const types = typesOf([...options.decode, ...options.serdes], decoderOf);
   const { key = bySchema, value = bySchema } = types;
   const printer = await makePrinter(terminal, {
     format,
     template,
     decoders: { key, value },
     withTopic: topics.length > 1 || options.regex,
-    highlight: highlightOf(options),
+    highlight: conditions.pattern && new RegExp(conditions.pattern.source, "gu"),
   });
-  return schemas === undefined ? printer : { ...printer, prepare: schemas.prepare };
+  return {
+    choice: choiceOf(conditions, new RecordDecoder(serde), types),
+    printer: schemas === undefined ? printer : { ...printer, prepare: schemas.prepare },
+  };
 }
 
-/** Decodes messages with the schema registry, if there is one. */
-export async function schemaDecoderOf(
-  terminal: Terminal,
-  options: ConnectionOptions,
-): Promise<SchemaDecoder | undefined> {
-  if (!hasRegistry(terminal, options)) return undefined;
-  const { registryOf } = await import("../../connection/registry.ts");
-  const client = await registryOf(terminal, options);
-  if (client === undefined) return undefined;
+async function schemaDecoderOf(terminal: Terminal, serde: SchemaSerde): Promise<SchemaDecoder> {
   const { SchemaDecoder: Loaded } = await import("../../records/schema-decoder.ts");
-  return new Loaded(terminal, client);
-}
-
-function highlightOf(options: Options<typeof consumeCommand | typeof tail>): RegExp | undefined {
-  const grep = grepOf(options);
-  return grep === undefined ? undefined : new RegExp(grep.source, "gu");
+  return new Loaded(terminal, serde);
 }
 
 /**
@@ -330,8 +314,10 @@ export async function consume(
       const signal = AbortSignal.any([stop, readerGone(terminal)]);
       const output = new RecordOutput(terminal, printer);
       await write(terminal.stdout, printer.begin);
-      await read({ cluster, properties, reading, signal }, sinkOf(output, newest));
+      const from = { terminal, cluster, properties, reading, signal };
+      const notes = await read(from, sinkOf(output, newest));
       await write(terminal.stdout, printer.end);
+      await printWarnings(terminal, notes);
       if (output.count === 0) await reportNoRecords(terminal);
       return output.count;
     }),
@@ -359,6 +345,7 @@ function sinkOf(output: RecordOutput, newest: number | undefined): RecordSink {
 
 /** The cluster to read from. */
 export interface ReadingFrom {
+  readonly terminal: Terminal;
   readonly cluster: Cluster;
   /** More properties for the consumer. */
   readonly properties: ReadonlyMap<string, string>;
@@ -366,18 +353,18 @@ export interface ReadingFrom {
   readonly signal: AbortSignal;
 }
 
-/** Opens a consumer as the reading says, and reads until a limit or the signal. */
+/** Opens a consumer as the reading says, and reads until a limit or the signal. Resolves with the warnings for its end. */
 export async function read(
-  { cluster, properties, reading: asked, signal }: ReadingFrom,
+  { terminal, cluster, properties, reading: asked, signal }: ReadingFrom,
   sink: RecordSink,
-): Promise<void> {
+): Promise<string[]> {
   const { clock } = cluster.platform;
   const fetching = fetchingOf(properties, asked.group !== undefined);
   const uncommitted = asked.uncommitted || fetching.isolation === "read_uncommitted";
   const reading = { ...asked, uncommitted };
   const topics = await topicsToRead(cluster, reading);
-  const matches = reading.regex ? await withoutInternal(cluster, reading) : reading.matches;
-  const until = await endsOf(cluster, reading, topics);
+  const ofTopics = reading.regex ? await withoutInternal(cluster, reading) : undefined;
+  const { until, held } = await endsOf(cluster, reading, topics);
   const consumer = new Consumer(
     cluster,
     reading.regex ? wholeName(reading.topics.join("|")) : topics,
@@ -394,39 +381,60 @@ export async function read(
     const reader = new RecordReader(
       consumer,
       { ...reading.limits, until, isFinished, lossWaitMs: cluster.requestTimeoutMs },
-      matches,
+      bothOf(ofTopics, reading.choice)?.matches,
       signal,
-      reading.prepare,
     );
     await begun(consumer, signal);
     const commits = reading.group === undefined ? "none" : reading.commits;
     if (commits === "all" && !signal.aborted) await commitPositions(consumer);
-    let committedMs = clock.monotonicMs();
-    // A partition may return after another member has read more, and a repeated commit would move its offset back.
-    const committed = new WeakSet<ReadPosition>();
-    const commit = async (): Promise<void> => {
-      const positions = reader.positions.filter((position) => !committed.has(position));
-      if (commits === "none" || positions.length === 0) return;
-      committedMs = clock.monotonicMs();
-      await consumer.commit(positions);
-      for (const position of positions) committed.add(position);
-    };
+    const commit = commits === "none" ? undefined : committerOf(consumer, reader, clock);
+    const isEndless = until === undefined && !reading.limits.untilEnd;
+    let warned: readonly string[] = [];
     await reader.run(
       clock,
       (records) => sink.take(records),
       async () => {
         await sink.afterPoll?.(consumer.atEnd);
-        if (clock.monotonicMs() - committedMs >= COMMIT_INTERVAL_MS) await commit();
+        await commit?.(COMMIT_INTERVAL_MS);
+        // Someone who waits for records should learn now that a field is misspelled.
+        if (!isEndless || !consumer.atEnd || warned.length > 0) return;
+        warned = reading.choice?.notes?.() ?? [];
+        await printWarnings(terminal, warned);
       },
     );
     await sink.end?.();
-    await commit();
+    await commit?.(0);
     if (reader.failure !== undefined) throw reader.failure;
+    const notes = (reading.choice?.notes?.() ?? []).filter((note) => !warned.includes(note));
+    if (isEndless || signal.aborted || reader.taken >= reading.limits.count) return notes;
+    return [
+      ...notes,
+      ...openTransactionNotes(held ?? (await heldOfMember(cluster, reading, consumer))),
+    ];
   } catch (thrown) {
     throw isOutOfRange(thrown) ? outOfRange(thrown, reading.from) : thrown;
   } finally {
     await consumer.close();
   }
+}
+
+/** Returns a function that commits what the reader has passed, if the last commit is at least `afterMs` ago. */
+function committerOf(
+  consumer: Consumer,
+  reader: RecordReader,
+  clock: Clock,
+): (afterMs: number) => Promise<void> {
+  let committedMs = clock.monotonicMs();
+  // A partition may return after another member has read more, and a repeated commit would move its offset back.
+  const committed = new WeakSet<ReadPosition>();
+  return async (afterMs) => {
+    if (clock.monotonicMs() - committedMs < afterMs) return;
+    const positions = reader.positions.filter((position) => !committed.has(position));
+    if (positions.length === 0) return;
+    committedMs = clock.monotonicMs();
+    await consumer.commit(positions);
+    for (const position of positions) committed.add(position);
+  };
 }
 
 /** Commits where a member is in each partition, so that a group that begins at the end gets all later records. */
@@ -444,12 +452,12 @@ export async function commitPositions(consumer: Consumer): Promise<void> {
 }
 
 /** The pattern of a consumer leaves out only the brokers' own topics. */
-async function withoutInternal(cluster: Cluster, { topics, matches }: Reading): Promise<Matches> {
+async function withoutInternal(cluster: Cluster, { topics }: Reading): Promise<RecordChoice> {
   const owners = await findTopicOwners(cluster, { all: await allTopicNames(cluster) });
-  return (record) =>
-    (!isInternalTopic({ name: record.topic }, owners.get(record.topic)) ||
-      topics.includes(record.topic)) &&
-    (matches?.(record) ?? true);
+  return {
+    matches: ({ topic }) =>
+      !isInternalTopic({ name: topic }, owners.get(topic)) || topics.includes(topic),
+  };
 }
 
 function isOutOfRange(thrown: unknown): thrown is KafkaError {
@@ -558,28 +566,58 @@ async function topicsToRead(
   return topics;
 }
 
-/** The end offset of each partition: that of `--until`, or the current end. */
+/** The end offset of each partition: that of `--until`, or the current end. In the `held` ones, an open transaction has lowered it. */
 async function endsOf(
   cluster: Cluster,
   { from, until, partitions, limits, group, uncommitted }: Reading,
   topics: readonly string[],
-): Promise<ReadonlyMap<string, number> | undefined> {
+): Promise<{ readonly until?: ReadonlyMap<string, number>; readonly held?: PartitionOffset[] }> {
   const stop = until ?? (limits.untilEnd && group === undefined ? LATEST : undefined);
-  if (stop === undefined) return undefined;
+  if (stop === undefined) return {};
   const queries = [];
   for (const topic of topics) {
     for (const partition of partitions ?? (await partitionNumbersOf(cluster, topic))) {
       queries.push({ topic, partition, at: stop });
     }
   }
-  const ends = await resolvePositions(cluster, queries, { readCommitted: !uncommitted });
+  const { ends, held } = await resolveEnds(cluster, queries, uncommitted);
   const [beyond] = from.kind === "offset" ? ends.filter(({ offset }) => from.offset > offset) : [];
   if (beyond !== undefined && until === undefined) {
     const name = topicPartitionName(beyond.topic, beyond.partition);
     const message = `partition ${name} ends at ${beyond.offset}`;
     throw outOfRange({ code: "OFFSET_OUT_OF_RANGE", message }, from);
   }
-  return new Map(ends.map(({ topic, partition, offset }) => [`${topic}-${partition}`, offset]));
+  const byName = ends.map(
+    ({ topic, partition, offset }) => [`${topic}-${partition}`, offset] as const,
+  );
+  return { until: new Map(byName), held };
+}
+
+/** A member of a group learns its partitions and their ends only while it reads, so it looks afterwards. */
+async function heldOfMember(
+  cluster: Cluster,
+  { uncommitted }: Reading,
+  consumer: Consumer,
+): Promise<PartitionOffset[]> {
+  const queries = consumer.assignment.map(({ topic, partition }) => ({
+    topic,
+    partition,
+    at: LATEST,
+  }));
+  return (await resolveEnds(cluster, queries, uncommitted)).held;
+}
+
+async function resolveEnds(
+  cluster: Cluster,
+  queries: readonly PositionQuery[],
+  uncommitted: boolean,
+): Promise<Record<"ends" | "held", PartitionOffset[]>> {
+  // In this order, records that arrive between the two lookups do not look as if they were held back.
+  const written = await resolvePositions(cluster, queries, { readCommitted: false });
+  const ends = uncommitted
+    ? written
+    : await resolvePositions(cluster, queries, { readCommitted: true });
+  return { ends, held: ends.filter(({ offset }, index) => offset < written[index]!.offset) };
 }
 
 const LATEST: LogPosition = { kind: "latest" };

@@ -1,4 +1,5 @@
 import { duration, flag, text, whole } from "../../command-line/option.ts";
+import { conditionOptions } from "../../records/conditions.ts";
 
 export const POSITIONS_HELP =
   "earliest, latest, an offset, -10 (the last ten), a time such as 2026-01-31T12:00, 15m (ago), or s@milliseconds";
@@ -13,6 +14,5 @@ export const readingOptions = {
   "until-end": flag({ short: "e", about: "stop at the end instead of waiting" }),
   idle: duration({ takes: "duration", about: "stop when no record has arrived for this long" }),
   uncommitted: flag({ about: "include records of open and aborted transactions" }),
-  grep: text({ takes: "regex", about: "only records whose key, value or headers match" }),
-  "key-is": text({ takes: "text", about: "only records with this key" }),
+  ...conditionOptions,
 };

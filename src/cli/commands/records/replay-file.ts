@@ -4,11 +4,15 @@ import { Producer } from "../../../client/producer/producer.ts";
 import { returnDeadLetter } from "../../../client/producer/copying/dead-letter-return.ts";
 import { RateLimit } from "../../../client/producer/copying/rate-limit.ts";
 import { headersToWrite } from "../../../client/topics/headers.ts";
+import { RecordDecoder } from "../../../selection/record-decoder.ts";
+import { hasConditions } from "../../../selection/selection.ts";
 import { carryOut } from "../change-plan.ts";
 import type { Options } from "../../command-line/command.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
-import { filterOf, isFiltered, type FilterOptions } from "../../records/filter.ts";
+import { conditionsOf, recordDecoderOf, type ConditionOptions } from "../../records/conditions.ts";
+import { bothOf, choiceOf, type RecordChoice } from "../../records/record-choice.ts";
+import { usageProblem } from "../../terminal/problem.ts";
 import { checkedRecords, Import, nothingWritten, prepareTopic } from "../../records/import.ts";
 import { checkFiles, InputPosition, recordRunsIn, type RecordRuns } from "../../records/input.ts";
 import type { PrintableRecord } from "../../records/printable.ts";
@@ -16,15 +20,18 @@ import { PLAIN_INPUT, type InputOptions } from "../../records/record-maker.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { producerOptions, type produceCommand } from "./produce.ts";
-import { withLetterFilter } from "../../records/letter-filter.ts";
+import { letterChoice } from "../../records/letter-filter.ts";
 import { copyReaderWarnings } from "../../../changes/risks/copy-readers.ts";
 import { ExpiringRecords } from "../../../changes/risks/copy-risks.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
 import type { ConnectionOptions, ChangeOptions } from "../../command-line/common-options.ts";
 
+/** The records of a file have no place in a topic yet. */
+const PLACE_FIELDS: ReadonlySet<string> = new Set(["topic", "partition", "offset"]);
+
 /** The options of `moldau replay` that apply to a file. */
-interface ImportOptions extends ConnectionOptions, ChangeOptions, FilterOptions {
+interface ImportOptions extends ConnectionOptions, ChangeOptions, ConditionOptions {
   readonly cause: string | undefined;
   readonly count: number | undefined;
   readonly rate: number | undefined;
@@ -36,7 +43,7 @@ interface ImportOptions extends ConnectionOptions, ChangeOptions, FilterOptions 
 }
 
 /** `moldau replay --from-file`: sends the records of a file of ndjson to a topic. */
-export function fromFile(
+export async function fromFile(
   terminal: Terminal,
   file: string,
   target: string,
@@ -50,14 +57,16 @@ export function fromFile(
   };
   const count = options.count ?? Infinity;
   const position = new InputPosition();
+  const choice = await fileChoiceOf(terminal, options, target);
   const runs = selected(
     recordRunsIn(terminal, [file], input, position),
-    selectionOf(options, target),
+    selectionOf(options, target, choice),
   );
   return withStop((stop) =>
     withCluster(terminal, options, async (cluster, properties) => {
       const check = await prepareTopic(cluster, target, options);
       const expiring = await ExpiringRecords.of(cluster, target);
+      const warnings = (): string[] => [...(choice?.notes?.() ?? []), ...expiring.warnings()];
       await printWarnings(terminal, await copyReaderWarnings(cluster, { target }));
       if (options["dry-run"]) {
         let found = 0;
@@ -65,7 +74,7 @@ export function fromFile(
           found++;
           expiring.add(record);
         }
-        await printWarnings(terminal, expiring.warnings());
+        await printWarnings(terminal, warnings());
         return printPlan(terminal, options, target, found);
       }
       await checkFiles([file], input, { count, check }).catch((thrown: unknown) => {
@@ -97,7 +106,7 @@ export function fromFile(
             record.partition === undefined ? returnDeadLetter(record, to) : record,
           );
           await importing.run(terminal, producer, placed, stop);
-          await printWarnings(terminal, expiring.warnings());
+          await printWarnings(terminal, warnings());
           return [outcomeOf(importing)];
         },
       });
@@ -128,37 +137,76 @@ export function printPlan(
   return carryOut(terminal, options, { changes, apply: () => Promise.resolve([]) });
 }
 
-/** Returns the record to send, or `undefined` to skip it. */
-type Selection = (record: RawRecord) => RawRecord | undefined;
+async function fileChoiceOf(
+  terminal: Terminal,
+  options: ImportOptions,
+  target: string,
+): Promise<RecordChoice | undefined> {
+  const { pattern, ...conditions } = conditionsOf(options);
+  const place = conditions.where?.find(({ field }) => PLACE_FIELDS.has(field.root));
+  if (place !== undefined) {
+    throw usageProblem(
+      `--where cannot compare ${place.field.root} with --from-file`,
+      "compare the key, the value, a header or the timestamp",
+    );
+  }
+  // In a file, a pattern sees the stored bytes and needs no registry.
+  const byPattern = choiceOf({ pattern }, new RecordDecoder());
+  const byRest = hasConditions(conditions)
+    ? choiceOf(conditions, await recordDecoderOf(terminal, options))
+    : undefined;
+  return bothOf(letterChoice({ cause: options.cause, target }), bothOf(byPattern, byRest));
+}
 
-function selectionOf(options: ImportOptions, target: string): Selection {
-  const matches = withLetterFilter(filterOf(options), { cause: options.cause, target });
-  const takesAll = !isFiltered(options) && options.cause === undefined;
+/** Returns the record to send, or `undefined` to skip it. It returns a promise only while a schema is loaded. */
+type Selection = (record: RawRecord) => RawRecord | undefined | Promise<RawRecord | undefined>;
+
+function selectionOf(
+  options: ImportOptions,
+  topic: string,
+  choice: RecordChoice | undefined,
+): Selection {
+  const takesAll = !hasConditions(conditionsOf(options)) && options.cause === undefined;
   const fresh = options["new-timestamps"];
   return (record) => {
     const isPlain = takesAll && record.headers === undefined;
-    if (!isPlain && !matches(printableOf(record))) return undefined;
-    return fresh ? { ...record, timestamp: undefined } : record;
+    const match = isPlain || (choice?.matches(printableOf(record, topic)) ?? true);
+    if (match === false) return undefined;
+    const copy = fresh ? { ...record, timestamp: undefined } : record;
+    return match === true ? copy : match.then((isTaken) => (isTaken ? copy : undefined));
   };
 }
 
+/** A run is cut where a schema is loaded. No record is read ahead, so the position in the file stays that of the last record. */
 async function* selected(runs: RecordRuns, select: Selection): AsyncGenerator<Iterable<RawRecord>> {
-  for await (const run of runs) yield selectedOf(run, select);
-}
-
-function* selectedOf(run: Iterable<RawRecord>, select: Selection): Generator<RawRecord> {
-  for (const record of run) {
-    const found = select(record);
-    if (found !== undefined) yield found;
+  const waiting: Promise<RawRecord | undefined>[] = [];
+  function* untilWaiting(records: Iterator<RawRecord>): Generator<RawRecord> {
+    for (let next = records.next(); next.done !== true; next = records.next()) {
+      const found = select(next.value);
+      if (found instanceof Promise) return void waiting.push(found);
+      if (found !== undefined) yield found;
+    }
+  }
+  for await (const run of runs) {
+    const records = run[Symbol.iterator]();
+    yield untilWaiting(records);
+    while (waiting.length > 0) {
+      const found = await waiting.pop();
+      if (found !== undefined) yield [found];
+      yield untilWaiting(records);
+    }
   }
 }
 
 /** The record in the form that filters expect. */
-function printableOf({ key = null, value, headers, timestamp = -1 }: RawRecord): PrintableRecord {
+function printableOf(
+  { key = null, value, headers, timestamp = -1 }: RawRecord,
+  topic: string,
+): PrintableRecord {
   const bytes = (field: Uint8Array | string | null): Buffer | null =>
     field === null ? null : Buffer.from(field);
   return {
-    topic: "",
+    topic,
     partition: -1,
     offset: -1,
     timestamp,

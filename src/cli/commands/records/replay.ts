@@ -13,16 +13,17 @@ import { copyOfRecord } from "../../../client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../../client/producer/copying/topic-writer.ts";
 import { Producer } from "../../../client/producer/producer.ts";
 import { countText } from "../../../core/quantity-text.ts";
+import { hasConditions } from "../../../selection/selection.ts";
 import { alias, type Options } from "../../command-line/command.ts";
 import { choice, flag, givenOf, text, whole } from "../../command-line/option.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { mayWriteTo, OutputFile } from "../../files/write-file.ts";
 import { stringifyJson } from "../../output/listing.ts";
 import { COMPRESSIONS } from "../../parsing/choices.ts";
-import { isFiltered } from "../../records/filter.ts";
-import { withLetterFilter } from "../../records/letter-filter.ts";
+import { conditionsOf, recordDecoderOf } from "../../records/conditions.ts";
+import { letterChoice } from "../../records/letter-filter.ts";
+import { bothOf, choiceOf } from "../../records/record-choice.ts";
 import { recordToJson } from "../../records/record-json.ts";
-import type { SchemaDecoder } from "../../records/schema-decoder.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
@@ -30,7 +31,7 @@ import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
-import { read, readingOf, schemaDecoderOf, type Reading } from "./consume.ts";
+import { read, readingOf, type Reading, type RecordSink } from "./consume.ts";
 import { producerOptions } from "./produce.ts";
 import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
 import { changeOf, fromFile, printPlan } from "./replay-file.ts";
@@ -87,7 +88,7 @@ export const replay = changeCommand({
   examples: [
     ["moldau replay orders orders-copy --create", "copy everything up to the current end"],
     [
-      "moldau replay orders orders-retry --from 1h --grep timeout",
+      "moldau replay orders orders-retry --from 1h --text timeout",
       "copy the records of the last hour with a word",
     ],
     [
@@ -108,12 +109,14 @@ export const replay = changeCommand({
       return fromFile(terminal, source, target ?? "", options);
     }
     if (options["from-line"] !== undefined) throw usageProblem("--from-line needs --from-file");
+    const conditions = conditionsOf(options);
     return withStop((signal) =>
       withCluster(terminal, options, async (cluster, properties) => {
-        const schemas = isFiltered(options) ? await schemaDecoderOf(terminal, options) : undefined;
-        const bounded = boundedReading(terminal, source, options, schemas);
-        const matches = withLetterFilter(bounded.matches, { cause: options.cause, target });
-        const reading = { ...bounded, matches };
+        const byContent = hasConditions(conditions)
+          ? choiceOf(conditions, await recordDecoderOf(terminal, options))
+          : undefined;
+        const choice = bothOf(letterChoice({ cause: options.cause, target }), byContent);
+        const reading = { ...boundedReading(terminal, source, options), choice };
         const perSecond = options.rate;
         const replay = {
           terminal,
@@ -149,15 +152,18 @@ function boundedReading(
   terminal: Terminal,
   source: string,
   options: Options<typeof replay>,
-  schemas: SchemaDecoder | undefined,
 ): Reading {
-  const reading = readingOf(terminal, [source], options, "earliest", schemas);
+  const reading = readingOf(terminal, [source], options, "earliest");
   if (options.follow || reading.until !== undefined) return reading;
   return { ...reading, until: { kind: "latest" } };
 }
 
+async function readSource(replay: Replay, sink: RecordSink): Promise<void> {
+  await printWarnings(replay.terminal, await read(replay, sink));
+}
+
 async function toFile(replay: Replay, file: string): Promise<ExitCode> {
-  const { terminal, options, cluster, properties, reading, signal, perSecond = Infinity } = replay;
+  const { terminal, options, cluster, signal, perSecond = Infinity } = replay;
   const isDry = options["dry-run"];
   const rate = new RateLimit(cluster.platform.clock, isDry ? Infinity : perSecond);
   const isStdout = file === "-";
@@ -165,25 +171,26 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
   const out = isStdout || isDry ? undefined : new OutputFile(file);
   let count = 0;
   const shifted = new ShiftedOffsets();
-  await read(
-    { cluster, properties, reading, signal },
-    {
-      async take(records) {
-        for (const record of records) {
-          await rate.next(signal);
-          if (signal.aborted) return;
-          count++;
-          shifted.add(record);
-          const line = `${stringifyJson(recordToJson(record))}\n`;
-          if (isStdout && !isDry) await write(terminal.stdout, line);
-          else await out?.write(line);
-        }
-      },
+  await readSource(replay, {
+    async take(records) {
+      for (const record of records) {
+        await rate.next(signal);
+        if (signal.aborted) return;
+        count++;
+        shifted.add(record);
+        const line = `${stringifyJson(recordToJson(record))}\n`;
+        if (isStdout && !isDry) await write(terminal.stdout, line);
+        else await out?.write(line);
+      }
     },
-  );
+  });
   await out?.close();
   // The offsets of groups matter only for a copy of the whole topic.
-  if (options.from === undefined && options.cause === undefined && !isFiltered(options))
+  if (
+    options.from === undefined &&
+    options.cause === undefined &&
+    !hasConditions(conditionsOf(options))
+  )
     await printWarnings(terminal, shifted.warnings());
   const what = `${countText(count, "record")} of ${replay.source}`;
   const done = isDry ? `would write ${what} to ${file}` : `wrote ${what} to ${file}`;
@@ -193,21 +200,18 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
 
 /** Copies the records, and reports the target topic as a change. */
 async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
-  const { terminal, options, properties, cluster, source, reading, perSecond, signal } = replay;
+  const { terminal, options, properties, cluster, source, perSecond, signal } = replay;
   const expiring = await ExpiringRecords.of(cluster, target, options.create ? source : target);
   await printWarnings(terminal, await copyReaderWarnings(cluster, { source, target }));
   if (options["dry-run"]) {
     let count = 0;
-    await read(
-      { cluster, properties, reading, signal },
-      {
-        take(records) {
-          count += records.length;
-          for (const record of records) expiring.add(copyOfRecord(record, copyOptions(options)));
-          return Promise.resolve();
-        },
+    await readSource(replay, {
+      take(records) {
+        count += records.length;
+        for (const record of records) expiring.add(copyOfRecord(record, copyOptions(options)));
+        return Promise.resolve();
       },
-    );
+    });
     await printWarnings(terminal, expiring.warnings());
     return printPlan(terminal, options, target, count);
   }
@@ -246,25 +250,22 @@ async function copy(
   target: ReplayTarget,
   expiring: ExpiringRecords,
 ): Promise<void> {
-  const { terminal, options, properties, cluster, reading, signal } = replay;
+  const { terminal, options } = replay;
   const how = copyOptions(options);
   // A copy that follows its source has no end at which it could warn.
   let warnsEarly = options.follow;
-  await read(
-    { cluster, properties, reading, signal },
-    {
-      async take(records) {
-        for (const record of records) {
-          const made = copyOfRecord(record, how);
-          if (!(await writer.write(how.keepPartition ? made : returnDeadLetter(made, target))))
-            return;
-          expiring.add(made);
-        }
-        const warnings = warnsEarly ? expiring.warnings() : [];
-        if (warnings.length === 0) return;
-        warnsEarly = false;
-        await printWarnings(terminal, warnings);
-      },
+  await readSource(replay, {
+    async take(records) {
+      for (const record of records) {
+        const made = copyOfRecord(record, how);
+        if (!(await writer.write(how.keepPartition ? made : returnDeadLetter(made, target))))
+          return;
+        expiring.add(made);
+      }
+      const warnings = warnsEarly ? expiring.warnings() : [];
+      if (warnings.length === 0) return;
+      warnsEarly = false;
+      await printWarnings(terminal, warnings);
     },
-  );
+  });
 }
