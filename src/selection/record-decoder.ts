@@ -11,8 +11,8 @@ import { valueAt, type Field } from "./field.ts";
 import type { RecordContent, SelectableRecord } from "./selection.ts";
 
 /**
- * Schemas that a decoder looks up in vain. After that it asks the registry for no others, because bytes of another format may
- * look like a new schema id in each record.
+ * Schemas that a decoder looks up in vain for the keys, or for the values, of one topic. After that it asks the registry for no
+ * others there, because bytes of another format may look like a new schema id in each record.
  */
 const MISSING_MAX = 20;
 
@@ -41,8 +41,8 @@ export interface RecordMask {
 export class RecordDecoder {
   readonly #serde: SchemaSerde | undefined;
   readonly #masks: RecordMasks | undefined;
-  /** The ids and GUIDs, as JSON. */
-  readonly #missing = new Set<string>();
+  /** For each subject, the ids and GUIDs as JSON. */
+  readonly #missing = new Map<string, Set<string>>();
   #subjects: Readonly<Record<"topic" | Part, string>> | undefined;
   /** Several conditions, and then a count, read the fields of the same record. */
   #last: { readonly record: SelectableRecord; key?: unknown; value?: unknown } | undefined;
@@ -58,12 +58,14 @@ export class RecordDecoder {
    * @throws SchemaProblem if the registry does not answer
    */
   load(record: SelectableRecord, parts: readonly Part[]): Promise<void> | undefined {
-    if (this.#serde === undefined || this.#missing.size >= MISSING_MAX) return undefined;
+    if (this.#serde === undefined) return undefined;
     for (const part of parts) {
       if (this.#schemaState(record, part) !== "not loaded") continue;
+      const missing = this.#missing.get(this.#subjectOf(record, part));
+      if ((missing?.size ?? 0) >= MISSING_MAX) continue;
       const name = schemaNameOf(record[part] ?? Buffer.alloc(0), schemaHeaderIn(record, part));
       const id = JSON.stringify(name);
-      if (this.#missing.has(id)) continue;
+      if (missing?.has(id) === true) continue;
       return this.#loadSchema(record, part, id).then(() => this.load(record, parts));
     }
     return undefined;
@@ -140,7 +142,9 @@ export class RecordDecoder {
     } catch (thrown) {
       if (!(thrown instanceof SchemaProblem) || isRegistryOutage(thrown)) throw thrown;
     }
-    if (this.#schemaState(record, part) === "not loaded") this.#missing.add(id);
+    if (this.#schemaState(record, part) !== "not loaded") return;
+    const subject = this.#subjectOf(record, part);
+    this.#missing.set(subject, (this.#missing.get(subject) ?? new Set<string>()).add(id));
   }
 
   #decode(record: SelectableRecord, part: Part): unknown {

@@ -60,6 +60,18 @@ test("consume, tail, replay and replay --from-file choose the same records, with
   }
 });
 
+test("binary keys that look like many unknown schema ids do not hide the schemas of values", async () => {
+  await using features = await Features.start({ schemas: true });
+  const { encode } = await features.register("orders-value", ORDER);
+  const records = Array.from({ length: 30 }, (_, index) => ({
+    key: Buffer.of(0, 0, 0, 1, index, 0, 0, 0),
+    value: index < 29 ? "plain" : encode({ id: 7_654_321 }),
+  }));
+  await features.kafka.producer().sendAll("orders", records);
+  const { ok } = commandsOf(features, { schemas: true });
+  assert.equal(await ok("consume orders -e --grep 7654321 -t %o"), "29\n");
+});
+
 test("a condition that cannot be answered is refused", async () => {
   await using features = await Features.start();
   const { run } = commandsOf(features);
