@@ -123,6 +123,7 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       about: "the release tests with real processes that no other part runs",
       tests: ["test/real-time"],
       debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx" },
+      condaForge: { duckdb: "duckdb-cli" },
     },
     package: {
       about: "the packed packages on three versions of Node, under Bun and Deno, and with bundlers",

@@ -90,6 +90,16 @@ export const sections: Readonly<Record<string, readonly CatalogEntry[]>> = {
   ],
   Records: [
     entry(
+      "count",
+      "count records, or add up a field",
+      () => import("../commands/records/count.ts"),
+    ),
+    entry(
+      "follow",
+      "find one key or trace in all topics",
+      () => import("../commands/records/follow.ts"),
+    ),
+    entry(
       "replay",
       "copy records to a topic or a file",
       () => import("../commands/records/replay.ts"),
@@ -97,6 +107,8 @@ export const sections: Readonly<Record<string, readonly CatalogEntry[]>> = {
     entry("record records", "delete the oldest records", {
       produce: () => import("../commands/records/produce.ts"),
       "consume tail": () => import("../commands/records/consume.ts"),
+      count: () => import("../commands/records/count.ts"),
+      follow: () => import("../commands/records/follow.ts"),
       replay: () => import("../commands/records/replay.ts"),
       delete: () => import("../commands/records/record-delete.ts"),
     }),

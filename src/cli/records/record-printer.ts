@@ -131,7 +131,7 @@ function makeLine(
 const PLACE_WIDTH_MIN = 6;
 
 /** The local time, with the date unless it is today; in wide tables UTC. */
-function timeText(timestamp: number, wide: boolean, nowMs: number): string {
+export function timeText(timestamp: number, wide: boolean, nowMs: number): string {
   if (timestamp < 0) return "-";
   const time = new Date(timestamp);
   if (wide) return time.toISOString();

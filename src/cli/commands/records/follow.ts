@@ -1,0 +1,217 @@
+import type { LogPosition } from "../../../client/admin/log-positions.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import type { Position } from "../../../client/consumer/consumer-options.ts";
+import type { DeadLetter } from "../../../client/failures/letter-formats.ts";
+import { countText, durationText } from "../../../core/quantity-text.ts";
+import { valueText } from "../../../selection/field.ts";
+import {
+  followRecord,
+  marksOf,
+  parseTraceId,
+  type TrailMarks,
+  type TrailStep,
+} from "../../../selection/follow-record.ts";
+import { RecordDecoder } from "../../../selection/record-decoder.ts";
+import { SelectionScan } from "../../../selection/selection-scan.ts";
+import { alias } from "../../command-line/command.ts";
+import { text } from "../../command-line/option.ts";
+import { printItems } from "../../output/listing.ts";
+import { field, nullable, shape } from "../../output/shape.ts";
+import type { Column } from "../../output/table.ts";
+import { parseRecordPosition } from "../../parsing/dead-letter-choice.ts";
+import { parsePosition } from "../../parsing/log-position.ts";
+import { conditionsOf, serdeOf } from "../../records/conditions.ts";
+import type { PrintableRecord } from "../../records/printable.ts";
+import { throwUndecodable } from "../../records/record-choice.ts";
+import { recordShape, recordToJson, type RecordJson } from "../../records/record-json.ts";
+import { timeText } from "../../records/record-printer.ts";
+import { SchemaDecoder } from "../../records/schema-decoder.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { Problem, usageProblem } from "../../terminal/problem.ts";
+import { write } from "../../terminal/terminal.ts";
+import { queryCommand } from "../query-command.ts";
+import { answerQuestion } from "./question.ts";
+import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
+
+/** By default the search reaches this far from now, or from the record of `--record`. */
+const REACH_MS = 24 * 3_600_000;
+
+const stepShape = shape("TrailStep", "one record with the key or the trace id", {
+  ...recordShape.fields,
+  foundBy: field.choice(["key", "trace"], "what the record shares"),
+  afterMs: nullable(field.integer("time since the record before")),
+  deadLetter: nullable(
+    field.text("for an entry of a dead letter topic: its kind, group and error"),
+  ),
+  waitingGroups: field.list(field.text(""), "groups that have not committed beyond the record"),
+});
+
+type Step = RecordJson & ReturnType<typeof factsOf>;
+
+export const follow = queryCommand({
+  name: "follow",
+  about: "Show the records with one key or trace id in all topics, as a timeline",
+  details:
+    "It reads committed records. A time in --from or --until refers to the timestamp of each record.",
+  args: [{ name: "[topic...]", about: "default: all but internal topics", completes: "topics" }],
+  options: {
+    "key-is": text({ takes: "text", about: "find the records with this key" }),
+    trace: text({ takes: "id", about: "find the records with this trace id in traceparent" }),
+    record: text({
+      takes: "topic-partition@offset",
+      about: "take key and trace id from this record, and search a day before and after it",
+    }),
+    from: text({ takes: "position", about: `${POSITIONS_HELP} (default: 24h)` }),
+    until: readingOptions.until,
+  },
+  examples: [
+    ["moldau follow --key-is order-17", "what happened to this order in the last 24 hours"],
+    ["moldau follow orders payments --record orders-0@17", "start from one record"],
+  ],
+  shape: stepShape,
+  async run({ terminal, args, options, connect }): Promise<ExitCode> {
+    const nowMs = terminal.platform.clock.nowMs();
+    const { key } = conditionsOf(options);
+    const traceId = options.trace === undefined ? undefined : parseTraceId(options.trace);
+    const place = options.record === undefined ? undefined : parseRecordPosition(options.record);
+    if ((place === undefined) === ((key ?? traceId) === undefined))
+      throw usageProblem("name what to follow: either --record, or --key-is, --trace or both");
+    const [givenFrom, givenUntil] = (["from", "until"] as const).map((name) =>
+      options[name] === undefined ? undefined : parsePosition(options[name], nowMs, name),
+    );
+    const cluster = await connect();
+    const serde = await serdeOf(terminal, options);
+    const decoder = new RecordDecoder(serde);
+    const start = place && (await startAt(cluster, place, decoder).catch(throwUndecodable));
+    const until = givenUntil ?? dayAfter(start?.timestamp ?? nowMs, nowMs);
+    const from = givenFrom ?? dayBefore(start?.timestamp ?? nowMs, until);
+    const request = {
+      key,
+      traceId,
+      ...start?.marks,
+      topics: args.length > 0 ? args : undefined,
+      from,
+      until,
+    };
+    const schemas = serde && new SchemaDecoder(terminal, serde);
+    const show = async (record: PrintableRecord): Promise<RecordJson> => {
+      const [decoded = record] = (await schemas?.prepare([record])) ?? [];
+      return recordToJson(decoded, { key: schemas?.decoder, value: schemas?.decoder });
+    };
+    const label = (at: LogPosition, given: string = at.kind): string =>
+      at.kind === "time" ? timeText(at.timestampMs, false, nowMs) : given;
+    return answerQuestion(
+      terminal,
+      (asking) => followRecord(cluster, request, { ...asking, decoder, show }),
+      async ({ steps, topics }) => {
+        const items = steps.map((step) => ({ ...step.record, ...factsOf(step) }));
+        await printItems<Step>(terminal, options, {
+          items,
+          columns: columnsAt(nowMs),
+          id: placeOf,
+          empty: "No record matches.",
+        });
+        const range = `from ${label(from, options.from)} until ${label(until, options.until)}`;
+        const hint = givenFrom === undefined ? " For older records, add --from." : "";
+        await write(
+          terminal.stderr,
+          `Searched ${countText(topics.length, "topic")} ${range}.${hint}\n`,
+        );
+      },
+    );
+  },
+});
+
+export const recordFollow = alias("record follow", follow);
+
+async function startAt(
+  cluster: Cluster,
+  { topic, partition, offset }: Position,
+  decoder: RecordDecoder,
+): Promise<{ readonly marks: TrailMarks; readonly timestamp: number }> {
+  const range = {
+    from: { kind: "offset", offset },
+    until: { kind: "offset", offset: offset + 1 },
+  } as const;
+  const scan = new SelectionScan(
+    cluster,
+    { topics: [topic], partitions: [partition], ...range },
+    { decoder },
+  );
+  for await (const [record] of scan.batches())
+    if (record) return { marks: await marksOf(record, decoder), timestamp: record.timestamp };
+  throw new Problem("MLD3012", `no committed record was found at ${topic}-${partition}@${offset}`, {
+    remedy: scan.notes()[0] ?? `list the records: moldau consume ${topic} -e -o id`,
+    exitCode: ExitCode.notFound,
+  });
+}
+
+function dayBefore(timeMs: number, until: LogPosition): LogPosition {
+  const timestampMs =
+    Math.min(timeMs, until.kind === "time" ? until.timestampMs : timeMs) - REACH_MS;
+  return timestampMs > 0 ? { kind: "time", timestampMs } : { kind: "earliest" };
+}
+
+/** A record without a timestamp has -1, so its search has no limits. */
+function dayAfter(timeMs: number, nowMs: number): LogPosition {
+  const timestampMs = timeMs + REACH_MS;
+  return timeMs >= 0 && timestampMs < nowMs ? { kind: "time", timestampMs } : { kind: "latest" };
+}
+
+function factsOf({ timestamp, foundBy, afterMs, letter, waitingGroups }: TrailStep<unknown>) {
+  const deadLetter = letter === undefined ? null : letterText(letter);
+  return { timestamp, foundBy, afterMs: afterMs ?? null, deadLetter, waitingGroups };
+}
+
+function letterText({ kind, group, name, message }: DeadLetter): string {
+  const what = kind === "letter" ? "dead letter" : `${kind} entry for a dead letter`;
+  return [group === undefined ? what : `${what} of ${group}`, name, message]
+    .filter(Boolean)
+    .join(": ");
+}
+
+function placeOf({ topic, partition, offset }: Step): string {
+  return `${topic}-${partition}@${offset}`;
+}
+
+function columnsAt(nowMs: number): Column<Step>[] {
+  const content = (step: Step, part: "key" | "value"): string | null =>
+    step[part] === null ? null : valueText(step[part] ?? step[`${part}Base64`]);
+  const gap = (ms: number): string => (ms < 10_000 ? `+${ms} ms` : `+${durationText(ms)}`);
+  const state = ({ deadLetter, waitingGroups: groups }: Step): string =>
+    [deadLetter, groups.length > 0 && `waits for ${groups.join(", ")}`].filter(Boolean).join("; ");
+  return [
+    ...(["topic", "partition", "offset"] as const).map((name) => ({
+      field: name,
+      programsOnly: true,
+    })),
+    {
+      field: "timestamp",
+      title: "time",
+      text: ({ timestamp }) => timeText(timestamp, false, nowMs),
+    },
+    {
+      field: "afterMs",
+      title: "after",
+      text: ({ afterMs }) => (afterMs === null ? null : gap(afterMs)),
+      right: true,
+    },
+    { title: "record", of: placeOf, peopleOnly: true },
+    { field: "foundBy", title: "found by", wide: true },
+    {
+      title: "state",
+      of: state,
+      peopleOnly: true,
+      shrinks: true,
+      color: ({ deadLetter }) => (deadLetter === null ? "yellow" : "red"),
+    },
+    { field: "deadLetter", programsOnly: true },
+    {
+      title: "waitingGroups",
+      of: ({ waitingGroups }) => waitingGroups.join(" "),
+      programsOnly: true,
+    },
+    { title: "key", of: (step) => content(step, "key"), shrinks: true },
+    { title: "value", of: (step) => content(step, "value"), shrinks: true },
+  ];
+}

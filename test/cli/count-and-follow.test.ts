@@ -1,0 +1,211 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { letter } from "../client/dead-letters.fixture.ts";
+import { startVirtualTarget } from "../client/target.fixture.ts";
+import { Features, ORDER } from "../console/pairs/features.fixture.ts";
+import { jsonLines } from "./moldau.fixture.ts";
+import { checkListing } from "./output.fixture.ts";
+import { commandsOf } from "./pairs/commands.fixture.ts";
+import { Session } from "./session.fixture.ts";
+
+const MINUTE_MS = 60_000;
+const DAY_MS = 24 * 60 * MINUTE_MS;
+const TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";
+const TRACED = { traceparent: `00-${TRACE}-00f067aa0ba902b7-01` };
+
+test("count gives exact sums, the series over time, and says what it leaves out", async () => {
+  await using features = await Features.start({ partitions: 2 });
+  const fromMs = Math.floor(features.cluster.clock.nowMs() / MINUTE_MS - 100) * MINUTE_MS;
+  const orders = [
+    [-1, '{"region":"north","total":1000}'],
+    [0, '{"region":"north","total":0.1}'],
+    [0, '{"region":"north","total":0.2}'],
+    [89, '{"region":"south","total":9007199254740993}'],
+    [-2, '{"region":"late","total":1}'],
+    [45, '{"total":-5.5}'],
+    [3, "no JSON"],
+  ] as const;
+  await features.kafka.producer().sendAll(
+    "orders",
+    orders.map(([minute, value], n) => ({
+      value,
+      partition: n % 2,
+      timestamp: fromMs + minute * MINUTE_MS,
+    })),
+  );
+  const { run, ok } = commandsOf(features);
+  const range = `orders --from s@${fromMs} --until s@${fromMs + 90 * MINUTE_MS}`;
+  const sums = `count ${range} --by value.region --sum value.total`;
+  const { code, stdout, stderr } = await run(sums);
+  const row = (value: string | null, count: number, sum: string, minute: number) => {
+    const series = Array.from({ length: 90 }, (_, at) => (at === minute ? Number(sum) : 0));
+    return { value, count, sum, series, seriesFromMs: fromMs, seriesStepMs: MINUTE_MS };
+  };
+  assert.equal(code, 0);
+  assert.deepEqual(jsonLines(stdout), [
+    row("south", 1, "9007199254740993", 89),
+    row("north", 2, "0.3", 0),
+    row(null, 1, "-5.5", 45),
+  ]);
+  assert.match(stderr, /^warning: The answer leaves out 1 record in which value\.region cannot/);
+  assert.match(await ok(`${sums} -o spreadsheet`), /\nsouth,1,9007199254740993,[^]*\n,1,-5\.5,/);
+  const table = (await ok(`count ${range} --by value.region -o table`)).split("\n");
+  assert.deepEqual(table.slice(0, -2), [
+    "VALUE.REGION  COUNT  OVER TIME",
+    "north             2  █·····························",
+    "(none)            1  ···············▄··············",
+    "south             1  ·····························▄",
+    "",
+    "In all 4 records.",
+  ]);
+  assert.match(table.at(-2)!, /^The chart begins at .*, and each bar is 3 minutes\.$/);
+  for (const [flags, answer] of [
+    ["", "7"],
+    [" -p 1", "3"],
+    [" --text NORTH --where value.total<1", "2"],
+    [" --text absent", "0"],
+    [" --text absent --sum value.total", "0"],
+  ])
+    assert.equal(await ok(`count orders -o id${flags}`), `${answer}\n`, flags);
+  await checkListing(sums, ok);
+  assert.equal((await run("count ordrs")).code, 3);
+  assert.equal((await run("count orders --by region")).code, 2);
+});
+
+test("follow shows the records of a key or a trace in time order, with dead letters and waiting groups", async () => {
+  await using features = await Features.start({ schemas: true });
+  const { encode } = await features.register("orders-value", ORDER);
+  const { run, ok, field } = commandsOf(features, { schemas: true });
+  await ok("topic create payments dead -p 1");
+  const producer = features.kafka.producer();
+  const [key, atMs] = ["key 1", features.cluster.clock.nowMs() - MINUTE_MS];
+  await producer.sendAll("orders", [
+    { key, value: "old", timestamp: atMs - 3 * DAY_MS },
+    { key, value: encode({ id: 1 }), timestamp: atMs, headers: TRACED },
+    { key: "other", value: "other", timestamp: atMs },
+  ]);
+  await producer.send("payments", {
+    key: "p",
+    value: "paid",
+    timestamp: atMs + 12,
+    headers: TRACED,
+  });
+  await producer.send("dead", { ...letter({ offset: 1 }), timestamp: atMs + 30_012 });
+  await ok("consume orders -g shipping -n 1");
+  await ok("consume orders -g billing -e");
+  const line = "follow --record orders-0@1";
+  const { stdout, stderr } = await run(line);
+  const failure = "dead letter of billing: Declined: card 1 declined";
+  assert.deepEqual(
+    jsonLines(stdout).map((step) =>
+      ["topic", "value", "foundBy", "afterMs", "deadLetter", "waitingGroups"].map(
+        (name) => step[name],
+      ),
+    ),
+    [
+      ["orders", { id: 1 }, "key", null, null, ["shipping"]],
+      ["payments", "paid", "trace", 12, null, []],
+      ["dead", "order 1", "key", 30_000, failure, []],
+    ],
+  );
+  assert.match(
+    stderr,
+    /^Searched 3 topics from \d.* until latest\. For older records, add --from\.\n$/,
+  );
+  assert.match(
+    await ok(`${line} -o table`),
+    /orders-0@1 +waits for shipping +key 1 +\{"id":1\}\n.*\+12 ms +payments-0@0 .*\n.*\+30 seconds +dead-0@0 +dead letter of billing/,
+  );
+  await checkListing(line, ok);
+  assert.deepEqual(await field(`follow --trace ${TRACED.traceparent}`, "topic"), [
+    "orders",
+    "payments",
+  ]);
+  assert.deepEqual(await field(`follow payments dead --key-is p`, "topic"), ["payments"]);
+  assert.deepEqual(await field(`${line} orders --from earliest`, "offset"), [0, 1]);
+  assert.deepEqual(await field(`${line} --until 2d`, "offset"), []);
+  assert.deepEqual(await field("follow --record orders-0@0", "value"), ["old"]);
+  for (const [flags, code] of [
+    ["", 2],
+    [" --trace 12", 2],
+    [" --key-is a --record orders-0@1", 2],
+    [" --record orders-0@3", 3],
+  ] as const)
+    assert.equal((await run(`follow${flags}`)).code, code, flags);
+  await features.stopRegistry();
+  assert.match(
+    (await run("count orders --by value.id")).stderr,
+    /a record cannot be decoded, because/,
+  );
+});
+
+test("count and follow read only what the user may read", async () => {
+  await using features = await Features.start({ logins: true });
+  const ada = commandsOf(features, { user: "ada" });
+  await ada.ok("topic create secret listed -p 1");
+  for (const topic of ["orders", "secret", "listed"]) await ada.ok(`produce ${topic} -k a card`);
+  await ada.ok("acl create bob describe topic:listed");
+  await features.kafka.admin.alterGroupOffsets("audit", [
+    { topic: "orders", partition: 0, offset: 0 },
+  ]);
+  assert.deepEqual(await ada.field("follow orders --key-is a", "waitingGroups"), [["audit"]]);
+  const bob = commandsOf(features, { user: "bob" });
+  assert.equal(await bob.ok("count orders -o id"), "1\n");
+  for (const topic of ["secret", "listed"]) {
+    for (const line of [
+      `count orders ${topic}`,
+      `follow ${topic} --key-is a`,
+      `follow --record ${topic}-0@0`,
+    ]) {
+      const { code, stdout } = await bob.run(line);
+      assert.deepEqual([code, stdout], [4, ""], line);
+    }
+  }
+  const { stdout, stderr } = await bob.run("follow --key-is a");
+  assert.deepEqual(
+    jsonLines(stdout).map(({ topic }) => topic),
+    ["orders"],
+  );
+  assert.match(stderr, /warning: The answer leaves out the topics that you may not read: listed\./);
+  assert.doesNotMatch(stdout + stderr, /secret|audit/);
+});
+
+test("the text of records stays text on a terminal and in a spreadsheet", async () => {
+  await using moldau = new Session(await startVirtualTarget());
+  const topic = await moldau.topic();
+  const hostile = "=1+1\u001b[31m\u009b2J\u0007";
+  await moldau.ok(["produce", topic, "-k", hostile, hostile]);
+  for (const args of [
+    ["count", topic, "--by", "value"],
+    ["follow", "--key-is", hostile],
+  ]) {
+    for (const format of ["table", "wide", "json", "csv", "id"]) {
+      const options = { printsToTerminal: true, env: { NO_COLOR: "1" } };
+      assert.doesNotMatch(await moldau.ok([...args, "-o", format], options), /(?![\r\n])\p{Cc}/u);
+    }
+    const sheet = await moldau.ok([...args, "-o", "spreadsheet"]);
+    assert.match(sheet, /'=1\+1/);
+    assert.doesNotMatch(sheet, /[^']=1\+1/);
+  }
+});
+
+test("count and follow show their progress on a terminal, and fail with a note after Ctrl-C", async () => {
+  await using moldau = new Session(await startVirtualTarget());
+  const topic = await moldau.topic(1, ["a"]);
+  moldau.target.broker!.faults.delay({ ms: 500 });
+  for (const args of [
+    ["count", topic],
+    ["follow", "--key-is", "a"],
+  ]) {
+    const shown = await moldau.run(args, { showsProgress: true, env: { NO_COLOR: "1" } });
+    assert.match(shown.stderr, /[█░]{24} \d+ %/);
+    assert.doesNotMatch((await moldau.run(args)).stderr, /%/);
+    const before = process.listenerCount("SIGINT");
+    const running = moldau.run(args);
+    await moldau.eventually("the search has begun", () => process.listenerCount("SIGINT") > before);
+    process.emit("SIGINT");
+    const { code, stderr } = await running;
+    assert.equal(code, 130, stderr);
+    assert.match(stderr, /warning: The search was stopped before its end\./);
+  }
+});
