@@ -64,6 +64,11 @@ export function isTemporaryDiskError(thrown: unknown): boolean {
   return diskProblemOf(thrown)?.isTemporary === true;
 }
 
+/** Whether the process or the system could not open another file. */
+export function isOutOfFiles(error: unknown): boolean {
+  return error instanceof DiskError && error.kind === "open-files";
+}
+
 /** Whether the disk has refused a write for lack of space. */
 export function isDiskFull(error: unknown): boolean {
   return error instanceof DiskError && error.kind === "full";

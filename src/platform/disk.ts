@@ -125,9 +125,12 @@ export interface Disk {
   removeAsync(path: string): Promise<void>;
   /** Removes a directory and its content, if it exists. */
   removeTree(path: string): void;
-  /** Makes the names in a directory durable, after creating, renaming or removing a file. */
+  /**
+   * Makes the names in a directory durable, after creating, renaming or removing a file. It works at the limit of open files too,
+   * because the process keeps a descriptor for it.
+   */
   syncDirectory(path: string): void;
-  /** The same without blocking the event loop. */
+  /** The same without blocking the event loop. After an error of the kind `open-files` nothing is lost, so it may be repeated. */
   syncDirectoryAsync(path: string): Promise<void>;
   /** Sets the modification time of a file. */
   setModified(path: string, modifiedMs: number): void;

@@ -10,6 +10,7 @@ import { LogOutline, type OffsetAndEpoch } from "./epochs.ts";
 import { MetadataLogError, MetadataLogFullError, NotLeaderError } from "./errors.ts";
 import { ElectionWriter } from "./election-writer.ts";
 import { EventQueue } from "./event-queue.ts";
+import { FileShortage } from "./file-shortage.ts";
 import { HistoryCheck } from "./history-check.ts";
 import { LeaderAppender } from "./log/leader-appender.ts";
 import { LogLoader } from "./log/log-loader.ts";
@@ -67,6 +68,7 @@ export class RaftDriver<T> implements AnsweringReplica {
   readonly #cleaner: SnapshotCleaner;
   readonly #snapshots: SnapshotWriter<T>;
   readonly #tracker: SyncTracker;
+  readonly #shortage: FileShortage;
   readonly #repair: LogRepair<T>;
   readonly #voterLines: VoterLines;
   /** Changes of the voters, while this node leads. */
@@ -93,10 +95,9 @@ export class RaftDriver<T> implements AnsweringReplica {
     this.#options = options;
     this.#clock = platform.clock;
     this.#log = log;
-    this.#directory = new MetadataDirectory(platform, options.folder);
-    this.#history = new VoterHistory(options.staticVoters);
-    const directory = this.#directory;
-    const voters = this.#history;
+    this.#shortage = new FileShortage(platform.clock, logger);
+    const directory = (this.#directory = new MetadataDirectory(platform, options.folder));
+    const voters = (this.#history = new VoterHistory(options.staticVoters));
     this.#loader = new LogLoader({ log, directory, voters, codec, listener, logger });
     this.#writer = new LogWriter(log, {
       clock: this.#clock,
@@ -133,6 +134,7 @@ export class RaftDriver<T> implements AnsweringReplica {
       loader: this.#loader,
       writer: this.#writer,
       clock: this.#clock,
+      shortage: this.#shortage,
     };
     this.#appender = new LeaderAppender({ ...options, ...parts, voters });
     this.#snapshots = new SnapshotWriter(directory, voters, codec);
@@ -168,6 +170,7 @@ export class RaftDriver<T> implements AnsweringReplica {
       writer: this.#writer,
       snapshots: this.#snapshots,
       tracker: this.#tracker,
+      shortage: this.#shortage,
       loss,
       inTurn: (event) =>
         this.#events.run(() => (this.#isOver ? undefined : this.#thenPump(event()))),
@@ -485,6 +488,7 @@ export class RaftDriver<T> implements AnsweringReplica {
   /** Leaves the quorum with everything on disk, and closes the files. Proposals fail from now on. */
   async close(): Promise<void> {
     if (this.#closed) return;
+    this.#shortage.giveUpSoon();
     if (this.#persisting !== undefined) await this.#persisting;
     await this.#handOver();
     await this.flushed();
@@ -534,6 +538,7 @@ export class RaftDriver<T> implements AnsweringReplica {
     this.#historyCheck?.close();
     this.voterChanges.resigned();
     this.#onHandedOver?.();
+    this.#shortage.close();
     this.#writer.close();
     this.#server.close();
     this.#options.peers?.close();
@@ -598,12 +603,14 @@ export class RaftDriver<T> implements AnsweringReplica {
   }
 
   async #persist({ election, truncateTo }: Ready): Promise<void> {
-    if (election !== undefined) {
-      const startMs = this.#clock.monotonicMs();
-      await this.#elections.write(election, this.kraftVersion);
-      const nowMs = this.#clock.monotonicMs();
-      this.#raft.electionWritten(nowMs - startMs, nowMs);
-    }
+    if (election !== undefined)
+      await this.#shortage.outlast(async () => {
+        // Only the last attempt shows how slow the disk is.
+        const startMs = this.#clock.monotonicMs();
+        await this.#elections.write(election, this.kraftVersion);
+        const nowMs = this.#clock.monotonicMs();
+        this.#raft.electionWritten(nowMs - startMs, nowMs);
+      });
     if (truncateTo !== undefined) {
       const { logEndOffset } = this.#log;
       await this.#repair.truncateTo(truncateTo);
@@ -611,8 +618,9 @@ export class RaftDriver<T> implements AnsweringReplica {
         `truncated the metadata log from offset ${logEndOffset} to ${truncateTo}: the leader of epoch ${this.epoch} lacks these uncommitted records`,
       );
     }
-    if (this.#hasCaughtUp) await this.#tracker.save();
-    if (this.#hasCaughtUp && !this.#isOver) await this.#directory.endCatchingUp();
+    if (this.#hasCaughtUp) await this.#shortage.outlast(() => this.#tracker.save());
+    if (this.#hasCaughtUp && !this.#isOver)
+      await this.#shortage.outlast(() => this.#directory.endCatchingUp());
   }
 
   #goOn(ready: Ready, { isApplied }: { readonly isApplied: boolean }): void {

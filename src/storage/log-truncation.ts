@@ -38,6 +38,8 @@ export class LogTruncation {
   #staged: TieredStart | undefined;
   /** The follower tries again and again, and one line in the log is enough. */
   #reportedFailure: string | undefined;
+  /** The error of the disk that has ended the last {@link run}. */
+  refusal: DiskError | undefined;
 
   constructor(log: LocalLog, parts: TruncatedParts) {
     this.#log = log;
@@ -67,12 +69,16 @@ export class LogTruncation {
     const log = this.#log;
     const { truncations } = log.environment;
     const goesOn = (): boolean => !log.isOffline && options.isWanted();
+    this.refusal = undefined;
     if (log.isTruncating || !goesOn()) return false;
-    if (offset >= log.logEndOffset && options.dropsAll !== true) return true;
+    const hasEnded = offset >= log.logEndOffset && options.dropsAll !== true;
+    if (hasEnded && !log.truncationSync.isOwed) return true;
     // The steps would refuse too, but only after the inventory has given up the records.
-    if (offset < this.#parts.damage.reservedTo) return false;
+    if (!hasEnded && offset < this.#parts.damage.reservedTo) return false;
     log.isTruncating = true;
     try {
+      // An earlier call has removed the records, but could not sync that.
+      if (hasEnded) return await log.truncationSync.finish(() => log.isOffline).then(goesOn);
       // Without this check each attempt on a full disk would leave another folder of kept records.
       this.#copyFor(offset)?.checkSpace();
       const keep = (): Promise<boolean> => this.#records.keep(log, offset, goesOn, options);
@@ -319,6 +325,7 @@ export class LogTruncation {
   #failed(error: unknown): void {
     const log = this.#log;
     if (error instanceof DiskError) {
+      this.refusal = error;
       // The files of a deleted log have other names now.
       if (!log.isOffline || error.kind !== "not-found") log.directory.survives(error);
       return;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DiskError } from "../platform/disk.ts";
 import {
   batchOf,
   logConfig,
@@ -39,4 +40,23 @@ test("a truncation writes a checkpoint only if that is ahead of the log", async 
       counts,
     );
   }
+});
+
+test("a repeated truncation succeeds only after the sync that found no free file", async (t) => {
+  const manager = openManager(t, temporaryFolder(t));
+  await manager.loadLogs(() => undefined);
+  const log = manager.createLog(
+    { topic: "orders", partition: 0 },
+    { topicId: TOPIC_ID, config: logConfig() },
+  );
+  for (let offset = 0; offset < 3; offset++)
+    log.appendAsLeader(batchOf(1), 0, { origin: "client", nowMs: NOW_MS });
+  await log.flush({ complete: true });
+  const truncate = () => log.truncation.run(1, { keepsCommitted: false, isWanted: () => true });
+  const { mock } = t.mock.method(log.segments[0]!, "datasync", () =>
+    Promise.reject(new DiskError("open-files", "open", log.folder)),
+  );
+  assert.deepEqual([await truncate(), log.logEndOffset, await truncate()], [false, 1, false]);
+  mock.restore();
+  assert.deepEqual([await truncate(), log.isOffline], [true, false]);
 });

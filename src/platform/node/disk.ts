@@ -15,7 +15,7 @@ import {
 } from "../disk.ts";
 import type { FileRegions } from "../file-region.ts";
 import { readDirect } from "./direct-reads.ts";
-import { DirectorySyncs } from "./directory-syncs.ts";
+import { DirectorySyncs, SpareDescriptor } from "./directory-syncs.ts";
 import { readThreads, syncThreads } from "./disk-threads.ts";
 import { NodeFileRegions } from "./file-regions.ts";
 import { openFilesMax } from "./open-files.ts";
@@ -26,6 +26,8 @@ const isWindows = process.platform === "win32";
 
 /** The most removed files that wait to be closed. They count as briefly open files in `fileBudget`. */
 export const UNFREED_FILES_MAX = 16;
+
+const spareDescriptor = new SpareDescriptor();
 
 const openFlags = {
   read: fs.constants.O_RDONLY,
@@ -321,7 +323,7 @@ const posixDisk: Disk = {
   removeTree: (path) =>
     guarded("remove", path, () => fs.rmSync(path, { force: true, recursive: true })),
   syncDirectory(path) {
-    const fd = guarded("open", path, () => fs.openSync(path, "r"));
+    const fd = guarded("open", path, () => spareDescriptor.open(path));
     try {
       fs.fsyncSync(fd);
       directorySyncs.worked();
@@ -329,6 +331,7 @@ const posixDisk: Disk = {
       if (directorySyncs.isFailure(path, codeOf(thrown))) throw syncError(path, thrown);
     } finally {
       fs.closeSync(fd);
+      spareDescriptor.keep();
     }
   },
   syncDirectoryAsync: (path) =>
@@ -342,6 +345,7 @@ const posixDisk: Disk = {
             }
             fs.fsync(fd, (error) => {
               fs.close(fd, () => {
+                spareDescriptor.keep();
                 if (error === null) directorySyncs.worked();
                 if (error === null || !directorySyncs.isFailure(path, codeOf(error))) resolve();
                 else reject(syncError(path, error));

@@ -255,7 +255,7 @@ test("at the limit of open files no file can be opened, and open files work on",
   const second = disk.open("/d/b", "create");
   assert.throws(() => disk.open("/d/c", "create"), { kind: "open-files" });
   assert.throws(() => disk.readFile("/d/a"), { kind: "open-files" });
-  assert.throws(() => disk.syncDirectory("/d"), { kind: "open-files" });
+  assert.doesNotThrow(() => disk.syncDirectory("/d"));
   first.write(pattern(0, 10), 0, 10, 0);
   second.close();
   assert.equal(disk.readFile("/d/a").length, 10);

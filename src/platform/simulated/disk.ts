@@ -334,7 +334,6 @@ export class SimDisk implements Disk {
   }
 
   #syncNames(path: string): void {
-    this.#checkOpenFiles("open", path);
     const directory = this.#directoryAt(path, "fsync");
     this.#machine.checkFault("sync", path);
     this.#machine.names.sync(directory);
@@ -348,6 +347,7 @@ export class SimDisk implements Disk {
       machine.clock.schedule(machine.delayMs(machine.delays.syncMs), "disk sync", () => {
         if (process !== machine.process) return;
         try {
+          this.#checkOpenFiles("open", path);
           this.#syncNames(path);
           machine.complete(process, resolve);
         } catch (thrown) {

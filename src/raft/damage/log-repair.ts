@@ -1,11 +1,12 @@
 import type { Timer } from "../../platform/clock.ts";
-import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
+import { isOutOfFiles, isTemporaryDiskError } from "../../platform/disk-problem.ts";
 import { DiskError, parentOf } from "../../platform/disk.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { indicatesDamage } from "../../storage/storage-error.ts";
 import type { RaftDriverOptions } from "../driver-options.ts";
 import type { OffsetAndEpoch } from "../epochs.ts";
 import { MetadataLogError } from "../errors.ts";
+import type { FileShortage } from "../file-shortage.ts";
 import type { LogLoader } from "../log/log-loader.ts";
 import type { LogWriter } from "../log/log-writer.ts";
 import type { MetadataDirectory } from "../log/metadata-directory.ts";
@@ -40,6 +41,7 @@ export interface LogRepairOptions<T> extends RaftDriverOptions<T> {
   readonly writer: LogWriter;
   readonly snapshots: SnapshotWriter<T>;
   readonly tracker: SyncTracker;
+  readonly shortage: FileShortage;
   readonly loss: Loss | undefined;
   /** Runs a change of the consensus between its other events, and carries out what follows from it. */
   readonly inTurn: (event: () => void | Promise<void>) => void;
@@ -176,11 +178,16 @@ export class LogRepair<T> {
 
   /** Truncates the log and the state. Both read old records, and if those are damaged the repair does the truncation. */
   async truncateTo(offset: number): Promise<void> {
-    const { log, tracker, writer, loader, snapshots } = this.#options;
-    await tracker.lowerTo(offset);
+    const { log, tracker, writer, loader, snapshots, shortage } = this.#options;
+    await shortage.outlast(() => tracker.lowerTo(offset));
     this.checkFiles();
     const isWanted = (): boolean => !writer.isClosed && !this.isPending;
-    const isDone = await log.truncation.run(offset, { keepsCommitted: false, isWanted });
+    const isDone = await shortage.outlast(async () => {
+      const hasEnded = await log.truncation.run(offset, { keepsCommitted: false, isWanted });
+      const { refusal } = log.truncation;
+      if (refusal !== undefined && isOutOfFiles(refusal)) throw refusal;
+      return hasEnded;
+    });
     this.#changes++;
     const failure = `the metadata log cannot be truncated to offset ${offset}`;
     if (writer.isClosed || log.isOffline) throw new MetadataLogError(failure);
@@ -316,7 +323,7 @@ export class LogRepair<T> {
     if (!this.#isAlone) loader.revert();
     await writer.durable();
     if (writer.isClosed) return;
-    await tracker.save();
+    await this.#options.shortage.outlast(() => tracker.save());
     if (!isWhole) return;
     disk.removeTree(this.#pathOfStray(stray));
     if (this.#loss === undefined) this.repaired++;

@@ -2,6 +2,7 @@ import { ZERO_UUID } from "../../core/uuid.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { Disk } from "../../platform/disk.ts";
 import type { Log } from "../../storage/log.ts";
+import type { FileShortage } from "../file-shortage.ts";
 import type { MetadataDirectory } from "../log/metadata-directory.ts";
 import type { ElectionState } from "../quorum-state.ts";
 import type { Raft } from "../raft.ts";
@@ -23,6 +24,7 @@ export interface SyncTrackerOptions {
   readonly raft: Raft;
   readonly log: Log;
   readonly directory: MetadataDirectory;
+  readonly shortage: FileShortage;
   readonly appender: { readonly changesEnd: number | undefined };
   /** Without it no checkpoint is written. */
   readonly inspected?: Inspected;
@@ -103,7 +105,7 @@ export class SyncTracker {
   async #syncAll(): Promise<void> {
     while (this.#isDirty) {
       this.#isDirty = false;
-      await this.save().catch(this.#options.onFailure);
+      await this.#options.shortage.outlast(() => this.save()).catch(this.#options.onFailure);
     }
     this.#syncing = undefined;
   }

@@ -1,5 +1,6 @@
 import { MoldauError } from "../../core/errors.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
+import { isOutOfFiles } from "../../platform/disk-problem.ts";
 import {
   parentOf,
   writeFileAtomically,
@@ -273,16 +274,18 @@ export class MetadataDirectory {
   }
 
   /**
-   * Puts a snapshot that was fetched to its end in place, durably.
+   * Puts a snapshot that was fetched to its end in place, durably. It can be repeated after a lack of files.
    * @throws MoldauError SNAPSHOT_DAMAGED; then nothing is left of it
    */
   async finishFetched(id: OffsetAndEpoch): Promise<void> {
     const target = this.pathOf(id);
     const temporary = target + PART_SUFFIX;
+    if (this.#disk.status(temporary) === undefined && this.#disk.status(target) !== undefined)
+      return this.#disk.syncDirectoryAsync(this.path);
     try {
       readSnapshot(this.#disk.readFile(temporary), id, temporary);
     } catch (error) {
-      this.#disk.remove(temporary);
+      if (!isOutOfFiles(error)) this.#disk.remove(temporary);
       throw error;
     }
     const file = this.#disk.open(temporary, "write");

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { FileShortage } from "../file-shortage.ts";
 import { LogOutline } from "../epochs.ts";
 import { LogWriter } from "./log-writer.ts";
 import { batchAt, controlAt, MetadataLog, UNKNOWN } from "./metadata-log.fixture.ts";
@@ -34,7 +35,8 @@ function following() {
     onFailure: (error) => assert.fail(error),
   });
   const loader = node.loader(raft.voters);
-  const replicator = new Replicator({ raft, loader, writer, directory, clock, logger });
+  const shortage = new FileShortage(clock, logger);
+  const replicator = new Replicator({ raft, loader, writer, directory, shortage, clock, logger });
   const takeRecords = async (bytes: Buffer, fromOffset = 0): Promise<void> => {
     const response = fetchResponse({ fromOffset, toOffset: 3, highWatermark: 2 });
     await replicator.take({ to: 2, endpoints: [], request }, { response, bytes });

@@ -5,6 +5,7 @@ import { batchesIn } from "../../records/record-batch.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { BatchSequence } from "../damage/batch-checks.ts";
 import type { OffsetAndEpoch } from "../epochs.ts";
+import type { FileShortage } from "../file-shortage.ts";
 import type { LogLoader } from "./log-loader.ts";
 import type { LogWriter } from "./log-writer.ts";
 import type { FetchSnapshotRequest, OutboundRequest } from "../messages.ts";
@@ -17,6 +18,7 @@ export interface ReplicatorOptions<T> {
   readonly loader: LogLoader<T>;
   readonly writer: LogWriter;
   readonly directory: MetadataDirectory;
+  readonly shortage: FileShortage;
   readonly clock: Clock;
   readonly logger: Logger;
   /** A snapshot of the leader has replaced the log. */
@@ -108,14 +110,14 @@ export class Replicator<T> {
 
   /** Replaces log and state by a snapshot that was fetched to its end. */
   async loadSnapshot(id: OffsetAndEpoch): Promise<void> {
-    const { raft, loader, writer, directory, logger } = this.#options;
+    const { raft, loader, writer, directory, shortage, logger } = this.#options;
     const isWanted = (): boolean => {
       const { state } = raft;
       return state.kind === "follower" && state.snapshot?.id.offset === id.offset;
     };
     if (!isWanted()) return;
     try {
-      await directory.finishFetched(id);
+      await shortage.outlast(() => directory.finishFetched(id));
     } catch (error) {
       if (!(error instanceof MoldauError) || error.code !== "SNAPSHOT_DAMAGED") throw error;
       logger.warn(`the snapshot of the leader is fetched again: ${error.message}`);

@@ -7,7 +7,7 @@ import type {
   RemoveOptions,
   RenameOptions,
 } from "../../platform/disk.ts";
-import { DiskError } from "../../platform/disk.ts";
+import { isOutOfFiles } from "../../platform/disk-problem.ts";
 import type { OpenFiles } from "../segments/open-files.ts";
 
 /** Segment files that are closed at once to open another file. */
@@ -110,7 +110,6 @@ export class SparingDisk implements Disk {
 
   /** Closes files if there are too many. Returns whether to repeat the operation. */
   #makeWay(error: unknown): boolean {
-    if (!(error instanceof DiskError) || error.kind !== "open-files") return false;
-    return this.#openFiles.release(FILES_RELEASED) > 0;
+    return isOutOfFiles(error) && this.#openFiles.release(FILES_RELEASED) > 0;
   }
 }

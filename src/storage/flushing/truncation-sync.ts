@@ -15,6 +15,10 @@ export class TruncationSync {
     this.#folder = folder;
   }
 
+  get isOwed(): boolean {
+    return this.#owed !== undefined;
+  }
+
   owe(segment: LogSegment, { withFolder }: { readonly withFolder: boolean }): void {
     this.#owed = { segment, withFolder };
   }

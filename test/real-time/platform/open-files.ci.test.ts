@@ -7,15 +7,23 @@ import { test } from "node:test";
 const program = `
   const { nodeDisk } = await import(process.argv[1]);
   const files = [];
+  nodeDisk.syncDirectory(".");
   try {
     for (;;) files.push(nodeDisk.open(process.argv[1], "read"));
   } catch (error) {
+    for (let round = 0; round < 3; round++) {
+      nodeDisk.syncDirectory(".");
+      // The descriptor of the sync must not be left to others.
+      try {
+        files.push(nodeDisk.open(process.argv[1], "read"));
+      } catch {}
+    }
     for (const file of files) file.close();
     console.log(error.kind, error.cause.code, files.length > 0);
   }
 `;
 
-test("too many open files are neither a device failure nor a full disk", () => {
+test("too many open files are neither a device failure nor a full disk, and a directory can still be synced", () => {
   const args = [
     "--input-type=module",
     "-e",
