@@ -3,7 +3,7 @@ import type { BrokerConfig } from "./broker-config.ts";
 import { brokerSettingsByName, type BrokerSettingName } from "./settings/broker-settings.ts";
 import { TIER, tiersNewTopics } from "./tiering/tier-setting.ts";
 
-const READ_BY_CONTROLLERS: readonly BrokerSettingName[] = [
+export const READ_BY_CONTROLLERS: readonly BrokerSettingName[] = [
   "default.replication.factor",
   "min.insync.replicas",
   "num.partitions",

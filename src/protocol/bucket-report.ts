@@ -13,9 +13,11 @@ import {
   lossResponse,
   strayReport,
 } from "./damage-report.ts";
+import { brokerRegistrationResponse } from "./messages/broker-registration.ts";
 import { describeLogDirsRequest, describeLogDirsResponse } from "./messages/describe-log-dirs.ts";
 import { array, bool, int32, int64, nested, string, struct, type ValueOf } from "./schema.ts";
 import { restoreReport } from "./topic-restore.ts";
+import { SETTINGS_TAG, settingsReport } from "./settings-report.ts";
 import { STALL_TAG, stallReport } from "./stall-report.ts";
 
 /** Far above the tags that Kafka counts up from 0. */
@@ -25,6 +27,12 @@ const DAMAGE_TAGGED = { ...TAGGED, tag: DAMAGE_TAG } as const;
 const STALL_TAGGED = { ...TAGGED, tag: STALL_TAG } as const;
 const LOSS_TAGGED = { ...TAGGED, tag: 19_791 } as const;
 const STRAY_TAGGED = { ...TAGGED, tag: 19_800 } as const;
+const SETTINGS_TAGGED = { ...TAGGED, tag: SETTINGS_TAG } as const;
+
+/** What the node, the backup, the health check and the moves advise for a broker that lacks the bucket of its cluster. */
+export const MISSING_BUCKET_REMEDY =
+  "Give the broker the bucket of the other brokers: add rsm.config.tier=ADDRESS to its server.properties, with the address " +
+  "of their --tier, and give it their credentials. Then start it again.";
 
 const failure = struct("BucketFailure", {
   /** As in the metric `moldau_bucket_failing`, or `call` if the store fails a heartbeat or the backup. */
@@ -109,6 +117,7 @@ export const logDirsAndBucketRequest = request(ApiKey.DESCRIBE_LOG_DIRS, {
   includeStalls: bool("2+", STALL_TAGGED),
   /** Asks for the stray folders instead of the directories. */
   wantsStrays: bool("2+", STRAY_TAGGED),
+  includeSettings: bool("2+", SETTINGS_TAGGED),
 });
 
 export const logDirsAndBucketResponse = response(ApiKey.DESCRIBE_LOG_DIRS, {
@@ -120,4 +129,11 @@ export const logDirsAndBucketResponse = response(ApiKey.DESCRIBE_LOG_DIRS, {
   stalls: nested("2+", stallReport, STALL_TAGGED),
   /** One entry for each directory, so it is empty only if the broker has not looked. */
   strays: array("2+", strayReport, STRAY_TAGGED),
+  settings: nested("2+", settingsReport, SETTINGS_TAGGED),
+});
+
+export const registrationWithBucketResponse = response(ApiKey.BROKER_REGISTRATION, {
+  ...brokerRegistrationResponse.fields,
+  /** Whether the controller runs with `--tier`, so that new topics are tiered. */
+  hasBucket: bool("0+", { ...TAGGED, taggedVersions: "0+" }),
 });

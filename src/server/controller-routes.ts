@@ -51,10 +51,7 @@ import {
   assignReplicasToDirsRequest,
   assignReplicasToDirsResponse,
 } from "../protocol/messages/assign-replicas-to-dirs.ts";
-import {
-  brokerRegistrationRequest,
-  brokerRegistrationResponse,
-} from "../protocol/messages/broker-registration.ts";
+import { brokerRegistrationRequest } from "../protocol/messages/broker-registration.ts";
 import {
   controllerRegistrationRequest,
   controllerRegistrationResponse,
@@ -73,6 +70,7 @@ import {
   updateRaftVoterRequest,
   updateRaftVoterResponse,
 } from "../protocol/messages/update-raft-voter.ts";
+import { registrationWithBucketResponse } from "../protocol/bucket-report.ts";
 import { Reader } from "../protocol/reader.ts";
 import {
   heartbeatWithLogsRequest,
@@ -82,7 +80,7 @@ import {
 /** The APIs with which other nodes reach the active controller. */
 export function controllerRoutes(controller: Controller): readonly Route[] {
   return [
-    route(brokerRegistrationRequest, brokerRegistrationResponse, (body, context) =>
+    route(brokerRegistrationRequest, registrationWithBucketResponse, (body, context) =>
       controller.answerClient(brokerRegistration, body, context),
     ),
     route(heartbeatWithLogsRequest, heartbeatWithLogsResponse, (body, context) =>

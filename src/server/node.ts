@@ -36,7 +36,8 @@ import { UNREAD_RECORDS_MS_MAX } from "./connections/acceptor.ts";
 import { brokerQuestions } from "./broker-questions.ts";
 import { renewOwnConnections } from "./security/certificate-changes.ts";
 import { certificateEnds } from "./security/certificate-ends.ts";
-import { refuseTieredDirectories, refuseTieredLogs } from "./tiered-topics.ts";
+import { refuseEmptyBroker } from "./missing-bucket.ts";
+import { hasPartitionFolders, refuseTieredDirectories, refuseTieredLogs } from "./tiered-topics.ts";
 import type { ListenerTls } from "./security/listener-tls.ts";
 import { nodeSecurityOf, type NodeSecurity } from "./security/node-security.ts";
 import { joinNotice } from "./join-notice.ts";
@@ -314,6 +315,7 @@ class Node implements RunningNode {
     broker.fetchMemory.whenShort(() => this.#listeners.closeUnread(UNREAD_RECORDS_MS_MAX));
     broker.applyBrokerConfigs(quorum.head);
     this.#phase = "loading";
+    if (broker.tiering === undefined) this.#checkWithoutBucket(roles);
     await this.#loadLogs(quorum);
     this.#checkAborted();
     if (roles.lifecycle?.withdrawCleanStop(platform.random)) await this.#joinCluster(roles);
@@ -348,11 +350,22 @@ class Node implements RunningNode {
     }
   }
 
+  /** Runs while the broker is fenced and has opened no log. */
+  #checkWithoutBucket({ quorum, lifecycle }: NodeRoles): void {
+    const { config, platform } = this.#options;
+    const directories = storageSettingsOf(config);
+    refuseTieredLogs(platform.disk, directories, quorum.head);
+    if (lifecycle === undefined) return;
+    refuseEmptyBroker(config, {
+      image: quorum.head,
+      hasControllerBucket: lifecycle.hasControllerBucket,
+      hasPartitions: () => hasPartitionFolders(platform.disk, directories),
+    });
+  }
+
   /** Opens the logs of the partitions that the metadata assign to this node. */
   #loadLogs(quorum: NodeRoles["quorum"]): Promise<void> {
     const { config } = this.#options;
-    if (this.broker.tiering === undefined)
-      refuseTieredLogs(this.#options.platform.disk, storageSettingsOf(config), quorum.head);
     const configs = new Map<TopicOverrides, LogConfig>();
     const configOf: ConfigLookup = ({ topic, partition, topicId }) => {
       this.#checkAborted();

@@ -53,6 +53,13 @@ export function refuseTieredLogs(disk: Disk, { logDirs }: Directories, image: Me
   if ([...image.topicsByName.keys()].some(isOfTiered)) refuseFolders(disk, logDirs, isOfTiered);
 }
 
+/** Whether a log directory has the folder of a partition. */
+export function hasPartitionFolders(disk: Disk, { logDirs }: Directories): boolean {
+  return logDirs
+    .flatMap((path) => namesIn(disk, path))
+    .some((name) => name !== METADATA_FOLDER && parsePartitionFolder(name) !== undefined);
+}
+
 function refuseFolders(
   disk: Disk,
   logDirs: readonly string[],

@@ -88,6 +88,20 @@ test("an edited folder of an early version gets machines, names and ports with i
   assert.equal(read("authority.pem"), authority);
 });
 
+test("the printed steps carry the bucket to new machines", async () => {
+  const own = join(scratch.path, "bucket");
+  const run = async (hosts: string): Promise<string> =>
+    (await moldauHere(["secure", "--data", own, "--nodes", hosts])).stdout;
+  assert.match(await run("one"), /For a backup, add the line rsm\.config\.tier=/);
+  assert.match(await run("two"), /rsm\.config\.tier=ADDRESS .*\n.*two.server\.properties\n/);
+  fs.appendFileSync(`${own}-secure/two/server.properties`, "\nrsm.config.tier=s3://logs/shop\n");
+  const output = await run("three");
+  assert.match(output, /three has the cluster's bucket/);
+  assert.doesNotMatch(output, /ADDRESS/);
+  const settings = readProperties(`${own}-secure/three/server.properties`);
+  assert.equal(settings.get("rsm.config.tier"), "s3://logs/shop");
+});
+
 test("a renewal changes no settings or client files unless it has --change-address", async () => {
   for (const [first, later, address] of [
     ["--port 1000", "--host alias", "alias:1000"],

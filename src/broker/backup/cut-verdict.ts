@@ -88,5 +88,6 @@ function findPartitionProblem(
 export function describeStepFailure(brokerId: number, { status, failure }: StepResult): string {
   if (status === StepStatus.BUSY) return `broker ${brokerId} is making another recovery point`;
   if (status !== StepStatus.UNSUPPORTED) return `broker ${brokerId} failed: ${failure}`;
-  return `broker ${brokerId} does not take part: it is Apache Kafka, has no backups, or denies CLUSTER_ACTION`;
+  const cause = failure || "it is Apache Kafka, has no backups, or denies CLUSTER_ACTION";
+  return `broker ${brokerId} does not take part: ${cause}`;
 }

@@ -304,7 +304,8 @@ export class PointMaker {
     if (problems.length > 0)
       logger.warn(`${line} is incomplete: ${summarizeList(problems)}`, {
         code: "BACKUP_INCOMPLETE",
-        remedy: "Make sure that these partitions have a leader, and that it runs Moldau.",
+        remedy:
+          "Make sure that these partitions have a leader, and that it runs Moldau with the bucket.",
       });
     else if (previous !== undefined && isComplete(previous.point))
       logger.debug(`${line} is complete`);

@@ -42,7 +42,7 @@ export const Step = {
 } as const;
 
 export const StepStatus = {
-  /** The field is absent. */
+  /** The field is absent, or `failure` says why the broker makes no backups. */
   UNSUPPORTED: 0,
   DONE: 1,
   /** The step has not finished, and the coordinator polls again. */

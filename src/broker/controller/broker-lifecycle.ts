@@ -6,7 +6,10 @@ import {
   type HeartbeatRequest,
   type HeartbeatResponse,
 } from "../../controller/decisions/broker-heartbeat.ts";
-import { brokerRegistration } from "../../controller/decisions/broker-registration.ts";
+import {
+  brokerRegistration,
+  type RegistrationResponse,
+} from "../../controller/decisions/broker-registration.ts";
 import { supportedFeatures, supports, type Ability } from "../../metadata/features.ts";
 import type { EndpointImage, MetadataImage } from "../../metadata/image.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
@@ -70,8 +73,10 @@ const passing: ReadonlySet<number> = new Set([
  * open, gives up its leaderships in a controlled shutdown, and is fenced at the end.
  */
 export class BrokerLifecycle {
+  /** Whether the controller that this broker has joined runs with `--tier`. */
+  hasControllerBucket = false;
   readonly #options: BrokerLifecycleOptions;
-  #registration: Promise<BrokerRegistrationResponse> | undefined;
+  #registration: Promise<RegistrationResponse> | undefined;
   #incarnationId: Uuid;
   #hasReportedCleanStop = false;
   #brokerEpoch = -1;
@@ -222,8 +227,9 @@ export class BrokerLifecycle {
   async join(): Promise<void> {
     for (;;) {
       this.register();
-      const { errorCode, brokerEpoch } = await this.#registration!;
+      const { errorCode, brokerEpoch, hasBucket = false } = await this.#registration!;
       if (errorCode === ErrorCode.NONE) {
+        this.hasControllerBucket = hasBucket;
         this.#brokerEpoch = brokerEpoch;
         break;
       }

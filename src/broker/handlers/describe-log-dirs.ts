@@ -13,6 +13,7 @@ import type { Partition } from "../partition/partition.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { inTurns } from "../turns/turns.ts";
 import { acceptLoss, reportDamage, reportStrays } from "./damage-requests.ts";
+import { reportSettings } from "./report-settings.ts";
 import { route, type Uses } from "./route.ts";
 
 type Answer = InputOf<typeof logDirsAndBucketResponse>;
@@ -20,28 +21,32 @@ type DirectoryAnswer = NonNullable<DescribeLogDirsResponseInput["results"]>[numb
 type TopicAnswer = NonNullable<DirectoryAnswer["topics"]>[number];
 type ReplicaAnswer = NonNullable<TopicAnswer["partitions"]>[number];
 type ReplicasByTopic = Map<string, ReplicaAnswer[]>;
+type Parts = Uses<
+  | "clock"
+  | "clusterId"
+  | "config"
+  | "nodeId"
+  | "logManager"
+  | "metadata"
+  | "replicaMoves"
+  | "replicas"
+  | "tiering"
+  | "backup"
+  | "repairs"
+  | "localRepairs"
+  | "stalls"
+>;
 
 /**
  * DescribeLogDirs, versions 1 to 5.
  *
  * v2 flexible. v3 top-level error. v4 size of the volume (KIP-827). v5 cordoned directories.
- * Tagged fields carry requests about the backup, damage, stray folders and stalls.
+ * Tagged fields carry requests about the backup, damage, stray folders, stalls and shared settings.
  */
 function handle(
   request: ValueOf<typeof logDirsAndBucketRequest>,
   context: RequestContext,
-  broker: Uses<
-    | "clock"
-    | "logManager"
-    | "metadata"
-    | "replicaMoves"
-    | "replicas"
-    | "tiering"
-    | "backup"
-    | "repairs"
-    | "localRepairs"
-    | "stalls"
-  >,
+  broker: Parts,
 ): Answer | Promise<Answer> {
   if (request.backup.action !== BackupAction.NONE)
     return broker.backup?.requests.serve(request.backup).then((backup) => ({ backup })) ?? {};
@@ -93,6 +98,7 @@ function handle(
     ...(bucket && { bucket }),
     ...reportDamage(request.damage, broker),
     ...(request.includeStalls && { stalls: broker.stalls.report(context.access) }),
+    ...(request.includeSettings && { settings: reportSettings(context.access, broker) }),
   };
 }
 

@@ -1,11 +1,24 @@
+import { MISSING_BUCKET_REMEDY } from "../../protocol/bucket-report.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { InputOf, ValueOf } from "../../protocol/schema.ts";
-import { markersOrStepRequest, markersOrStepResponse } from "../backup/step-messages.ts";
+import {
+  markersOrStepRequest,
+  markersOrStepResponse,
+  StepStatus,
+} from "../backup/step-messages.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { writeMarker } from "../transactions/write-marker.ts";
 import { route, type Uses } from "./route.ts";
 
-type Parts = Uses<"backup" | "clock" | "groups" | "logger" | "metadata" | "observer" | "replicas">;
+type Parts = Uses<
+  "backup" | "clock" | "groups" | "logger" | "metadata" | "observer" | "replicas" | "tiering"
+>;
+
+function whyNoBackup({ tiering }: Parts): string {
+  if (tiering === undefined) return `it has no bucket. ${MISSING_BUCKET_REMEDY}`;
+  const setting = tiering.settings.isReadOnly ? "read.only=true" : "backup.enable=false";
+  return `it has rsm.config.${setting}. Remove that setting, and restart the broker.`;
+}
 
 /**
  * WriteTxnMarkers, versions 1 and 2: ends transactions on partitions that this broker leads. From coordinators, and
@@ -18,7 +31,10 @@ async function handle(
   _context: RequestContext,
   broker: Parts,
 ): Promise<InputOf<typeof markersOrStepResponse>> {
-  if (backup.step !== 0) return { backup: await broker.backup?.steps.serve(backup) };
+  if (backup.step !== 0) {
+    if (broker.backup !== undefined) return { backup: await broker.backup.steps.serve(backup) };
+    return { backup: { status: StepStatus.UNSUPPORTED, failure: whyNoBackup(broker) } };
+  }
   const results = markers.map(async (marker) => {
     const { producerId, producerEpoch, coordinatorEpoch, transactionVersion } = marker;
     const end = { producerId, producerEpoch, coordinatorEpoch, transactionVersion };

@@ -49,6 +49,7 @@ const known: Readonly<Record<string, Known>> = {
   LOG_DIRECTORY_UNREADABLE: { code: "MLD1005" },
   LOG_DIRECTORY_UNUSABLE: { code: "MLD1005" },
   LOG_DIRECTORY_TIERED: { code: "MLD1005" },
+  BUCKET_MISSING: { code: "MLD1005" },
   LOCK_ADDON_UNAVAILABLE: { code: "MLD1005" },
   LEADER_EPOCHS_LOST: { code: "MLD1005" },
   LOG_DIRECTORY_FOREIGN: { code: "MLD1006" },

@@ -28,6 +28,7 @@ import { partitionSubject } from "./requests/repeats.ts";
 import { brokerIds, byBroker } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
+import type { SettingsReport } from "../../protocol/settings-report.ts";
 import type { StallReport } from "../../protocol/stall-report.ts";
 
 export const describeLogDirsCall = apiCall(
@@ -153,29 +154,32 @@ interface LogDirsQuestion {
   readonly includeBucket: boolean;
   readonly includeDamage?: boolean;
   readonly includeStalls?: boolean;
+  readonly includeSettings?: boolean;
 }
 
 /** Asks one broker for its log directories, once. Without `partitions` they list all replicas. */
 export async function describeLogDirsAt(
   connection: BrokerConnection,
-  { partitions, includeBucket, includeDamage = false, includeStalls = false }: LogDirsQuestion,
+  { partitions, includeDamage = false, ...wanted }: LogDirsQuestion,
   bounds: RequestOptions,
 ): Promise<{
   readonly logDirs: readonly LogDir[];
   readonly bucket: BucketReport | undefined;
   readonly damage: DamageReport | undefined;
   readonly stalls: StallReport | undefined;
+  readonly settings: SettingsReport;
 }> {
   const topics = partitions === undefined ? null : topicsOf(partitions);
-  const body = { topics, includeBucket, includeStalls, damage: { wantsReport: includeDamage } };
+  const body = { topics, ...wanted, damage: { wantsReport: includeDamage } };
   const response = await connection.request(describeLogDirsCall, body, bounds);
   throwOnError(response.errorCode, { broker: connection.where, api: "DescribeLogDirs" });
-  const { results, bucket, damage, stalls } = response;
+  const { results, bucket, damage, stalls, settings } = response;
   return {
     logDirs: results.map(logDirOf),
     bucket: bucket.hasBucket ? bucket : undefined,
     damage: damage.isKnown ? damage : undefined,
     stalls: stalls.isKnown ? stalls : undefined,
+    settings,
   };
 }
 

@@ -1,12 +1,13 @@
+import { tiersNewTopics } from "../../config/tiering/tier-setting.ts";
 import { isReservedUuid } from "../../core/uuid.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { KRAFT_VERSION, METADATA_VERSION, supports } from "../../metadata/features.ts";
 import { registerBroker } from "../../metadata/image-writer.ts";
 import type { BrokerImage, MetadataImage } from "../../metadata/image.ts";
+import { registrationWithBucketResponse } from "../../protocol/bucket-report.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   brokerRegistrationRequest,
-  brokerRegistrationResponse,
   type BrokerRegistrationRequest,
   type BrokerRegistrationResponse,
 } from "../../protocol/messages/broker-registration.ts";
@@ -21,11 +22,10 @@ import {
 } from "../rules/decision.ts";
 import { remoteCall } from "../rules/remote-call.ts";
 
-export const brokerRegistration: ControllerApi<
-  BrokerRegistrationRequest,
-  BrokerRegistrationResponse
-> = {
-  call: remoteCall(brokerRegistrationRequest, brokerRegistrationResponse),
+export type RegistrationResponse = BrokerRegistrationResponse & { readonly hasBucket?: boolean };
+
+export const brokerRegistration: ControllerApi<BrokerRegistrationRequest, RegistrationResponse> = {
+  call: remoteCall(brokerRegistrationRequest, registrationWithBucketResponse),
   answer: (controller, request) =>
     controller.submit((state) => decideBrokerRegistration(state, request), {
       inParts: true,
@@ -51,7 +51,7 @@ function reasonOf(request: BrokerRegistrationRequest, before: MetadataImage): st
 export function decideBrokerRegistration(
   state: ControllerState,
   request: BrokerRegistrationRequest,
-): Decision<BrokerRegistrationResponse> {
+): Decision<RegistrationResponse> {
   const refused = refusal(state, request);
   if (refused !== undefined) return { records: [], reply: response(refused, -1) };
   const before = state.image.brokers.get(request.brokerId);
@@ -81,7 +81,8 @@ export function decideBrokerRegistration(
   const records =
     before === undefined || same !== undefined ? [] : leftByIncarnation(state, before, request);
   records.push(registerBroker(broker, metadataVersionOf(state.image)));
-  return { records, reply: response(ErrorCode.NONE, broker.epoch) };
+  const reply = response(ErrorCode.NONE, broker.epoch);
+  return { records, reply: tiersNewTopics(state.config) ? { ...reply, hasBucket: true } : reply };
 }
 
 /**

@@ -5,6 +5,7 @@ import { named } from "../../../client/admin/health/health-check.ts";
 import { voterStateOf } from "../../../client/admin/health/quorum-health.ts";
 import { decideMoves } from "../plan/decide-moves.ts";
 import type { MoveGoal, ObservedPartition } from "../plan/plan-types.ts";
+import { withoutBucket } from "../plan/refusals.ts";
 import {
   CORDONED_LOG_DIRS,
   cordonedValue,
@@ -168,6 +169,10 @@ function decideRefill(observed: Observation, id: number): Partial<JobPlan> {
   const single = own.filter(({ replicas }) => replicas.length === 1).map(nameOf);
   const behind = own.filter(({ isr }) => !isr.includes(id)).length;
   const broker = brokerOf(observed, id);
+  if (behind > 0 && broker?.bucket === "missing") {
+    const { reason, remedy } = withoutBucket(id);
+    throw refused(reason, remedy);
+  }
   return {
     first: broker !== undefined && hasRemovalCordon(broker) ? [uncordonStep(broker)] : [],
     waits: behind === 0 ? [] : [`broker ${id} is catching up in ${countText(behind, "partition")}`],

@@ -78,6 +78,8 @@ export function waitReason(observed: Observation, running: readonly PartitionSte
       const broker = brokerOf(observed, id);
       if (broker?.isAnswering !== true)
         return `${name} needs broker ${id}, which is down; start it, or run moldau cluster cancel`;
+      if (broker.bucket === "missing")
+        return `broker ${id} lacks the bucket of the cluster; see moldau cluster health`;
       if (lacksSpace(broker, partition))
         return `${name} does not fit on the disk of broker ${id}; free some space, or run moldau cluster cancel`;
       copying.add(id);

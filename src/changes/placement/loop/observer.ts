@@ -9,6 +9,7 @@ import {
 import { describeBrokersAt, type BrokerDescription } from "../../../client/admin/brokers.ts";
 import { describeConfigs } from "../../../client/admin/configs.ts";
 import { listTopicsAt, type TopicDescription } from "../../../client/admin/describe-topics.ts";
+import { lacksBucket } from "../../../client/admin/health/bucket-health.ts";
 import { describeLogDirsAt, type LogDir } from "../../../client/admin/log-dirs.ts";
 import { only } from "../../../client/admin/outcome.ts";
 import {
@@ -37,10 +38,13 @@ const WITNESSES_MAX = 3;
 /** A request that waits for a controller holds up all later ones on its connection. */
 const CHANNEL = "moves";
 const MIN_INSYNC = "min.insync.replicas";
+const TIERING = "remote.log.storage.system.enable";
 
 interface Probe {
   readonly broker: BrokerState;
   readonly logDirs: readonly LogDir[];
+  /** `undefined` if the broker does not say, or if its operator has switched tiered storage off on purpose. */
+  readonly hasBucket?: boolean | undefined;
 }
 
 /**
@@ -85,7 +89,7 @@ export class Observer {
       includeFencedBrokers: true,
     });
     const probes = await Promise.all(described.brokers.map((broker) => this.#probe(broker)));
-    const brokers = probes.map(({ broker }) => broker);
+    const brokers = brokersOf(probes);
     const witnesses = brokers
       .filter(({ id, isAnswering }) => id !== sourceId && isAnswering && isCurrent(id))
       .slice(0, WITNESSES_MAX - 1);
@@ -155,7 +159,7 @@ export class Observer {
       .then((connection) =>
         describeLogDirsAt(
           connection,
-          { partitions: undefined, includeBucket: false, includeDamage: true },
+          { partitions: undefined, includeBucket: true, includeDamage: true },
           this.#bounds,
         ),
       )
@@ -165,7 +169,7 @@ export class Observer {
     const logDirs = storage instanceof KafkaError ? [] : storage.logDirs;
     const options = {
       ...this.#bounds,
-      names: [...CORDON_SETTINGS, ...RATES, ...ROLE_SETTINGS],
+      names: [...CORDON_SETTINGS, ...RATES, ...ROLE_SETTINGS, TIERING],
     };
     const entries = await describeConfigs(
       this.#cluster,
@@ -191,7 +195,10 @@ export class Observer {
       settings,
       settingsError: entries instanceof KafkaError ? entries : undefined,
     };
-    return { broker, logDirs };
+    if (storage instanceof KafkaError) return { broker, logDirs };
+    if (storage.bucket !== undefined) return { broker, logDirs, hasBucket: true };
+    const isMissing = lacksBucket(storage) && settings?.get(TIERING)?.isDefault !== false;
+    return { broker, logDirs, hasBucket: isMissing ? false : undefined };
   }
 
   async #topicSettings(
@@ -208,6 +215,14 @@ export class Observer {
     for (const { error } of outcomes) if (isTransientFailure(error)) throw error;
     return new Map(outcomes.map((outcome, index) => [topics[index]?.name ?? "", outcome]));
   }
+}
+
+function brokersOf(probes: readonly Probe[]): BrokerState[] {
+  const isNeeded = probes.some(({ hasBucket }) => hasBucket === true);
+  return probes.map(({ broker, hasBucket }) => {
+    if (isNeeded && hasBucket === false) return { ...broker, bucket: "missing" };
+    return isNeeded && !broker.isAnswering ? { ...broker, bucket: "unknown" } : broker;
+  });
 }
 
 /** Whether a retry may succeed. */

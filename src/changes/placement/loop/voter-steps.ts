@@ -8,6 +8,7 @@ import {
   type QuorumEndpoint,
   type QuorumReplica,
 } from "../../../client/admin/quorum.ts";
+import { bucketHint } from "../plan/refusals.ts";
 import { notReady, refused, type JoiningNode, type NodeStep } from "./job.ts";
 import { listOf, type BrokerState } from "./observation.ts";
 
@@ -75,7 +76,7 @@ export function joinSteps(
   if (!isFetching(quorum, id) || broker?.isAnswering === false) {
     throw notReady(
       `node ${id} is not in service`,
-      "Start it first, or wait longer for it with --timeout.",
+      `Start it first, or wait longer for it with --timeout.${bucketHint(broker)}`,
     );
   }
   const voter = voterOf(quorum, id);

@@ -31,6 +31,7 @@ export interface DraftBroker extends Location {
   readonly isAssignable: boolean;
   /** Whether the broker can take new replicas now. */
   readonly isOpen: boolean;
+  readonly bucket: ObservedBroker["bucket"];
   readonly logDirCount: number | null;
   /** The log directories that take new replicas. */
   readonly logDirs: readonly DraftLogDir[];
@@ -103,7 +104,7 @@ export function isFull({ roomBytes, reserveBytes }: DraftLogDir): boolean {
 }
 
 function draftBroker(broker: ObservedBroker, allBytes: number): DraftBroker {
-  const { id, rack, isFenced } = broker;
+  const { id, rack, isFenced, bucket } = broker;
   // A broker answers with no directories if the client lacks the permission.
   const described = broker.logDirs?.length === 0 ? null : broker.logDirs;
   const online = described?.filter(({ isOffline }) => !isOffline) ?? [];
@@ -138,7 +139,12 @@ function draftBroker(broker: ObservedBroker, allBytes: number): DraftBroker {
     isRegistered: true,
     isLive: !isFenced,
     isAssignable,
-    isOpen: !isFenced && isAssignable && (described === null || logDirs.length > 0),
+    isOpen:
+      !isFenced &&
+      isAssignable &&
+      bucket !== "missing" &&
+      (described === null || logDirs.length > 0),
+    bucket,
     logDirCount: described?.length ?? null,
     logDirs,
     cordonedPaths: online.filter(({ isCordoned }) => isCordoned).map(({ path }) => path),

@@ -19,6 +19,8 @@ export interface ObservedBroker {
   readonly isCordoned: boolean;
   /** Null if the broker has not described them. */
   readonly logDirs: readonly ObservedLogDir[] | null;
+  /** Set only if other brokers have a bucket. It is unknown for a broker that does not answer. */
+  readonly bucket?: "missing" | "unknown" | undefined;
 }
 
 /** The log of a replica, as its broker describes it. */

@@ -1,8 +1,9 @@
 /** The reasons why a goal cannot be reached. */
 import { bytesText, countText } from "../../../core/quantity-text.ts";
 import { kafkaError, type KafkaError } from "../../../client/errors.ts";
+import { MISSING_BUCKET_REMEDY } from "../../../protocol/bucket-report.ts";
 import { idsOf, type Draft, type DraftBroker, type DraftPartition } from "./draft.ts";
-import type { MoveGoal } from "./plan-types.ts";
+import type { MoveGoal, ObservedBroker } from "./plan-types.ts";
 
 /** Checks the brokers, topics and numbers that a goal names. */
 export function refusedGoal(draft: Draft, goal: MoveGoal): KafkaError | undefined {
@@ -42,8 +43,28 @@ function refusedTargets(draft: Draft, ids: readonly number[]): KafkaError | unde
   });
 }
 
-function whyClosed({ id, isLive }: DraftBroker): { reason: string; remedy: string } {
-  if (!isLive) return { reason: `broker ${id} is not in service`, remedy: "Start it first." };
+/** Continues the advice to start a broker. An empty broker without the cluster's bucket registers, and then exits. */
+export function bucketHint(broker: Pick<ObservedBroker, "bucket"> | undefined): string {
+  return broker?.bucket === "unknown"
+    ? " It starts only with the bucket of the other brokers (rsm.config.tier or --tier)."
+    : "";
+}
+
+export function withoutBucket(id: number): { reason: string; remedy: string } {
+  return {
+    reason: `broker ${id} takes no replicas, because it lacks the bucket of the cluster`,
+    remedy: MISSING_BUCKET_REMEDY,
+  };
+}
+
+function whyClosed(broker: DraftBroker): { reason: string; remedy: string } {
+  const { id, isLive, bucket } = broker;
+  if (!isLive)
+    return {
+      reason: `broker ${id} is not in service`,
+      remedy: `Start it first.${bucketHint(broker)}`,
+    };
+  if (bucket === "missing") return withoutBucket(id);
   return {
     reason: `broker ${id} takes no replicas, because its log directories are cordoned or offline`,
     remedy: "Delete its setting cordoned.log.dirs, or repair the directories.",

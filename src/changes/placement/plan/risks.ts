@@ -59,8 +59,9 @@ export function risksOfMoves(changed: readonly DraftPartition[]): MoveRisk[] {
 export function shortcomingsOf(draft: Draft, judged: readonly DraftBroker[]): MoveRisk[] {
   const risks: MoveRisk[] = [];
   const brokers = [...draft.brokers.values()];
-  for (const { id, isLive } of brokers.filter(({ isOpen }) => !isOpen)) {
-    const reason = isLive ? "its log directories are cordoned or offline" : "it is not in service";
+  for (const { id, isLive, bucket } of brokers.filter(({ isOpen }) => !isOpen)) {
+    let reason = isLive ? "its log directories are cordoned or offline" : "it is not in service";
+    if (bucket === "missing") reason = "it lacks the bucket of the cluster";
     risks.push({ kind: "broker-left-out", message: `broker ${id} is left out, because ${reason}` });
   }
   const unknown = draft.partitions.filter(({ isSizeKnown }) => !isSizeKnown).length;

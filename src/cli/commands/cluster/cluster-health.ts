@@ -12,6 +12,7 @@ import {
   type HealthCheck,
   type HealthProblem,
 } from "../../../client/admin/health/health-check.ts";
+import { pendingChecks } from "../../../client/admin/health/pending-checks.ts";
 import { strayHealth } from "../../../client/admin/health/stray-health.ts";
 import { expectedError } from "../../../client/admin/requests/settle.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
@@ -47,6 +48,8 @@ type HealthItem = ItemOf<typeof healthShape>;
 interface Findings {
   readonly items: readonly HealthItem[];
   readonly nodes: readonly NodeFacts[];
+  /** The names of the unknown checks that will become known by themselves. */
+  readonly pending: readonly string[];
 }
 
 export const clusterHealth = queryCommand({
@@ -75,7 +78,7 @@ export const clusterHealth = queryCommand({
       const fails = ({ items }: Findings): boolean =>
         isBroken(items) || (options.strict && items.some(failsIfStrict));
       let findings = await examine(cluster, waitMs > 0);
-      while (fails(findings) && clock.monotonicMs() < untilMs) {
+      while ((fails(findings) || findings.pending.length > 0) && clock.monotonicMs() < untilMs) {
         await sleep(clock, CHECK_EVERY_MS);
         findings = await examine(cluster, true);
       }
@@ -101,7 +104,8 @@ export const clusterHealth = queryCommand({
         terminal,
         options,
         listing,
-        (wide) => inWords(terminal, items, wide) + `${verdict(terminal, items, options.strict)}\n`,
+        (wide) =>
+          `${inWords(terminal, items, wide)}${verdict(terminal, findings, options.strict)}\n`,
       );
       return fails(findings) ? ExitCode.failed : ExitCode.ok;
     };
@@ -135,14 +139,23 @@ function itemOf(check: HealthCheck): HealthItem {
 async function examine(cluster: Cluster, isWaiting: boolean): Promise<Findings> {
   try {
     const facts = await clusterFacts(cluster);
-    const items = healthOf(facts, { needsAllVoters: isWaiting }).map(itemOf);
+    const checks = healthOf(facts, { needsAllVoters: isWaiting });
+    const items = checks.map(itemOf);
     const leftovers = isBroken(items) ? [] : await examineLeftovers(cluster);
-    return { items: [...items, ...leftovers], nodes: facts.nodes };
+    const pending = [
+      ...pendingChecks(facts, checks),
+      ...leftovers.filter(({ status }) => status === "unknown").map(({ check }) => check),
+    ];
+    return { items: [...items, ...leftovers], nodes: facts.nodes, pending };
   } catch (thrown) {
     const isPassing =
       thrown instanceof KafkaError && (thrown.retriable || thrown.code === "TIMED_OUT");
     if (!isWaiting || !isPassing) throw thrown;
-    return { items: [itemOf(plainCheck("brokers", "failed", thrown.message))], nodes: [] };
+    return {
+      items: [itemOf(plainCheck("brokers", "failed", thrown.message))],
+      nodes: [],
+      pending: [],
+    };
   }
 }
 
@@ -196,12 +209,16 @@ function inWords(terminal: Terminal, items: readonly HealthItem[], wide: boolean
   return `${lines.join("")}\n${paragraphs.join("")}`;
 }
 
-function verdict(terminal: Terminal, items: readonly HealthItem[], isStrict: boolean): string {
+function verdict(terminal: Terminal, { items, pending }: Findings, isStrict: boolean): string {
   const paint = paintFor(terminal, terminal.stdout);
   if (isBroken(items)) return paint.red("The cluster is not healthy.");
   const failing = isStrict ? items.filter(failsIfStrict).map(({ check }) => check) : [];
   if (failing.length > 0)
     return paint.red(`With --strict, these checks fail: ${failing.join(", ")}.`);
+  if (pending.length > 0)
+    return paint.yellow(
+      `The cluster is healthy so far. These checks are not known yet: ${pending.join(", ")}.`,
+    );
   const hasWarnings = items.some(({ status }) => status === "warning");
   return hasWarnings
     ? paint.yellow("The cluster is healthy, with warnings.")

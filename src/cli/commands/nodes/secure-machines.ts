@@ -1,4 +1,5 @@
 import { existsSync, renameSync } from "node:fs";
+import { TIER } from "../../../config/tiering/tier-setting.ts";
 import { renewAuthority } from "../../secure/authority.ts";
 import {
   ADMIN,
@@ -152,6 +153,8 @@ async function create(run: Run, users: readonly string[]): Promise<ExitCode> {
     `${bold(shown)} has a CA, clients, and a folder for each machine.`,
     ...users.flatMap(clientFileNames).map(([file, about]) => `  ${file}  ${dim(about)}`),
     "",
+    `For a backup, add the line ${TIER}=s3://BUCKET/PREFIX to the server.properties in each folder.`,
+    "Machines that you add later inherit it from there.",
     ...startLines(run, hosts),
     commandLine(terminal, `cluster ${asAdmin(folder)}`),
   ]);
@@ -239,6 +242,17 @@ function describeChanges(
           ),
         ]),
     ),
+    ...section(
+      `If the other nodes run with --tier, add the line ${TIER}=ADDRESS with that address to:`,
+      added
+        .filter(({ settings }) => settings.get(TIER) === undefined)
+        .map(({ settings }) => `  ${SecureFolder.shown(settings.path)}`),
+    ),
+    ...added
+      .filter(({ settings }) => settings.get(TIER) !== undefined)
+      .map(
+        ({ host }) => `${host} has the cluster's bucket, so it needs that bucket's credentials.`,
+      ),
     ...(added.length === 0
       ? []
       : startLines(

@@ -1,8 +1,12 @@
 import { largest, smallest } from "../../../core/lists.ts";
 import { bytesText, countText, durationText } from "../../../core/quantity-text.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
-import type { BucketReport, VerificationReport } from "../../../protocol/bucket-report.ts";
-import type { ClusterFacts } from "./cluster-facts.ts";
+import {
+  MISSING_BUCKET_REMEDY,
+  type BucketReport,
+  type VerificationReport,
+} from "../../../protocol/bucket-report.ts";
+import type { ClusterFacts, NodeFacts } from "./cluster-facts.ts";
 import {
   brokersText,
   checkWith,
@@ -33,12 +37,12 @@ const FAILURE_TITLES = {
 type Report = BucketReport & { readonly id: number };
 
 /**
- * The checks `bucket` and `backup`, if a broker reports a bucket. They fail only in a replaced cluster or for lost objects, because
+ * The checks `bucket` and `backup`, if a broker reports a bucket. They fail only for refused records or lost objects, because
  * other remedies may be a rolling restart with other keys, which waits for a healthy cluster.
  */
 export function bucketHealth(facts: ClusterFacts): HealthCheck[] {
   const reports = facts.nodes.flatMap(({ id, bucket }) => (bucket ? [{ ...bucket, id }] : []));
-  if (reports.length === 0) return [];
+  if (reports.length === 0 && !facts.nodes.some(hasClosedReplicas)) return [];
   const backups = reports.filter(({ backupIntervalMs }) => backupIntervalMs > 0);
   return [tieringHealth(reports, facts), ...(backups.length > 0 ? [backupHealth(backups)] : [])];
 }
@@ -51,6 +55,7 @@ function tieringHealth(reports: readonly Report[], facts: ClusterFacts): HealthC
     (task) => failing(reports, task),
   );
   const problems = [
+    ...withoutBucket(facts),
     ...(failures.length > 0 ? failures : failing(reports, "call")),
     ...stalledUploads(reports),
     ...warnIf(lost.length > 0, {
@@ -81,6 +86,37 @@ function tieringHealth(reports: readonly Report[], facts: ClusterFacts): HealthC
   return plainCheck("bucket", "ok", `${sum("tieredBytes")} tiered, ${uploads}`);
 }
 
+/** Only Moldau reports damage, and it reports its bucket in the same answer. A broker of Apache Kafka reports neither. */
+export function lacksBucket({ bucket, damage }: Pick<NodeFacts, "bucket" | "damage">): boolean {
+  return damage !== undefined && bucket === undefined;
+}
+
+function hasClosedReplicas({ settings }: NodeFacts): boolean {
+  return (settings?.replicasWithoutBucket ?? 0) > 0;
+}
+
+/** It only warns until a tiered topic is affected, because a cluster gets its bucket in a rolling restart. */
+function withoutBucket({ nodes }: ClusterFacts): HealthProblem[] {
+  const lacking = nodes.filter(lacksBucket);
+  if (lacking.length === 0) return [];
+  const count = lacking.reduce(
+    (sum, { settings }) => sum + (settings?.replicasWithoutBucket ?? 0),
+    0,
+  );
+  const effect =
+    count > 0
+      ? `${countText(count, "replica")} of tiered topics cannot be opened there, and the backup is incomplete`
+      : "the backup leaves out the partitions that are led there, and tiered topics would refuse records there";
+  return [
+    {
+      severity: count > 0 ? "error" : "warning",
+      title: `The bucket is not set on ${brokersText(lacking.map(({ id }) => id))}`,
+      why: `Every broker needs the cluster's bucket (rsm.config.tier or --tier). Without it ${effect}.`,
+      remedy: MISSING_BUCKET_REMEDY,
+    },
+  ];
+}
+
 function backupHealth(reports: readonly Report[]): HealthCheck {
   const ages = reports.map((report) => report.completePointAgeMs).filter((age) => age >= 0);
   const ageMs = ages.length > 0 ? smallest(ages) : undefined;
@@ -99,7 +135,7 @@ function backupHealth(reports: readonly Report[]): HealthCheck {
       why: `Records should be in the backup within ${durationText(intervalMs)}, but ${state}.`,
       remedy:
         stale > 0 && failing(reports, "claim").length === 0
-          ? `The newest point is behind in ${countText(stale, "partition")}. Give each partition a leader that runs Moldau.`
+          ? `The newest point is behind in ${countText(stale, "partition")}. Give each partition a leader that runs Moldau with the bucket.`
           : "Look for the cause in the logs of the brokers.",
     }),
   ];

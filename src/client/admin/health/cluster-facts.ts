@@ -13,6 +13,7 @@ import { listTopicsAt, type TopicDescription } from "../describe-topics.ts";
 import { describeLogDirsAt, type LogDir } from "../log-dirs.ts";
 import { describeQuorumAt, latestObserver, type QuorumDescription } from "../quorum.ts";
 import { listReassignmentsAt, type OngoingReassignment } from "../reassignments.ts";
+import type { SettingsReport } from "../../../protocol/settings-report.ts";
 import type { StallReport } from "../../../protocol/stall-report.ts";
 
 /** The time that a node has for its answer. An election of a controller takes less. */
@@ -40,6 +41,9 @@ export interface NodeFacts extends BrokerDescription {
   /** Apache Kafka and earlier versions of Moldau do not report these. */
   readonly damage?: DamageReport | undefined;
   readonly stalls?: StallReport | undefined;
+  readonly settings?: SettingsReport | undefined;
+  /** The node has only just joined, or has not sent its reports in time. */
+  readonly isReportLate?: boolean | undefined;
 }
 
 /** The input of the rules of health. */
@@ -74,9 +78,7 @@ export interface ClusterFactsOptions {
 }
 
 type ControllerFacts = Pick<ClusterFacts, "quorum" | "recovery">;
-type Probe = Partial<
-  Pick<NodeFacts, "failure" | "lastSeenMs" | "logDirs" | "bucket" | "damage" | "stalls">
->;
+type Probe = Partial<Omit<NodeFacts, keyof BrokerDescription>>;
 
 /** Collects the facts. It throws only if no node describes the cluster. */
 export async function clusterFacts(
@@ -110,10 +112,11 @@ export async function clusterFacts(
       : undefined,
   ]);
   const nodes = brokers.map((broker): NodeFacts => {
-    const { failure, logDirs, bucket, damage, stalls, lastSeenMs } = probes.get(broker.id) ?? {};
+    const found: Probe = probes.get(broker.id) ?? { isReportLate: !broker.isFenced };
+    const { failure, logDirs, lastSeenMs } = found;
     const earlierMs = before?.nodes.find(({ id }) => id === broker.id)?.lastSeenMs;
     const seenMs = lastSeenMs ?? lastFetchMs(quorum, broker.id) ?? earlierMs;
-    return { ...broker, failure, logDirs, bucket, damage, stalls, lastSeenMs: seenMs };
+    return { ...broker, ...found, failure, logDirs, lastSeenMs: seenMs };
   });
   return {
     isOfControllers,
@@ -189,16 +192,21 @@ async function probe(
   if (wasLimited) return { lastSeenMs };
   if (cluster.isOfControllers) {
     const reports = await orError(describeControllerAt(reached, soon(cluster)));
-    return reports instanceof KafkaError ? { lastSeenMs } : { lastSeenMs, ...reports };
+    return { lastSeenMs, ...(reports instanceof KafkaError ? withoutReports(reports) : reports) };
   }
   const question = {
     partitions: withReplicas ? undefined : [],
     includeBucket: true,
     includeDamage: true,
     includeStalls: true,
+    includeSettings: true,
   };
   const storage = await orError(describeLogDirsAt(reached, question, soon(cluster)));
-  return storage instanceof KafkaError ? { lastSeenMs } : { lastSeenMs, ...storage };
+  return { lastSeenMs, ...(storage instanceof KafkaError ? withoutReports(storage) : storage) };
+}
+
+function withoutReports({ retriable, code }: KafkaError): Probe {
+  return { isReportLate: retriable || code === "TIMED_OUT" };
 }
 
 async function quorumAt(

@@ -7,6 +7,7 @@ import { partitionsHealth } from "./partition-health.ts";
 import { quorumHealth } from "./quorum-health.ts";
 import { recoveryHealth } from "./recovery-health.ts";
 import { withoutRestores } from "./restore-health.ts";
+import { settingsHealth } from "./settings-health.ts";
 import { stallHealth } from "./stall-health.ts";
 
 /**
@@ -22,6 +23,7 @@ export function healthOf(facts: ClusterFacts, { needsAllVoters = false } = {}): 
     ...partitionsHealth(withoutRestores(facts)),
     directoriesHealth(facts),
     ...bucketHealth(facts),
+    ...settingsHealth(facts),
     quorum,
     ...recoveryHealth(facts),
     ...damageHealth(facts),

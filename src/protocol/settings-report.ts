@@ -1,0 +1,18 @@
+/** The settings of a broker that must be equal on all nodes. They travel in a tagged field of DescribeLogDirs. */
+import { array, int32, string, struct, type ValueOf } from "./schema.ts";
+
+export const SETTINGS_TAG = 19_801;
+
+const sharedSetting = struct("SharedSetting", {
+  name: string("0+"),
+  /** Only a fingerprint for a secret. */
+  value: string("0+"),
+});
+
+export const settingsReport = struct("SettingsReport", {
+  /** Only those that take effect on this node. Empty if the user may not describe the settings of the cluster. */
+  shared: array("0+", sharedSetting),
+  /** Replicas of tiered topics that the broker cannot open, because it has no bucket. */
+  replicasWithoutBucket: int32("0+"),
+});
+export type SettingsReport = ValueOf<typeof settingsReport>;
