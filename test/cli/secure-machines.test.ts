@@ -123,3 +123,23 @@ test("a renewal changes no settings or client files unless it has --change-addre
   }
   await assertSays("--change-address", 2, /needs --host or --port/);
 });
+
+test("the command names the data that it protects, and says if no node has that data", async () => {
+  const parent = join(scratch.path, "service");
+  const say = async (folder: string): Promise<string> => {
+    const { stdout } = await moldauHere(["secure", "--data", folder]);
+    assert.ok(stdout.includes(`only the node whose data folder is ${folder}.`), stdout);
+    return stdout;
+  };
+  for (const mark of ["meta.properties", "cluster.json"]) {
+    const folder = join(parent, mark.slice(0, 4));
+    fs.mkdirSync(folder, { recursive: true });
+    fs.writeFileSync(join(folder, mark), "");
+    const said = await say(folder);
+    assert.match(said, /only when you restart it/);
+    assert.doesNotMatch(said, /no existing node/);
+  }
+  // A renewal must not look like a success either.
+  for (const folder of [parent, join(parent, "missing"), parent])
+    assert.match(await say(folder), /no existing node is protected[^]*--data/);
+});

@@ -180,7 +180,7 @@ const tlsRequired: Advise = ({ host, port }) => ({
 
 const tlsNotSpoken: Advise = ({ host, port }) => ({
   problem: `${host}:${port} does not use TLS, but this client does`,
-  fix: "remove --tls, or use the port of the SSL listener",
+  fix: "if this port should be secured, run moldau secure with the node's data folder as --data, and restart the node; otherwise remove --tls, or use the port of the SSL listener",
 });
 
 const loginRequired: Advise = (_situation, { message }) => ({

@@ -1,11 +1,10 @@
-import { existsSync } from "node:fs";
 import { metadataLogDirOf } from "../../config/config-checks.ts";
 import type { LoadedConfig } from "../../config/load-broker-config.ts";
 import { readProtection } from "../../controller/protection-file.ts";
 import { decideProtection } from "../../metadata/protection-decision.ts";
-import { isProtected, type Protection } from "../../metadata/protection.ts";
+import type { Protection } from "../../metadata/protection.ts";
 import { configuredProtection } from "../../server/security/protection-guard.ts";
-import { DATA_FOLDER, readNodeConfiguration } from "../start/node-configuration.ts";
+import { readNodeConfiguration } from "../start/node-configuration.ts";
 import { Problem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { SecureFolder } from "./secure-folder.ts";
@@ -59,17 +58,6 @@ export function checkUnreadableFolders(
     remedy:
       "give that folder to the node's user with chown -R; to open the data on purpose, add --unprotected (MOLDAU_UNPROTECTED=true)",
   });
-}
-
-/** Adds a warning if `moldau secure` has run in the working directory for data that does not exist. */
-export function warnOfUnusedFolder(loaded: LoadedConfig): LoadedConfig {
-  const folder = SecureFolder.of(DATA_FOLDER);
-  if (!(folder.exists || folder.isUnreadable) || existsSync(DATA_FOLDER)) return loaded;
-  if (isProtected(configuredProtection(loaded.config))) return loaded;
-  return withWarning(
-    loaded,
-    `this node has no TLS and no logins, because ${folder.path} is for another data folder; to secure the node, give its data folder to moldau secure with --data`,
-  );
 }
 
 function withWarning(loaded: LoadedConfig, message: string): LoadedConfig {

@@ -10,11 +10,7 @@ import {
 } from "../start/node-configuration.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
-import {
-  checkFolderProtection,
-  checkUnreadableFolders,
-  warnOfUnusedFolder,
-} from "./folder-protection.ts";
+import { checkFolderProtection, checkUnreadableFolders } from "./folder-protection.ts";
 import { SecureFolder } from "./secure-folder.ts";
 import type { StartOptions } from "../start/start-options.ts";
 
@@ -72,10 +68,8 @@ export function readSecuredConfiguration(
   const folder = named ?? beside;
   if (override !== undefined) return result;
   let { loaded } = result.configuration;
-  if (folder === undefined) {
-    checkUnreadableFolders(terminal, candidates, loaded);
-    if (!options.development) loaded = warnOfUnusedFolder(loaded);
-  } else loaded = checkFolderProtection(terminal, folder, loaded);
+  if (folder === undefined) checkUnreadableFolders(terminal, candidates, loaded);
+  else loaded = checkFolderProtection(terminal, folder, loaded);
   return { ...result, configuration: { ...result.configuration, loaded } };
 }
 

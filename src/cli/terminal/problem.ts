@@ -128,7 +128,8 @@ const known: Readonly<Record<string, Known>> = {
   },
   TLS_NOT_SPOKEN: {
     code: "MLD3008",
-    remedy: "remove --tls, or give -b the port of a listener with SSL or SASL_SSL",
+    remedy:
+      "this port is not secured; if it should be, run moldau secure with the node's data folder as --data, and restart the node; otherwise remove --tls, or give -b the port of a listener with TLS",
   },
   TLS_INTERRUPTED: { code: "MLD3008" },
   TLS_UNKNOWN_CA: {

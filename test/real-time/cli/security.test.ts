@@ -152,7 +152,7 @@ test("mistakes in security options are reported with a remedy", async () => {
       /MLD3008 .* speaks TLS, and this client does not\n {2}fix: add --tls.*--command-config/,
     ],
     ["tls", ["--tls"], {}, /MLD3008 .* no trusted CA .*\n {2}fix: .*--ca ca\.pem/],
-    ["plaintext", ["--tls"], {}, /MLD3008 .* speaks plaintext.*\n {2}fix: remove --tls/],
+    ["plaintext", ["--tls"], {}, /MLD3008 .* speaks plaintext.*\n {2}fix: .*--data.*remove --tls/],
     ["mutual", ["--ca", ca()], {}, /MLD3008 .*\n {2}fix: .*--cert me\.pem --cert-key me\.key/],
     ["expired", ["--ca", ca()], {}, /MLD3008 .* has expired/],
     ["elsewhere", ["--ca", ca()], {}, /MLD3008 .* not for 127\.0\.0\.1/],

@@ -151,6 +151,7 @@ async function create(run: Run, users: readonly string[]): Promise<ExitCode> {
   const { bold, dim } = paintFor(terminal, terminal.stdout);
   return print(terminal, [
     `${bold(shown)} has a CA, clients, and a folder for each machine.`,
+    "They are for a new cluster with empty data folders, and protect no existing node.",
     ...users.flatMap(clientFileNames).map(([file, about]) => `  ${file}  ${dim(about)}`),
     "",
     `For a backup, add the line ${TIER}=s3://BUCKET/PREFIX to the server.properties in each folder.`,

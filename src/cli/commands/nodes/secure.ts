@@ -21,6 +21,7 @@ import { saveEdit } from "../../secure/edited-file.ts";
 import { machinesIn } from "../../secure/machine-folders.ts";
 import { originalOf, updatePaths } from "../../secure/moved-folder.ts";
 import { plannedChanges } from "../../secure/planned-changes.ts";
+import { protectedDataLines } from "../../secure/protected-data.ts";
 import { SecureFolder } from "../../secure/secure-folder.ts";
 import { DEFAULT_PORT, settingsText } from "../../secure/settings-text.ts";
 import { commandOf } from "../../start/banner.ts";
@@ -157,8 +158,7 @@ async function secureMachine(
   }
   for (const user of new Set([ADMIN, ...users])) completeClientFiles(folder, user);
   folder.newUsers = [...new Set([...folder.newUsers, ...added])];
-  const start = data === undefined ? "start" : `start --data ${SecureFolder.shellPath(data)}`;
-  await write(terminal.stdout, summary(terminal, folder, { isNew, added, hosts, change, start }));
+  await write(terminal.stdout, summary(terminal, folder, { isNew, added, hosts, change, data }));
   return ExitCode.ok;
 }
 
@@ -190,18 +190,19 @@ interface Summary {
   readonly added: readonly string[];
   readonly hosts: readonly string[];
   readonly change: AddressChange;
-  /** The command that starts the nodes. */
-  readonly start: string;
+  /** The folder of `--data`. */
+  readonly data: string | undefined;
 }
 
 function summary(
   terminal: Terminal,
   folder: SecureFolder,
-  { isNew, added, hosts, change, start }: Summary,
+  { isNew, added, hosts, change, data }: Summary,
 ): string {
   const { bold, dim, cyan } = paintFor(terminal, terminal.stdout);
   const shown = SecureFolder.shown(folder.path);
   const command = commandOf(terminal);
+  const start = data === undefined ? "start" : `start --data ${SecureFolder.shellPath(data)}`;
   // A client file that keeps its former address may lead to another cluster.
   const where = change.warnings.length > 0 ? ` -b ${shellWord(change.address ?? "HOST:PORT")}` : "";
   const asAdmin = `--command-config ${SecureFolder.shellPath(folder.clientOf(ADMIN))}${where}`;
@@ -223,6 +224,8 @@ function summary(
     ...(hosts.length === 0 && isNew
       ? [dim("The node listens on this machine only; --host NAME is for clients on others.")]
       : []),
+    "",
+    ...protectedDataLines(terminal, data ?? DATA_FOLDER, isNew),
     ...(isNew || others.length === 0
       ? []
       : [

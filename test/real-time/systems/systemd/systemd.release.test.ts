@@ -51,7 +51,7 @@ const STEPS: Readonly<Record<string, (container: Container) => Promise<void>>> =
   "the restrictions allow all that a node uses": useEverything,
   "moldau secure gives the service TLS, and renews its certificate": secureOneNode,
   "moldau secure as root leaves the node neither open nor unable to restart": secureAsRoot,
-  "the node warns if moldau secure has run without its data folder": secureOtherFolder,
+  "moldau secure without the data folder says that it protects no node": secureOtherFolder,
   "the service runs with a folder of moldau secure --nodes": useMachineFolder,
   "three nodes whose names resolve late form a cluster, and restart in turn": joinCluster,
   "the log says how to make a read-only bucket writable": useReadOnlyBucket,

@@ -74,8 +74,8 @@ export async function secureAsRoot(container: Container): Promise<void> {
 
 export async function secureOtherFolder(container: Container): Promise<void> {
   await reset(container, markedBlock("systemd-settings"));
-  await container.shell(markedBlock("systemd-secure").replace(/--data \S+/, ""));
-  await untilLogged(container, /no TLS and no logins, because .*moldau-data-secure/);
+  const said = await container.shell(markedBlock("systemd-secure").replace(/--data \S+/, ""));
+  assert.match(said, /no existing node is protected[^]*--data/);
 }
 
 export async function useMachineFolder(container: Container): Promise<void> {
