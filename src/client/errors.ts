@@ -9,6 +9,7 @@ import {
   type KafkaErrorCode,
   type ProtocolErrorName,
 } from "./error-facts.ts";
+import { missingPermission, type RefusedRequest } from "./missing-permission.ts";
 
 export type { ClientErrorCode, ErrorCause, KafkaErrorCode, ProtocolErrorName };
 
@@ -42,6 +43,12 @@ export interface KafkaErrorOptions {
   /** Default: that of the code. */
   readonly remedy?: string | undefined;
 }
+
+/** The context of a broker's error, with what is known about the permissions of its request. */
+export type RequestContext = KafkaErrorContext & Pick<RefusedRequest, "needs">;
+
+/** The messages of brokers that only repeat the code of a refusal. */
+const BARE_REFUSAL = /^(?:[\w ]*authorization failed\.?)?$/i;
 
 /** Kafka's documentation of its error codes. */
 const PROTOCOL_ERRORS_URL = "https://kafka.apache.org/protocol.html#protocol_error_codes";
@@ -260,13 +267,19 @@ export function clientError(
 /** Creates an error for a broker's error code. `detail` is the broker's message, if it sent one. */
 export function brokerError(
   errorCode: number,
-  context: KafkaErrorContext,
+  { needs, ...context }: RequestContext,
   detail: string | null = null,
   details: Omit<KafkaErrorOptions, "code" | "errorCode" | "context"> = {},
 ): KafkaError {
   const code = protocolName(errorCode);
-  const subject = describeContext(context);
   const words = detail ?? "";
+  const missing = missingPermission(errorCode, { ...context, needs });
+  if (missing !== undefined) {
+    const message = `${missing.sentence}${BARE_REFUSAL.test(words) ? "" : `: ${words}`} (${code})`;
+    const remedy = details.remedy ?? missing.remedy;
+    return kafkaError(message, { code, errorCode, context, ...details, remedy });
+  }
+  const subject = describeContext(context);
   const sentence = words === "" ? (errorFacts[code].sentence ?? "the broker refused") : words;
   const message = `${subject}${sentence} (${errorName(errorCode)})`;
   return kafkaError(message, { code, errorCode, context, ...details });
@@ -275,10 +288,21 @@ export function brokerError(
 /** Throws {@link brokerError} unless the error code is NONE. */
 export function throwOnError(
   errorCode: number,
-  context: KafkaErrorContext,
+  context: RequestContext,
   detail: string | null = null,
 ): void {
   if (errorCode !== ErrorCode.NONE) throw brokerError(errorCode, context, detail);
+}
+
+/**
+ * Turns the refusal of a lookup into that of the request for which it was made, so that one ACL is enough. Returns
+ * other errors unchanged.
+ */
+export function refusalOf<Thrown>(request: RequestContext, thrown: Thrown): Thrown | KafkaError {
+  if (!(thrown instanceof AuthorizationError) || thrown.errorCode === undefined) return thrown;
+  const context = { ...thrown.context, ...request };
+  if (missingPermission(thrown.errorCode, context) === undefined) return thrown;
+  return brokerError(thrown.errorCode, context);
 }
 
 /** Whether the same call may succeed later. */

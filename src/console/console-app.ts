@@ -34,6 +34,7 @@ import { sessionRoutes } from "./sessions/session-routes.ts";
 import type { Sessions } from "./sessions/sessions.ts";
 import type { ClusterNames, SessionInfo } from "./shared/api.ts";
 import { serveFiles } from "./http/static-files.ts";
+import { ownLoginOf } from "../client/cluster/cluster.ts";
 
 const HEALTH_MAX_MS = 2000;
 /** Characters of metrics that are written without a pause; formatting them takes about a millisecond. */
@@ -142,7 +143,7 @@ export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: strin
     problem(context, 404, { code: "NOT_FOUND", message: `There is no ${context.req.path}.` }),
   );
   app.onError((error, context) => {
-    const { status, body } = problemOf(error);
+    const { status, body } = problemOf(error, ownLoginOf(state.kafka.cluster)?.user);
     if (status === 500) logger.error("the console failed", { error, path: context.req.path });
     return problem(context, status, body);
   });

@@ -132,7 +132,7 @@ export class StreamsMember {
       items: [this.#group],
       deadline,
       keyOf: (group) => group,
-      contextOf: (group) => ({ group }),
+      contextOf: (group) => ({ api: undefined, group }),
       perRequestMax: 1,
       ask: async (connection, [group = ""], settle) => {
         await send(connection, group, cluster.bounds(deadline));

@@ -50,7 +50,7 @@ export async function sharedWithPresent(
     cluster,
     items,
     deadline,
-    contextOf: ({ partition }) => ({ topic, partition }),
+    contextOf: ({ partition }) => ({ api: "OffsetForLeaderEpoch", topic, partition }),
     async ask(connection, partitions, settle) {
       const body = { replicaId: ReplicaId.CONSUMER, topics: [{ topic, partitions }] };
       const { topics } = await connection.request(

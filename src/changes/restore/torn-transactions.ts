@@ -31,7 +31,7 @@ export async function findTorn(
     cluster,
     items: [place],
     deadline,
-    contextOf: () => ({ topic, partition }),
+    contextOf: () => ({ api: "Fetch", topic, partition }),
     async ask(connection, _items, settle) {
       const { responses } = await connection.request(
         fetchByNameCall,

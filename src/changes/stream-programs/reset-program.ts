@@ -28,6 +28,8 @@ import {
   SOURCE_NOTES,
 } from "../../client/admin/stream-programs/stored-manifest.ts";
 import { noteForReset, writeKeys } from "../../client/admin/stream-programs/write-manifest.ts";
+import { missingPermission } from "../../client/missing-permission.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 
 export const ALREADY_GONE: readonly KafkaErrorCode[] = [
   "UNKNOWN_TOPIC_OR_PARTITION",
@@ -150,8 +152,10 @@ async function refuseUndeletable(cluster: Cluster, topics: readonly string[]): P
     ({ value }) => value?.authorizedOperations?.includes("delete") === false,
   );
   if (refused === undefined) return;
+  const request = { api: "DeleteTopics", topic: refused.name };
   throw kafkaError(`this user may not delete the topic ${refused.name}`, {
     code: "TOPIC_AUTHORIZATION_FAILED",
+    remedy: missingPermission(ErrorCode.TOPIC_AUTHORIZATION_FAILED, request)?.remedy,
   });
 }
 

@@ -294,7 +294,10 @@ function conclude(
     ...outcomes.map(({ error }) => error),
   ].filter((error) => error !== undefined);
   const problems = errors.map((error): Problem => problemOf(error));
-  for (const problem of problems) printProblem(terminal, problem, asJson);
+  // A refusal of the whole request is the same for each change. Programs still get one line for each.
+  const distinct = new Map(problems.map((one) => [`${one.code} ${one.message}`, one]));
+  for (const problem of asJson ? problems : distinct.values())
+    printProblem(terminal, problem, asJson);
   const [first] = problems;
   if (first === undefined) return ExitCode.ok;
   return problems.length < changes.length ? ExitCode.partial : first.exitCode;

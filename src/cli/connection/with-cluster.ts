@@ -12,6 +12,8 @@ import type { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { wantsColors, type Terminal } from "../terminal/terminal.ts";
 import { connectionSettings, type ConnectionSettings } from "./settings.ts";
+import { loginIn } from "../../client/cluster/own-login.ts";
+import { rememberUser } from "../terminal/logged-in-user.ts";
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 /** Without `--timeout`, how long to retry an address where no broker listens: the user is waiting. */
@@ -100,6 +102,7 @@ export async function clusterOptions(
   const security = secured
     ? await (await import("./secure.ts")).securityOptions(terminal, options, properties)
     : {};
+  rememberUser(terminal, loginIn(security)?.user);
   return {
     platform: withHooks(terminal.platform, { reportsOutages: true }),
     bootstrap,

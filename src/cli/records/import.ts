@@ -8,6 +8,8 @@ import type { InputPosition, RecordCheck, RecordRuns } from "./input.ts";
 import { untilStopped } from "./stoppable.ts";
 import { describeTopics } from "../../client/admin/describe-topics.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
+import { refusalOf } from "../../client/errors.ts";
+import { producerNeeds } from "../../client/missing-permission.ts";
 
 /** Failures that are reported one by one; the others are only counted. */
 const REPORTED_FAILURES_MAX = 5;
@@ -212,6 +214,10 @@ export async function prepareTopic(
     const [described] = await describeTopics(cluster, [topic]);
     if (described?.error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return () => undefined;
   }
-  const { partitions } = await cluster.topic(topic, { create: create && !isDryRun });
+  const { partitions } = await cluster
+    .topic(topic, { create: create && !isDryRun })
+    .catch((thrown: unknown) =>
+      Promise.reject(refusalOf({ needs: producerNeeds(create) }, thrown)),
+    );
   return partitionCheck(topic, partitions.length);
 }

@@ -1,6 +1,8 @@
 import type { AclResource } from "../../apply/acl-words.ts";
-import type { AclBinding, AclFilter } from "../../client/admin/acls.ts";
+import { describeAcls, type AclBinding, type AclFilter } from "../../client/admin/acls.ts";
 import { operationText, resourceTypeText } from "../../client/admin/names/acl-text.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import { KafkaError } from "../../client/errors.ts";
 import { shape, field, type ItemOf } from "../output/shape.ts";
 
 export const aclShape = shape("Acl", "one ACL", {
@@ -37,4 +39,18 @@ export function filterFor(
   if (resource === undefined) return narrow;
   const { resourceType, resourceName, patternType } = resource;
   return { ...narrow, resourceType, resourceName, patternType: match ? "match" : patternType };
+}
+
+/** Says that a list is empty. Brokers with an authorizer leave out what the user may not describe, and do not say so. */
+export async function noneVisibleText(cluster: Cluster, kind: "topic" | "group"): Promise<string> {
+  const hasAuthorizer = await describeAcls(cluster, { resourceType: "cluster" }).then(
+    () => true,
+    (thrown: unknown) => {
+      if (!(thrown instanceof KafkaError)) throw thrown;
+      return thrown.code !== "SECURITY_DISABLED";
+    },
+  );
+  return hasAuthorizer
+    ? `There are no ${kind}s that this user may see. The list has only ${kind}s on which the user has the permission "describe".`
+    : `There are no ${kind}s yet.`;
 }

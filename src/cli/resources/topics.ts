@@ -6,6 +6,9 @@ import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { matching, namesMatching, notFound, parsePartitions } from "../parsing/name-patterns.ts";
 import { findTopicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
+import { brokerError } from "../../client/errors.ts";
+import type { Needs } from "../../client/missing-permission.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 
 /** The topic names of a command: the arguments, or with `--regex` the names that match them. */
 export async function topicNames(
@@ -73,9 +76,15 @@ export async function partitionsOf(
   return found;
 }
 
-/** The numbers of the partitions of a topic, in order. */
-export async function partitionNumbersOf(cluster: Cluster, topic: string): Promise<number[]> {
+/** The numbers of the partitions of a topic, in order. A refusal names the `needs` of the caller. */
+export async function partitionNumbersOf(
+  cluster: Cluster,
+  topic: string,
+  needs?: Needs,
+): Promise<number[]> {
   const [found] = await cluster.metadataOf([topic]);
+  if (found?.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    throw brokerError(found.errorCode, { api: "Metadata", topic, needs });
   if (found === undefined || found.name === null || found.partitions.length === 0) {
     throw await missingTopic(cluster, topic);
   }

@@ -2,6 +2,8 @@ import { MoldauError, messageOf } from "../../core/errors.ts";
 import { ExitCode } from "./exit-code.ts";
 import { paintFor, type Terminal } from "./terminal.ts";
 import { escapeMessage } from "./control-characters.ts";
+import { remedyForUser } from "../../client/missing-permission.ts";
+import { loggedInUser } from "./logged-in-user.ts";
 
 /**
  * Why a command failed: a sentence with the cause, a remedy, and a code to search for.
@@ -228,6 +230,19 @@ const TOO_LARGE_FOR_TOPIC: Known = {
   remedy: "raise the topic's limit: moldau topic alter TOPIC -c max.message.bytes=BYTES",
 };
 
+/** Controllers send one of these texts for each topic of a request that exceeds their limit. */
+const TOO_LARGE_CHANGE =
+  /Excessively large number of partitions|one for each topic, partition and setting/;
+
+function tooLargeChange(cause: MoldauError): Problem {
+  const message = "one command can change at most 10,000 topics, partitions and settings together";
+  return new Problem(cause.code, message, {
+    remedy:
+      "name fewer topics in each command; give a larger topic its partitions in steps, with moldau topic alter TOPIC -p COUNT",
+    cause,
+  });
+}
+
 /** The remedy for an error with this code, in terms of the command line. */
 export function remedyFor(code: string): string | undefined {
   return known[code]?.remedy;
@@ -263,6 +278,9 @@ function knownOf(error: MoldauError): Known {
 export function problemOf(thrown: unknown): Problem {
   if (thrown instanceof Problem) return thrown;
   if (thrown instanceof MoldauError) {
+    const isOfTopics = thrown.message.startsWith("topic ");
+    if (thrown.code === "POLICY_VIOLATION" && isOfTopics && TOO_LARGE_CHANGE.test(thrown.message))
+      return tooLargeChange(thrown);
     const { code, exitCode, remedy } = knownOf(thrown);
     return new Problem(code, withoutCode(thrown.message, code), {
       remedy: remedy ?? thrown.remedy,
@@ -317,7 +335,9 @@ export function logProblem({ stderr, platform }: Terminal, problem: Problem): vo
 export function printProblem(terminal: Terminal, problem: Problem, asJson: boolean): void {
   const paint = paintFor(terminal, terminal.stderr);
   const { code } = problem;
-  for (const { message, remedy } of [problem, ...problem.others]) {
+  for (const { message, remedy: general } of [problem, ...problem.others]) {
+    const remedy =
+      general === undefined ? undefined : remedyForUser(general, loggedInUser(terminal));
     if (asJson) {
       terminal.stderr.write(`${escapeMessage(JSON.stringify({ error: message, code, remedy }))}\n`);
       continue;

@@ -7,7 +7,7 @@ import {
   type BackupResponse,
 } from "../../protocol/backup-request.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
-import { throwOnError } from "../errors.ts";
+import { throwOnError, type RequestContext } from "../errors.ts";
 import { describeLogDirsCall } from "./log-dirs.ts";
 import { brokerIds } from "./requests/routes.ts";
 
@@ -43,6 +43,12 @@ export async function requestBackup(
   });
 }
 
+function permissionsOf({ action, read }: Partial<BackupRequest>): RequestContext {
+  const onlyLists = action === BackupAction.DESCRIBE || action === BackupAction.LIST_DELETED_TOPICS;
+  const needs = { cluster: onlyLists ? "describe" : "alter", topic: "read" };
+  return read === undefined ? { needs } : { needs, topic: read.topic };
+}
+
 /** The first broker that makes backups gets the request. */
 async function askBrokers(
   cluster: Cluster,
@@ -67,7 +73,7 @@ async function askBrokers(
         body,
         cluster.bounds(deadline),
       );
-      throwOnError(errorCode, { broker: connection.where });
+      throwOnError(errorCode, { broker: connection.where, ...permissionsOf(request) });
       if (backup.status === BackupStatus.UNSUPPORTED) unsupported.add(chosen);
       return backup;
     });

@@ -208,7 +208,11 @@ export async function unregisterBroker(
     { brokerId },
     deadline,
     ({ errorCode, errorMessage }) =>
-      throwOnError(errorCode, { broker: `broker ${brokerId}` }, errorMessage),
+      throwOnError(
+        errorCode,
+        { api: "UnregisterBroker", broker: `broker ${brokerId}` },
+        errorMessage,
+      ),
   );
 }
 
@@ -224,6 +228,10 @@ export async function unregisterController(
     { controllerId },
     deadline,
     ({ errorCode, errorMessage }) =>
-      throwOnError(errorCode, { broker: `controller ${controllerId}` }, errorMessage),
+      throwOnError(
+        errorCode,
+        { api: "UnregisterController", broker: `controller ${controllerId}` },
+        errorMessage,
+      ),
   );
 }

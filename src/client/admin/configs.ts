@@ -126,7 +126,7 @@ export async function describeConfigs(
     cluster,
     items: resources,
     deadline,
-    contextOf,
+    contextOf: (resource) => contextOf("DescribeConfigs", resource),
     brokerOf: (resource) => brokerOf(resource) ?? brokerId,
     async ask(connection, items, settle) {
       const body = {
@@ -176,7 +176,7 @@ export async function alterConfigs(
     cluster,
     items: alterations,
     deadline,
-    contextOf: ({ resource }) => contextOf(resource),
+    contextOf: ({ resource }) => contextOf("IncrementalAlterConfigs", resource),
     // The active controller changes the settings of all brokers. Only loggers belong to one process.
     brokerOf: ({ resource }) =>
       cluster.isOfControllers && resource.type === ConfigResourceType.broker
@@ -286,9 +286,9 @@ function brokerOf({ type, name }: ConfigResource): number | undefined {
   });
 }
 
-function contextOf(resource: ConfigResource): ErrorContext {
+function contextOf(api: string, resource: ConfigResource): ErrorContext {
   const { type, name } = resource;
-  if (type === ConfigResourceType.topic) return { topic: name };
-  if (type === ConfigResourceType.group) return { group: name };
-  return { broker: resourceName(resource) };
+  if (type === ConfigResourceType.topic) return { api, topic: name };
+  if (type === ConfigResourceType.group) return { api, group: name };
+  return { api, broker: resourceName(resource) };
 }

@@ -38,7 +38,8 @@ export async function describeDamageAt(
   const response = await (isController
     ? connection.request(controllerCall, { endpointType: EndpointType.CONTROLLER, damage }, bounds)
     : connection.request(describeLogDirsCall, { topics: [], damage }, bounds));
-  throwOnError(response.errorCode, { broker: connection.where });
+  const needs = { cluster: isController || startsScrub ? "alter" : "describe" };
+  throwOnError(response.errorCode, { broker: connection.where, needs });
   return response.damage.isKnown ? response.damage : undefined;
 }
 
@@ -53,7 +54,7 @@ export async function describeControllerAt(
     includeStalls: true,
   };
   const { errorCode, damage, stalls } = await connection.request(controllerCall, body, bounds);
-  throwOnError(errorCode, { broker: connection.where });
+  throwOnError(errorCode, { api: "DescribeCluster", broker: connection.where });
   return { ...(damage.isKnown && { damage }), ...(stalls.isKnown && { stalls }) };
 }
 
@@ -72,7 +73,8 @@ export async function acceptLoss(
     { topics: [], loss: request },
     { timeoutMs: LOSS_TIMEOUT_MS },
   );
-  throwOnError(errorCode, { broker: connection.where, topic: request.topic });
+  const needs = { cluster: "alter", topic: "delete" };
+  throwOnError(errorCode, { broker: connection.where, topic: request.topic, needs });
   if (loss.refusal === "") return loss;
   throw new MoldauError(`broker ${brokerId} refuses: ${loss.refusal}`, {
     code: "LOSS_REFUSED",

@@ -113,7 +113,7 @@ export async function describeGroups(
     deadline,
     keyOf: groupName,
     subjectOf: groupName,
-    contextOf: (group) => ({ group: groupName(group) }),
+    contextOf: (group) => ({ api: "DescribeGroups", group: groupName(group) }),
     perRequestMax: GROUPS_PER_REQUEST_MAX,
     async ask(connection, items, settle, coordinatorId) {
       const withOperations = options.includeAuthorizedOperations === true;

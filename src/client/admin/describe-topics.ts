@@ -25,7 +25,7 @@ import { checkList } from "./check-list.ts";
 import type { Outcome } from "./outcome.ts";
 import { byAnyBroker, byBroker } from "./requests/routes.ts";
 import { resultOf, type Settle } from "./requests/settle.ts";
-import { selectorName, type TopicSelector } from "./topics.ts";
+import { selectorContext, selectorName, type TopicSelector } from "./topics.ts";
 import { orNull } from "./names/enumeration.ts";
 
 const describePartitionsCall = apiCall(
@@ -148,7 +148,7 @@ export async function describeTopics(
     brokerOf: () => brokerId,
     items: topics,
     deadline,
-    contextOf: (topic) => ({ topic: selectorName(topic) }),
+    contextOf: (topic) => selectorContext("Metadata", topic),
     async ask(connection, items, settle) {
       const names = items.filter((item) => typeof item === "string");
       const ids = items.filter((item) => typeof item !== "string");

@@ -138,7 +138,7 @@ export async function listGroupOffsets(
     deadline,
     keyOf: (query) => queryOf(query).group,
     subjectOf: (query) => queryOf(query).group,
-    contextOf: (query) => ({ group: queryOf(query).group }),
+    contextOf: (query) => ({ api: "OffsetFetch", group: queryOf(query).group }),
     perRequestMax: GROUPS_PER_REQUEST_MAX,
     async ask(connection, items, settle) {
       const bounds = cluster.bounds(deadline);
@@ -252,7 +252,7 @@ export async function alterGroupOffsets(
   );
   return changeGroupOffsets(
     cluster,
-    group,
+    { api: "OffsetCommit", group },
     offsets,
     options,
     async (connection, topics, bounds) => {
@@ -290,7 +290,7 @@ export async function deleteGroupOffsets(
   checkList(partitions, 'deleteGroupOffsets("billing", [{ topic: "orders", partition: 0 }])');
   return changeGroupOffsets(
     cluster,
-    group,
+    { api: "OffsetDelete", group },
     partitions,
     options,
     async (connection, topics, bounds) => {

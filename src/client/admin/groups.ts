@@ -128,7 +128,7 @@ export async function deleteGroups(
     items: groups,
     deadline,
     keyOf: (group) => group,
-    contextOf: (group) => ({ group }),
+    contextOf: (group) => ({ api: "DeleteGroups", group }),
     async ask(connection, items, settle) {
       const bounds = cluster.bounds(deadline);
       const body = { groupsNames: items };
@@ -155,7 +155,7 @@ export async function removeMembers(
     items: [group],
     deadline,
     keyOf: (name) => name,
-    contextOf: () => ({ group }),
+    contextOf: () => ({ api: "LeaveGroup", group }),
     async ask(connection, _items, settle) {
       const version = connection.versionOf(leaveGroupCall) ?? LEAVE_REASON_VERSION;
       if (version < LEAVE_MEMBERS_VERSION) {

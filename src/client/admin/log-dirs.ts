@@ -135,7 +135,7 @@ export async function describeLogDirs(
     cluster,
     items: ids,
     deadline,
-    contextOf: (id) => ({ broker: `broker ${id}` }),
+    contextOf: (id) => ({ api: "DescribeLogDirs", broker: `broker ${id}` }),
     brokerOf: (id) => id,
     async ask(connection, items, settle) {
       const { logDirs } = await describeLogDirsAt(
@@ -238,7 +238,7 @@ export async function describeReplicaLogDirs(
     cluster,
     items: replicas,
     deadline,
-    contextOf: ({ topic, partition }) => ({ topic, partition }),
+    contextOf: ({ topic, partition }) => ({ api: "DescribeLogDirs", topic, partition }),
     brokerOf: ({ brokerId }) => brokerId,
     async ask(connection, items, settle) {
       const body = { topics: topicsOf(items) };
@@ -286,7 +286,7 @@ export async function alterReplicaLogDirs(
     items: moves,
     subjectOf: (move) => `${move.brokerId} ${partitionSubject(move)}`,
     deadline,
-    contextOf: ({ topic, partition }) => ({ topic, partition }),
+    contextOf: ({ topic, partition }) => ({ api: "AlterReplicaLogDirs", topic, partition }),
     brokerOf: ({ brokerId }) => brokerId,
     async ask(connection, items, settle) {
       const body = {

@@ -154,7 +154,7 @@ export async function listOffsets(
           cluster,
           items,
           deadline,
-          contextOf: ({ topic, partition }) => ({ topic, partition }),
+          contextOf: ({ topic, partition }) => ({ api: "ListOffsets", topic, partition }),
           ask,
         },
         // Apache Kafka can send this error for a lookup in tiered storage long before the timeout.
@@ -251,7 +251,7 @@ export async function deleteRecords(
     items: records,
     subjectOf: partitionSubject,
     deadline,
-    contextOf: ({ topic, partition }) => ({ topic, partition }),
+    contextOf: ({ topic, partition }) => ({ api: "DeleteRecords", topic, partition }),
     async ask(connection, items, settle) {
       const body = {
         topics: [...Map.groupBy(items, ({ topic }) => topic)].map(([name, of]) => ({

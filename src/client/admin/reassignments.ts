@@ -118,7 +118,7 @@ export async function electLeaders(
     items: partitions,
     subjectOf: partitionSubject,
     deadline,
-    contextOf: ({ topic, partition }) => ({ topic, partition }),
+    contextOf: ({ topic, partition }) => ({ api: "ElectLeaders", topic, partition }),
     async ask(connection, items, settle) {
       const bounds = cluster.bounds(deadline);
       const response = await connection.request(electLeadersCall, bodyOf(items), bounds);
@@ -175,7 +175,7 @@ export async function alterPartitionReassignments(
     items: reassignments,
     subjectOf: partitionSubject,
     deadline,
-    contextOf: ({ topic, partition }) => ({ topic, partition }),
+    contextOf: ({ topic, partition }) => ({ api: "AlterPartitionReassignments", topic, partition }),
     async ask(connection, items, settle) {
       const version = connection.versionOf(alterReassignmentsCall) ?? FORBID_FACTOR_CHANGE_VERSION;
       if (!allowReplicationFactorChange && version < FORBID_FACTOR_CHANGE_VERSION) {

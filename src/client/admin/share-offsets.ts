@@ -81,7 +81,7 @@ export async function listShareGroupOffsets(
     deadline,
     keyOf: nameOf,
     subjectOf: nameOf,
-    contextOf: (query) => ({ group: nameOf(query) }),
+    contextOf: (query) => ({ api: "DescribeShareGroupOffsets", group: nameOf(query) }),
     perRequestMax: GROUPS_PER_REQUEST_MAX,
     async ask(connection, items, settle) {
       const body = {
@@ -143,7 +143,7 @@ export async function alterShareGroupOffsets(
 ): Promise<readonly PartitionOutcome[]> {
   return changeGroupOffsets(
     cluster,
-    group,
+    { api: "AlterShareGroupOffsets", group },
     offsets,
     options,
     async (connection, topics, bounds) => {
@@ -180,7 +180,7 @@ export async function deleteShareGroupOffsets(
     items: topics,
     deadline,
     keyOf: () => group,
-    contextOf: (topic) => ({ group, topic }),
+    contextOf: (topic) => ({ api: "DeleteShareGroupOffsets", group, topic }),
     async ask(connection, items, settle) {
       const body = { groupId: group, topics: items.map((topicName) => ({ topicName })) };
       const response = await connection.request(deleteOffsetsCall, body, cluster.bounds(deadline));

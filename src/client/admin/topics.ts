@@ -34,6 +34,8 @@ import {
   type SettledItems,
 } from "./requests/routes.ts";
 import { expectedError, resultOf, type Settle } from "./requests/settle.ts";
+import { REPLACES_SETTING } from "../../core/restored-topic.ts";
+import type { ErrorContext } from "./requests/settle.ts";
 
 export const createTopicsCall = apiCall(
   ApiKey.CREATE_TOPICS,
@@ -157,7 +159,11 @@ export async function createTopics(
     cluster,
     items: topics,
     deadline,
-    contextOf: ({ name }) => ({ topic: name }),
+    contextOf: (topic) => ({
+      api: "CreateTopics",
+      topic: topic.name,
+      needs: REPLACES_SETTING in configWithAlias(topic) ? { topic: "create,delete" } : undefined,
+    }),
     async ask(connection, items, settle) {
       const version = connection.versionOf(createTopicsCall) ?? 0;
       const body = {
@@ -258,7 +264,7 @@ export async function deleteTopics(
     cluster,
     items: topics,
     deadline,
-    contextOf: (topic) => ({ topic: selectorName(topic) }),
+    contextOf: (topic) => selectorContext("DeleteTopics", topic),
     async ask(connection, items, settle) {
       const inList = (connection.versionOf(deleteTopicsCall) ?? 0) >= DELETE_TOPICS_STATES_VERSION;
       if (!inList) refuseIds(items, settle, connection.where);
@@ -311,6 +317,11 @@ export function selectorName(topic: TopicSelector): string {
   return typeof topic === "string" ? topic : topic.topicId;
 }
 
+/** An ACL needs the name of a topic, so the refusal of an id names no permission. */
+export function selectorContext(api: string, topic: TopicSelector): ErrorContext {
+  return { api: typeof topic === "string" ? api : undefined, topic: selectorName(topic) };
+}
+
 export async function createPartitions(
   cluster: Cluster,
   topics: readonly NewPartitions[],
@@ -322,7 +333,7 @@ export async function createPartitions(
     cluster,
     items: topics,
     deadline,
-    contextOf: ({ topic }) => ({ topic }),
+    contextOf: ({ topic }) => ({ api: "CreatePartitions", topic }),
     async ask(connection, items, settle) {
       const body = {
         topics: items.map(({ topic: name, count, assignments }) => ({

@@ -235,7 +235,7 @@ export async function describeTransactions(
     deadline,
     type: "transaction",
     keyOf: (id) => id,
-    contextOf: transactionContext,
+    contextOf: (transactionalId) => ({ api: "DescribeTransactions", transactionalId }),
     async ask(connection, items, settle, coordinatorId) {
       const body = { transactionalIds: items };
       const bounds = cluster.bounds(deadline);
@@ -258,10 +258,6 @@ export async function describeTransactions(
     },
   });
   return transactionalIds.map((id) => ({ name: id, ...resultOf(settled, id) }));
-}
-
-function transactionContext(id: string) {
-  return { transactionalId: id };
 }
 
 export async function describeProducers(
@@ -290,7 +286,11 @@ export async function describeProducers(
       }
     }
   };
-  const contextOf = ({ topic, partition }: TopicPartition) => ({ topic, partition });
+  const contextOf = ({ topic, partition }: TopicPartition) => ({
+    api: "DescribeProducers",
+    topic,
+    partition,
+  });
   const route = {
     cluster,
     items: partitions,
@@ -347,7 +347,7 @@ export async function abortTransaction(
     cluster,
     items: [item],
     deadline,
-    contextOf: () => item,
+    contextOf: () => ({ api: "WriteTxnMarkers", ...item }),
     async ask(connection, _items, settle) {
       const body = {
         markers: [
@@ -399,7 +399,7 @@ export async function fenceProducers(
     deadline,
     type: "transaction",
     keyOf: (id) => id,
-    contextOf: transactionContext,
+    contextOf: (transactionalId) => ({ api: "InitProducerId", transactionalId }),
     async ask(connection, items, settle) {
       const fence = async (transactionalId: string): Promise<void> => {
         const body = {

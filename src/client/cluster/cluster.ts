@@ -18,6 +18,7 @@ import {
   kafkaError,
   kafkaErrorOf,
   throwOnError,
+  refusalOf,
 } from "../errors.ts";
 import { loggerOf } from "../logger.ts";
 import { addressOf, addressText, type BrokerAddress } from "../../wire/address.ts";
@@ -346,7 +347,8 @@ export class Cluster {
       if (code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && options.create !== true) {
         throw unknownTopic(name);
       }
-      throwOnError(code, { topic: name });
+      const needs = { topic: options.create === true ? "describe,create" : "describe" };
+      throwOnError(code, { topic: name, needs });
       const learned = this.#cache.freshTopic(name) ?? topic!;
       if (hasLeader(learned)) return learned;
       throw brokerError(ErrorCode.LEADER_NOT_AVAILABLE, { topic: name });
@@ -553,8 +555,16 @@ export class Cluster {
   ): Promise<BrokerConnection> {
     const { channel = SHARED_CHANNEL, type = "group" } =
       typeof options === "string" ? { channel: options } : options;
-    const nodeId = await this.coordinatorNodeOf(key, deadline, type);
-    return this.connectionTo(nodeId, deadline, channel);
+    try {
+      return this.connectionTo(
+        await this.coordinatorNodeOf(key, deadline, type),
+        deadline,
+        channel,
+      );
+    } catch (thrown) {
+      // The callers are members of groups and transactional producers, which need more than the lookup does.
+      throw refusalOf({ needs: { group: "read", txn: "write" } }, thrown);
+    }
   }
 
   /**

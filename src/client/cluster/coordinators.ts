@@ -83,7 +83,7 @@ export class Coordinators {
       const remedy = notInMoldau("transactions");
       throw brokerError(answer.errorCode, context, answer.errorMessage, { remedy });
     }
-    throwOnError(answer.errorCode, context, answer.errorMessage);
+    throwOnError(answer.errorCode, { api: "FindCoordinator", ...context }, answer.errorMessage);
     if (this.#options.clock.monotonicMs() - this.#emptiedMs > CACHED_MS) this.forgetAll();
     this.#known[type].set(key, answer.nodeId);
     return answer;

@@ -159,7 +159,8 @@ function failuresOf(
     const topic = name === "" ? (names.get(topicId) ?? topicId) : name;
     for (const { partitionIndex: partition, errorCode } of partitions) {
       if (errorCode === ErrorCode.NONE) continue;
-      if (!partitionCodes.has(errorCode)) throw brokerError(errorCode, { group });
+      if (!partitionCodes.has(errorCode))
+        throw brokerError(errorCode, { api: "OffsetCommit", group });
       failures.push(failureOf(group, { topic, partition }, errorCode));
     }
   }
@@ -171,7 +172,11 @@ function failureOf(
   { topic, partition }: TopicPartition,
   errorCode: number,
 ): OffsetFailure {
-  return { topic, partition, error: brokerError(errorCode, { group, topic, partition }) };
+  return {
+    topic,
+    partition,
+    error: brokerError(errorCode, { api: "OffsetCommit", group, topic, partition }),
+  };
 }
 
 /** Error codes of single partitions. All others are about the group or the member. */
@@ -271,14 +276,14 @@ function committedOf(
   const names = namesById(ids);
   const own = response.groups.find(({ groupId }) => groupId === group);
   const { errorCode, topics } = own ?? response;
-  throwOnError(errorCode, { group });
+  throwOnError(errorCode, { api: "OffsetFetch", group });
   const offsets: OffsetToCommit[] = [];
   for (const found of topics) {
     const byId = "topicId" in found ? names.get(found.topicId) : undefined;
     const topic = found.name === "" ? (byId ?? "") : found.name;
     for (const answer of found.partitions) {
       const { partitionIndex: partition, committedOffset, metadata } = answer;
-      throwOnError(answer.errorCode, { group, topic, partition });
+      throwOnError(answer.errorCode, { api: "OffsetFetch", group, topic, partition });
       offsets.push({
         topic,
         partition,

@@ -4,6 +4,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Cluster, TopicMetadata } from "../cluster/cluster.ts";
 import { brokerError, isRetriableError } from "../errors.ts";
 import { retryPauseMs } from "./partition-retry.ts";
+import { CONSUMER_NEEDS } from "../missing-permission.ts";
 
 /** How long a topic may be missing from metadata until it counts as deleted. */
 export const TOPIC_MISSING_MAX_MS = 30_000;
@@ -133,7 +134,9 @@ export class TopicTracker {
     for (const { name, errorCode } of answers) {
       if (name === null) continue;
       if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED && asked.has(name)) {
-        this.#listener.onFailed(brokerError(errorCode, { api: "Metadata", topic: name }));
+        this.#listener.onFailed(
+          brokerError(errorCode, { api: "Metadata", topic: name, needs: CONSUMER_NEEDS }),
+        );
         return;
       }
       if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) there.add(name);

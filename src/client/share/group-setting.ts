@@ -32,7 +32,7 @@ export async function readGroupSetting(
   const bounds = cluster.anyBrokerBounds(cluster.deadline({ signal }));
   const { results } = await deadline.within(connection.request(describeConfigsCall, body, bounds));
   for (const { errorCode, errorMessage } of results)
-    throwOnError(errorCode, { group }, errorMessage);
+    throwOnError(errorCode, { api: "DescribeConfigs", group }, errorMessage);
   const entry = results[0]?.configs.map(configEntryOf).find(({ name }) => name === setting);
   if (entry === undefined) throw clientError("UNSUPPORTED_API", `the broker has no ${setting}`);
   return entry;

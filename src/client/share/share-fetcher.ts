@@ -512,7 +512,11 @@ export class ShareFetcher {
     const { topic, partition: index } = partition;
     const { nodeId } = broker;
     const refusalOf = (offset?: number): KafkaError =>
-      brokerError(errorCode, { topic, partition: index, nodeId, offset }, detail);
+      brokerError(
+        errorCode,
+        { api: "ShareAcknowledge", topic, partition: index, nodeId, offset },
+        detail,
+      );
     const halves = mayAffectSomeRecords(errorCode) ? halvesOf(acknowledgements) : [];
     if (halves.length > 0) {
       for (const half of halves) queue.addPart({ partition, acknowledgements: half });

@@ -8,6 +8,7 @@ import type { Deadline } from "../cluster/deadline.ts";
 import { AuthorizationError, brokerError, isKafkaError } from "../errors.ts";
 import { RerunReader } from "./rerun-reader.ts";
 import type { ShareCore } from "./share-core.ts";
+import { CONSUMER_NEEDS } from "../missing-permission.ts";
 
 const RESTART_MS = 30_000;
 /** No request may be skipped, and those of an interrupted command must not run. */
@@ -85,7 +86,7 @@ export class ShareReruns {
     const topic = this.#topic;
     // A worker that may not read the topic would leave a group behind whose lag only grows.
     if ((await unreadableTopics(cluster, [topic])).length > 0)
-      throw brokerError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, { topic });
+      throw brokerError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, { topic, needs: CONSUMER_NEEDS });
     const resource = { type: "group", name: rerunGroupOf(options.group) } as const;
     const [first] = await describeConfigs(cluster, [{ ...resource, name: options.group }], {
       signal,

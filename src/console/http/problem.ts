@@ -2,6 +2,7 @@ import { isTooLarge } from "../../client/reading/unreadable-records.ts";
 import { MoldauError, messageOf } from "../../core/errors.ts";
 import type { Problem } from "../shared/api.ts";
 import { RegistryRefusal } from "../../schemas/registry-client.ts";
+import { remedyForUser } from "../../client/missing-permission.ts";
 
 type Status = 400 | 401 | 403 | 404 | 409 | 413 | 429 | 500 | 503;
 
@@ -30,8 +31,11 @@ const statuses: Readonly<Record<string, Status>> = {
   CLUSTER_AUTHORIZATION_FAILED: 403,
 };
 
-/** Status and body of the response for an error. */
-export function problemOf(error: unknown): {
+/** Status and body of the response for an error. The remedy of a refusal names `user`. */
+export function problemOf(
+  error: unknown,
+  user?: string,
+): {
   readonly status: Status;
   readonly body: Problem;
 } {
@@ -44,7 +48,11 @@ export function problemOf(error: unknown): {
     : error.remedy;
   // The body has the code as a field of its own.
   const message = error.message.replace(` (${code})`, "");
-  const body = { code, message, ...(remedy === undefined ? {} : { remedy }) };
+  const body = {
+    code,
+    message,
+    ...(remedy === undefined ? {} : { remedy: remedyForUser(remedy, user) }),
+  };
   // Not 401, which would end the session at the console.
   if (error instanceof RegistryRefusal && [401, 403].includes(error.status)) {
     return { status: 403, body };

@@ -149,8 +149,10 @@ async function askBrokers<Item extends Resource, Answer extends Resource & Resul
     items,
     brokerOf,
     ...(subjectOf && { subjectOf }),
-    contextOf: ({ resourceType, resourceName }) =>
-      resourceType === ConfigResourceTypes.TOPIC ? { topic: resourceName } : {},
+    contextOf: ({ resourceType, resourceName }) => ({
+      api: undefined,
+      ...(resourceType === ConfigResourceTypes.TOPIC && { topic: resourceName }),
+    }),
     async ask(connection, pending, settle) {
       const answers = await send(connection, pending, cluster.bounds(deadline));
       const byKey = new Map(answers.map((answer) => [keyOf(answer), answer]));

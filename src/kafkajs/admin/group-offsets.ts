@@ -65,7 +65,7 @@ async function committedOffsets(
     deadline,
     items: [groupId],
     keyOf: () => groupId,
-    contextOf: () => ({ group: groupId }),
+    contextOf: () => ({ api: "OffsetFetch", group: groupId }),
     async ask(connection, _groups, settle) {
       const body = { groupId, topics: topics.length === 0 ? null : topics };
       const response = await connection.request(offsetFetchCall, body, cluster.bounds(deadline));

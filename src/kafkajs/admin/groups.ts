@@ -73,7 +73,7 @@ export async function describeGroups(
     deadline,
     items: groupIds,
     keyOf: (group) => group,
-    contextOf: (group) => ({ group }),
+    contextOf: (group) => ({ api: "DescribeGroups", group }),
     async ask(connection, groups, settle) {
       const bounds = cluster.bounds(deadline);
       const response = await connection.request(describeGroupsCall, { groups }, bounds);

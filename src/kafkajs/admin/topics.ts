@@ -191,7 +191,7 @@ async function changeTopics<Topic extends { readonly name: string }>(
     cluster,
     deadline,
     items: topics,
-    contextOf: ({ name }) => ({ topic: name }),
+    contextOf: ({ name }) => ({ api: undefined, topic: name }),
     async ask(connection, pending, settle) {
       const results = await send(connection, pending, cluster.bounds(deadline));
       const byName = new Map(results.map((result) => [result.name, result]));

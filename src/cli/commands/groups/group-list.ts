@@ -17,6 +17,7 @@ import { write } from "../../terminal/terminal.ts";
 import { queryCommand } from "../query-command.ts";
 import { lagIsUpperBound } from "./group-shape.ts";
 import { streamHealth } from "./program-fields.ts";
+import { noneVisibleText } from "../../resources/acls.ts";
 
 const groupShape = shape("Group", "one group of moldau group list", {
   group: field.text("name of the group"),
@@ -94,11 +95,11 @@ export async function printGroups(
       ...(health && { health }),
     };
   });
-  await printItems(
-    terminal,
-    options,
-    groupListing(rows, patterns, list !== undefined || isNarrowed(options)),
-  );
+  let empty = noMatch("group", patterns);
+  if (list !== undefined || isNarrowed(options)) empty = "No group matches.";
+  else if (patterns.length === 0 && rows.length === 0)
+    empty = `${await noneVisibleText(cluster, "group")} The first member creates one: moldau consume orders -g billing`;
+  await printItems(terminal, options, groupListing(rows, patterns, empty));
   if (readByPeople(terminal, options)) await write(terminal.stderr, lagNote(rows));
   return ExitCode.ok;
 }
@@ -120,17 +121,13 @@ const healthColumns: readonly Column<GroupRow>[] = [
 function groupListing(
   items: readonly GroupRow[],
   patterns: readonly string[],
-  isNarrowed: boolean,
+  empty: string,
 ): Listing<GroupRow> {
   return {
     items,
     id: ({ group }) => group,
     patterns,
-    empty: isNarrowed
-      ? "No group matches."
-      : patterns.length > 0
-        ? noMatch("group", patterns)
-        : "There are no groups yet. The first member creates one: moldau consume orders -g billing",
+    empty,
     columns: [
       { field: "group", shrinks: true },
       { field: "type" },

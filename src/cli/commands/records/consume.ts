@@ -51,6 +51,7 @@ import { withStop } from "../../terminal/stop-signal.ts";
 import { paintFor, write, writeUnescaped, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
+import { CONSUMER_NEEDS } from "../../../client/missing-permission.ts";
 
 /** Output is written in chunks of this size. */
 const WRITE_BYTES = 64 * 1024;
@@ -557,7 +558,7 @@ async function topicsToRead(
 ): Promise<readonly string[]> {
   if (regex) return matchingTopics(cluster, topics, { internal: false });
   for (const topic of topics) {
-    const there = await partitionNumbersOf(cluster, topic);
+    const there = await partitionNumbersOf(cluster, topic, CONSUMER_NEEDS);
     const missing = partitions?.find((number) => !there.includes(number));
     if (missing !== undefined) {
       throw usageProblem(`${topic} has no partition ${missing}; it has 0 to ${there.length - 1}`);

@@ -26,6 +26,7 @@ import {
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import { isCsvFormat } from "../../parsing/choices.ts";
 import { matching, noMatch, wholeName } from "../../parsing/name-patterns.ts";
+import { noneVisibleText } from "../../resources/acls.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { optionalResponse } from "../../terminal/problem.ts";
 import { write } from "../../terminal/terminal.ts";
@@ -97,7 +98,11 @@ export const topicList = queryCommand({
         (row) => !options.unhealthy || row.underReplicated + row.leaderless > 0 || isDamaged(row),
       )
       .sort(orders[sort]);
-    await printItems(terminal, options, topicListing(rows, patterns));
+    let empty = noMatch("topic", patterns);
+    if (options.unhealthy && shown.length > 0) empty = "No topic is unhealthy.";
+    else if (patterns.length === 0 && rows.length === 0)
+      empty = `${await noneVisibleText(cluster, "topic")} Create one with: moldau topic create orders`;
+    await printItems(terminal, options, topicListing(rows, patterns, empty));
     for (const line of listDamageNotes(rows, outputFormat(terminal, options)))
       await write(terminal.stderr, `${line}\n`);
     return ExitCode.ok;
@@ -155,15 +160,16 @@ export async function topicSizes(cluster: Cluster): Promise<Map<string, number> 
   return sizes;
 }
 
-function topicListing(items: readonly TopicRow[], patterns: readonly string[]): Listing<TopicRow> {
+function topicListing(
+  items: readonly TopicRow[],
+  patterns: readonly string[],
+  empty: string,
+): Listing<TopicRow> {
   return {
     items,
     id: ({ topic }) => topic,
     patterns,
-    empty:
-      patterns.length > 0
-        ? noMatch("topic", patterns)
-        : "There are no topics yet. Create one with: moldau topic create orders",
+    empty,
     columns: [
       { field: "topic", shrinks: true },
       { field: "partitions", right: true },

@@ -27,7 +27,7 @@ type SendChanges<Item> = (
 /** Changes offsets of a group at its coordinator, with retries; one outcome for each partition. */
 export async function changeGroupOffsets<Item extends TopicPartition>(
   cluster: Cluster,
-  group: string,
+  { api, group }: { readonly api: string; readonly group: string },
   items: readonly Item[],
   options: CallOptions,
   send: SendChanges<Item>,
@@ -39,7 +39,7 @@ export async function changeGroupOffsets<Item extends TopicPartition>(
     deadline,
     keyOf: () => group,
     subjectOf: partitionSubject,
-    contextOf: ({ topic, partition }) => ({ group, topic, partition }),
+    contextOf: ({ topic, partition }) => ({ api, group, topic, partition }),
     async ask(connection, pending, settle) {
       const byTopic = [...Map.groupBy(pending, ({ topic }) => topic)];
       const sent = new PartitionIndex(pending);

@@ -15,7 +15,7 @@ type Plan = Omit<SettlePlan<string, number>, "deadline" | "contextOf">;
 function settle(plan: Plan, timeoutMs = 10_000, signal?: AbortSignal) {
   const { clock } = new SimWorld({ seed: 1 });
   const deadline = new Deadline(clock, timeoutMs, signal);
-  const contextOf = (group: string) => ({ group });
+  const contextOf = (group: string) => ({ api: undefined, group });
   return clock.wait(settleEach<string, number>({ ...plan, deadline, contextOf }));
 }
 

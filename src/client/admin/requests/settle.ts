@@ -2,7 +2,14 @@ import { assert } from "../../../core/assert.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { asKafkaError, brokerError, clientError, type KafkaError } from "../../errors.ts";
+import {
+  asKafkaError,
+  brokerError,
+  clientError,
+  refusalOf,
+  type KafkaError,
+  type RequestContext,
+} from "../../errors.ts";
 import type { Settled } from "../outcome.ts";
 import { withoutRepeats } from "./repeats.ts";
 
@@ -62,7 +69,8 @@ export interface SettlePlan<Item, Value> {
   readonly onRetry?: (thrown: unknown) => Promise<void>;
 }
 
-export type ErrorContext = KafkaError["context"];
+/** The API decides which permission the error of a refusal names. */
+export type ErrorContext = RequestContext & { readonly api: string | undefined };
 
 /**
  * Settles items with as many attempts as the deadline allows. Each attempt gets the remaining ones. An error of one
@@ -136,7 +144,7 @@ class Ledger<Item, Value> implements Settle<Item, Value> {
   }
 
   refused(item: Item, error: KafkaError): void {
-    this.results.set(item, { value: undefined, error });
+    this.results.set(item, { value: undefined, error: this.#explained(item, error) });
   }
 
   answered(item: Item, errorCode: number, detail: string | null, value: () => Value): void {
@@ -168,6 +176,13 @@ class Ledger<Item, Value> implements Settle<Item, Value> {
       const cause = this.#retried.get(item);
       this.refused(item, cause === undefined ? expectedError(thrown) : overdue(cause, thrown));
     }
+  }
+
+  /** The lookup of a leader or coordinator is refused before the request of the item is sent. */
+  #explained(item: Item, error: KafkaError): KafkaError {
+    const { api } = error.context;
+    const isOfLookup = api === undefined || api === "Metadata" || api === "FindCoordinator";
+    return isOfLookup ? refusalOf(this.#plan.contextOf(item), error) : error;
   }
 
   #isTransient({ errorCode, retriable }: KafkaError): boolean {

@@ -4,6 +4,7 @@ import type { TopicMetadata } from "../../cluster/cluster.ts";
 import { brokerError, throwOnError } from "../../errors.ts";
 import { TOPIC_APPEARS_MS, warnOfMissingTopics } from "../../reading/missing-topics.ts";
 import type { ConsumerCore } from "./consumer-core.ts";
+import { CONSUMER_NEEDS } from "../../missing-permission.ts";
 
 const TOPIC_APPEARS_PAUSE_MS = 100;
 /** How long a member with `until: "end"` waits for a first topic that matches its pattern. */
@@ -104,7 +105,7 @@ function checkReadable(topics: readonly TopicMetadata[]): void {
         remedy: `Create it with: moldau topic create ${topic}`,
       });
     }
-    throwOnError(errorCode, { api: "Metadata", topic });
+    throwOnError(errorCode, { api: "Metadata", topic, needs: CONSUMER_NEEDS });
   }
 }
 

@@ -12,6 +12,7 @@ import {
   type ClassicStep,
   type MemberData,
 } from "./classic-state.ts";
+import { CONSUMER_NEEDS } from "../../missing-permission.ts";
 
 /** First pause before a failed join is repeated. It doubles up to the maximum, ± 20 %. */
 const REJOIN_PAUSE_MS = 100;
@@ -334,5 +335,5 @@ export function afterLoss(data: MemberData, errorCode: number): MemberData {
 
 /** The error that ends the membership. */
 export function fatalError(errorCode: number, inputs: ClassicInputs): KafkaError {
-  return brokerError(errorCode, { group: inputs.config.group });
+  return brokerError(errorCode, { group: inputs.config.group, needs: CONSUMER_NEEDS });
 }

@@ -35,6 +35,7 @@ import {
   stay,
   withData,
 } from "./epoch-transitions.ts";
+import { CONSUMER_NEEDS } from "../../missing-permission.ts";
 
 /**
  * Decides what a member of the new protocol (KIP-848) does next. Changes nothing.
@@ -263,7 +264,11 @@ function fatalError(
   { errorCode, errorMessage }: HeartbeatAnsweredEvent,
   inputs: EpochInputs,
 ): KafkaError {
-  return brokerError(errorCode, { group: inputs.config.group }, errorMessage);
+  return brokerError(
+    errorCode,
+    { group: inputs.config.group, needs: CONSUMER_NEEDS },
+    errorMessage,
+  );
 }
 
 function joinAnswered(

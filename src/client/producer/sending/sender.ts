@@ -6,7 +6,7 @@ import { backoffMs } from "../../../wire/backoff.ts";
 import type { Cluster, NodeEndpoint } from "../../cluster/cluster.ts";
 import type { BrokerConnection } from "../../../wire/connection.ts";
 import type { ProducerMetrics } from "../../diagnostics/client-metrics.ts";
-import { brokerError, isRetriableError, type KafkaError } from "../../errors.ts";
+import { brokerError, isRetriableError, KafkaError, refusalOf } from "../../errors.ts";
 import { traceFailed, traceSent, traceWritten } from "./batch-trace.ts";
 import { BrokerLink } from "./broker-link.ts";
 import { DeliveryTimeout } from "./delivery-timeout.ts";
@@ -433,7 +433,8 @@ export class Sender {
       // The producer continues after errors of sequence, epoch or producer id.
       const isNew = errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING;
       const details = isNew || outOfSequence.has(errorCode) ? { fatal: false } : { remedy };
-      const error = brokerError(errorCode, { topic: topic.name, partition }, detail, details);
+      const context = { api: "Produce", topic: topic.name, partition };
+      const error = brokerError(errorCode, context, detail, details);
       this.#refused(batch, error, endpoints, answer);
     }
   }
@@ -689,8 +690,12 @@ export class Sender {
   /** Fails all batches that were not sent. Those in flight are still answered. */
   failAll(error: Error): void {
     const { accumulator } = this.#parts;
-    for (const topic of accumulator.parkedTopics) accumulator.failAllParked(topic, error);
-    for (const queue of accumulator.busy) this.#failPending(queue, error);
+    // The refusal of a producer id does not say to which topic the user wants to write.
+    const lacksTopic = error instanceof KafkaError && error.code === "CLUSTER_AUTHORIZATION_FAILED";
+    const about = ({ name }: ProducerTopic): Error =>
+      lacksTopic ? refusalOf({ topic: name }, error) : error;
+    for (const topic of accumulator.parkedTopics) accumulator.failAllParked(topic, about(topic));
+    for (const queue of accumulator.busy) this.#failPending(queue, about(queue.topic));
   }
 
   /** Fails the batches of a topic. */

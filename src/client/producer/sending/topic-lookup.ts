@@ -2,9 +2,10 @@ import type { Timer } from "../../../platform/clock.ts";
 import { backoffMs, type BackoffBounds } from "../../../wire/backoff.ts";
 import type { Cluster, TopicMetadata } from "../../cluster/cluster.ts";
 import { retryLimitsOf } from "../../cluster/connection-hooks.ts";
-import { isRetriableError, KafkaError } from "../../errors.ts";
+import { isRetriableError, KafkaError, refusalOf } from "../../errors.ts";
 import type { PartitionQueue, ProducerTopic } from "../batches/producer-topic.ts";
 import { errorOf } from "../records/producer-error.ts";
+import { producerNeeds } from "../../missing-permission.ts";
 
 /** How long a known topic may be missing before its records fail. The metadata of one broker may lag behind another. */
 const MISSING_MS_MAX = 5_000;
@@ -132,7 +133,8 @@ export class TopicLookup {
     if (this.#stop.signal.aborted) return;
     if (!isRetriableError(thrown) && !this.#mayAppear(topic, thrown)) {
       topic.isLookingUp = false;
-      this.#listener.onGone(topic, errorOf(thrown));
+      const needs = producerNeeds(this.#options.createTopics);
+      this.#listener.onGone(topic, errorOf(refusalOf({ needs }, thrown)));
       return;
     }
     const { random } = this.#cluster.platform;

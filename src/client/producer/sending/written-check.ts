@@ -57,7 +57,11 @@ async function isBehindLast(cluster: Cluster, batch: QueuedBatch): Promise<boole
   );
   const producers = topics[0]?.partitions[0];
   if (producers === undefined) return undefined;
-  throwOnError(producers.errorCode, { topic: name, partition }, producers.errorMessage);
+  throwOnError(
+    producers.errorCode,
+    { api: "DescribeProducers", topic: name, partition },
+    producers.errorMessage,
+  );
   const known = producers.activeProducers.find(
     ({ producerId }) => producerId === identity?.producerId,
   );

@@ -1,0 +1,160 @@
+/** A refusal names the missing permission, and the command of its remedy grants it. */
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import { AuthorizationError } from "../../src/client/errors.ts";
+import type { Kafka } from "../../src/client/kafka.ts";
+import { missingPermission, remedyForUser } from "../../src/client/missing-permission.ts";
+import type { Problem } from "../../src/console/shared/api.ts";
+import { ErrorCode } from "../../src/protocol/error-code.ts";
+import { Features, PASSWORD } from "../console/pairs/features.fixture.ts";
+import { commandsOf } from "./pairs/commands.fixture.ts";
+
+const GRANT = /moldau acl create (\S+) (.*)/;
+const GRANTS_MAX = 4;
+
+/** Each command, and the ACLs that its refusals ask for, in their order. */
+const COMMANDS: readonly (readonly [line: string, grants: string])[] = [
+  ["produce orders a", "write topic:orders"],
+  ["produce fresh a --create", "write,create topic:fresh"],
+  ["produce orders b --transactional-id import", "write topic:orders; write txn:import"],
+  ["consume orders -e", "read topic:orders"],
+  ["consume orders -g mail -e", "read topic:orders; read group:mail"],
+  ["topic create new", "create topic:new"],
+  ["topic describe orders", "describe topic:orders"],
+  ["topic offsets orders", "describe topic:orders"],
+  ["topic alter new -p 2 -y", "describe topic:new; alter topic:new"],
+  ["config describe topic orders", "describe-configs topic:orders"],
+  [
+    "config set topic new max.message.bytes=9999",
+    "describe-configs topic:new; alter-configs topic:new",
+  ],
+  ["config describe broker 1", "describe-configs cluster"],
+  [
+    "config set broker 1 log.cleaner.threads=2 -y",
+    "describe-configs cluster; alter-configs cluster",
+  ],
+  ["group describe mail", "describe group:mail"],
+  [
+    "group reset mail -t orders --to earliest -y",
+    "describe group:mail; describe topic:orders; read group:mail; read topic:orders",
+  ],
+  ["group delete mail -y", "describe group:mail; delete group:mail"],
+  ["record delete orders:0 --before 1 -y", "describe topic:orders; delete topic:orders"],
+  ["topic delete new -y", "describe topic:new; delete topic:new"],
+  ["txn describe import", "describe txn:import"],
+  ["txn producers orders", "describe topic:orders; read topic:orders"],
+  ["acl list", "describe cluster"],
+  ["acl create joe read topic:orders", "describe cluster; alter cluster"],
+  ["user set joe --new-password-file -", "alter cluster"],
+  ["user list", "describe cluster"],
+  ["quota set user=joe producer_byte_rate=1MiB", "describe-configs cluster; alter-configs cluster"],
+  ["quota list", "describe-configs cluster"],
+  ["quorum describe", "describe cluster"],
+  ["log-dirs", "describe cluster"],
+  ["cluster moves", "describe cluster"],
+  ["backup now", "alter cluster"],
+  ["backup list", "describe cluster"],
+];
+
+/** Starts a broker on which `bob` has no permissions. */
+async function start(t: TestContext, tier?: true) {
+  const features = await Features.start({ logins: true, ...(tier && { tier }) });
+  t.after(() => features[Symbol.asyncDispose]());
+  const admin = commandsOf(features, { user: "ada" });
+  const revoke = () => admin.ok("acl delete --principal bob -y");
+  await revoke();
+
+  /** Follows the remedies until `attempt` returns none. Resolves with the ACLs that it took. */
+  async function follow(attempt: () => Promise<string | undefined>): Promise<string> {
+    const grants: string[] = [];
+    for (let remedy = await attempt(); remedy !== undefined; remedy = await attempt()) {
+      const [, user, grant = ""] = GRANT.exec(remedy) ?? [];
+      assert.ok(user === "bob" && grants.push(grant) <= GRANTS_MAX, remedy);
+      await admin.ok(`acl create ${user} ${grant} -y`);
+    }
+    await revoke();
+    return grants.join("; ");
+  }
+  return { features, follow, admin, bob: commandsOf(features, { user: "bob" }) };
+}
+
+test("the printed remedies let a user without permissions run each command", async (t) => {
+  const { follow, bob } = await start(t, true);
+  for (const [line, expected] of COMMANDS) {
+    const grants = await follow(async () => {
+      const { code, stderr } = await bob.run(line, "password\n");
+      if (code === 0) return undefined;
+      assert.match(stderr, /MLD3020 .*lacks the permission "[a-z-]+"/, `${line}: ${stderr}`);
+      return stderr;
+    });
+    assert.equal(grants, expected, line);
+  }
+});
+
+test("the errors of producers and consumers ask for all that they need on a resource", async (t) => {
+  const { features, follow } = await start(t);
+  const asBob = (use: (kafka: Kafka) => Promise<unknown>): Promise<string> =>
+    follow(async () => {
+      await using kafka = (await features.logIn({ user: "bob", password: PASSWORD })).kafka;
+      try {
+        await use(kafka);
+        return undefined;
+      } catch (thrown) {
+        if (!(thrown instanceof AuthorizationError)) throw thrown;
+        return thrown.remedy?.replace("USER", "bob");
+      }
+    });
+  const send = (kafka: Kafka) => kafka.producer().send("orders", { value: "a" });
+  assert.equal(await asBob(send), "write topic:orders");
+  for (const protocol of ["classic", "consumer"] as const) {
+    const grants = await asBob(async (kafka) => {
+      const options = { group: protocol, groupProtocol: protocol, from: "earliest", until: "end" } as const;
+      await kafka.consume("orders", options).forEach(() => undefined);
+    });
+    assert.deepEqual(grants.split("; ").sort(), [`read group:${protocol}`, "read topic:orders"]);
+  }
+  const describeOnly = { resourceType: "topic", resourceName: "orders" } as const;
+  await features.kafka.admin.createAcls([
+    { ...describeOnly, principal: "User:bob", operation: "describe" },
+  ]);
+  assert.equal(await asBob(send), "write topic:orders");
+});
+
+test("the console names the permission and its user", async (t) => {
+  const { features, follow } = await start(t);
+  const api = await features.console("bob");
+  const grants = await follow(async () => {
+    const { status, value } = await api.ask<Problem>("POST", "/api/topics", { name: "new" });
+    if (status !== 403) return undefined;
+    assert.match(value.message, /lacks the permission "create" on the topic new/);
+    return value.remedy;
+  });
+  assert.equal(grants, "create topic:new");
+  assert.equal((await features.kafka.admin.describeTopic("new")).name, "new");
+});
+
+test("a user without permissions is not told that the cluster is empty", async (t) => {
+  const { admin, bob } = await start(t);
+  await admin.ok("consume orders -g mail -e");
+  for (const kind of ["topic", "group"]) {
+    const { stderr } = await bob.run(`${kind} list -o table`);
+    assert.match(stderr, new RegExp(`no ${kind}s that this user may see`));
+  }
+  await using open = await Features.start();
+  assert.match((await commandsOf(open).run("group list -o table")).stderr, /no groups yet/);
+});
+
+test("names stay one word of the command, and never become a pattern", () => {
+  const remedyOf = (group: string, user: string): string => {
+    const missing = missingPermission(ErrorCode.GROUP_AUTHORIZATION_FAILED, {
+      api: "OffsetCommit",
+      group,
+    });
+    return remedyForUser(missing?.remedy ?? "", user);
+  };
+  assert.match(remedyOf("a; b USER", "$& c"), /create 'User:\$& c' read 'group:a; b USER'$/);
+  assert.match(remedyOf("a", "-x"), /create User:-x read/);
+  assert.match(remedyOf("a", "team:x"), /create User:team:x read/);
+  assert.match(remedyOf("a", "*"), /create USER read/);
+  for (const group of ["*", "a*"]) assert.doesNotMatch(remedyOf(group, "bob"), GRANT);
+});
