@@ -193,6 +193,20 @@ test("--port moves the first listener and gives the controllers' any free port",
   assert.deepEqual(addresses(given.brokers), ["PLAINTEXT://0.0.0.0:9099"]);
 });
 
+test("the only controller listens at the port of its voter, unless the clients have that port", () => {
+  const set = ["controller.quorum.voters=1@localhost:7001"];
+  for (const [flags, port] of [
+    [{}, 7001],
+    [{ port: 7000 }, 7001],
+    [{ port: 0 }, 7001],
+    [{ anyControllerPort: true }, 7001],
+    [{ port: 7001 }, 0],
+  ] as const) {
+    const { controllers } = nodeListeners(load({}, { flags: { ...flags, set } }).config);
+    assert.equal(controllers[0]?.port, port, JSON.stringify(flags));
+  }
+});
+
 test("with an advertised address the node listens on every interface", () => {
   const listenersOf = (advertised: string) =>
     nodeListeners(load({}, { flags: { advertised } }).config);

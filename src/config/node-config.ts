@@ -140,10 +140,11 @@ function impliedLayer(
   const clients = `PLAINTEXT://${isReached ? "" : LOCAL}:${clientPort}`;
   const listeners = said.get("listeners") ?? clients;
   const controller = firstOf(said.get("controller.listener.names") ?? "CONTROLLER");
-  const isAnyPort = portFlag !== undefined || (anyControllerPort && own === undefined);
-  // No other node connects to the only controller, and two such nodes on one machine must not collide.
-  const ownPort = isAnyPort ? 0 : freeControllerPort(listeners);
-  const port = quorum.length > 1 && own !== undefined ? own.port : ownPort;
+  // No other node connects to a controller that no setting names, and two such nodes on one machine must not collide.
+  const freePort = portFlag !== undefined || anyControllerPort ? 0 : freeControllerPort(listeners);
+  // The only voter can leave its port to the clients.
+  const isNamed = own !== undefined && (quorum.length > 1 || own.port !== clientPort);
+  const port = isNamed ? own.port : freePort;
   texts.set("process.roles", "broker,controller");
   texts.set("node.id", nodeId);
   texts.set("controller.listener.names", controller);

@@ -13,7 +13,7 @@ import { offlinePlatform } from "../terminal/terminal.fixture.ts";
 import { renewAuthority } from "./authority.ts";
 import { SecureFolder } from "./secure-folder.ts";
 import { readSecuredConfiguration } from "./secured-start.ts";
-import { settingsText } from "./settings-text.ts";
+import { machineSettings, settingsText } from "./settings-text.ts";
 import { startOptions } from "../start/start-options.ts";
 
 const root = fs.mkdtempSync(join(fs.realpathSync(tmpdir()), "moldau-test-")).replaceAll(sep, "/");
@@ -156,5 +156,23 @@ test("no encoding of a settings file hides the secure folder, also with --broker
       fs.writeFileSync(`${root}/saved`, encode(`listeners=PLAINTEXT://:9092\r\n${data}`));
       await assert.rejects(load(line), { code: "MLD1026" });
     }
+  }
+});
+
+test("an added broker warns about settings for controllers only if the user has written them", async () => {
+  const text = machineSettings({ hosts: ["one", "two", "three"], port: 9092 }, 0)
+    .replace("broker,controller\nnode.id=1", "broker\nnode.id=4")
+    .replaceAll(/CONTROLLER:\/\/\w*:9093,/g, "");
+  for (const [file, kinds] of [
+    [text, []],
+    [`${text}num.partitions=6`, ["for-controllers"]],
+    [text.replace(/.*\n/, ""), ["for-controllers"]],
+  ] as const) {
+    fs.writeFileSync(`${root}/broker`, file);
+    const { notices } = await load("@/broker");
+    assert.deepEqual(
+      notices.map(({ kind }) => kind),
+      kinds,
+    );
   }
 });

@@ -12,6 +12,7 @@ import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { checkFolderProtection, checkUnreadableFolders } from "./folder-protection.ts";
 import { SecureFolder } from "./secure-folder.ts";
+import { isOnAllMachines } from "./settings-text.ts";
 import type { StartOptions } from "../start/start-options.ts";
 
 export interface SecuredConfiguration {
@@ -70,7 +71,12 @@ export function readSecuredConfiguration(
   let { loaded } = result.configuration;
   if (folder === undefined) checkUnreadableFolders(terminal, candidates, loaded);
   else loaded = checkFolderProtection(terminal, folder, loaded);
-  return { ...result, configuration: { ...result.configuration, loaded } };
+  // A broker need not ask for a check of the controllers' settings if its own were copied from them.
+  const notices = loaded.notices.filter(
+    ({ kind, settings }) =>
+      kind !== "for-controllers" || !isOnAllMachines(content?.text ?? "", settings),
+  );
+  return { ...result, configuration: { ...result.configuration, loaded: { ...loaded, notices } } };
 }
 
 /** The folder of `--secure-folder`. */

@@ -52,6 +52,16 @@ super.users=User:${ADMIN};User:CN=${NODE_NAME}
 
 /** The replicas of new topics, where there are enough nodes. */
 const REPLICAS = 3;
+const MACHINE_HEADING = '# Written by "moldau secure" for ';
+const SETTINGS_OF_ALL_MACHINES = ["default.replication.factor", "min.insync.replicas"];
+
+/** Whether this is the file of a machine, and `moldau secure` has given these settings to all machines. */
+export function isOnAllMachines(text: string, settings: readonly string[]): boolean {
+  return (
+    text.startsWith(MACHINE_HEADING) &&
+    settings.every((name) => SETTINGS_OF_ALL_MACHINES.includes(name))
+  );
+}
 
 /** The settings of a node in a cluster of several machines. It starts in its folder. */
 export function machineSettings({ hosts, port }: Machines, index: number): string {
@@ -59,7 +69,7 @@ export function machineSettings({ hosts, port }: Machines, index: number): strin
   const host = hosts[index];
   const voters = hosts.map((voter, other) => `${other + 1}@${voter}:${quorumPort}`);
   const replicas = Math.min(REPLICAS, hosts.length);
-  return `# Written by "moldau secure" for ${host}. Change what you like: later runs keep your edits.
+  return `${MACHINE_HEADING}${host}. Change what you like: later runs keep your edits.
 # Start the node in this folder: moldau start server.properties
 process.roles=broker,controller
 node.id=${index + 1}

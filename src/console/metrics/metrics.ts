@@ -271,7 +271,9 @@ export function* metricLines(
 ): Generator<string, void, undefined> {
   const isUp = state.live.isAnswered && hasController !== false;
   yield clusterFamilies.up.head;
-  yield clusterFamilies.up.line([], isUp ? 1 : 0);
+  // The first sample of a large cluster can take longer than a scrape may wait.
+  if (!state.live.isPending || hasController === false)
+    yield clusterFamilies.up.line([], isUp ? 1 : 0);
   yield clusterFamilies.hasController.head;
   if (hasController !== undefined)
     yield clusterFamilies.hasController.line([], Number(hasController));

@@ -47,6 +47,11 @@ export class Live {
     return this.#overview !== undefined && this.#trouble === undefined;
   }
 
+  /** Whether the first sample has neither arrived nor failed. */
+  get isPending(): boolean {
+    return this.#overview === undefined && this.#trouble === undefined;
+  }
+
   /** Whether a flow page is open. Without one, no flow samples are calculated. */
   get wantsFlow(): boolean {
     return this.#flowListeners.size > 0;

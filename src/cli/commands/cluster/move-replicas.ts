@@ -30,16 +30,20 @@ export async function runJob(
 ): Promise<ExitCode> {
   const print = linePrinter(terminal);
   const progress = progressReporter(terminal, "Moving");
+  const warned = new Set<string>();
   const runner = new JobRunner(cluster, job, {
     bytesPerSecond: throttleIn(options),
     waits: options["no-wait"] !== true,
     onWait: (reason, copies) =>
       copies.length === 0 ? print(`waiting: ${reason}`) : progress(...progressOf(copies, reason)),
-    onNote: (note) => print(`note: ${note}`),
+    onNote(note) {
+      if (!warned.has(note)) print(`note: ${note}`);
+    },
   });
   const change = await planJob(job, runner);
   const { planned, question, warnings = [] } = change;
   const { plan } = planned;
+  for (const warning of warnings) warned.add(warning);
   for (const line of planSummary(plan)) print(line);
   for (const note of notesOf(change)) print(`note: ${note}`);
   const steps = stepsOf(plan).filter((step) => isListed(job, step));
