@@ -5,7 +5,7 @@ import { int32, int64, string, struct, type ValueOf } from "./schema.ts";
 export const DIFFERENCE_KINDS = {
   "records-newer": "The topic loses records that were written after the requested time.",
   "group-unprocessed": "A consumer group or share group has not processed some of these records.",
-  "group-ahead": "A consumer group or share group has processed records that do not return.",
+  "group-ahead": "A consumer group or share group has passed records that do not return.",
   "offsets-reused": "Offsets that consumers may have seen are used again for other records.",
 
   "records-missing": "Records of the requested time do not return, or may not.",

@@ -67,4 +67,5 @@ export interface TopicVersions {
   readonly name: string;
   readonly restored: SavedTopic | undefined;
   readonly latest: SavedTopic | undefined;
+  readonly isCompacted?: boolean;
 }

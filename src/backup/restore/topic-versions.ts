@@ -19,11 +19,17 @@ export async function readTopicVersions(
   const byGroup = latest && (await unlessLost(readSavedOffsets(reader, latest, () => true)));
   const byTopic = byGroup && Map.groupBy([...byGroup.values()].flat(), ({ topic }) => topic);
   const topics = [image, latest?.image ?? image].flatMap(applicationTopics);
+  const compacted = new Set(
+    [...partitions.values()].flatMap(({ topicId, cleanup }) =>
+      cleanup.compactionLagMs >= 0 ? topicId : [],
+    ),
+  );
   const versions: TopicVersions[] = [];
   for (const name of new Set(topics.map((topic) => topic.name))) {
     const [before, after] = [image.topic(name), latest?.image.topic(name)];
     versions.push({
       name,
+      isCompacted: before !== undefined && compacted.has(before.id),
       restored:
         before &&
         (after ? await describeSource(reader, restored, before) : describeSaved(restored, before)),

@@ -45,7 +45,7 @@ export async function skippingReplaced<Chosen>(
     const undoPoint = undoPointOf(current, topic);
     const undo =
       undoPoint &&
-      ` To keep the unprocessed records of the replaced topic, run "${commandFor("topic keep-newer", topic, [])}". To undo that restore, run "${undoReplaceCommand(topic, undoPoint)}".`;
+      ` If the newer records of the replaced topic are all valid, keep the unprocessed ones with "${commandFor("topic keep-newer", topic, [])}". To undo that restore, run "${undoReplaceCommand(topic, undoPoint)}".`;
     throw new MoldauError(`topic ${topic} has been restored already`, {
       code,
       remedy: remedy + undo,

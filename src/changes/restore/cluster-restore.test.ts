@@ -55,6 +55,28 @@ const CASES: readonly [
   ["has damaged offsets", { progress: null }, "50 unknown 20", /keep-newer/],
 ];
 
+for (const [topic, change, advice] of [
+  ["has all its records", {}, /--all, clear its data from this topic, and let it read/],
+  ["is compacted", { isCompacted: true }, /undo all .* Only if .* instead clear its data/],
+  [
+    "has lost its first records",
+    { restored: { ...restored, logs: [{ ...log, first: 5, end: 20 }] } },
+    /undo all .* Only if .* instead delete the keys/,
+  ],
+] as const) {
+  test(`the plan of a cluster says how to undo a bad deployment in a topic that ${topic}`, () => {
+    const latest = { ...restored, point: "1.9", logs: [log], progress: [BILLING] };
+    const [newer, , passed] = clusterConsequences([
+      { name: "orders", restored, latest, ...change },
+    ]);
+    assert.match(
+      newer!.message,
+      /orders --point 1\.9 --all --until DEPLOY_TIME --from ROLLBACK_TIME/,
+    );
+    assert.match(passed!.message, advice);
+  });
+}
+
 for (const [name, change, numbers, command] of CASES) {
   test(`the plan counts the newer records of a topic that ${name}`, () => {
     const latest = { ...restored, point: "1.9", logs: [log], progress: [BILLING], ...change };

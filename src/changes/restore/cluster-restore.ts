@@ -18,7 +18,7 @@ export function clusterConsequences(topics: readonly TopicVersions[]): Consequen
       const { restored, latest = restored } = topic;
       return { ...topic, shared: restored && latest ? sharedWithSaved(restored, latest) : [] };
     });
-  const counted = compared.flatMap(({ name, restored, latest, shared }) => {
+  const counted = compared.flatMap(({ name, restored, latest, shared, isCompacted = false }) => {
     if (latest === undefined) return [];
     return consequencesOf({
       ...latest,
@@ -29,7 +29,9 @@ export function clusterConsequences(topics: readonly TopicVersions[]): Consequen
         restored === undefined
           ? []
           : (latest.progress?.filter((progress) => !isProgram([progress])) ?? null),
-      isWhole: restored?.logs.every(({ first }) => first === 0) === true,
+      isCompacted,
+      restoresGroups: true,
+      hasFirstRecords: restored?.logs.every(({ first }) => first === 0) === true,
       canKeep: restored?.topicId === latest.topicId,
     }).filter(({ kind }) => kind !== "offsets-reused");
   });

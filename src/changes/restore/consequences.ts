@@ -1,11 +1,10 @@
-/** Counts what a restore means for the application that has continued since the restored time, and names the remedies. */
+/** Counts what a restore means for the application that has continued since the restored time. */
 import type { LogBounds } from "../../client/admin/log-positions.ts";
 import { possiblePrograms } from "../../client/admin/stream-programs/program-names.ts";
 import { METADATA_PREFIX } from "../../client/admin/stream-programs/rebuild-offsets.ts";
 import { marksDeadLetterTopic } from "../../client/failures/commit-note.ts";
 import { countText } from "../../core/quantity-text.ts";
 import { SCHEMAS_TOPIC } from "../../core/registered-schemas.ts";
-import { commandFor } from "../../core/shell-word.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import {
   differenceOf,
@@ -15,6 +14,16 @@ import {
 import type { GroupProgress, SavedTopic } from "../../protocol/saved-topic.ts";
 import { UNCOUNTED, type RecordCounts } from "../../client/admin/counting/record-counts.ts";
 import { countOffsets, type OffsetRange } from "../records/offset-ranges.ts";
+import {
+  correctingGroup,
+  correctingProgram,
+  keepingDeleted,
+  keepingUnprocessed,
+  keepingValid,
+  type History,
+  type NewerSource,
+  type Remedy,
+} from "./remedies.ts";
 
 const NAMED_PARTITIONS_MAX = 10;
 /** Every plan has these differences, so only programs get them. People get the matching commands after the restore. */
@@ -33,8 +42,7 @@ export interface Progress extends GroupProgress {
 }
 
 /** A version of a topic that has continued after the restored state. */
-export interface LaterTopic {
-  readonly name: string;
+export interface LaterTopic extends NewerSource, History {
   readonly logs: readonly LogBounds[];
   /** For each partition, tells records from other offsets. Without it, the numbers are upper bounds. */
   readonly counts?: readonly (RecordCounts | undefined)[] | undefined;
@@ -47,21 +55,13 @@ export interface LaterTopic {
   readonly unknownGroups?: readonly string[];
   /** Further groups that read the restored topic. Without offsets they have processed nothing. */
   readonly readers?: readonly string[];
-  /** Whether the restored topic still has its first records, so that a group can rebuild its data. */
-  readonly isWhole: boolean;
-  /** Whether `topic keep-newer` can append the records. */
-  readonly canKeep: boolean;
-  /** The recovery point that has this version. It is missing for the topic that a restore replaces. */
-  readonly point?: string;
-}
-
-interface Remedy {
-  readonly advice: string;
-  readonly command?: string;
+  /** Whether the groups get their offsets of the restored time. */
+  readonly restoresGroups: boolean;
 }
 
 interface Counts {
-  processed: number;
+  /** An offset does not tell whether a group has processed the records before it, or has skipped them. */
+  passed: number;
   unprocessed: number;
   /** If this is false, both numbers are upper bounds. */
   isExact: boolean;
@@ -92,7 +92,7 @@ export function consequencesOf(later: LaterTopic): Consequence[] {
   const { unprocessed: count, isExact } = countProgress(later, []);
   const source = point === undefined ? "" : `, which recovery point ${point} has`;
   const facts = `${name} loses ${isExact ? "" : "up to "}${countText(count, "newer record")}${source}.`;
-  const remedy = count === 0 ? undefined : keeping(later, "all");
+  const remedy = count === 0 ? undefined : keepingValid(later);
   return [
     consequence("records-newer", { subject: name, count, facts }, remedy),
     ...deletedNewer(later),
@@ -107,32 +107,19 @@ export function consequencesOf(later: LaterTopic): Consequence[] {
 
 /** Warns of records that were both written and deleted after the restored time, as under a wrong retention. */
 function deletedNewer(later: LaterTopic): Consequence[] {
-  const { name: topic, logs, shared, canKeep } = later;
+  const { name: topic, logs, shared } = later;
   const ranges = logs
     .map((log, partition) => ({ topic, partition, first: shared[partition] ?? 0, end: log.first }))
     .filter((range) => lengthOf(range) > 0);
   if (ranges.length === 0) return [];
   const count = countOffsets(ranges);
-  const facts = `${topic} has already deleted up to ${countText(count, "other newer record")}, at the offsets ${rangesText(ranges)}. Groups may have skipped them, which counts as processed here.`;
-  const remedy = canKeep
-    ? {
-        ...keeping(later, "all"),
-        advice: "To keep all newer records that the backup has, run after the restore",
-      }
-    : {
-        advice:
-          "Other recovery points may have them; see docs/operate/restore.md#newer-records-that-were-deleted",
-      };
-  return [consequence("records-newer", { subject: topic, count, facts }, remedy)];
+  const facts = `${topic} has already deleted up to ${countText(count, "other newer record")}, at the offsets ${rangesText(ranges)}. Groups may have skipped them, which counts as passed here.`;
+  return [consequence("records-newer", { subject: topic, count, facts }, keepingDeleted(later))];
 }
 
 /** A line about newer records whose number is not known. */
-export function uncounted(later: Pick<LaterTopic, "name" | "canKeep">, facts: string): Consequence {
-  return consequence(
-    "records-newer",
-    { subject: later.name, facts },
-    keeping(later, "unprocessed"),
-  );
+export function uncounted(later: NewerSource, facts: string): Consequence {
+  return consequence("records-newer", { subject: later.name, facts }, keepingValid(later));
 }
 
 /** All ranges share one message. A range has the end −1 if it is unknown how far the partition has grown. */
@@ -161,9 +148,9 @@ function groupTitle(group: string, progress: readonly Progress[]): string {
 
 function groupConsequences(later: LaterTopic): Consequence[] {
   const { name, progress, readers = [], unknownGroups = [] } = later;
-  const keep = keeping(later, "unprocessed");
+  const keep = keepingUnprocessed(later);
   const unknown = (subject: string, who: string): Consequence => {
-    const facts = `It is unknown how many newer records of ${name} ${who} processed, because the offsets cannot be read.`;
+    const facts = `It is unknown how many newer records of ${name} ${who} passed, because the offsets cannot be read.`;
     return consequence("group-unprocessed", { subject, facts }, keep);
   };
   if (progress === null) return [unknown("", "the groups have")];
@@ -174,16 +161,16 @@ function groupConsequences(later: LaterTopic): Consequence[] {
       if (unknownGroups.includes(subject))
         return unknown(subject, `group ${JSON.stringify(subject)} has`);
       const own = byGroup.get(subject) ?? [];
-      const { processed, unprocessed, isExact } = countProgress(later, own);
+      const { passed, unprocessed, isExact } = countProgress(later, own);
       const [title, bound] = [groupTitle(subject, own), isExact ? "" : "up to "];
       const behind = `${title} has not processed ${bound}${countText(unprocessed, "newer record")} of ${name}.`;
-      const ahead = `${title} has processed ${bound}${countText(processed, "record")} of ${name} that ${processed === 1 ? "does" : "do"} not return.`;
+      const ahead = `${title} has passed ${bound}${countText(passed, "record")} of ${name} that ${passed === 1 ? "does" : "do"} not return.`;
       return [
         consequence("group-unprocessed", { subject, count: unprocessed, facts: behind }, keep),
         consequence(
           "group-ahead",
-          { subject, count: processed, facts: ahead },
-          rebuilding(later, subject, own),
+          { subject, count: passed, facts: ahead },
+          correcting(later, subject, own),
         ),
       ].filter(({ count }) => count !== 0);
     });
@@ -193,7 +180,7 @@ function countProgress(
   { logs, shared, counts: known, openBatches }: LaterTopic,
   own: readonly Progress[],
 ): Counts {
-  const counts = { processed: 0, unprocessed: 0, isExact: true };
+  const counts = { passed: 0, unprocessed: 0, isExact: true };
   const byPartition = new Map(own.map((progress) => [progress.partition, progress]));
   for (const [partition, { first, end }] of logs.entries()) {
     const { offset = -1, finished = [], lag } = byPartition.get(partition) ?? {};
@@ -210,7 +197,7 @@ function countProgress(
     const reached = Math.min(end, open.first);
     const openRecords = records.between(reached, end);
     const deleted = overlap(newer, { first: 0, end: Math.min(first, offset) });
-    counts.processed += deleted + records.between(from, reached) + Math.min(most, openRecords);
+    counts.passed += deleted + records.between(from, reached) + Math.min(most, openRecords);
     counts.unprocessed += Math.min(openRecords, lengthOf(open) - least);
     const areFinishedKnown = most === 0 || (least === most && openRecords === lengthOf(open));
     counts.isExact &&= areFinishedKnown && deleted === 0 && records.isExact(from, end);
@@ -219,54 +206,21 @@ function countProgress(
     const [log, sharedEnd = 0] = [logs[batch.partition], shared[batch.partition]];
     if (log === undefined || batch.end > sharedEnd || log.end <= sharedEnd) continue;
     const { offset = -1, isShareGroup = false } = byPartition.get(batch.partition) ?? {};
-    counts.processed += overlap(batch, { first: 0, end: isShareGroup ? log.end : offset });
+    counts.passed += overlap(batch, { first: 0, end: isShareGroup ? log.end : offset });
     counts.unprocessed += overlap(batch, { first: Math.max(log.first, offset), end: log.end });
     counts.isExact = false;
   }
   return counts;
 }
 
-function keeping(
-  { name, canKeep, point }: Pick<LaterTopic, "name" | "canKeep" | "point">,
-  which: "all" | "unprocessed",
-): Remedy {
-  const from = point === undefined ? [] : [`--point ${point}`];
-  if (canKeep)
-    return {
-      advice: `If they are valid, keep ${which === "all" ? "them all" : "the unprocessed ones"} after the restore`,
-      command: commandFor("topic keep-newer", name, which === "all" ? [...from, "--all"] : from),
-    };
-  if (point === undefined)
-    return { advice: "They stay in the recovery point that the restore prints" };
-  return {
-    advice: "To get them in another topic, run after the restore",
-    command: commandFor("topic restore", name, [...from, "--groups", `--as=${name}-newer`]),
-  };
-}
-
-function rebuilding(
-  { name, isWhole }: LaterTopic,
-  group: string,
-  own: readonly Progress[],
-): Remedy {
-  if (isProgram(own))
-    return {
-      advice: "To compute its state again, run after the restore",
-      command: commandFor("streams reset", group, ["--to earliest"]),
-    };
+function correcting(later: LaterTopic, group: string, own: readonly Progress[]): Remedy {
+  if (isProgram(own)) return correctingProgram(group, later);
   if (own.some(({ metadata }) => marksDeadLetterTopic(metadata)))
     return {
       advice:
         "This is its dead letter topic, so letters that were run again or discarded since may be open again",
     };
-  // A group that clears its data could not get the expired records back.
-  const step = isWhole
-    ? "clear its data from this topic"
-    : "remove only their effects (the oldest records of the topic are gone)";
-  return {
-    advice: `If they were wrong, so is what it has stored. Then stop the group after the restore, ${step}, and let it read all records again`,
-    command: commandFor("group reset", group, [`--topic=${name}`, "--to earliest"]),
-  };
+  return correctingGroup(group, later);
 }
 
 function consequence(

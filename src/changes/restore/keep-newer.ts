@@ -9,12 +9,18 @@ import { TransactionalProducer } from "../../client/producer/transactional-produ
 import { MoldauError } from "../../core/errors.ts";
 import { smallest } from "../../core/lists.ts";
 import { countText } from "../../core/quantity-text.ts";
-import { commandFor } from "../../core/shell-word.ts";
+import { commandFor, shellWord } from "../../core/shell-word.ts";
 import type { GroupProgress } from "../../protocol/saved-topic.ts";
 import type { RecordView } from "../../records/record-cursor.ts";
 import { difference, type Outcome, type Plan } from "../plan.ts";
 import { holdsState } from "./consequences.ts";
 import { KeptRecords, type RecordState } from "./kept-records.ts";
+import {
+  checkSelection,
+  isSelective,
+  SelectionPass,
+  type NewerSelection,
+} from "./newer-selection.ts";
 import { readPresentTopic, readProgress, type PresentTopic } from "./present-topic.ts";
 import { findRemoved, refusal, type Removed, type RemovedLog } from "./removed-logs.ts";
 import { committedRecords } from "./saved-records.ts";
@@ -28,10 +34,12 @@ export interface KeepChoice {
   readonly topic: string;
   /** A recovery point with later records of the same topic, or an empty string for the replaced topic. */
   readonly point: string;
-  /** Also keeps the records that the groups have processed. */
+  /** Also keeps the records that the groups have passed. */
   readonly all: boolean;
   /** The groups whose unprocessed records are kept. An empty list stands for all groups of the topic. */
   readonly groups: readonly string[];
+  /** Default: all records. */
+  readonly selection?: NewerSelection;
 }
 
 interface Job {
@@ -39,12 +47,28 @@ interface Job {
   readonly topic: string;
   readonly logs: readonly RemovedLog[];
   readonly kept: KeptRecords;
-  /** A record is wanted unless all these groups have processed it. Without groups, all records are wanted. */
+  /** A record is wanted unless all these groups have passed it. Without groups, all records are wanted. */
   readonly groups: readonly string[];
+  readonly selection: NewerSelection | undefined;
+}
+
+interface Tally {
+  /** The wanted records by their state. */
+  readonly states: Record<RecordState, number>;
+  /** For each group, the missing records that it had passed. */
+  readonly repeats: Map<string, number>;
+  /** The missing records that the topic had deleted. */
+  deleted: number;
+  /** The missing records that are older than one which an earlier run has appended to their partition. */
+  overtaken: number;
+  /** The selected records that are not wanted, because all groups had passed them. */
+  passed: number;
 }
 
 export async function planKeepNewer(cluster: Cluster, choice: KeepChoice): Promise<Plan> {
   const { topic } = choice;
+  const selection =
+    choice.selection && isSelective(choice.selection) ? choice.selection : undefined;
   const present = await readPresentTopic(cluster, topic);
   if (holdsState(topic, new Set((await listTopics(cluster, {})).map(({ name }) => name))))
     throw refusal(
@@ -57,40 +81,52 @@ export async function planKeepNewer(cluster: Cluster, choice: KeepChoice): Promi
   );
   const isCompacted = settings.some(({ value }) => value?.includes("compact"));
   checkNothingCleaned(present, removed, isCompacted);
+  if (selection !== undefined) checkSelection(topic, selection, removed.logs);
   const { groups, warnings } = await chooseGroups(cluster, choice, removed);
   const kept = new KeptRecords(cluster, { topic, isCompacted }, removed);
   await kept.readCommitted();
-  const job = { cluster, topic, logs: removed.logs, kept, groups };
-  const { counts, repeats, deleted } = await count(job);
-  const records = countText(counts.missing, "record");
+  const job = { cluster, topic, logs: removed.logs, kept, groups, selection };
+  const pass = selection && new SelectionPass(topic, selection);
+  const tally = await count(job, pass);
+  pass?.checkLateRecords();
+  if (choice.groups.length === 0) checkNonePassed(groups, tally);
+  const { missing, kept: keptBefore } = tally.states;
   return {
     changes: [
       {
         kind: "topic",
         name: topic,
         action: "alter",
-        differences: [difference("records", null, `+${counts.missing}`)],
+        differences: [difference("records", null, `+${missing}`)],
         warnings: [
-          ...Array.from(
-            repeats,
-            ([group, repeated]) =>
-              `Group ${JSON.stringify(group)} has processed ${repeated} of the ${records} before, and gets them again.`,
-          ),
-          ...deletedWarnings(topic, deleted),
+          ...repeatWarnings(topic, tally),
           ...orderWarnings(present, removed),
           ...warnings,
         ],
         note:
-          counts.kept === 0
+          keptBefore === 0
             ? undefined
-            : `An earlier run has appended ${countText(counts.kept, "other record")}.`,
-        ...(counts.missing === 0 && { settled: { result: "unchanged" } }),
+            : `An earlier run has appended ${countText(keptBefore, "other record")}.`,
+        ...(missing === 0 && { settled: { result: "unchanged" } }),
       },
     ],
-    warnings: [...removed.warnings, ...leftOut(topic, counts)],
-    question: `Append ${records} to ${topic}?`,
+    warnings: [
+      ...removed.warnings,
+      ...(pass?.warnings({ isCompacted }) ?? []),
+      ...leftOut(topic, tally),
+    ],
+    question: `Append ${countText(missing, "record")} to ${topic}?`,
     apply: async () => [await append(job)],
   };
+}
+
+/** A selection means that some records were wrong. Groups then usually rebuild their data, which would lack the passed records. */
+function checkNonePassed(groups: readonly string[], { passed }: Tally): void {
+  if (passed === 0) return;
+  throw refusal(
+    `all groups had passed ${passed} of the selected records, so these would not return`,
+    `If a group clears or undoes what it has stored, it needs them again, so add --all. If the groups keep their data, name them: ${groups.map((group) => `--group=${shellWord(group)}`).join(" ")}`,
+  );
 }
 
 /** Cleanup removes the evidence of an earlier run and the tombstones of producers, so records would return twice or wrongly. */
@@ -143,31 +179,37 @@ async function chooseGroups(
   return { groups: [...known, ...doubtful], warnings };
 }
 
-async function count(
-  job: Job,
-): Promise<{ counts: Record<RecordState, number>; repeats: Map<string, number>; deleted: number }> {
-  const counts = { missing: 0, kept: 0, duplicate: 0, outdated: 0, keyless: 0 };
-  const repeats = new Map<string, number>();
-  let deleted = 0;
+async function count(job: Job, pass: SelectionPass | undefined): Promise<Tally> {
+  const states = { missing: 0, kept: 0, duplicate: 0, outdated: 0, keyless: 0 };
+  const tally: Tally = { states, repeats: new Map(), deleted: 0, overtaken: 0, passed: 0 };
+  /** For each partition, the missing records since the last kept one. */
+  const waiting = new Map<number, number>();
   for (const log of job.logs) {
+    const { partition } = log;
     const readers = progressIn(log);
-    for await (const records of wantedRecords(job, log)) {
+    for await (const records of wantedRecords(job, log, pass, () => tally.passed++)) {
       for (const record of records) {
         const state = job.kept.stateOf(log, record);
-        counts[state]++;
+        states[state]++;
+        if (state === "kept") {
+          tally.overtaken += waiting.get(partition) ?? 0;
+          waiting.delete(partition);
+        }
         if (state !== "missing") continue;
-        if (log.wasDeleted) deleted++;
+        waiting.set(partition, (waiting.get(partition) ?? 0) + 1);
+        if (log.wasDeleted) tally.deleted++;
         for (const [group, progress] of readers)
-          if (hasProcessed(progress, record.offset))
-            repeats.set(group, (repeats.get(group) ?? 0) + 1);
+          if (hasPassed(progress, record.offset))
+            tally.repeats.set(group, (tally.repeats.get(group) ?? 0) + 1);
       }
     }
   }
-  return { counts, repeats, deleted };
+  return tally;
 }
 
 async function append(job: Job): Promise<Outcome> {
-  const { cluster, topic, logs, kept } = job;
+  const { cluster, topic, logs, kept, selection } = job;
+  const pass = selection && new SelectionPass(topic, selection);
   const producer = new TransactionalProducer(cluster, `moldau-keep-newer-${topic}`, {
     ...WRITE_LARGE_RECORDS,
     // A record may fit into its topic only because it is compressed.
@@ -181,7 +223,7 @@ async function append(job: Job): Promise<Outcome> {
     await (await producer.begin()).commit();
     await kept.catchUp();
     for (const log of logs)
-      for await (const records of wantedRecords(job, log))
+      for await (const records of wantedRecords(job, log, pass))
         appended += await kept.append(producer, log, records);
     return { differences: [difference("records", null, `+${appended}`)] };
   } catch (cause) {
@@ -194,15 +236,18 @@ async function append(job: Job): Promise<Outcome> {
   }
 }
 
-/** Yields the records in portions of about one transaction. */
+/** Yields the records in portions of about one transaction. Those that an earlier run has appended need not be selected. */
 async function* wantedRecords(
-  { cluster, topic, groups }: Job,
+  { cluster, topic, groups, kept }: Job,
   log: RemovedLog,
+  pass: SelectionPass | undefined,
+  onPassed?: () => void,
 ): AsyncGenerator<RecordView[]> {
   const { saved, partition, first } = log;
   const known = progressIn(log);
   const readers = groups.length === 0 ? [undefined] : groups.map((group) => known.get(group));
-  const offset = Math.max(first, smallest(readers.map((progress) => progress?.offset ?? first)));
+  const unpassed = smallest(readers.map((progress) => progress?.offset ?? first));
+  const offset = pass === undefined ? Math.max(first, unpassed) : first;
   const portion: RecordView[] = [];
   let sizeBytes = 0;
   for await (const records of committedRecords(
@@ -211,7 +256,15 @@ async function* wantedRecords(
     log,
   )) {
     for (const record of records) {
-      if (readers.every((progress) => hasProcessed(progress, record.offset))) continue;
+      const state = pass && kept.stateOf(log, record);
+      // A duplicate has the timestamp of its original, but another place.
+      if (state === "duplicate") continue;
+      if (state === "kept") pass?.skip(partition, record);
+      else if (pass !== undefined && !(await pass.selects(partition, record))) continue;
+      if (readers.every((progress) => hasPassed(progress, record.offset))) {
+        if (state === "missing") onPassed?.();
+        continue;
+      }
       portion.push(record);
       sizeBytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
       if (portion.length < TRANSACTION_RECORDS && sizeBytes < TRANSACTION_BYTES) continue;
@@ -227,7 +280,7 @@ function progressIn({ saved, partition }: RemovedLog): Map<string, GroupProgress
   return new Map(own?.map((progress) => [progress.group, progress]));
 }
 
-function hasProcessed(progress: GroupProgress | undefined, offset: number): boolean {
+function hasPassed(progress: GroupProgress | undefined, offset: number): boolean {
   if (progress === undefined) return false;
   return (
     offset < progress.offset ||
@@ -235,7 +288,15 @@ function hasProcessed(progress: GroupProgress | undefined, offset: number): bool
   );
 }
 
-function* deletedWarnings(topic: string, deleted: number): Generator<string> {
+function* repeatWarnings(
+  topic: string,
+  { states, repeats, deleted, overtaken }: Tally,
+): Generator<string> {
+  const records = countText(states.missing, "record");
+  for (const [group, repeated] of repeats)
+    yield `Group ${JSON.stringify(group)} has passed ${repeated} of the ${records} before, and gets them again.`;
+  if (overtaken > 0)
+    yield `An earlier run has left out ${overtaken} of the ${records}, and has appended later ones. Make sure that they are valid, and that their order does not matter.`;
   if (deleted > 0)
     yield `This includes ${countText(deleted, "record")} that ${topic} had deleted. A group also repeats those that it has processed between their last recovery point and their deletion.`;
 }
@@ -253,8 +314,10 @@ function* orderWarnings({ name, logs }: PresentTopic, removed: Removed): Generat
 
 function* leftOut(
   topic: string,
-  { outdated, keyless }: Record<RecordState, number>,
+  { states: { outdated, keyless }, passed }: Tally,
 ): Generator<string> {
+  if (passed > 0)
+    yield `${topic} does not get ${countText(passed, "selected record")} that the named groups had passed.`;
   if (outdated > 0)
     yield `${topic} is compacted, so it does not get ${countText(outdated, "record")} for whose keys it has later values.`;
   if (keyless > 0)

@@ -29,7 +29,7 @@ interface Restore {
   readonly cluster: Cluster;
   readonly plan: TopicRestorePlan;
   readonly restored: TopicVersion;
-  readonly topic: Pick<LaterTopic, "name" | "readers" | "openBatches" | "isWhole" | "canKeep">;
+  readonly topic: Omit<LaterTopic, "logs" | "shared" | "progress" | "point">;
 }
 
 export async function findLaterWork(
@@ -45,7 +45,9 @@ export async function findLaterWork(
     name,
     readers: plan.groups,
     openBatches: plan.source.openBatches,
-    isWhole: plan.offsets === restored.logs.reduce((sum, { end }) => sum + end, 0),
+    restoresGroups: choice.withGroups,
+    isCompacted: plan.suspended.some((setting) => setting.name.includes("compaction")),
+    hasFirstRecords: plan.offsets === restored.logs.reduce((sum, { end }) => sum + end, 0),
     canKeep: !isOlderBroker && !holdsState(name, names),
   };
   const restore = { cluster, plan, restored, topic };
@@ -154,7 +156,7 @@ function reusedFromEnd({ restored, topic: { name: topic } }: Restore): Consequen
 function unknownLoss(topic: Restore["topic"]): Consequence {
   return uncounted(
     topic,
-    `It is unknown how many newer records ${topic.name} loses, and which of them its groups have processed.`,
+    `It is unknown how many newer records ${topic.name} loses, and which of them its groups have passed.`,
   );
 }
 

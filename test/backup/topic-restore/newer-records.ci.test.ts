@@ -64,9 +64,9 @@ test("the plan leads with the numbers of each group, and the unprocessed records
       const expected = [
         /^orders loses 5 newer records.*: moldau topic keep-newer orders --all$/,
         /^Group "bill'ing" has not processed 1 newer record .*: moldau topic keep-newer orders$/,
-        /^Group "bill'ing" has processed 4 records .*: moldau group reset ["']bill.+ing["'] --topic=orders --to earliest$/,
+        /^Group "bill'ing" has passed 4 records .*: moldau group reset ["']bill.+ing["'] --topic=orders --to earliest$/,
         /^Share group "workers" has not processed 1 newer record /,
-        /^Share group "workers" has processed 4 records /,
+        /^Share group "workers" has passed 4 records /,
         /used again for other records: 2 to 6 in orders-0\./,
       ];
       for (const [index, line] of expected.entries()) assert.match(warningsOf(plan)[index]!, line);
@@ -90,7 +90,7 @@ test("the plan leads with the numbers of each group, and the unprocessed records
       await waitForRestore(kafka.cluster, "orders", plan.restore, () => undefined);
       await operator.fails(`${KEEP} -g biling`, /"biling" has no offsets/);
       assert.match(await operator.ok(`${KEEP} -g workers --dry-run`), /records +\+2/);
-      assert.match(await operator.ok(KEEP), /"workers" has processed 1 of the 3 records before/);
+      assert.match(await operator.ok(KEEP), /"workers" has passed 1 of the 3 records before/);
       assert.match(await operator.ok(KEEP), /unchanged/);
       assert.equal((await operator.values()).join(""), "abdgh");
 
@@ -133,7 +133,7 @@ test("transactions return whole or not at all, also from tiered segments", () =>
     await commit(kafka, "billing", 1);
     assert.match(
       await operator.ok(`${restoreTo(point)} --dry-run`),
-      /orders loses up to 2 newer.*"billing" has processed up to 1 record /s,
+      /orders loses up to 2 newer.*"billing" has passed up to 1 record /s,
     );
     await (await begin("later")).commit();
     await (await begin("never")).abort();
@@ -270,7 +270,7 @@ test("a restored cluster gets its unprocessed records back, although it has used
   const { stderr } = await machines.run(`restore s3://logs/shop --data /data --point ${point}`, {
     on: 1,
   });
-  assert.match(stderr, /loses up to 3 newer.*has processed up to 1 .*any from 1 on in orders-0/s);
+  assert.match(stderr, /loses up to 3 newer.*has passed up to 1 .*any from 1 on in orders-0/s);
   await start();
   await machines.ok("produce orders w x y z");
   await machines.ok(`${/not processed up to 2 .*: moldau (.*)/.exec(stderr)?.[1]} --yes`);

@@ -31,13 +31,13 @@ export const RESTORES: Kinds = {
         "topic restore sales --groups --replace -y",
       ],
       warns:
-        /^sales loses 7 newer records.*\n.*has not processed 5 .*\n.*has processed 2 .*\n.*used again.*\n(?!.*used again)/,
+        /^sales loses 7 newer records.*\n.*has not processed 5 .*\n.*has passed 2 .*\n.*used again.*\n(?!.*used again)/,
       hasUndo: true,
     },
     {
       name: "keep the newer records",
       frontEnds: ["topic keep-newer sales --all -y"],
-      warns: /^Group "billing" has processed 2 of the 7 records before, and gets them again\.$/,
+      warns: /^Group "billing" has passed 2 of the 7 records before, and gets them again\.$/,
     },
     {
       name: "restore a group",

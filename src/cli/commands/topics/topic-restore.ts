@@ -60,7 +60,10 @@ export const topicRestore = changeCommand({
   examples: [
     ["moldau topic restore orders --groups", "undo a deletion"],
     ["moldau topic restore orders --at 2h --as orders-old", "as it was two hours ago"],
-    ["moldau topic restore orders --at 2h --groups --replace", "undo a bad write"],
+    [
+      "moldau topic restore orders --at 2h --groups --replace",
+      "undo a bad deployment; then run topic keep-newer",
+    ],
   ],
   shape: restoreChangeShape,
   async run({ terminal, args: [topic = ""], options, connect }): Promise<ExitCode> {
