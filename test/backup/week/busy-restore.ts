@@ -20,7 +20,7 @@ export async function restoreWhileBusy(scene: Scene): Promise<void> {
   await keepNewer(scene, { topic, output });
   await application.stop();
   const written = model.records(topic).certain(instant(site.nowMs));
-  await checkDatabase(scene, { topic, written }, { areValid: true });
+  await checkDatabase(scene, { topic, written }, []);
   await checkApplication(scene, new Map());
   await allowCleanup(scene, output);
 }

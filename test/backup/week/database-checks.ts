@@ -26,12 +26,37 @@ export async function noteWritten(scene: Scene, topic: string): Promise<ShopReco
   return written;
 }
 
-/** The operator decides whether the newer records were valid. */
+/** The operator decides whether the newer records were valid. Usually those in the middle were wrong. */
 export async function followAdvice(scene: Scene, aftermath: Aftermath): Promise<void> {
-  if (!STORED_TOPICS.includes(aftermath.topic) || aftermath.written.length === 0) return;
-  const areValid = scene.random.chance(0.5);
-  await (areValid ? keepNewer : rebuildDatabase)(scene, aftermath);
-  await checkDatabase(scene, aftermath, { areValid });
+  const { topic, written } = aftermath;
+  if (!STORED_TOPICS.includes(topic) || written.length === 0) return;
+  const verdict = scene.random.pick(["valid", "wrong", "mixed", "mixed"]);
+  if (verdict === "valid") {
+    await keepNewer(scene, aftermath);
+    return checkDatabase(scene, aftermath, []);
+  }
+  const restored = new Set((await readTopic(scene.site, topic)).map(({ value }) => value));
+  const newer = written.filter(({ value }) => !restored.has(value));
+  const third = newer.length / 3;
+  const wrong = verdict === "wrong" ? newer : newer.slice(Math.floor(third), Math.ceil(2 * third));
+  if (verdict === "mixed") await keepAllBut(scene, aftermath, wrong);
+  await rebuildDatabase(scene, aftermath);
+  await checkDatabase(scene, aftermath, wrong);
+}
+
+/** Many timestamps of the application are wrong, so the operator selects by content, as the manual says. */
+async function keepAllBut(
+  scene: Scene,
+  { topic, output }: Aftermath,
+  wrong: readonly ShopRecord[],
+): Promise<void> {
+  const advice = adviceIn(output, `topic keep-newer ${topic} [^"]*_TIME`);
+  if (advice === undefined) return;
+  const pattern = `^(?!(${wrong.map(({ value }) => value).join("|")})$)\\d+@`;
+  const line = `${advice.replace(/--until .*/, () => `--grep ${pattern}`)} --yes`;
+  await runDisturbed(scene, line);
+  await scene.shell.ok(line);
+  scene.site.note("selected newer records");
 }
 
 /** A table needs all its newer records, and the other topics only the unprocessed ones. */
@@ -68,17 +93,19 @@ async function rebuildDatabase(
 export async function checkDatabase(
   scene: Scene,
   { topic, written }: Omit<Aftermath, "output">,
-  { areValid }: { readonly areValid: boolean },
+  wrong: readonly ShopRecord[],
 ): Promise<void> {
   const { site, model } = scene;
   const fromMs = site.nowMs;
   const records = await readTopic(site, topic);
   const values = new Set(records.map(({ value }) => value));
   if (values.size < records.length) report("right-database", `${topic} has a record twice`);
-  const wrong = areValid ? [] : written.filter(({ value }) => !values.has(value));
-  const wanted = areValid ? [...records, ...written] : records;
+  const returned = wrong.find(({ value }) => values.has(value));
+  report("right-database", returned && `${topic} has the wrong ${formatRecord(returned)}`);
+  const wanted = [...records, ...written.filter((record) => !wrong.includes(record))];
   model.adopt(topic, records, await site.spanFrom(fromMs));
-  if (topic === PRICES) return checkCache(scene, { wanted, written });
+  if (topic === PRICES)
+    return checkCache(scene, { wanted: wrong.length > 0 ? records : wanted, written });
   for (const subscription of SUBSCRIPTIONS.filter((reader) => reader.topic === topic)) {
     const { group } = subscription;
     const delivered = await site.inTime(`the group ${group}`, catchUp(scene, subscription));

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { runWeek } from "./week.ts";
 
 for (const [kind, seed] of [
+  ["bad deployment", 1],
   ["re-created topic", 16],
   ["lost cluster", 35],
 ] as const) {

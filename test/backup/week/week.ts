@@ -6,6 +6,7 @@ import { SimTrace } from "../../../src/platform/simulated/trace.ts";
 import { runLogger } from "../../../src/simulator/run-logger.ts";
 import { checkApplication } from "./application-checks.ts";
 import { Application } from "./application.ts";
+import { deployBadly } from "./bad-deployment.ts";
 import { loseCluster } from "./lost-cluster.ts";
 import { deleteAfterDamage, loseObjects, restoreFromDamage } from "./lost-objects.ts";
 import * as mistakes from "./mistakes.ts";
@@ -42,7 +43,12 @@ export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>
   "damaged undo": deleteAfterDamage,
   "replaced results": mistakes.replaceResults,
   "busy restore": restoreWhileBusy,
+  "bad deployment": deployBadly,
 };
+
+/** Restores are most often needed after a bad deployment, so that incident is drawn more often than the others. */
+const MAIN_INCIDENT = "bad deployment";
+const MAIN_INCIDENT_SHARE = 0.2;
 
 /** With the first period, points are made while the application works. The second is the default. */
 const PERIODS_MS = [1000, 1000, 150_000, 1_800_000];
@@ -77,7 +83,8 @@ export async function runWeek(seed: number, options: WeekOptions): Promise<WeekR
   const play = async (): Promise<void> => {
     await deploy(scene);
     for (let left = incidents; left > 0; left--) {
-      kind = world.random.pick(kinds);
+      const isMain = kinds.includes(MAIN_INCIDENT) && world.random.chance(MAIN_INCIDENT_SHARE);
+      kind = isMain ? MAIN_INCIDENT : world.random.pick(kinds);
       await workAsUsual(scene);
       scene.site.note(kind);
       await INCIDENTS[kind]!(scene);
