@@ -108,7 +108,12 @@ test("the errors of producers and consumers ask for all that they need on a reso
   assert.equal(await asBob(send), "write topic:orders");
   for (const protocol of ["classic", "consumer"] as const) {
     const grants = await asBob(async (kafka) => {
-      const options = { group: protocol, groupProtocol: protocol, from: "earliest", until: "end" } as const;
+      const options = {
+        group: protocol,
+        groupProtocol: protocol,
+        from: "earliest",
+        until: "end",
+      } as const;
       await kafka.consume("orders", options).forEach(() => undefined);
     });
     assert.deepEqual(grants.split("; ").sort(), [`read group:${protocol}`, "read topic:orders"]);

@@ -1,105 +1,10 @@
-/** Runs the recipes of docs/security/secured-nodes.md in a shell. Each machine is a folder and a loopback address of Linux. */
+/** Runs the recipes of docs/security/secured-nodes.md. */
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { test } from "node:test";
-import { readProperties } from "../../../src/cli/files/read-file.ts";
-import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
-import { followRecipe } from "../../docs/recipes.fixture.ts";
-import { run } from "../../interop/processes.ts";
-import { bin, moldauOnMachine, startBroker, type BrokerProcess } from "../cli/process.fixture.ts";
 import { reservePort } from "../ports.fixture.ts";
+import { COPY, Site } from "./secured-site.fixture.ts";
 
-const HOSTS = [
-  ..."operator one two three four five six seven eight".split(" "),
-  ...["new", "spare", "staging"].map((name) => `${name}.example.com`),
-];
-const SMALL = "--set rlmm.config.remote.log.metadata.topic.num.partitions=1 --console off";
 const TIER = "--tier s3://logs/shop";
-/** Stands for the machine of the read-only copy. */
-const COPY = -1;
-const PROGRAMS = `set -e
-moldau() { '${process.execPath}' '${bin}' "$@"; }
-scp() { cp $(echo "$@" | tr : -); }
-`;
-
-class Site implements AsyncDisposable {
-  readonly #scratch = scratchFolder();
-  readonly #nodes = new Map<number, BrokerProcess>();
-  readonly #port: number;
-  readonly env: Record<string, string> = {};
-
-  constructor(port: number) {
-    this.#port = port;
-  }
-
-  /** Replaces the hosts, the ports and the bucket of the manual. */
-  local(text: string): string {
-    return text
-      .replaceAll(/[a-z][a-z.]+/g, (word) =>
-        HOSTS.includes(word) ? `127.0.0.${HOSTS.indexOf(word)}` : word,
-      )
-      .replaceAll(/\b9([012])92\b/g, (_port, at: string) => String(this.#port + 3 * Number(at)))
-      .replaceAll("s3://logs/shop", join(this.#scratch.path, "bucket"));
-  }
-
-  follow(recipe: string): Promise<string> {
-    return followRecipe(recipe, 0, (line, machine) => this.type(line, machine), HOSTS);
-  }
-
-  async type(command: string, machine = 0): Promise<string> {
-    const line = this.local(command);
-    const cwd = join(this.#scratch.path, machine === 0 ? "" : `127.0.0.${machine}-moldau`);
-    if (!line.startsWith("moldau start")) {
-      const { code, stdout, stderr } = await run("sh", ["-c", PROGRAMS + line], { cwd });
-      assert.equal(code, 0, `${line}\n${stdout}${stderr}`);
-      return stdout;
-    }
-    const args = `${line} ${SMALL}`.split(" ").slice(1);
-    if (machine > 0) {
-      // Only here do the nodes share a machine, so they cannot listen on all interfaces.
-      const listeners = readProperties(join(cwd, "server.properties")).get("listeners")!;
-      args.push(`--set=listeners=${listeners.replaceAll("//:", `//127.0.0.${machine}:`)}`);
-    }
-    const node = await startBroker(args, { folder: cwd, env: this.env });
-    this.#nodes.set(line.includes("read.only") ? COPY : machine, node);
-    return node.ready.bootstrap;
-  }
-
-  /** Runs a command in this process, for the steps that are not in the manual. */
-  async admin(words: string, folder = "moldau-data-secure"): Promise<string> {
-    const login = join(this.#scratch.path, folder, "admin.properties");
-    const args = [...this.local(words).split(" "), "--command-config", login];
-    const { code, stdout, stderr } = await moldauOnMachine(args);
-    assert.equal(code, 0, `moldau ${words}\n${stdout}${stderr}`);
-    return stdout;
-  }
-
-  async assertBrokers(hosts: string): Promise<void> {
-    const brokers = jsonLines(await this.admin("cluster"));
-    assert.equal(brokers.map(({ host }) => host).join(" "), this.local(hosts));
-    assert.equal(await this.admin("consume orders -e -o raw"), "kept\n");
-  }
-
-  clusterIdOf(machine: number): string {
-    return this.#nodes.get(machine)!.ready.clusterId;
-  }
-
-  /** Resolves with the logs of the nodes. */
-  async stop(...machines: readonly number[]): Promise<string> {
-    const ends = await Promise.all(machines.map((machine) => this.#nodes.get(machine)!.stop()));
-    return ends.map(({ stdout, stderr }) => stdout + stderr).join("");
-  }
-
-  async startAll(machines: readonly number[]): Promise<void> {
-    await Promise.all(machines.map((id) => this.type("moldau start server.properties", id)));
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    for (const node of this.#nodes.values()) node.kill("SIGKILL");
-    await Promise.all([...this.#nodes.values()].map(({ ended }) => ended));
-    this.#scratch.remove();
-  }
-}
 
 async function startCluster(site: Site): Promise<void> {
   await site.type("moldau secure shop --nodes one,two,three --port 9092");
