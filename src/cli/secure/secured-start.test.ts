@@ -165,6 +165,7 @@ test("an added broker warns about settings for controllers only if the user has 
     .replaceAll(/CONTROLLER:\/\/\w*:9093,/g, "");
   for (const [file, kinds] of [
     [text, []],
+    [`${text}rsm.config.tier=${root}/bucket`, []],
     [`${text}num.partitions=6`, ["for-controllers"]],
     [text.replace(/.*\n/, ""), ["for-controllers"]],
   ] as const) {

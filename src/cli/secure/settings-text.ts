@@ -1,3 +1,4 @@
+import { TIER } from "../../config/tiering/tier-setting.ts";
 import { addressText } from "../../wire/address.ts";
 import { ADMIN, MECHANISM } from "./client-files.ts";
 import type { SecureFolder } from "./secure-folder.ts";
@@ -53,9 +54,14 @@ super.users=User:${ADMIN};User:CN=${NODE_NAME}
 /** The replicas of new topics, where there are enough nodes. */
 const REPLICAS = 3;
 const MACHINE_HEADING = '# Written by "moldau secure" for ';
-const SETTINGS_OF_ALL_MACHINES = ["default.replication.factor", "min.insync.replicas"];
+/** As a notice names them. The command writes the first two, and asks the user to give the bucket to all machines. */
+const SETTINGS_OF_ALL_MACHINES = [
+  "default.replication.factor",
+  "min.insync.replicas",
+  `--tier (${TIER})`,
+];
 
-/** Whether this is the file of a machine, and `moldau secure` has given these settings to all machines. */
+/** Whether this is the file of a machine, and all machines of `moldau secure` have these settings. */
 export function isOnAllMachines(text: string, settings: readonly string[]): boolean {
   return (
     text.startsWith(MACHINE_HEADING) &&
