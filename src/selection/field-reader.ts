@@ -36,13 +36,24 @@ export class FieldReader {
     return value;
   }
 
-  *notes(): Generator<string> {
+  *notes(isCounted = true): Generator<string> {
     const { text, root } = this.#field;
     if (this.#unreadable > 0) {
       const part = root === "headers" ? "header" : root;
-      yield `The answer leaves out ${countText(this.#unreadable, "record")} in which ${text} cannot be read. Such a ${part} is not JSON, or its schema is unknown.`;
+      yield `The answer leaves out ${recordsText(this.#unreadable, isCounted)} in which ${text} cannot be read. Such a ${part} is not JSON, or its schema is unknown.`;
     }
-    if (this.#present === 0 && this.#read > this.#unreadable)
-      yield `None of the records that were checked has the field ${text}.`;
+    if (this.#present === 0 && this.#read > this.#unreadable) yield this.#absenceNote;
   }
+
+  *refutedNotes(): Generator<string> {
+    if (this.#present > 0) yield this.#absenceNote;
+  }
+
+  get #absenceNote(): string {
+    return `None of the records that were checked has the field ${this.#field.text}.`;
+  }
+}
+
+export function recordsText(count: number, isCounted: boolean): string {
+  return isCounted ? countText(count, "record") : "records";
 }

@@ -39,23 +39,6 @@ export function parseField(written: string): Field {
   return { text, root, path };
 }
 
-/**
- * The value at a path, or `undefined`. Names may contain dots, so the path can be cut at any of them. If the way leads through
- * `opaque`, that is the result.
- */
-export function valueAt(value: unknown, path: string, opaque?: string): unknown {
-  if (opaque !== undefined && value === opaque) return opaque;
-  if (typeof value !== "object" || value === null || JSON.isRawJSON(value)) return undefined;
-  if (Object.hasOwn(value, path)) return Reflect.get(value, path);
-  for (let dot = path.indexOf("."); dot >= 0; dot = path.indexOf(".", dot + 1)) {
-    const name = path.slice(0, dot);
-    if (!Object.hasOwn(value, name)) continue;
-    const found = valueAt(Reflect.get(value, name), path.slice(dot + 1), opaque);
-    if (found !== undefined) return found;
-  }
-  return undefined;
-}
-
 /** A string as it is, and anything else as JSON. */
 export function valueText(value: unknown): string {
   return typeof value === "string" ? value : JSON.stringify(value);

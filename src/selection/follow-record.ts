@@ -75,9 +75,11 @@ export async function marksOf(
 ): Promise<TrailMarks> {
   await decoder.load(record, ["key"]);
   const decoded = decoder.decoded(record, "key");
-  const key = decoded === undefined ? decoder.shown(record).key : Buffer.from(valueText(decoded));
+  const key = decoded === undefined ? record.key : Buffer.from(valueText(decoded));
+  // The rest of a partly hidden key is the same in the keys of other records.
+  const isShown = decoder.shown(record).key === record.key;
   return {
-    key: decoder.hides(record, KEY) ? undefined : (key ?? undefined),
+    key: isShown ? (key ?? undefined) : undefined,
     traceId: traceIdIn(decoder.field(record, TRACE_PARENT)),
   };
 }

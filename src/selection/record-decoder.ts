@@ -7,8 +7,9 @@ import { SchemaProblem } from "../schemas/schema-problem.ts";
 import type { SchemaSerde } from "../schemas/schema-serde.ts";
 import { subjectName } from "../schemas/subject-names.ts";
 import { schemaHeaderOf, schemaNameOf } from "../schemas/wire-format.ts";
-import { valueAt, type Field } from "./field.ts";
+import type { Field } from "./field.ts";
 import type { RecordContent, SelectableRecord } from "./selection.ts";
+import { MASK_TEXT, valueAt } from "./value-at.ts";
 
 /**
  * Schemas that a decoder looks up in vain for the keys, or for the values, of one topic. After that it asks the registry for no
@@ -16,8 +17,6 @@ import type { RecordContent, SelectableRecord } from "./selection.ts";
  */
 const MISSING_MAX = 20;
 
-/** The text that replaces whatever a mask hides. */
-export const MASK_TEXT = "***";
 /** The value of a field that a mask hides. */
 export const HIDDEN = Symbol("hidden");
 /** The value of a field whose key or value is neither JSON nor fits a known schema. */

@@ -1,7 +1,6 @@
-import { countText } from "../core/quantity-text.ts";
 import type { MessageSchema } from "../schemas/schema-format.ts";
 import { isComparable, meets, type Comparison } from "./comparison.ts";
-import { FieldReader } from "./field-reader.ts";
+import { FieldReader, recordsText } from "./field-reader.ts";
 import { valueText } from "./field.ts";
 import { partsOf, UNREADABLE, type Part, type RecordDecoder } from "./record-decoder.ts";
 import type { Conditions, RecordContent, SelectableRecord } from "./selection.ts";
@@ -56,16 +55,24 @@ export class RecordFilter {
       : loading.then(() => this.#matches(record));
   }
 
-  /** Says what the comparisons could not decide so far, in whole sentences. Every front end shows these with its answer. */
-  notes(): string[] {
+  /**
+   * Says what the comparisons could not decide so far, in whole sentences. Every front end shows these with its answer. If an
+   * answer comes from several filters, their notes without counts can be merged.
+   */
+  notes({ isCounted = true } = {}): string[] {
     const notes = this.#tests.flatMap(
       ({ comparison: { field, constant }, reader, incomparable }) => {
         const kind = typeof constant === "string" ? "a string" : "a number";
-        const note = `The answer leaves out ${countText(incomparable, "record")} in which ${field.text} is not ${kind}.`;
-        return [...reader.notes(), ...(incomparable > 0 ? [note] : [])];
+        const note = `The answer leaves out ${recordsText(incomparable, isCounted)} in which ${field.text} is not ${kind}.`;
+        return [...reader.notes(isCounted), ...(incomparable > 0 ? [note] : [])];
       },
     );
     return [...new Set(notes)];
+  }
+
+  /** The notes that such a merge must drop, because this filter has seen records that contradict them. */
+  refutedNotes(): string[] {
+    return this.#tests.flatMap(({ reader }) => [...reader.refutedNotes()]);
   }
 
   #matches(record: SelectableRecord): boolean {
