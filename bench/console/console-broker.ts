@@ -11,7 +11,7 @@ import { root } from "../../scripts/lib.ts";
 
 const source = fileURLToPath(new URL("broker.ts", import.meta.url));
 /** Beside `dist`, where the bundle looks for the page. */
-const bundle = join(root, ".cache", "console-broker");
+export const bundle = join(root, ".cache", "console-broker");
 
 /** The longest time in which an event loop did not turn. */
 export interface Pause {
