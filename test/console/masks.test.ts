@@ -81,6 +81,21 @@ test("searches do not find hidden text", async () => {
   assert.equal(await textOf("people/messages.ndjson?search=ada"), "");
 });
 
+test("a hidden field cannot be compared", async () => {
+  for (const [topic, where] of [
+    ["orders", "value.customer.email > a"],
+    ["orders", "key = a"],
+    ["people", "value.email != a"],
+  ] as const) {
+    const query = `where=${encodeURIComponent(where)}`;
+    const { status, value } = await console_.ask("GET", `/api/topics/${topic}/messages?${query}`);
+    assert.equal(status, 400);
+    assert.match(JSON.stringify(value), /is hidden in \w+, so it can be neither compared/);
+    assert.match(await textOf(`${topic}/messages.ndjson?${query}`), /^\{"error":"\S+ is hidden/);
+  }
+  assert.match(await textOf("people/messages.ndjson?where=value.id=7"), /"id":7/);
+});
+
 test("the live tail has no hidden text, and does not find it", async () => {
   for (const search of ["", "ada"]) {
     const abort = new AbortController();

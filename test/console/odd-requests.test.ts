@@ -236,7 +236,18 @@ test("any path and query get a valid response", async () => {
       ),
       name,
       fc.dictionary(
-        fc.constantFrom("from", "partition", "limit", "search", "before", "after", "buckets"),
+        fc.constantFrom(
+          "from",
+          "partition",
+          "limit",
+          "search",
+          "before",
+          "after",
+          "buckets",
+          "to",
+          "where",
+          "uncommitted",
+        ),
         fc.oneof(
           fc.constantFrom(
             "newest",

@@ -52,7 +52,6 @@ function requestOf(topic: string, changes: Partial<PageRequest> = {}): PageReque
     before: undefined,
     after: undefined,
     limit: 5,
-    search: "",
     bytesMax: LINE_BYTES_MAX,
     signal: new AbortController().signal,
     ...changes,
@@ -74,7 +73,12 @@ async function readAll(
     scanned += page.scanned;
     const cursor = page[direction] === undefined ? undefined : readCursor(page[direction]);
     if (cursor === undefined) return { rows, pages, scanned };
-    next = { ...request, ...(direction === "older" ? { before: cursor } : { after: cursor }) };
+    next = {
+      ...request,
+      ...(direction === "older"
+        ? { before: cursor, span: page.partial && page.scanned }
+        : { after: cursor }),
+    };
   }
 }
 
@@ -86,7 +90,7 @@ for (const [direction, beginning] of [
 ] as const) {
   test(`a search that reaches its limit continues without gaps towards ${direction} messages`, async () => {
     const reader = new MessageReader(cluster.kafka, { ...SCAN_BOUNDS, recordsMax: 700 });
-    const request = requestOf("hay", { beginning, search: "needle" });
+    const request = requestOf("hay", { beginning, text: "needle" });
     const { rows, pages, scanned } = await readAll(reader, request, direction);
     const found = rows.map(({ value }) => Number(value.text.slice("needle ".length)));
     assert.deepEqual(

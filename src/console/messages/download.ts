@@ -1,3 +1,4 @@
+import { hasConditions } from "../../selection/selection.ts";
 import type { MessagePage, MessageRow } from "../shared/message-api.ts";
 import { readCursor, type Cursor } from "../shared/message-cursor.ts";
 import type { ConsoleState } from "../state/console-state.ts";
@@ -5,6 +6,7 @@ import { decoded } from "./decoded-rows.ts";
 import { incompleteRead } from "./incomplete-read.ts";
 import { inTimeOrder } from "./message-order.ts";
 import type { PageRequest } from "./message-reader.ts";
+import { topicBounds } from "./topic-bounds.ts";
 import { Turns } from "../../platform/turns.ts";
 
 /** Messages in a download of the newest ones without a search. */
@@ -33,10 +35,7 @@ export async function* downloadMessages(
     },
   };
   const isNewest =
-    asked.beginning.kind === "newest" &&
-    asked.after === undefined &&
-    asked.search === "" &&
-    asked.key === undefined;
+    asked.beginning.kind === "newest" && asked.after === undefined && !hasConditions(asked);
   const turns = new Turns(state.kafka.cluster.platform.clock);
   for await (const page of isNewest ? newestPage(state, request) : allPages(state, request)) {
     for (const slice of slicesOf(page)) {
@@ -77,7 +76,7 @@ async function* newestPage(
   request: Download,
 ): AsyncGenerator<readonly MessageRow[]> {
   let newest: readonly MessageRow[] = [];
-  for (const partition of (await state.reader.boundsOf(request)).keys()) {
+  for (const partition of (await topicBounds(state.kafka, request)).bounds.keys()) {
     let before: Cursor | undefined = request.before ?? request.until;
     for (let limit = NEWEST_MESSAGES; limit > 0 && before !== undefined;) {
       const page = await readPage(state, { ...request, partition, before, limit });
@@ -127,7 +126,8 @@ async function withWholeRecords(
   return slice.map((row) => {
     const { partition, offset } = row;
     const whole = isWhole(row) ? row : reread.get(row);
-    if (whole !== undefined) return whole;
+    // The second reading does not know the mark of the first.
+    if (whole !== undefined) return { ...row, ...whole };
     throw incompleteRead(
       `the record at offset ${offset} of partition ${partition} is no longer available`,
     );

@@ -1,7 +1,6 @@
 import { isRawNumber, parseExactJson } from "../../core/exact-json.ts";
+import { MASK_TEXT } from "../../selection/value-at.ts";
 
-/** Replaces everything that is hidden. */
-export const HIDDEN = "***";
 /** In a path, it matches any number of names. */
 const ANY = "*";
 
@@ -33,7 +32,7 @@ function normalize(name: string): string {
 
 /** Hides fields in JSON text. Other text has no fields, so all of it is hidden. */
 export function hideInText(text: string, paths: readonly FieldPath[]): string {
-  if (paths.includes("whole")) return HIDDEN;
+  if (paths.includes("whole")) return MASK_TEXT;
   try {
     const json = parseExactJson(text);
     // The text is always written again, because the parser drops all but one of repeated names.
@@ -41,14 +40,14 @@ export function hideInText(text: string, paths: readonly FieldPath[]): string {
   } catch {
     // The text is not JSON, or it is nested too deeply.
   }
-  return HIDDEN;
+  return MASK_TEXT;
 }
 
 /** The same for a key or value that was decoded with its schema. */
 export function hideInDecoded(value: unknown, paths: readonly FieldPath[]): unknown {
   if (paths.length === 0 || value === null) return value;
   if (typeof value === "string") return hideInText(value, paths);
-  return hasFields(value) ? hideFields(value, paths) : HIDDEN;
+  return hasFields(value) ? hideFields(value, paths) : MASK_TEXT;
 }
 
 /** A nested string may contain JSON. If a path leads into any other string, it is hidden. */
@@ -66,7 +65,7 @@ function hasFields(value: unknown): value is object {
 
 function hideFields(value: unknown, paths: readonly FieldPath[]): unknown {
   if (paths.length === 0 || value === null) return value;
-  if (paths.includes("whole")) return HIDDEN;
+  if (paths.includes("whole")) return MASK_TEXT;
   if (typeof value === "string") return hideInString(value, paths);
   if (!hasFields(value)) return value;
   if (Array.isArray(value)) {

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { RecordDecoder } from "../../selection/record-decoder.ts";
+import { RecordFilter } from "../../selection/record-filter.ts";
 import { rowOf, type RawRecord } from "./message-row.ts";
 import { Masks } from "./masks.ts";
-import { RecordSearch } from "./record-search.ts";
 
 function recordOf(value: string, key = "k", topic = "orders"): RawRecord {
   const headers = [{ key: "user", value: Buffer.from("ada") }];
@@ -64,8 +65,8 @@ test("a search finds only what is shown", () => {
   const masks = new Masks(["value.email", "key", "headers.user"]);
   const record = recordOf('{"id":7,"email":"ada@example.org"}', "ada");
   const finds = (search: string, key?: string): boolean | Promise<boolean> => {
-    const wanted = { search, key: key === undefined ? undefined : Buffer.from(key) };
-    return new RecordSearch(wanted, masks, undefined).matches(record);
+    const wanted = { text: search, key: key === undefined ? undefined : Buffer.from(key) };
+    return new RecordFilter(wanted, new RecordDecoder(undefined, masks)).matches(record);
   };
   assert.equal(finds('"id":7'), true);
   for (const search of ["ada", "example", "a"]) assert.equal(finds(search), search === "a", search);

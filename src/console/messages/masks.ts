@@ -1,3 +1,4 @@
+import type { RecordContent } from "../../selection/selection.ts";
 import {
   hideInDecoded,
   hideInString,
@@ -6,12 +7,7 @@ import {
   type FieldPath,
 } from "./field-paths.ts";
 import { parseMaskRule, type MaskRule } from "./mask-rule.ts";
-import {
-  HIDE_EVERYTHING,
-  isStateTopic,
-  rulesForCopy,
-  type RecordContent,
-} from "./record-copies.ts";
+import { HIDE_EVERYTHING, isStateTopic, rulesForCopy } from "./record-copies.ts";
 
 /** Replaces the errors of connectors and stream programs. */
 export const HIDDEN_ERROR = "Hidden, since errors quote records.";

@@ -1,21 +1,26 @@
-import { listLogBounds } from "../../client/admin/log-positions.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { largest, pushAll } from "../../core/lists.ts";
-import type { DecodedTexts } from "../schemas/decoded-texts.ts";
+import type { SchemaSerde } from "../../schemas/schema-serde.ts";
+import { openTransactionNotes, unavailableNotes } from "../../selection/partition-ranges.ts";
+import { RecordDecoder } from "../../selection/record-decoder.ts";
+import { RecordFilter } from "../../selection/record-filter.ts";
+import { hasConditions } from "../../selection/selection.ts";
 import type { MessagePage, MessageRow } from "../shared/message-api.ts";
 import { writeCursor, type Beginning, type Cursor } from "../shared/message-cursor.ts";
 import type { Masks } from "./masks.ts";
-import { partitionsOfKey } from "./key-partitions.ts";
 import { rowOf, shownBytes, type RawRecord } from "./message-row.ts";
 import { PageRows, type FinishRows } from "./page-rows.ts";
-import { RecordSearch, type MessageSearch } from "./record-search.ts";
 import { Budget, SCAN_BOUNDS, type ScanBounds } from "./scan-budget.ts";
 import { Turns } from "../../platform/turns.ts";
 import { incompleteRead } from "./incomplete-read.ts";
 import { byTime, inTimeOrder } from "./message-order.ts";
+import type { RecordChoice } from "./selection-query.ts";
+import { topicBounds, type Bounds, type BoundsRequest } from "./topic-bounds.ts";
 
 /** Reading backwards, each step covers this many times the offsets of the previous one. */
 const STEP_GROWTH = 4;
+/** The same while nothing is found. Each step opens a connection, and fetches beyond its end. */
+const EMPTY_STEP_GROWTH = 32;
 /** The share of the remaining time that the next step may take. */
 const STEP_SHARE = 0.5;
 /** A backward step that runs out of time is read again, which only delays a download. */
@@ -30,36 +35,24 @@ const FEW_FETCH_BYTES = 128 * 1024;
 const PREFETCH_BYTES_MAX = 8 * 1024 * 1024;
 
 /** A request for a page of messages. */
-export interface PageRequest extends MessageSearch {
-  readonly topic: string;
-  /** If undefined all partitions, or with a key those where producers put it. */
-  readonly partition: number | undefined;
-  /** Searches all partitions for the key. */
-  readonly isEverywhere?: boolean;
-  readonly beginning: Beginning;
+export interface PageRequest extends RecordChoice, BoundsRequest {
   readonly before: Cursor | undefined;
   readonly after: Cursor | undefined;
   /** Reading forwards, the page ends before these offsets. Default: the end of the topic. */
   readonly until?: Cursor;
   readonly limit: number;
+  /** Reading backwards, the first step covers so many records instead of only a page. */
+  readonly span?: number | undefined;
   /**
    * Returns all matching records that were read, about `limit` of them, the same number from each partition. Pages may then
    * overlap in time. Otherwise only the first or last `limit` of them are returned, and the others are read again.
    */
   readonly isAnyOrder?: boolean;
-  /** Fails if a partition is unavailable, or if records are deleted before they are read. */
-  readonly mustBeComplete?: boolean;
   /** Limit for each key, value and header in the response. */
   readonly bytesMax: number;
   /** Gets each row of the page once, while the row still has its record. */
   readonly finish?: FinishRows;
   readonly signal: AbortSignal;
-}
-
-/** First offset and end offset of a partition. */
-export interface Bounds {
-  readonly start: number;
-  readonly end: number;
 }
 
 interface Range {
@@ -73,7 +66,8 @@ interface Scan {
   /** Reading stops when it is spent. */
   readonly budget?: Budget | undefined;
   /** Selects the records for `take`. */
-  readonly search?: RecordSearch | undefined;
+  readonly filter?: RecordFilter | undefined;
+  readonly withUncommitted?: boolean | undefined;
   /** If it returns false, the rest of that partition is skipped. */
   readonly take: (record: RawRecord) => boolean | void;
   /** The rows that `take` makes. */
@@ -102,7 +96,8 @@ interface Backwards<T> {
   readonly step: number;
   readonly msMax?: number | undefined;
   readonly take: (record: RawRecord) => T | undefined;
-  readonly search?: RecordSearch;
+  readonly filter?: RecordFilter;
+  readonly withUncommitted?: boolean | undefined;
   readonly rows?: PageRows;
   readonly bytesOf: (kept: T) => number;
   readonly isEnough: (found: readonly T[]) => boolean;
@@ -113,74 +108,66 @@ interface Backwards<T> {
 export class MessageReader {
   readonly #kafka: Kafka;
   readonly #masks: Masks | undefined;
-  readonly #texts: DecodedTexts | undefined;
+  readonly #serde: SchemaSerde | undefined;
   readonly #bounds: ScanBounds;
 
-  constructor(kafka: Kafka, bounds: ScanBounds = SCAN_BOUNDS, masks?: Masks, texts?: DecodedTexts) {
+  constructor(kafka: Kafka, bounds: ScanBounds = SCAN_BOUNDS, masks?: Masks, serde?: SchemaSerde) {
     this.#kafka = kafka;
     this.#masks = masks;
-    this.#texts = texts;
+    this.#serde = serde;
     this.#bounds = bounds;
   }
 
   async page(request: PageRequest): Promise<MessagePage> {
-    const bounds = await this.boundsOf(request);
-    if (request.before !== undefined) return this.#backward(request, bounds, request.before);
-    const { beginning, after, until } = request;
-    if (after === undefined && beginning.kind === "newest") {
-      return this.#backward(request, bounds, endsOf(bounds));
-    }
-    const start = after ?? (await this.#startOf(request.topic, beginning, bounds));
-    return this.#forward(request, until === undefined ? bounds : endingAt(until, bounds), start);
+    const { bounds, unavailable, held } = await topicBounds(this.#kafka, request);
+    const filter = new RecordFilter(request, this.decoder());
+    const page = await this.#page(request, bounds, filter);
+    const { topic, withUncommitted, signal } = request;
+    const notes = [...unavailableNotes(unavailable), ...filter.notes({ isCounted: false })];
+    const refutedNotes = filter.refutedNotes();
+    const [heldBack] = openTransactionNotes(held);
+    return {
+      ...page,
+      ...(withUncommitted ? { messages: await this.marked(topic, page.messages, signal) } : {}),
+      ...(notes.length > 0 ? { notes } : {}),
+      ...(refutedNotes.length > 0 ? { refutedNotes } : {}),
+      ...(heldBack === undefined ? {} : { heldBack }),
+    };
   }
 
-  search(wanted: MessageSearch): RecordSearch {
-    return new RecordSearch(wanted, this.#masks, this.#texts);
+  /** A decoder for one request, with the user's schemas and masks. */
+  decoder(): RecordDecoder {
+    return new RecordDecoder(this.#serde, this.#masks);
   }
 
-  /** First and end offsets of the partitions that a request reads. */
-  boundsOf({
-    topic,
-    partition,
-    key,
-    isEverywhere,
-    mustBeComplete,
-  }: Pick<PageRequest, "topic" | "partition" | "key" | "isEverywhere" | "mustBeComplete">): Promise<
-    Map<number, Bounds>
-  > {
-    return this.bounds(topic, partition, isEverywhere === true ? undefined : key, mustBeComplete);
+  /** First and end offsets of one partition or of all, including open transactions. */
+  async bounds(topic: string, partition: number | undefined): Promise<Map<number, Bounds>> {
+    return (await topicBounds(this.#kafka, { topic, partition, withUncommitted: true })).bounds;
   }
 
-  /** First and end offsets of one partition, of those where producers put a key, or of all. */
-  async bounds(
+  /** Marks the rows that a reader of committed records does not get. A record does not tell that, so they are read again. */
+  async marked(
     topic: string,
-    partition: number | undefined,
-    key?: Buffer,
-    mustBeComplete = false,
-  ): Promise<Map<number, Bounds>> {
-    const { admin } = this.#kafka;
-    const described = await admin.describeTopic(topic, { timeoutMs: CALL_MAX_MS });
-    const ofKey = key === undefined ? undefined : partitionsOfKey(key, described.partitions.length);
-    const isRead = (index: number): boolean =>
-      partition === undefined ? (ofKey?.has(index) ?? true) : index === partition;
-    const partitions = described.partitions
-      .filter((one) => one.leader !== null && isRead(one.partition))
-      .map((one) => ({ topic, partition: one.partition }));
-    const found = await listLogBounds(this.#kafka.cluster, partitions, { timeoutMs: CALL_MAX_MS });
-    // A partition whose offsets are unknown is left out like one without a leader: it is not empty.
-    const known = found.flatMap(({ partition: index, value }) =>
-      value === undefined ? [] : [[index, { start: value.first, end: value.end }] as const],
-    );
-    const error = found[0]?.error;
-    if (known.length === 0 && error !== undefined) throw error;
-    const bounds = new Map(known);
-    const missing = described.partitions.find(
-      ({ partition: index }) => isRead(index) && !bounds.has(index),
-    );
-    if (mustBeComplete && missing !== undefined) {
-      throw incompleteRead(`partition ${missing.partition} has no leader that answers`);
-    }
-    return bounds;
+    rows: readonly MessageRow[],
+    signal?: AbortSignal,
+  ): Promise<readonly MessageRow[]> {
+    if (rows.length === 0) return rows;
+    const only = rows.length === 1 ? rows[0]?.partition : undefined;
+    const { bounds } = await topicBounds(this.#kafka, { topic, partition: only });
+    const decided = rows.filter(({ partition, offset }) => {
+      const end = bounds.get(partition)?.end;
+      if (end === undefined) throw incompleteRead(`partition ${partition} has lost its leader`);
+      return offset < end;
+    });
+    const aborted = new Set(decided.map(placeOf));
+    const take = (record: RawRecord): void => void aborted.delete(placeOf(record));
+    const { isComplete } = await this.#scan({ topic, ranges: rangesOf(decided), take, signal });
+    if (!isComplete) throw incompleteRead("the request has ended");
+    return rows.map((row) => {
+      if (aborted.has(placeOf(row))) return { ...row, transaction: "aborted" };
+      const isOpen = row.offset >= (bounds.get(row.partition)?.end ?? 0);
+      return isOpen ? { ...row, transaction: "open" } : row;
+    });
   }
 
   /** Reads the records of rows again, with other limits. Deleted records are left out. */
@@ -189,45 +176,48 @@ export class MessageReader {
     wanted: readonly MessageRow[],
     { bytesMax, finish, signal }: Pick<PageRequest, "bytesMax" | "finish" | "signal">,
   ): Promise<ReadonlyMap<MessageRow, MessageRow>> {
-    const byPlace = new Map(wanted.map((row) => [`${row.partition} ${row.offset}`, row]));
-    const ranges = new Map<number, Range>();
-    for (const { partition, offset } of wanted.toSorted((a, b) => a.offset - b.offset)) {
-      ranges.set(partition, { from: ranges.get(partition)?.from ?? offset, to: offset + 1 });
-    }
+    const byPlace = new Map(wanted.map((row) => [placeOf(row), row]));
     const found = new Map<MessageRow, MessageRow>();
     const rows = new PageRows(finish);
     const take = (record: RawRecord): void => {
-      const row = byPlace.get(`${record.partition} ${record.offset}`);
+      const row = byPlace.get(placeOf(record));
       if (row !== undefined) found.set(row, rows.add(rowOf(record, this.#masks, bytesMax), record));
     };
-    await this.#scan({ topic, ranges, take, rows, signal });
+    await this.#scan({
+      topic,
+      ranges: rangesOf(wanted),
+      take,
+      rows,
+      signal,
+      withUncommitted: true,
+    });
     await rows.finish();
     return found;
   }
 
-  /** The record at an offset, or `undefined` if the offset has none or it was deleted. */
+  /** The record at an offset, even if it is not committed, or `undefined` if the offset has none or it was deleted. */
   async record(topic: string, partition: number, offset: number): Promise<RawRecord | undefined> {
     const ranges = new Map([[partition, { from: offset, to: offset + 1 }]]);
     let found: RawRecord | undefined;
     const take = (record: RawRecord): void => {
       if (record.offset === offset) found = record;
     };
-    await this.#scan({ topic, ranges, take });
+    await this.#scan({ topic, ranges, take, withUncommitted: true });
     return found;
   }
 
-  /** The last record with this key before an offset. Reads backwards until the limits of a request. */
+  /** The last committed record with this key before an offset. Reads backwards until the limits of a request. */
   async previousOf(
     topic: string,
     partition: number,
     offset: number,
     key: Buffer,
   ): Promise<{ readonly record: RawRecord | undefined; readonly scanned: number }> {
-    const bounds = await this.bounds(topic, partition);
+    const { bounds } = await topicBounds(this.#kafka, { topic, partition });
     const outcome = await this.#backwards<number>({
       topic,
       bounds,
-      uppers: new Map([[partition, offset]]),
+      uppers: new Map([[partition, Math.min(offset, bounds.get(partition)?.end ?? 0)]]),
       step: BATCH_MAX,
       take: (record) => (record.key?.equals(key) === true ? record.offset : undefined),
       bytesOf: () => 0,
@@ -237,6 +227,19 @@ export class MessageReader {
     const last = outcome.found.at(-1);
     const record = last === undefined ? undefined : await this.record(topic, partition, last);
     return { record, scanned: outcome.scanned };
+  }
+
+  async #page(
+    request: PageRequest,
+    bounds: Map<number, Bounds>,
+    filter: RecordFilter,
+  ): Promise<MessagePage> {
+    const { beginning, before, after, until } = request;
+    if (before !== undefined || (after === undefined && beginning.kind === "newest"))
+      return this.#backward(request, bounds, before ?? endsOf(bounds), filter);
+    const start = after ?? (await this.#startOf(request.topic, beginning, bounds));
+    const within = until === undefined ? bounds : endingAt(until, bounds);
+    return this.#forward(request, within, start, filter);
   }
 
   /** The offsets at which a page begins. */
@@ -271,6 +274,7 @@ export class MessageReader {
     request: PageRequest,
     bounds: Map<number, Bounds>,
     begin: Cursor,
+    filter: RecordFilter,
   ): Promise<MessagePage> {
     const { limit, bytesMax, mustBeComplete } = request;
     const budget = new Budget(this.#bounds, () => this.#nowMs());
@@ -293,11 +297,8 @@ export class MessageReader {
       else list.push(row);
       return (found.get(record.partition)?.length ?? 0) < perPartition;
     };
-    const isSearch = request.search !== "" || request.key !== undefined;
-    const needed = isSearch ? Infinity : perPartition;
-    const { topic, signal } = request;
-    const search = this.search(request);
-    const scan = { topic, ranges, budget, search, take, rows, signal, needed, mustBeComplete };
+    const needed = hasConditions(request) ? Infinity : perPartition;
+    const scan = { ...request, ranges, budget, filter, take, rows, needed };
     const { reached } = await this.#scan(scan);
     const kept = inTimeOrder([...found.values()].flat())
       .slice(0, inPage)
@@ -329,6 +330,7 @@ export class MessageReader {
       ...(hasOlder ? { older: writeCursor(first) } : {}),
       ...(hasMore ? { newer: writeCursor(new Map([...first, ...next])) } : {}),
       scanned: Math.min(budget.scanned, between(first, next)),
+      remaining: between(next, endsOf(bounds)),
       ...(budget.isSpent && kept.length < limit && hasMore ? { partial: true as const } : {}),
     };
   }
@@ -338,6 +340,7 @@ export class MessageReader {
     request: PageRequest,
     bounds: Map<number, Bounds>,
     before: Cursor,
+    filter: RecordFilter,
   ): Promise<MessagePage> {
     const { limit, topic, bytesMax, signal } = request;
     const uppers = new Map<number, number>();
@@ -346,15 +349,17 @@ export class MessageReader {
     }
     const { perPartition, inPage } = shareOf(request, bounds.size);
     const rows = new PageRows(request.finish);
+    const span = Math.min(request.span ?? 0, this.#bounds.recordsMax);
     const { found, lowers, scanned, isSpent } = await this.#backwards<MessageRow>({
       topic,
       bounds,
       uppers,
-      step: perPartition,
+      step: Math.max(perPartition, Math.floor(span / Math.max(1, bounds.size))),
       msMax: request.mustBeComplete === true ? COMPLETE_STEP_MS_MAX : undefined,
       take: (record) => rows.add(rowOf(record, this.#masks, bytesMax), record),
       rows,
-      search: this.search(request),
+      filter,
+      withUncommitted: request.withUncommitted,
       bytesOf: shownBytes,
       isEnough: ({ length }) => length >= perPartition,
       signal,
@@ -377,6 +382,7 @@ export class MessageReader {
       ...(hasMore ? { older: writeCursor(next) } : {}),
       ...(hasNewer ? { newer: writeCursor(uppers) } : {}),
       scanned: Math.min(scanned, between(next, uppers)),
+      remaining: between(startsOf(bounds), next),
       ...(isSpent && kept.length < limit && hasMore ? { partial: true as const } : {}),
     };
   }
@@ -392,7 +398,8 @@ export class MessageReader {
     step: firstStep,
     msMax = this.#bounds.msMax,
     take,
-    search,
+    filter,
+    withUncommitted,
     rows,
     bytesOf,
     isEnough,
@@ -425,7 +432,7 @@ export class MessageReader {
         kept.push(one);
       };
       // The smallest step has no limits, so that every request makes progress.
-      const scan = { topic, ranges, search, take: keep, rows, signal };
+      const scan = { topic, ranges, filter, withUncommitted, take: keep, rows, signal };
       const outcome = await this.#scan(step === 1 ? scan : { ...scan, budget });
       if (!outcome.isComplete) {
         if (scanned > 0 || isAborted()) break;
@@ -438,14 +445,13 @@ export class MessageReader {
       pushAll(found, kept);
       for (const [partition, { from }] of ranges) lowers.set(partition, from);
       const tookMs = Math.max(1, leftMs - budget.msLeft);
-      step = Math.max(
-        1,
-        Math.min(
-          step * STEP_GROWTH,
-          Math.floor(budget.recordsLeft / ranges.size),
-          Math.floor((step * budget.msLeft * STEP_SHARE) / tookMs),
-        ),
+      const affordable = Math.min(
+        Math.floor(budget.recordsLeft / ranges.size),
+        Math.floor((step * budget.msLeft * STEP_SHARE) / tookMs),
       );
+      // A much smaller step is not worth its connection, and the next request covers it.
+      if (affordable < step / STEP_GROWTH) break;
+      step = Math.min(affordable, step * (found.length === 0 ? EMPTY_STEP_GROWTH : STEP_GROWTH));
     }
     const hasMore = [...lowers].some(
       ([partition, offset]) => offset > (bounds.get(partition)?.start ?? 0),
@@ -458,7 +464,8 @@ export class MessageReader {
     topic,
     ranges,
     budget,
-    search,
+    filter,
+    withUncommitted,
     take,
     rows,
     signal,
@@ -479,12 +486,16 @@ export class MessageReader {
         offsets: [...ranges].map(([partition, { from }]) => ({ topic, partition, offset: from })),
       },
       until: "end",
-      isolation: "read_uncommitted",
+      isolation: withUncommitted === true ? "read_uncommitted" : "read_committed",
       onOutOfRange: mustBeComplete === true ? "fail" : "earliest",
       prefetchMaxBytes: PREFETCH_BYTES_MAX,
       ...(needed > FEW_RECORDS ? {} : { fetchPartitionMaxBytes: FEW_FETCH_BYTES }),
       ...(signal === undefined ? {} : { signal }),
     });
+    const leave = (partition: number): void => {
+      open.delete(partition);
+      consumer.pause([{ topic, partition }]);
+    };
     try {
       for await (const batch of consumer.batches({ max: BATCH_MAX, maxBytes: BATCH_BYTES_MAX })) {
         for (const record of batch) {
@@ -492,21 +503,17 @@ export class MessageReader {
           if (range === undefined) continue;
           if (record.offset >= range.to) {
             reached.set(record.partition, range.to);
-            open.delete(record.partition);
+            leave(record.partition);
             continue;
           }
           scanned++;
           if (budget !== undefined) budget.scanned++;
           reached.set(record.partition, record.offset + 1);
-          const match = search?.matches(record) ?? true;
+          const match = filter?.matches(record) ?? true;
           const isMatch = typeof match === "boolean" ? match : await match;
           if (turns.isOverAfter(record.sizeBytes)) await turns.next();
-          if (isMatch && take(record) === false) {
-            open.delete(record.partition);
-            consumer.pause([{ topic, partition: record.partition }]);
-          } else if (record.offset + 1 >= range.to) {
-            open.delete(record.partition);
-          }
+          const isEnough = isMatch && take(record) === false;
+          if (isEnough || record.offset + 1 >= range.to) leave(record.partition);
           const grownBytes = rows?.isFull === true ? await rows.finish() : 0;
           if (budget !== undefined) budget.heldBytes += grownBytes;
         }
@@ -514,7 +521,7 @@ export class MessageReader {
         if (budget?.isSpent === true) return { reached, scanned, isComplete: false };
       }
       if (signal?.aborted === true) return { reached, scanned, isComplete: false };
-      // The consumer reached the end: the remaining offsets are transaction markers or gaps after compaction.
+      // The consumer reached the end: the remaining offsets are markers, aborted records or gaps after compaction.
       for (const [partition, { to }] of open) reached.set(partition, to);
       return { reached, scanned, isComplete: true };
     } finally {
@@ -540,6 +547,22 @@ function shareOf(
 /** A cursor at the end of each partition. */
 export function endsOf(bounds: ReadonlyMap<number, Bounds>): Cursor {
   return new Map([...bounds].map(([partition, { end }]) => [partition, end]));
+}
+
+function startsOf(bounds: ReadonlyMap<number, Bounds>): Cursor {
+  return new Map([...bounds].map(([partition, { start }]) => [partition, start]));
+}
+
+function placeOf({ partition, offset }: Pick<MessageRow, "partition" | "offset">): string {
+  return `${partition} ${offset}`;
+}
+
+/** The smallest ranges that contain these rows. */
+function rangesOf(rows: readonly MessageRow[]): Map<number, Range> {
+  const ranges = new Map<number, Range>();
+  for (const { partition, offset } of rows.toSorted((a, b) => a.offset - b.offset))
+    ranges.set(partition, { from: ranges.get(partition)?.from ?? offset, to: offset + 1 });
+  return ranges;
 }
 
 function endingAt(until: Cursor, bounds: ReadonlyMap<number, Bounds>): Map<number, Bounds> {

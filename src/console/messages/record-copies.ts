@@ -5,14 +5,8 @@ import {
   STEP_HEADER,
   STORED_HEADER,
 } from "../../client/failures/letter-formats.ts";
+import type { RecordContent } from "../../selection/selection.ts";
 import { parseMaskRule, type MaskRule } from "./mask-rule.ts";
-
-/** The parts of a record that users see. */
-export interface RecordContent {
-  readonly key: Buffer | null;
-  readonly value: Buffer | null;
-  readonly headers: Iterable<{ readonly key: string; readonly value: Buffer | null }>;
-}
 
 export const HIDE_EVERYTHING: readonly MaskRule[] = ["key", "value", "headers"].map(parseMaskRule);
 

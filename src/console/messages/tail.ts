@@ -1,18 +1,24 @@
+import { messageOf } from "../../core/errors.ts";
+import { Turns } from "../../platform/turns.ts";
 import { newUuid } from "../../platform/uuid-v4.ts";
+import { sleep } from "../../platform/waiting.ts";
+import { openTransactionNotes, unavailableNotes } from "../../selection/partition-ranges.ts";
+import { RecordFilter } from "../../selection/record-filter.ts";
 import type { EventStream } from "../http/event-stream.ts";
 import { wholeNumber } from "../http/request.ts";
 import type { TailEvents } from "../shared/message-api.ts";
 import { readColumns } from "../shared/message-fields.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { decoded } from "./decoded-rows.ts";
-import type { Bounds } from "./message-reader.ts";
 import { rowOf, type RawRecord } from "./message-row.ts";
 import { LINE_BYTES_MAX } from "./payload.ts";
-import type { RecordSearch } from "./record-search.ts";
+import { readRecordChoice, type Query } from "./selection-query.ts";
 import type { TailPosition } from "./tail-position.ts";
+import { topicBounds, type Bounds, type BoundsRequest } from "./topic-bounds.ts";
 import { withFields } from "./with-fields.ts";
 
 const EVERY_MS = 250;
+const NOTES_EVERY_MS = 2000;
 /** Messages that a tail sends in that time: 200 a second. It only counts the rest. */
 const ROWS_MAX = 50;
 /** The same for messages that were written while the stream was closed: all that the list of a page keeps. */
@@ -29,9 +35,8 @@ const CALL_MAX_MS = 10_000;
 /** The new messages of a topic. After a failure, or in a new stream, it continues after the last message that it sent. */
 export class Tail {
   readonly #state: ConsoleState;
-  readonly #topic: string;
-  readonly #partition: number | undefined;
-  readonly #search: RecordSearch;
+  readonly #source: BoundsRequest;
+  readonly #filter: RecordFilter;
   readonly #columns: readonly string[];
   readonly #bytesMax: number;
   readonly #stream: string;
@@ -40,17 +45,12 @@ export class Tail {
   #isLost: boolean;
 
   /** The query is that of `TailEvents`. `lastEventId` is the header of a browser that reconnects by itself. */
-  constructor(
-    state: ConsoleState,
-    topic: string,
-    query: Readonly<Record<string, string | undefined>>,
-    lastEventId: string | undefined,
-  ) {
-    const { partition = "", search = "", key = "", bytes, columns = "" } = query;
+  constructor(state: ConsoleState, topic: string, query: Query, lastEventId: string | undefined) {
+    const { bytes, columns = "" } = query;
+    const choice = readRecordChoice(query);
     this.#state = state;
-    this.#topic = topic;
-    this.#partition = partition === "" ? undefined : wholeNumber(partition, "partition");
-    this.#search = state.reader.search({ search, key: key === "" ? undefined : Buffer.from(key) });
+    this.#source = { ...choice, topic, to: undefined };
+    this.#filter = new RecordFilter(choice, state.reader.decoder());
     this.#columns = readColumns(columns);
     this.#bytesMax =
       bytes === undefined
@@ -64,10 +64,10 @@ export class Tail {
 
   /** Finds the offsets of the topic. The returned function sends events until its signal is aborted. */
   async open(): Promise<(out: EventStream, signal: AbortSignal) => Promise<void>> {
-    const { kafka, reader } = this.#state;
-    const topic = this.#topic;
+    const { kafka } = this.#state;
+    const { topic, partition: only, withUncommitted } = this.#source;
     const described = await kafka.admin.describeTopic(topic, { timeoutMs: CALL_MAX_MS });
-    const bounds = await reader.bounds(topic, this.#partition);
+    const { bounds } = await topicBounds(kafka, this.#source);
     const now = { topicId: described.topicId ?? "", partitions: described.partitions.length };
     const { offsets, skipped } = resumed(this.#position, now, bounds);
     return async (out, signal) => {
@@ -77,24 +77,68 @@ export class Tail {
       const first = { records: skipped, shown: 0, left: 0, ...(skipped > 0 ? { skipped } : {}) };
       await out.send("rate", { ...first, ...lost } satisfies TailEvents["rate"], this.#id());
       const consumer = kafka.consume(topic, {
-        ...(this.#partition === undefined ? {} : { partitions: [this.#partition] }),
+        ...(only === undefined ? {} : { partitions: [only] }),
         from: {
           offsets: [...offsets].map(([partition, offset]) => ({ topic, partition, offset })),
         },
-        isolation: "read_uncommitted",
+        isolation: withUncommitted === true ? "read_uncommitted" : "read_committed",
         onOutOfRange: "earliest",
         prefetchMaxBytes: PREFETCH_BYTES_MAX,
         signal,
       });
+      const ended = new AbortController();
+      void this.#sendNotes(out, bounds, ended.signal);
       try {
         const limits = { max: BATCH_MAX, maxBytes: BATCH_BYTES_MAX, withinMs: EVERY_MS };
         for await (const batch of consumer.batches(limits)) {
           await this.#send(out, batch, { bounds, offsets });
         }
       } finally {
+        ended.abort();
         await consumer.close();
       }
     };
+  }
+
+  /** Without these notes, a topic with a hanging transaction or a lost partition would look quiet. */
+  async #sendNotes(
+    out: EventStream,
+    first: ReadonlyMap<number, Bounds>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { kafka } = this.#state;
+    let before = first;
+    let sent: string | undefined;
+    for (;;) {
+      await sleep(kafka.cluster.platform.clock, NOTES_EVERY_MS, signal);
+      if (signal.aborted) return;
+      const notes = this.#filter.notes();
+      try {
+        const { bounds, held, unavailable } = await topicBounds(kafka, this.#source);
+        // A busy topic always has an open transaction, but not the same one.
+        const stalled = held.filter(
+          ({ partition }) => before.get(partition)?.end === bounds.get(partition)?.end,
+        );
+        before = bounds;
+        notes.unshift(...openTransactionNotes(stalled), ...unavailableNotes(unavailable));
+      } catch (thrown) {
+        notes.unshift(`The list may lack records: ${messageOf(thrown)}.`);
+      }
+      if (!signal.aborted && sent !== notes.join())
+        await out.send("notes", notes satisfies TailEvents["notes"]);
+      sent = notes.join();
+    }
+  }
+
+  async #matching(batch: readonly RawRecord[]): Promise<readonly RawRecord[]> {
+    const turns = new Turns(this.#state.kafka.cluster.platform.clock);
+    const found: RawRecord[] = [];
+    for (const record of batch) {
+      const match = this.#filter.matches(record);
+      if (typeof match === "boolean" ? match : await match) found.push(record);
+      if (turns.isOverAfter(record.sizeBytes)) await turns.next();
+    }
+    return found;
   }
 
   async #send(
@@ -103,7 +147,7 @@ export class Tail {
     { bounds, offsets }: { bounds: ReadonlyMap<number, Bounds>; offsets: Map<number, number> },
   ): Promise<void> {
     const state = this.#state;
-    const found = await this.#search.filter(batch, state.kafka.cluster.platform.clock);
+    const found = await this.#matching(batch);
     const missed = found.filter(
       ({ partition, offset }) => offset < (bounds.get(partition)?.end ?? 0),
     );
@@ -113,7 +157,9 @@ export class Tail {
     const inOrder =
       missed.length === 0 ? found : found.toSorted((a, b) => a.timestamp - b.timestamp);
     const raw = inOrder.slice(-rowsMax).map((record) => rowOf(record, state.masks, readMax));
-    const rows = withFields(await decoded(state, raw, readMax), this.#columns, this.#bytesMax);
+    const read = withFields(await decoded(state, raw, readMax), this.#columns, this.#bytesMax);
+    const { topic, withUncommitted } = this.#source;
+    const rows = withUncommitted === true ? await state.reader.marked(topic, read) : read;
     for (const { partition, offset } of batch) offsets.set(partition, offset + 1);
     const id = this.#id();
     if (rows.length > 0) await out.send("message", rows, id);

@@ -2,7 +2,8 @@ import type { Admin } from "../../client/admin/admin.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { largest, smallest } from "../../core/lists.ts";
 import type { Timeline } from "../shared/message-api.ts";
-import type { Bounds, MessageReader } from "./message-reader.ts";
+import type { MessageReader } from "./message-reader.ts";
+import type { Bounds } from "./topic-bounds.ts";
 
 const CALL_MAX_MS = 10_000;
 /** Partitions that a timeline reads. If a topic has more, every n-th. */

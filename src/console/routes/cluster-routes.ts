@@ -10,6 +10,7 @@ import { eventText, type EventStream } from "../http/event-stream.ts";
 import type { LiveListener } from "../state/live.ts";
 import { problem } from "../http/guard.ts";
 import { requestFigures } from "../metrics/request-figures.ts";
+import { problemOf } from "../http/problem.ts";
 import { wholeNumber } from "../http/request.ts";
 
 /** Without other events, a comment line is sent this often, to detect a dead connection. */
@@ -84,7 +85,9 @@ async function keepTail(
       await send(out, signal);
     } catch (thrown) {
       if (signal.aborted) return;
-      await out.send("problem", { message: messageOf(thrown) } satisfies TailEvents["problem"]);
+      const { remedy } = problemOf(thrown).body;
+      const event = { message: messageOf(thrown), ...(remedy === undefined ? {} : { remedy }) };
+      await out.send("problem", event satisfies TailEvents["problem"]);
     }
     if (!signal.aborted) await sleep(clock, TAIL_RETRY_MS, signal);
   }

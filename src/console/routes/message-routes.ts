@@ -10,11 +10,14 @@ import type {
 } from "../shared/message-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { TextStream } from "../http/event-stream.ts";
-import { readBeginning, readCursor, type Cursor } from "../shared/message-cursor.ts";
+import { readCursor, type Cursor } from "../shared/message-cursor.ts";
 import { messageLine } from "../shared/message-line.ts";
 import { endsOf, type PageRequest } from "../messages/message-reader.ts";
 import { decoded, decodedRow } from "../messages/decoded-rows.ts";
 import type { FinishRows } from "../messages/page-rows.ts";
+import { readRecordChoice } from "../messages/selection-query.ts";
+import { topicBounds } from "../messages/topic-bounds.ts";
+import { openTransactionNotes } from "../../selection/partition-ranges.ts";
 import { Tail } from "../messages/tail.ts";
 import { withFields } from "../messages/with-fields.ts";
 import { csvField } from "../../core/csv.ts";
@@ -42,7 +45,7 @@ const DOWNLOAD_CHUNK_CHARACTERS = 64 * 1024;
 
 export function messageRoutes(app: Hono, state: ConsoleState): void {
   app.get("/api/topics/:name/messages", async (context) => {
-    const request = await withKeySchema(state, pageRequestOf(context, context.req.param("name")));
+    const request = pageRequestOf(context, context.req.param("name"));
     const columns = readColumns(context.req.query("columns") ?? "");
     // The fields may be anywhere in a message.
     const readMax = columns.length === 0 ? request.bytesMax : WHOLE_BYTES_MAX;
@@ -94,20 +97,21 @@ export function messageRoutes(app: Hono, state: ConsoleState): void {
 /** All messages of a request as a file: a JSON object per line for programs, or CSV for spreadsheets. */
 function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv"): void {
   app.get(`/api/topics/:name/messages.${format}`, async (context) => {
-    const asked = await withKeySchema(state, pageRequestOf(context, context.req.param("name")));
+    const asked = pageRequestOf(context, context.req.param("name"));
     // Fetching the offsets first fails for a missing topic while the response can still have an error status.
-    const ends = endsOf(await state.reader.boundsOf({ ...asked, mustBeComplete: true }));
-    const request = { ...asked, until: cursorOf(context.req.query("until")) ?? ends };
+    const { bounds, held } = await topicBounds(state.kafka, { ...asked, mustBeComplete: true });
+    const request = { ...asked, until: cursorOf(context.req.query("until")) ?? endsOf(bounds) };
     const columns = readColumns(context.req.query("columns") ?? "");
+    const layout = { columns, hasTransactions: asked.withUncommitted === true };
     const lineOf = (message: MessageRow): string =>
       format === "csv"
-        ? csvLine(request.topic, message, columns, parseExactJson)
+        ? csvLine(request.topic, message, layout, parseExactJson)
         : `${messageLine(request.topic, message)}\n`;
     const out = new TextStream();
-    return out.response(
+    const response = out.response(
       format === "csv" ? "text/csv; charset=utf-8" : "application/x-ndjson; charset=utf-8",
       async () => {
-        if (format === "csv") await out.write(csvHead(columns));
+        if (format === "csv") await out.write(csvHead(layout));
         let lines = "";
         try {
           for await (const message of downloadMessages(state, { ...request, signal: out.signal })) {
@@ -123,6 +127,9 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
       (error) =>
         format === "csv" ? `error,${csvField(error)}\r\n` : `${JSON.stringify({ error })}\n`,
     );
+    // A line with this note would keep the file from being imported.
+    for (const note of openTransactionNotes(held)) response.headers.set("moldau-held-back", note);
+    return response;
   });
 }
 
@@ -197,41 +204,22 @@ function streamReplay(
 }
 
 function pageRequestOf(context: Context, topic: string): PageRequest {
-  const {
-    from = "newest",
-    partition,
-    limit,
-    order = "time",
-    search = "",
-    key,
-    everywhere,
-    complete,
-    before,
-    after,
-    bytes,
-  } = context.req.query();
-  const beginning = readBeginning(from);
-  if (beginning === undefined) {
-    const remedy = "Use newest, oldest, offset:N or time:MILLISECONDS.";
-    throw new BadRequest(`"${from}" is not a valid position.`, remedy);
-  }
+  const query = context.req.query();
+  const { limit, order = "time", complete, before, after, bytes, span } = query;
   if (order !== "time" && order !== "any") {
     throw new BadRequest(`"${order}" is not a valid order.`, "Use time or any.");
   }
   const isAnyOrder = order === "any";
   const limitMax = isAnyOrder ? ANY_ORDER_LIMIT_MAX : LIMIT_MAX;
   return {
+    ...readRecordChoice(query),
     topic,
     isAnyOrder,
-    partition: partition === undefined ? undefined : wholeNumber(partition, "partition"),
-    beginning,
     before: cursorOf(before),
     after: cursorOf(after),
     limit:
       limit === undefined ? LIMIT : Math.max(1, Math.min(limitMax, wholeNumber(limit, "limit"))),
-    search,
-    key: keyOf(key),
-    isEverywhere: everywhere === "1",
+    span: span === undefined ? undefined : wholeNumber(span, "number of records"),
     mustBeComplete: complete === "1",
     bytesMax:
       bytes === undefined
@@ -239,19 +227,6 @@ function pageRequestOf(context: Context, topic: string): PageRequest {
         : Math.min(WHOLE_BYTES_MAX, wholeNumber(bytes, "number of bytes")),
     signal: context.req.raw.signal,
   };
-}
-
-/** The partition of a key with a schema depends on the version that it was written with, so all are read. */
-async function withKeySchema(
-  { schemas }: ConsoleState,
-  request: PageRequest,
-): Promise<PageRequest> {
-  if (request.key === undefined || request.isEverywhere === true) return request;
-  return { ...request, isEverywhere: (await schemas?.mayHaveKeySchema(request.topic)) === true };
-}
-
-function keyOf(query: string | undefined): Buffer | undefined {
-  return query === undefined || query === "" ? undefined : Buffer.from(query);
 }
 
 function cursorOf(query: string | undefined): Cursor | undefined {
@@ -275,7 +250,8 @@ async function detailOf(
       "The topic's retention may have deleted it.",
     );
   }
-  const message = await decodedRow(state, record);
+  const row = await decodedRow(state, record);
+  const [message = row] = await reader.marked(topic, [row]);
   if (record.key === null) return { message, scanned: 0 };
   const before = await reader.previousOf(topic, partition, offset, record.key);
   return {

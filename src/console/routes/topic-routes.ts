@@ -26,7 +26,7 @@ import { topicOwners } from "../../client/admin/stream-programs/topic-owners.ts"
 import { countRecords, type CountedLog } from "../../client/admin/counting/record-counts.ts";
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
-import type { Bounds } from "../messages/message-reader.ts";
+import type { Bounds } from "../messages/topic-bounds.ts";
 import { replicationOf, withTargets } from "../../client/admin/placement/target-replicas.ts";
 import { describeTopicDamage } from "../../client/admin/health/topic-damage.ts";
 import { respond, planOptions } from "../http/respond.ts";

@@ -4,13 +4,14 @@ import { isRegistryOutage, type RegistryClient } from "../../schemas/registry-cl
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import { SchemaSerde, type WritingSchema } from "../../schemas/schema-serde.ts";
 import { schemaHeaderOf } from "../../schemas/wire-format.ts";
-import { HIDDEN } from "../messages/field-paths.ts";
+import { jsonForm } from "../../schemas/json-form.ts";
+import { subjectName } from "../../schemas/subject-names.ts";
+import { MASK_TEXT } from "../../selection/value-at.ts";
 import type { Masks } from "../messages/masks.ts";
 import { recordOf, type RawRecord } from "../messages/message-row.ts";
 import { beginningOf } from "../messages/payload.ts";
 import type { MessageRow, Payload } from "../shared/message-api.ts";
 import type { SubjectInfo, SubjectList, TopicSchemas } from "../shared/schema-api.ts";
-import { DecodedTexts } from "./decoded-texts.ts";
 import { SchemaLabels } from "./schema-labels.ts";
 import { newestSchemaOf } from "./topic-schema.ts";
 import type { Clock } from "../../platform/clock.ts";
@@ -22,9 +23,7 @@ const REQUESTS_MAX = 20;
 /** Decodes messages for pages, and shows the subjects of the registry. */
 export class ConsoleSchemas {
   readonly #client: RegistryClient;
-  /** Texts of single keys and values, for searches. */
-  readonly texts: DecodedTexts;
-  readonly #serde: SchemaSerde;
+  readonly serde: SchemaSerde;
   readonly #labels: SchemaLabels;
   readonly #masks: Masks | undefined;
   readonly #mayChange: boolean;
@@ -41,9 +40,8 @@ export class ConsoleSchemas {
     this.#masks = masks;
     this.#mayChange = mayChange;
     this.#client = client;
-    this.#serde = new SchemaSerde(client, clock);
+    this.serde = new SchemaSerde(client, clock);
     this.#labels = new SchemaLabels(client, clock);
-    this.texts = new DecodedTexts(this.#serde, masks);
   }
 
   /** Adds the decoded form to keys and values that begin with a schema id, or the reason why there is none. */
@@ -71,16 +69,18 @@ export class ConsoleSchemas {
     const header = record.headers.get(schemaHeaderOf(part));
     const mask = this.#masks?.of(record);
     // The bytes of a message with a schema are no JSON, so that they are hidden as a whole.
-    const isHidden = mask !== undefined && payload.text === HIDDEN;
+    const isHidden = mask !== undefined && payload.text === MASK_TEXT;
     const isBinary = payload.kind === "binary" || isHidden;
     if (bytes === null || (!isBinary && header === undefined)) return payload;
     try {
-      const text = await this.texts.textOf(record, part, bytes);
+      const { topic } = record;
+      const subject = subjectName("topic", { topic, part });
+      const json = jsonForm(await this.serde.decode(bytes, header, { subject }));
+      const text = JSON.stringify(mask === undefined ? json : mask.json(part, json));
       const isCut = text.length > charactersMax;
       const decoded = { text: isCut ? beginningOf(text, charactersMax) : text, isCut };
-      const schema = this.texts.schemaOf(record, part, bytes);
+      const schema = this.serde.loadedSchema(bytes, header, subject);
       if (typeof schema !== "object") return { ...payload, decoded };
-      const { topic } = record;
       const label = await this.#labels.of({
         topic,
         part,
@@ -120,17 +120,9 @@ export class ConsoleSchemas {
     part: "key" | "value",
     id: number | undefined,
   ): Promise<WritingSchema | undefined> {
-    if (id !== undefined) return this.#serde.writingSchemaOf(id);
+    if (id !== undefined) return this.serde.writingSchemaOf(id);
     const text = await newestSchemaOf(this.#client, topic, part);
-    return text && { id: text.id, schema: await this.#serde.parse(text), text };
-  }
-
-  /** Whether the keys of a topic have a schema. Without an answer they may have one. */
-  mayHaveKeySchema(topic: string): Promise<boolean> {
-    return newestSchemaOf(this.#client, topic, "key").then(
-      (found) => found !== undefined,
-      () => true,
-    );
+    return text && { id: text.id, schema: await this.serde.parse(text), text };
   }
 
   /** The registry, for a user who may change its schemas. */

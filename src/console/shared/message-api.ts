@@ -36,23 +36,28 @@ export interface MessageRow {
   readonly fields?: readonly (string | null)[];
   /** The console hides fields of this topic: `***` stands for them. */
   readonly isMasked?: true;
+  /** Missing for a committed record. `open` is also a record behind an open transaction, because consumers cannot see it yet. */
+  readonly transaction?: "open" | "aborted";
 }
 
 /**
  * `GET /api/topics/:name/messages`: one page, newest last. Query parameters:
  * - `from`: `newest` (default), `oldest`, `offset:N` or `time:MS`
+ * - `to`: the records end before `offset:N` or `time:MS`
  * - `partition`: all partitions if missing
  * - `limit`: 50 by default, at most 500
  * - `search`: text in key, value or headers, case-insensitive
- * - `key`: the exact key. Without `partition` only the partitions where producers put the key are read; `everywhere=1`
- *   reads all
+ * - `key`: the exact key
+ * - `where`: comparisons such as `value.total > 100`
+ * - `uncommitted=1`: also the records of open and aborted transactions
  * - `bytes`: limit for each key and value in the response, 2,048 by default, at most 1 MiB
  * - `before` or `after`: the cursor of another page
+ * - `span`: the `scanned` of a page that was `partial`. With it the search continues at full speed
  * - `columns`: fields such as `value.status`, separated by commas
  *
  * `GET /api/topics/:name/messages.ndjson` takes the same parameters and sends whole messages, one per line. Without a
  * search and from `newest` these are the newest 500, otherwise all up to the end or up to the cursor `until`.
- * `messages.csv` is the same for spreadsheets.
+ * `messages.csv` is the same for spreadsheets. Their header `moldau-held-back` has the text of {@link MessagePage.heldBack}.
  */
 export interface MessagePage {
   readonly messages: readonly MessageRow[];
@@ -63,10 +68,19 @@ export interface MessagePage {
   readonly scanned: number;
   /** The search reached its limit before the end of the log. `older` or `newer` continues it. */
   readonly partial?: true;
+  /** Offsets that are left in the direction of this request. */
+  readonly remaining: number;
+  /** Says what the page lacks, in whole sentences. */
+  readonly notes?: readonly string[];
+  /** Notes of other pages that are not true for the whole search, because of the records of this page. */
+  readonly refutedNotes?: readonly string[];
+  /** Says where an open transaction keeps the list from showing the newest records. */
+  readonly heldBack?: string;
 }
 /**
  * `GET /api/topics/:name/tail`: server-sent events with new messages, at most 200 a second. `rate` counts those that were
- * left out. Query parameters: `partition`, `search`, `key`, `columns` and `bytes` as for a page, but `bytes` is at most 64 KiB.
+ * left out. Query parameters: `partition`, `search`, `key`, `where`, `uncommitted`, `columns` and `bytes` as for a page,
+ * but `bytes` is at most 64 KiB.
  *
  * With the id of an event in `after`, or in the header `Last-Event-ID`, the stream continues after that event.
  */
@@ -83,8 +97,10 @@ export interface TailEvents {
     /** The position in `after` is not known any more, so the stream begins at the end of the topic. */
     readonly isIncomplete?: true;
   };
+  /** Says what the list lacks. It replaces the earlier notes. */
+  readonly notes: readonly string[];
   /** The stream ends after this event. That of `/api/live` continues, and tries again. */
-  readonly problem: { readonly message: string };
+  readonly problem: { readonly message: string; readonly remedy?: string };
 }
 /** `GET /api/topics/:name/messages/:partition/:offset`: the whole message, and the previous one with the same key. */
 export interface MessageDetail {

@@ -28,11 +28,11 @@ test("text that looks like a formula stays text, numbers stay numbers", () => {
     "json",
   );
   const columns = ["value.note", "value.total", "value.id", "value.phone", "value.none"];
-  const line = csvLine("orders", messageOf(json, payload("@SUM(A1)")), columns, parseExactJson);
+  const line = csvLine("orders", messageOf(json, payload("@SUM(A1)")), { columns }, parseExactJson);
   assert.match(line, /,1970-01-01 00:00:00\.000,'@SUM\(A1\),"\{""note"":/);
   assert.match(line, /source=web,'=1\+1,-5,12345678901234567890,'\+49 1,\r\n$/);
   for (const begin of ["=", "+", "-", "@", "\t"]) {
-    const text = csvLine("t", messageOf(payload(`${begin}1`)), [], parseExactJson);
+    const text = csvLine("t", messageOf(payload(`${begin}1`)), { columns: [] }, parseExactJson);
     assert.ok(text.includes(`,'${begin}1,`), JSON.stringify(text));
   }
 });

@@ -13,16 +13,28 @@ const HEADS = [
   "headers",
 ];
 
+export interface CsvLayout {
+  /** Fields that have a column each. */
+  readonly columns: readonly string[];
+  /** Adds a last column that says whether a record is committed. */
+  readonly hasTransactions?: boolean;
+}
+
 /** The first line of a download for spreadsheets. */
-export function csvHead(columns: readonly string[]): string {
-  return `${BYTE_ORDER_MARK}${[...HEADS, ...columns.map(escapeFormula)].map(csvField).join(",")}\r\n`;
+export function csvHead({ columns, hasTransactions = false }: CsvLayout): string {
+  const heads = [
+    ...HEADS,
+    ...columns.map(escapeFormula),
+    ...(hasTransactions ? ["transaction"] : []),
+  ];
+  return `${BYTE_ORDER_MARK}${heads.map(csvField).join(",")}\r\n`;
 }
 
 /** A message as a line of CSV, with the chosen fields as columns. Bytes that are not text are Base64. */
 export function csvLine(
   topic: string,
   message: MessageRow,
-  columns: readonly string[],
+  { columns, hasTransactions = false }: CsvLayout,
   parse: ParseJson,
 ): string {
   const { partition, offset, timestamp, key, value, headers } = message;
@@ -39,6 +51,7 @@ export function csvLine(
       const text = fieldText(field);
       return typeof field === "string" ? escapeFormula(text) : text;
     }),
+    ...(hasTransactions ? [message.transaction ?? "committed"] : []),
   ];
   return `${cells.map(csvField).join(",")}\r\n`;
 }

@@ -1,3 +1,4 @@
+import { valueAt } from "../../selection/value-at.ts";
 import type { MessageRow, Payload } from "./message-api.ts";
 
 /** Columns that a list of messages may have in addition to its own. */
@@ -36,7 +37,7 @@ export function fieldsOf(
   return columns.map((column) => {
     const dot = column.indexOf(".");
     const part = partOf(dot < 0 ? column : column.slice(0, dot));
-    return dot < 0 ? part : below(part, column.slice(dot + 1));
+    return dot < 0 ? part : valueAt(part, column.slice(dot + 1));
   });
 }
 
@@ -64,19 +65,6 @@ function valueOf({ kind, text, decoded }: Payload, parse: ParseJson): unknown {
     // Only its beginning is known.
     return undefined;
   }
-}
-
-/** The value at a path. The names of fields may have dots, so the path can be cut at any of them. */
-function below(value: unknown, path: string): unknown {
-  if (typeof value !== "object" || value === null) return undefined;
-  if (Object.hasOwn(value, path)) return Reflect.get(value, path);
-  for (let dot = path.indexOf("."); dot >= 0; dot = path.indexOf(".", dot + 1)) {
-    const name = path.slice(0, dot);
-    if (!Object.hasOwn(value, name)) continue;
-    const found = below(Reflect.get(value, name), path.slice(dot + 1));
-    if (found !== undefined) return found;
-  }
-  return undefined;
 }
 
 /** A value of {@link fieldsOf} as text. */

@@ -4,11 +4,11 @@ import { jsonChecksum } from "./schema-label.ts";
 /**
  * A whole message as a line of a download: the JSON that `moldau consume -o ndjson` prints and `moldau produce -f ndjson`
  * reads. Bytes that are not text are Base64 in `keyBase64` or `valueBase64`. A key or value with a schema has both its JSON
- * and its bytes.
+ * and its bytes. A record that is not committed has the field `transaction`, for which `produce` refuses its line.
  */
 export function messageLine(topic: string, message: MessageRow): string {
-  const { partition, offset, timestamp, key, value, headers } = message;
-  const place = JSON.stringify({ topic, partition, offset, timestamp }).slice(1, -1);
+  const { partition, offset, timestamp, transaction, key, value, headers } = message;
+  const place = JSON.stringify({ topic, partition, offset, timestamp, transaction }).slice(1, -1);
   const list = headers.map((header) => ({ key: header.key, ...field("value", header.value) }));
   const parts = [members("key", key, message), members("value", value, message)];
   return `{${place},${parts.join(",")},"headers":${JSON.stringify(list)}}`;

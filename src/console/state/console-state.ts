@@ -119,7 +119,7 @@ export class ConsoleState {
             masks,
             mayChange: options.mayChangeSchemas !== false,
           });
-    this.reader = new MessageReader(kafka, undefined, masks, this.schemas?.texts);
+    this.reader = new MessageReader(kafka, undefined, masks, this.schemas?.serde);
     this.notes = new TopicNotes(kafka, this.reader, (notes) => this.view.learnNotes(notes));
     this.#sampler = new Sampler({
       kafka,

@@ -91,7 +91,8 @@ test("schemas × transactions: records of transactions are decoded, and a replay
     "the transactions have ended",
     async () => (await features.records()).length === 1,
   );
-  assert.deepEqual(await values(console_), ['{"id":1}', '{"id":2}']);
+  const all = await values(console_, "/api/topics/orders/messages?uncommitted=1");
+  assert.deepEqual(all, ['{"id":1}', '{"id":2}']);
   const replay = jsonRequest("POST", { target: "copy", from: "earliest", to: "end" });
   await console_.events<ReplayProgress>(
     "/api/topics/orders/replay",

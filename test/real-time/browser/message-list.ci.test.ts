@@ -1,10 +1,9 @@
 /** Tests the list of messages in a real browser: searches, links to messages, pauses and deletions. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { partitionsOfKey } from "../../../src/console/messages/key-partitions.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
-import { cluster, open, useConsole } from "./cluster.fixture.ts";
+import { cluster, load, open, useConsole } from "./cluster.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
 const PARTITIONS = 8;
@@ -37,26 +36,69 @@ test("a search runs to the end of the topic and keeps what it has found", async 
   }
 });
 
-test("an exact key is searched for where producers put it, and elsewhere on request", async () => {
-  const key = "key-3";
+test("a long search shows its progress, stops, and continues without repeating a record", async () => {
+  const path = "**/api/topics/many/messages?*before=*";
+  await page.route(path, () => undefined);
+  await load("#/topics/many/messages?search=NEEDLE");
+  await page.getByText("needle 120005").waitFor();
+  const share = Number(await page.getByRole("progressbar").getAttribute("aria-valuenow"));
+  assert.ok(share > 0 && share < 100, `${share} percent`);
+  await page.getByRole("button", { name: "Stop" }).click();
+  await page.getByText("The search was stopped before its end.").waitFor();
+  await page.unroute(path);
+  await page.getByRole("button", { name: "Older" }).click();
+  await page.getByText("3 records found among 130,000", { exact: true }).waitFor();
+  assert.equal(await page.getByRole("button", { name: "Newer" }).count(), 0);
+});
+
+test("an exact key is searched for in all partitions", async () => {
+  const producer = cluster.kafka.producer();
+  for (let partition = 0; partition < PARTITIONS; partition++)
+    await producer.send("keyed", { key: "odd", value: "by hand", partition });
   await open("#/topics/keyed/messages");
-  await page.getByLabel("Exact key").fill(key);
-  await page.getByRole("button", { name: "Find" }).click();
-  const status = page.getByText(/^4 records found among \d+$/);
-  await status.waitFor();
-  const read = Number(/among (\d+)/.exec(await status.innerText())?.[1]);
-  assert.ok(read < 40, `${read} records were read`);
-  const usual = partitionsOfKey(Buffer.from("odd"), PARTITIONS);
-  const elsewhere = Array.from({ length: PARTITIONS }, (_, index) => index).find(
-    (index) => !usual.has(index),
-  );
-  await cluster.kafka
-    .producer()
-    .send("keyed", { key: "odd", value: "by hand", partition: elsewhere ?? 0 });
   await page.getByLabel("Exact key").fill("odd");
   await page.getByRole("button", { name: "Find" }).click();
-  await page.getByRole("button", { name: "Search all partitions" }).click();
-  await page.getByText("by hand", { exact: true }).waitFor();
+  await page.getByText("8 records found among 48").waitFor();
+});
+
+test("the list has committed records, says what is held back, and marks the others on request", async () => {
+  await cluster.kafka.admin.createTopic({ name: "payments", partitions: 1 });
+  const producer = cluster.kafka.transactionalProducer("pay");
+  for (const end of ["commit", "abort", undefined] as const) {
+    const transaction = await producer.begin();
+    await transaction.send("payments", { value: JSON.stringify({ total: 5, end }) });
+    if (end !== undefined) await transaction[end]();
+  }
+  await open("#/topics/payments");
+  await page.getByText("a transaction that is still open in payments-0").waitFor();
+  await page.getByText("1 record", { exact: true }).waitFor();
+  await page.getByLabel("Open and aborted").check();
+  await page.getByRole("table").getByText("open", { exact: true }).waitFor();
+  await page.getByRole("table").getByText("aborted", { exact: true }).click();
+  await page.getByRole("dialog").getByText("This record is aborted.").waitFor();
+  await page.keyboard.press("Escape");
+  for (const [where, expected] of [
+    ["value.end = abort", "1 record found among 3"],
+    ["value.totl > 1", "None of the records that were checked has the field value.totl."],
+    ["value.total >", "Write it like value.total > 100"],
+  ] as const) {
+    await page.getByLabel("Where").fill(where);
+    await page.keyboard.press("Enter");
+    await page.getByText(expected).waitFor();
+  }
+});
+
+test("a field that only the first request of a search meets is not reported as missing", async () => {
+  await cluster.kafka.admin.createTopic({ name: "mixed", partitions: 1 });
+  const values = ["text", ...Array.from({ length: 30 }, () => "{}"), '{"total":5}'];
+  await cluster.kafka.producer().sendAll(
+    "mixed",
+    values.map((value) => ({ value })),
+  );
+  // With a JavaScript filter, the first request takes ten records.
+  await open(`#/topics/mixed?filter=true&where=${encodeURIComponent("value.total != 1")}`);
+  await page.getByText("31 records found").waitFor();
+  assert.match(await page.getByRole("note").innerText(), /^The answer leaves out records [^\n]+$/);
 });
 
 test("a message has an address of its own", async () => {

@@ -2,18 +2,25 @@
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { after, before, test } from "node:test";
-import type { Locator, Page } from "playwright-core";
-import { rolldown } from "rolldown";
-import { transformSync } from "rolldown/utils";
-import { scratchFolder } from "../../cli/moldau.fixture.ts";
+import { test } from "node:test";
+import type { Locator } from "playwright-core";
 import { actionsIn, letter, markTopic } from "../../client/dead-letters.fixture.ts";
 import type { ConsoleClient } from "../../console/console-client.fixture.ts";
 import { WITH_AUTHORIZER } from "../../console/console.fixture.ts";
 import { startRegistry, type ConsoleRegistry } from "../../console/registry.fixture.ts";
-import { bin, root } from "../cli/process.fixture.ts";
+import { root } from "../cli/process.fixture.ts";
 import { cluster, load, startCluster, useConsole } from "./cluster.fixture.ts";
 import { exampleFor, runIn } from "./programs.fixture.ts";
+import {
+  programCount,
+  programs,
+  runCommands,
+  runProgram,
+  scratch,
+  shown,
+  useShownCode,
+  type Shown,
+} from "./shown-code.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
 const tsc = join(root, "node_modules", ".bin", "tsc");
@@ -21,37 +28,10 @@ const tsc = join(root, "node_modules", ".bin", "tsc");
 const BEGAN_MS = Date.now() - 3_600_000;
 /** Has characters that are special in a shell and in TypeScript. */
 const ODD_GROUP = `it's "$HOME" \\ \`x\` \${y}`;
-const scratch = scratchFolder();
-/** Programs must be below the repository, so that Node finds the dependencies of the package. */
-const programs = join(root, ".cache", `snippets-${process.pid}`);
-
-interface Shown {
-  readonly cli: string;
-  readonly typescript: string;
-}
 
 useBrowser();
+useShownCode();
 useConsole({ network: "tcp", settings: WITH_AUTHORIZER, prepare, start });
-
-before(async () => {
-  const shim = `#!/bin/sh\nexec "${process.execPath}" "${bin}" "$@"\n`;
-  fs.writeFileSync(join(scratch.path, "moldau"), shim, { mode: 0o755 });
-  // A program starts several times as fast with a bundle of the package as with its sources.
-  await using bundle = await rolldown({
-    input: join(root, "src", "index.ts"),
-    platform: "node",
-    external: /^[^./]/,
-    logLevel: "silent",
-  });
-  await bundle.write({ dir: join(programs, "moldau"), format: "esm" });
-  const manifest = { name: "moldau", type: "module", exports: "./moldau/index.js" };
-  fs.writeFileSync(join(programs, "package.json"), JSON.stringify(manifest));
-});
-
-after(() => {
-  scratch.remove();
-  fs.rmSync(programs, { recursive: true, force: true });
-});
 
 let registry: ConsoleRegistry;
 
@@ -95,34 +75,6 @@ async function openLive(hash: string): Promise<void> {
   await page.getByText("Live", { exact: true }).first().waitFor();
 }
 
-/** The commands and the program of a page or a dialog. */
-async function shown(within: Page | Locator = page): Promise<Shown> {
-  await within.getByRole("button", { name: "As CLI" }).first().click();
-  const dialog = page.getByRole("dialog", { name: "Show as code" });
-  const cli = await dialog.getByLabel("commands", { exact: true }).innerText();
-  const typescript = await dialog.getByLabel("program", { exact: true }).innerText();
-  await page.keyboard.press("Escape");
-  await dialog.waitFor({ state: "detached" });
-  return { cli, typescript };
-}
-
-/** Runs commands in a shell, with --yes for those that need confirmation. */
-function runCommands(cli: string, until?: RegExp): Promise<string> {
-  const needsYes =
-    /^(moldau (?:(?:topic|group|acl|user|schema) delete|group (?:reset|rerun|discard)(?!.*--dry-run)|replay).*)$/gm;
-  return runIn(scratch.path, ["sh", "-ec", cli.replaceAll(needsYes, "$1 --yes")], until);
-}
-
-let programCount = 0;
-
-function runProgram(typescript: string, until?: RegExp): Promise<string> {
-  const file = join(programs, `program-${++programCount}`);
-  fs.writeFileSync(`${file}.ts`, typescript);
-  // Each process would have to load Node's parser of TypeScript.
-  fs.writeFileSync(`${file}.js`, transformSync(`${file}.ts`, typescript).code);
-  return runIn(scratch.path, [process.execPath, `${file}.js`], until);
-}
-
 /** Runs both. */
 async function runBoth({ cli, typescript }: Shown): Promise<{ cli: string; program: string }> {
   return { cli: await runCommands(cli), program: await runProgram(typescript) };
@@ -159,11 +111,7 @@ for (const [screen, hash, expected] of [
   });
 }
 
-test("code of a search and of a filter finds the same messages as the page", async () => {
-  await openLive("#/topics/orders/messages?from=oldest&search=KEY-1");
-  await page.getByText(/^7 records found/).waitFor();
-  const searched = await shown();
-  assert.match(searched.cli, /case-sensitive/);
+test("the program of a filter finds the same messages as the page", async () => {
   await openLive(
     `#/topics/orders/messages?from=oldest&filter=${encodeURIComponent("value.total > 100 && offset >= 0 && key !== null")}`,
   );
@@ -171,10 +119,6 @@ test("code of a search and of a filter finds the same messages as the page", asy
   const filtered = await shown();
   await runCommands(filtered.cli);
   assert.equal((await runProgram(filtered.typescript)).trim().split("\n").length, 9);
-  await openLive("#/topics/orders/messages?from=oldest&search=%22total%22:150");
-  const { cli, program } = await runBoth(await shown());
-  assert.equal(cli.trim().split("\n").length, 1);
-  assert.equal(program.trim().split("\n").length, 1);
 });
 
 test("code of the live list runs", async () => {

@@ -11,6 +11,7 @@ import { useCollapse } from "../parts/common/collapse.tsx";
 import { MessageControls } from "../parts/messages/message-controls.tsx";
 import { MessageDialog, type MessagePlace } from "../parts/messages/message-dialog.tsx";
 import { MessageRows, NoMessages } from "../parts/messages/message-rows.tsx";
+import { Notes, SearchProgress } from "../parts/messages/search-state.tsx";
 import { TimeSlider } from "../parts/messages/time-slider.tsx";
 import { Card, ProblemNotice } from "../parts/common/page.tsx";
 import { showProblem } from "../parts/common/toast.tsx";
@@ -20,6 +21,7 @@ import { followAlso } from "../state/live.ts";
 import { MessageFilter } from "../state/filter.ts";
 import * as format from "../state/format.ts";
 import {
+  choiceOf,
   FILTER_BYTES_MAX,
   isNarrowed,
   NOTHING,
@@ -88,13 +90,17 @@ export function Messages({
             onReload={paged.reload}
           />
         </div>
+        {paged.isBusy && !wanted.isTail && isNarrowed(wanted) ? (
+          <SearchProgress share={paged.shown.progress} onStop={paged.stop} />
+        ) : null}
+        <Notes notes={wanted.isTail ? tail.notes : paged.notes} />
         {paged.problem === undefined || wanted.isTail ? null : (
           <ProblemNotice problem={paged.problem} />
         )}
         {rows.length === 0 ? (
           <NoMessages
             wanted={wanted}
-            isBusy={paged.isBusy || paged.problem !== undefined}
+            isBusy={paged.isBusy || paged.isStopped || paged.problem !== undefined}
             older={paged.shown.older}
             onProduce={onProduce}
           />
@@ -190,7 +196,7 @@ function Pager({
   isNewestFirst: boolean;
 }): JSX.Element | null {
   const { older, newer } = paged.shown;
-  if (older === undefined && newer === undefined && !paged.isBusy) return null;
+  if (older === undefined && newer === undefined) return null;
   const button = (direction: "older" | "newer", label: string): JSX.Element => (
     <Button
       disabled={paged.shown[direction] === undefined || paged.isBusy}
@@ -202,7 +208,6 @@ function Pager({
   return (
     <div class="card-foot">
       {isNewestFirst ? button("newer", "← Newer") : button("older", "← Older")}
-      {paged.isBusy ? <Button onClick={paged.stop}>Stop</Button> : null}
       {isNewestFirst ? button("older", "Older →") : button("newer", "Newer →")}
     </div>
   );
@@ -226,8 +231,9 @@ function statusOf(shown: Shown, isBusy: boolean, wanted: Wanted): string {
 /** Loads pages of messages for the current address. */
 function usePages(topic: string, wanted: Wanted, written: number) {
   const [shown, setShown] = useState<Shown>(NOTHING);
-  const [isBusy, setBusy] = useState(false);
+  const [isBusy, setBusy] = useState(true);
   const [problem, setProblem] = useState<Problem | undefined>(undefined);
+  const [isStopped, setStopped] = useState(false);
   const [times, setTimes] = useState(0);
   const running = useRef<AbortController | undefined>(undefined);
   const latest = useRef<Shown>(NOTHING);
@@ -239,7 +245,11 @@ function usePages(topic: string, wanted: Wanted, written: number) {
       const abort = new AbortController();
       running.current = abort;
       setBusy(true);
+      setStopped(false);
       setProblem(undefined);
+      setShown((before) => ({ ...before, progress: 0 }));
+      // The old rows stay until the first answer, but are no result of this request.
+      if (cursor === undefined) latest.current = NOTHING;
       try {
         await readPage(topic, wanted, cursor, latest.current, abort.signal, (page) => {
           latest.current = page;
@@ -254,16 +264,7 @@ function usePages(topic: string, wanted: Wanted, written: number) {
       }
       if (running.current === abort) setBusy(false);
     },
-    [
-      topic,
-      wanted.from,
-      wanted.partition,
-      wanted.search,
-      wanted.key,
-      wanted.everywhere,
-      wanted.filter,
-      wanted.columns,
-    ],
+    [topic, queryText(choiceOf(wanted)), wanted.filter, wanted.columns],
   );
   useEffect(() => {
     if (!wanted.isTail) void load(undefined);
@@ -272,11 +273,19 @@ function usePages(topic: string, wanted: Wanted, written: number) {
   return {
     shown,
     isBusy,
+    isStopped,
+    notes: [
+      ...(isStopped ? ["The search was stopped before its end."] : []),
+      ...(shown.heldBack === undefined ? [] : [shown.heldBack]),
+      ...shown.notes,
+    ],
     problem,
     times,
     reload: () => setTimes(times + 1),
     stop: () => {
       running.current?.abort();
+      setShown(latest.current);
+      setStopped(true);
       setBusy(false);
     },
     more: (direction: "older" | "newer") => {
@@ -300,21 +309,22 @@ function useTail(topic: string, wanted: Wanted, isPaused: boolean) {
   }, [isPaused]);
   const [seen, setSeen] = useState<TailEvents["rate"] | undefined>(undefined);
   const [trouble, setTrouble] = useState<string | undefined>(undefined);
+  const [notes, setNotes] = useState<TailEvents["notes"]>([]);
+  const bytes = wanted.filter === "" ? undefined : FILTER_BYTES_MAX;
+  const choice = { ...choiceOf(wanted), from: "", to: "", columns: wanted.columns, bytes };
   useEffect(() => {
     if (!wanted.isTail) return undefined;
+    setNotes([]);
     setRows([]);
     setWaiting([]);
     setSeen(undefined);
     setTrouble(undefined);
-    const { partition, search, key, columns } = wanted;
     const filter = wanted.filter === "" ? undefined : new MessageFilter(wanted.filter);
-    const bytes = filter === undefined ? undefined : FILTER_BYTES_MAX;
     // A filter takes one list at a time.
     let filtering = Promise.resolve();
     // A stream that is opened again continues after the last event of the one before.
     let after: string | undefined;
-    const query = (): string =>
-      queryText({ tail: topic, partition, search, key, columns, bytes, after });
+    const query = (): string => queryText({ tail: topic, ...choice, after });
     const stop = followAlso(query, (source) => {
       source.addEventListener("message", (event: MessageEvent<string>) => {
         after = event.lastEventId;
@@ -327,7 +337,12 @@ function useTail(topic: string, wanted: Wanted, isPaused: boolean) {
         else filtering = filtering.then(() => keep(filter, received)).then(add, showProblem);
       });
       source.addEventListener("problem", (event: MessageEvent<string>) => {
-        setTrouble((JSON.parse(event.data) as TailEvents["problem"]).message);
+        const { message, remedy } = JSON.parse(event.data) as TailEvents["problem"];
+        setTrouble(message);
+        setNotes(remedy === undefined ? [] : [remedy]);
+      });
+      source.addEventListener("notes", (event: MessageEvent<string>) => {
+        setNotes(JSON.parse(event.data) as TailEvents["notes"]);
       });
       source.addEventListener("error", () => setTrouble("Waiting for the broker …"));
       source.addEventListener("rate", (event: MessageEvent<string>) => {
@@ -341,29 +356,29 @@ function useTail(topic: string, wanted: Wanted, isPaused: boolean) {
       stop();
       filter?.close();
     };
-  }, [
-    topic,
-    wanted.isTail,
-    wanted.partition,
-    wanted.search,
-    wanted.key,
-    wanted.filter,
-    wanted.columns,
-  ]);
-  if (trouble !== undefined) return { rows, status: trouble };
-  if (seen === undefined) return { rows, status: "Connecting …" };
-  const status =
+  }, [topic, wanted.isTail, queryText(choice), wanted.filter]);
+  const counts = { found: isNarrowed(wanted) ? rows.length : undefined, waiting: waiting.length };
+  return { rows, notes, status: trouble ?? tailStatus(seen, isPaused, counts) };
+}
+
+function tailStatus(
+  seen: TailEvents["rate"] | undefined,
+  isPaused: boolean,
+  { found, waiting }: { readonly found: number | undefined; readonly waiting: number },
+): string {
+  if (seen === undefined) return "Connecting …";
+  return (
     `${isPaused ? "Paused" : "Live"}: ${format.plural(seen.records, "new record")}` +
-    (isNarrowed(wanted) ? `, ${format.count(rows.length)} found` : "") +
-    (waiting.length > 0 ? `, ${format.count(waiting.length)} after the pause began` : "") +
+    (found === undefined ? "" : `, ${format.count(found)} found`) +
+    (waiting > 0 ? `, ${format.count(waiting)} after the pause began` : "") +
     (seen.left > 0 ? `, ${format.count(seen.left)} not shown because of the rate limit` : "") +
     ((seen.skipped ?? 0) > 0
       ? `, ${format.count(seen.skipped ?? 0)} not read after an interruption`
       : "") +
     (seen.isIncomplete === true
       ? "; records that were written during an interruption are missing"
-      : "");
-  return { rows, status };
+      : "")
+  );
 }
 
 /** The messages that match, and those that a filter cannot judge without the registry. */

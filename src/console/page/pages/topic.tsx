@@ -27,7 +27,8 @@ import { TopicSelect } from "../parts/common/topic-select.tsx";
 import { StateBadge } from "../parts/groups/state-badge.tsx";
 import { AsCode } from "../parts/code/code.tsx";
 import { deleteTopicSnippets, morePartitionsSnippets } from "../parts/code/change-snippets.ts";
-import { messagesSnippets, topicSnippets, type Snippets } from "../parts/code/snippets.ts";
+import { messagesSnippets } from "../parts/code/list-snippets.ts";
+import { topicSnippets, type Snippets } from "../parts/code/snippets.ts";
 import { showToast } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet, useReloadOnChange } from "../state/api.ts";
 import * as format from "../state/format.ts";
@@ -77,7 +78,7 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
   const partitions = live?.partitions ?? 1;
   const snippets =
     tab === "messages"
-      ? messagesSnippets(name, wantedOf(route.value.query))
+      ? messagesSnippets(name, wantedOf(route.value.query), value?.partitionRows)
       : topicSnippets(name, tab);
   return (
     <Page

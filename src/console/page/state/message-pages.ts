@@ -1,7 +1,7 @@
 import type { MessagePage, MessageRow } from "../../shared/message-api.ts";
 import { readCursor } from "../../shared/message-cursor.ts";
 import { messageLine } from "../../shared/message-line.ts";
-import { csvHead, csvLine } from "../../shared/message-csv.ts";
+import { csvHead, csvLine, type CsvLayout } from "../../shared/message-csv.ts";
 import { readColumns } from "../../shared/message-fields.ts";
 import type { TopicDetail } from "../../shared/topic-api.ts";
 import { parseJson } from "./json.ts";
@@ -19,12 +19,17 @@ const FILTER_PAGE_BYTES = 2 * 1024 * 1024;
 /** The list options in the address of the page. */
 export interface Wanted {
   readonly from: string;
+  /** The end of the range; empty for none. */
+  readonly to: string;
   readonly partition: string;
   readonly search: string;
   /** The exact key; empty for any. */
   readonly key: string;
-  /** `1` to search all partitions for the key. */
-  readonly everywhere: string;
+  /** Comparisons, which the server runs. */
+  readonly where: string;
+  /** `1` to include the records of open and aborted transactions. */
+  readonly uncommitted: string;
+  /** JavaScript, which the browser runs. */
   readonly filter: string;
   readonly isTail: boolean;
   /** Fields that are columns of the list, as `writeColumns` writes them. */
@@ -32,17 +37,24 @@ export interface Wanted {
 }
 
 /** Whether the list has only messages that match something. */
-export function isNarrowed({ search, key, filter }: Wanted): boolean {
-  return search !== "" || key !== "" || filter !== "";
+export function isNarrowed({ search, key, where, filter }: Wanted): boolean {
+  return search !== "" || key !== "" || where !== "" || filter !== "";
+}
+
+/** The query parameters with which the server chooses the records. */
+export function choiceOf({ from, to, partition, search, key, where, uncommitted }: Wanted) {
+  return { from, to, partition, search, key, where, uncommitted };
 }
 
 export function wantedOf(query: URLSearchParams): Wanted {
   return {
     from: query.get("from") ?? "newest",
+    to: query.get("to") ?? "",
     partition: query.get("partition") ?? "",
     search: query.get("search") ?? "",
     key: query.get("key") ?? "",
-    everywhere: query.get("everywhere") ?? "",
+    where: query.get("where") ?? "",
+    uncommitted: query.get("uncommitted") === "1" ? "1" : "",
     filter: query.get("filter") ?? "",
     isTail: query.get("tail") === "1",
     columns: query.get("columns") ?? "",
@@ -54,6 +66,11 @@ export interface Shown {
   readonly older: string | undefined;
   readonly newer: string | undefined;
   readonly scanned: number;
+  /** The share of the offsets that the last search has passed. */
+  readonly progress: number;
+  readonly notes: readonly string[];
+  readonly refutedNotes: readonly string[];
+  readonly heldBack: string | undefined;
 }
 
 export const NOTHING: Shown = {
@@ -61,10 +78,16 @@ export const NOTHING: Shown = {
   older: undefined,
   newer: undefined,
   scanned: 0,
+  progress: 0,
+  notes: [],
+  refutedNotes: [],
+  heldBack: undefined,
 };
 
 /** The position of the next page. */
-export type PageCursor = { readonly older: string } | { readonly newer: string };
+export type PageCursor =
+  | { readonly older: string; readonly span?: number | undefined }
+  | { readonly newer: string };
 
 /**
  * Reads one page of messages. With a search, a key or a filter it sends requests until enough messages match or the topic
@@ -84,7 +107,8 @@ export async function readPage(
   let limit: number = FILTER_PAGE.min;
   let next = cursor;
   let found = kept.messages;
-  let scanned = kept.scanned;
+  let { scanned, notes, refutedNotes, heldBack } = kept;
+  let total: number | undefined;
   let edge: Pick<Shown, "older" | "newer"> | undefined = kept === NOTHING ? undefined : kept;
   const enough = found.length + PAGE;
   try {
@@ -104,14 +128,21 @@ export async function readPage(
       // Pages for a filter may overlap in time.
       if (filter !== undefined) found = found.toSorted((a, b) => a.timestamp - b.timestamp);
       scanned += page.scanned;
-      edge = {
-        older: forwards ? (edge?.older ?? page.older) : page.older,
-        newer: forwards ? page.newer : (edge?.newer ?? page.newer),
-      };
-      show({ messages: found, ...edge, scanned });
+      edge = forwards
+        ? { older: (edge ?? page).older, newer: page.newer }
+        : { older: page.older, newer: (edge ?? page).newer };
+      refutedNotes = [...new Set([...refutedNotes, ...(page.refutedNotes ?? [])])];
+      notes = [...new Set([...notes, ...(page.notes ?? [])])].filter(
+        (note) => !refutedNotes.includes(note),
+      );
+      // Older pages do not move the end of the list.
+      if (forwards || next === undefined) heldBack = page.heldBack;
+      total ??= Math.max(1, page.scanned + page.remaining);
+      const progress = Math.max(0, 1 - page.remaining / total);
+      show({ messages: found, ...edge, scanned, progress, notes, refutedNotes, heldBack });
       const on = forwards ? page.newer : page.older;
       if (!isSearch || found.length >= enough || on === undefined) return;
-      next = forwards ? { newer: on } : { older: on };
+      next = forwards ? { newer: on } : { older: on, span: page.partial && page.scanned };
     }
   } finally {
     filter?.close();
@@ -186,7 +217,11 @@ export async function readMatches(
     filter.close();
   }
   const lines = found.sort((a, b) => a.timestamp - b.timestamp).map(({ line }) => line);
-  return format === "csv" ? [csvHead(readColumns(wanted.columns)), ...lines] : lines;
+  return format === "csv" ? [csvHead(layoutOf(wanted)), ...lines] : lines;
+}
+
+function layoutOf({ columns, uncommitted }: Wanted): CsvLayout {
+  return { columns: readColumns(columns), hasTransactions: uncommitted !== "" };
 }
 
 /** Whether a cursor has reached the given end offset of each of its partitions. */
@@ -199,7 +234,7 @@ function isBeyond(cursor: string, ends: ReadonlyMap<number, number>): boolean {
 async function lineOf(
   topic: string,
   message: MessageRow,
-  { columns }: Wanted,
+  wanted: Wanted,
   format: DownloadFormat,
   signal: AbortSignal,
 ): Promise<string> {
@@ -209,14 +244,15 @@ async function lineOf(
   );
   if (isWhole) {
     return format === "csv"
-      ? csvLine(topic, message, readColumns(columns), parseJson)
+      ? csvLine(topic, message, layoutOf(wanted), parseJson)
       : `${messageLine(topic, message)}\n`;
   }
   const { partition, offset } = message;
   const path = apiPath(["topics", topic, `messages.${format}`], {
     from: `offset:${offset}`,
     partition,
-    columns,
+    columns: wanted.columns,
+    uncommitted: wanted.uncommitted,
     until: `${partition}:${offset + 1}`,
   });
   const text = await (await fetch(path, { signal })).text();
@@ -243,18 +279,14 @@ function pathOf(
   bounds: Partial<ReturnType<typeof filterPage>>,
 ): string {
   return apiPath(["topics", topic, "messages"], {
-    from: wanted.from,
-    partition: wanted.partition,
-    search: wanted.search,
-    key: wanted.key,
-    everywhere: wanted.everywhere,
+    ...choiceOf(wanted),
     columns: wanted.columns,
     limit: PAGE,
     ...bounds,
     ...(cursor === undefined
       ? {}
       : "older" in cursor
-        ? { before: cursor.older }
+        ? { before: cursor.older, span: cursor.span }
         : { after: cursor.newer }),
   });
 }

@@ -56,7 +56,7 @@ interface Decoding {
   readonly text: (part: "key" | "value") => string;
 }
 
-function decodingOf(topic: string): Decoding {
+export function decodingOf(topic: string): Decoding {
   const format = seenFormats.value.get(topic);
   if (format === undefined) {
     return { imports: "connect", declarations: "", text: (part) => `${part}?.toString()` };
@@ -200,137 +200,6 @@ export function nodesSnippets(): Snippets {
 console.log(await kafka.admin.describeLogDirs(null));
 console.log(await kafka.admin.describeMetadataQuorum());`),
   };
-}
-
-/** Options of a list of messages. */
-export interface ListedMessages {
-  readonly from: string;
-  readonly partition: string;
-  readonly search: string;
-  readonly key: string;
-  readonly filter: string;
-  readonly isTail: boolean;
-}
-
-/** Messages that the list shows at first. */
-const NEWEST = 50;
-
-export function messagesSnippets(topic: string, wanted: ListedMessages): Snippets {
-  const { from, partition, search, key, filter, isTail } = wanted;
-  const only = partition === "" ? "" : ` -p ${partition}`;
-  const keyIs = key === "" ? "" : ` --key-is ${shellWord(key)}`;
-  const grep = search === "" ? keyIs : `${keyIs} --grep ${shellWord(escapedForPattern(search))}`;
-  const [kind = "", detail = ""] = from.split(":", 2);
-  const position =
-    { newest: `-${NEWEST}`, oldest: "earliest", offset: detail }[kind] ?? `s@${detail}`;
-  const notes = [
-    ...(search === "" ? [] : ["# unlike on the page, the search is case-sensitive"]),
-    ...(filter === ""
-      ? []
-      : ["# without the JavaScript filter, which only the TypeScript program has"]),
-  ];
-  const flags = `${registryFlag()}${addressFlag()}`;
-  const command = isTail
-    ? `moldau tail ${shellWord(topic)} --from latest${only}${grep}${flags}`
-    : `moldau consume ${shellWord(topic)} --from ${position}${only}${grep} --until-end${flags}`;
-  const options = [
-    `from: ${startOf(kind, detail, isTail)}`,
-    ...(partition === "" ? [] : [`partitions: [${partition}]`]),
-    ...(isTail ? [] : [`until: "end"`]),
-  ];
-  const { imports, declarations, text } = decodingOf(topic);
-  const hasSchemas = declarations !== "";
-  const [keyText, valueText] = hasSchemas ? ["keyText", "valueText"] : [text("key"), text("value")];
-  const isKey = hasSchemas
-    ? `keyText !== ${literal(key)} && keyText !== ${literal(JSON.stringify(key))}`
-    : `${keyText} !== ${literal(key)}`;
-  const tests = [
-    ...(hasSchemas
-      ? [`  const keyText = ${text("key")};`, `  const valueText = ${text("value")};`]
-      : []),
-    ...(key === "" ? [] : [`  if (${isKey}) continue;`]),
-    ...(search === ""
-      ? []
-      : [searchTest(search, hasSchemas ? "keyText, valueText" : "key, value")]),
-    ...(filter === ""
-      ? []
-      : [
-          `  if (!isWanted(partition, offset, timestamp, ${keyText}, ${valueText}, headers)) continue;`,
-        ]),
-  ];
-  const taken = [
-    "partition",
-    "offset",
-    ...(filter === "" ? [] : ["timestamp"]),
-    "key",
-    "value",
-    ...(filter === "" && search === "" && !hasSchemas ? [] : ["headers"]),
-  ];
-  return {
-    cli: [...notes, command].join("\n"),
-    typescript: program(
-      `${declarations}${filter === "" ? "" : filterFunction(filter)}const records = kafka.consume(${literal(topic)}, { ${options.join(", ")} });
-for await (const { ${taken.join(", ")} } of records) {
-${tests.map((line) => `${line}\n`).join("")}  console.log(partition, offset, ${keyText}, ${valueText});
-}`,
-      imports,
-    ),
-  };
-}
-
-/** Code that skips messages without the search text. */
-function searchTest(search: string, parts: string): string {
-  return `  const parts = [${parts}, ...[...headers].flatMap((header) => [header.key, header.value])];
-  const needle = ${literal(search.toLowerCase())};
-  if (!parts.some((part) => part?.toString().toLowerCase().includes(needle))) continue;`;
-}
-
-/** The filter as a function with the same parameters as on the page. */
-function filterFunction(filter: string): string {
-  const text = filter.trim();
-  const body = /\breturn\b/.test(text) ? text : `return Boolean(${text.replace(/;$/, "")}\n    );`;
-  return `/** JSON, or text. */
-function contentOf(content: Uint8Array | string | null | undefined): any {
-  if (content === null || content === undefined) return null;
-  const text = typeof content === "string" ? content : Buffer.from(content).toString();
-  try {
-    return /^\\s*[[{]/.test(text) ? JSON.parse(text) : text;
-  } catch {
-    return text;
-  }
-}
-
-function isWanted(
-  partition: number,
-  offset: number,
-  timestamp: number,
-  keyText: string | undefined,
-  valueText: string | undefined,
-  headerList: Iterable<{ readonly key: string; readonly value: Uint8Array | null }>,
-): unknown {
-  const key = contentOf(keyText);
-  const value = contentOf(valueText);
-  const headers = Object.fromEntries([...headerList].map((one) => [one.key, contentOf(one.value)]));
-  try {
-    ${body}
-  } catch {
-    return false;
-  }
-}
-
-`;
-}
-
-function startOf(kind: string, detail: string, isTail: boolean): string {
-  if (isTail) return '"latest"';
-  if (kind === "oldest") return '"earliest"';
-  if (kind === "offset") return `{ offset: ${detail === "" ? 0 : detail} }`;
-  return kind === "time" ? `{ time: ${detail} }` : `{ last: ${NEWEST} }`;
-}
-
-/** A regular expression that matches exactly this text. */
-function escapedForPattern(text: string): string {
-  return text.replaceAll(/[$()*+./?[\\\]^{|}]/g, "\\$&");
 }
 
 /** Snippets that read one message. */

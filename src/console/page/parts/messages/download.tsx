@@ -1,8 +1,10 @@
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { apiPath } from "../../state/api.ts";
+import { apiPath, queryText } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import {
+  choiceOf,
+  isNarrowed,
   readMatches,
   type DownloadFormat,
   type DownloadProgress,
@@ -26,22 +28,17 @@ export function DownloadMessages({
   wanted: Wanted;
 }): JSX.Element {
   if (wanted.filter !== "") return <DownloadMatches topic={topic} wanted={wanted} />;
-  const { from, partition, search, key, everywhere, columns } = wanted;
-  const label =
-    search !== "" || key !== ""
-      ? "Download all matches"
-      : from === "newest"
-        ? "Download newest 500"
-        : from === "oldest"
-          ? "Download all"
-          : "Download from here";
+  const { from, columns } = wanted;
+  const label = isNarrowed(wanted)
+    ? "Download all matches"
+    : from === "newest"
+      ? "Download newest 500"
+      : from === "oldest"
+        ? "Download all"
+        : "Download from here";
   const link = (file: DownloadFormat): { readonly href: string; readonly download: string } => ({
     href: apiPath(["topics", topic, `messages.${file}`], {
-      from,
-      partition,
-      search,
-      key,
-      everywhere,
+      ...choiceOf(wanted),
       ...(file === "csv" ? { columns } : {}),
     }),
     download: `${topic}.${file}`,
@@ -62,8 +59,8 @@ export function DownloadMessages({
 function DownloadMatches({ topic, wanted }: { topic: string; wanted: Wanted }): JSX.Element {
   const [progress, setProgress] = useState<DownloadProgress | undefined>(undefined);
   const running = useRef<AbortController | undefined>(undefined);
-  const { from, partition, search, key, filter } = wanted;
-  useEffect(() => () => running.current?.abort(), [topic, from, partition, search, key, filter]);
+  const choice = queryText({ ...choiceOf(wanted), filter: wanted.filter });
+  useEffect(() => () => running.current?.abort(), [topic, choice]);
   const start = async (file: DownloadFormat): Promise<void> => {
     const abort = new AbortController();
     running.current = abort;

@@ -5,7 +5,7 @@ import { setQuery } from "../../state/router.ts";
 import { DraftInput } from "../common/draft-input.tsx";
 import { Button } from "../common/button.tsx";
 import { useCollapse } from "../common/collapse.tsx";
-import { Input, Search } from "../common/field.tsx";
+import { Check, Input, Search } from "../common/field.tsx";
 import { partitionOptions } from "../topics/partition-options.ts";
 
 /** Selects the messages of the list. */
@@ -20,18 +20,20 @@ export function MessageControls({
 }): JSX.Element {
   const [search, setSearch] = useState(wanted.search);
   const [key, setKey] = useState(wanted.key);
+  const [where, setWhere] = useState(wanted.where);
   const [filter, setFilter] = useState(wanted.filter);
   // The back button, links and "Show all" change the address without this form.
   useLayoutEffect(() => setSearch(wanted.search), [wanted.search]);
   useLayoutEffect(() => setKey(wanted.key), [wanted.key]);
+  useLayoutEffect(() => setWhere(wanted.where), [wanted.where]);
   useLayoutEffect(() => setFilter(wanted.filter), [wanted.filter]);
-  const active = [wanted.from !== "newest", wanted.partition, wanted.key, wanted.filter].filter(
-    Boolean,
-  );
+  const { from, to, partition, uncommitted } = wanted;
+  const typed = [wanted.key, wanted.where, wanted.filter];
+  const active = [from !== "newest", to, partition, uncommitted, ...typed].filter(Boolean);
   const filters = useCollapse(active.length === 0 ? "Filters" : `Filters (${active.length})`);
   const submit = (event: Event): void => {
     event.preventDefault();
-    setQuery({ search, key, filter, everywhere: undefined }, false);
+    setQuery({ search, key, where, filter }, false);
     onReload();
   };
   return (
@@ -39,7 +41,8 @@ export function MessageControls({
       {filters.button}
       {filters.isOpen && (
         <>
-          <BeginControls from={wanted.from} />
+          <PositionControls name="from" position={from} />
+          <PositionControls name="to" position={to} />
           <Input
             aria-label="Partition"
             options={partitionOptions(partitions)}
@@ -49,7 +52,6 @@ export function MessageControls({
           <Input
             placeholder="Exact key"
             aria-label="Exact key"
-            title="Reads only the partitions where producers put this key"
             spellcheck={false}
             style={{ width: "130px" }}
             value={key}
@@ -64,15 +66,32 @@ export function MessageControls({
         onInput={setSearch}
       />
       {filters.isOpen && (
-        <Input
-          class="search mono"
-          placeholder="Filter: value.total > 100"
-          aria-label="Filter in JavaScript over key, value, headers, partition, offset, timestamp"
-          title="JavaScript over key, value, headers, partition, offset and timestamp"
-          spellcheck={false}
-          value={filter}
-          onInput={setFilter}
-        />
+        <>
+          <Input
+            class="search mono conditions"
+            placeholder="Where: value.total > 100"
+            aria-label="Where: comparisons of fields"
+            title='Comparisons that the server runs, such as value.total > 100 and value.region = "north"'
+            spellcheck={false}
+            value={where}
+            onInput={setWhere}
+          />
+          <Input
+            class="search mono conditions"
+            placeholder="JavaScript: value.items.length > 2"
+            aria-label="Filter in JavaScript over key, value, headers, partition, offset, timestamp"
+            title="JavaScript over key, value, headers, partition, offset and timestamp"
+            spellcheck={false}
+            value={filter}
+            onInput={setFilter}
+          />
+          <Check
+            checked={uncommitted !== ""}
+            onInput={(isOn) => setQuery({ uncommitted: isOn ? 1 : undefined }, false)}
+          >
+            Open and aborted
+          </Check>
+        </>
       )}
       <Button type="submit">Find</Button>
     </form>
@@ -81,55 +100,85 @@ export function MessageControls({
 
 const HOUR_MS = 3_600_000;
 
-/** Selects the position at which the list begins. */
-function BeginControls({ from }: { from: string }): JSX.Element {
-  const [kind = "", detail = ""] = from.split(":", 2);
+const POSITIONS = {
+  from: {
+    labels: { kind: "Start position", offset: "Offset", time: "Time" },
+    options: [
+      ["newest", "Newest"],
+      ["oldest", "Oldest"],
+      ["offset", "From offset"],
+      ["time", "From time"],
+    ],
+  },
+  to: {
+    labels: { kind: "End position", offset: "End offset", time: "End time" },
+    options: [
+      ["", "To the end"],
+      ["offset", "Before offset"],
+      ["time", "Before time"],
+    ],
+  },
+} as const;
+
+/** Selects the position at which the list begins or ends. */
+function PositionControls({
+  name,
+  position,
+}: {
+  name: "from" | "to";
+  position: string;
+}): JSX.Element {
+  const [kind = "", detail = ""] = position.split(":", 2);
+  const { labels, options } = POSITIONS[name];
+  const choose = (chosen: string): void => {
+    const first =
+      name === "from"
+        ? { offset: 0, time: Date.now() - HOUR_MS }
+        : { offset: 100, time: Date.now() };
+    const hasDetail = chosen === "offset" || chosen === "time";
+    setQuery({ [name]: hasDetail ? `${chosen}:${first[chosen]}` : chosen, tail: undefined }, false);
+  };
   return (
     <>
-      <Input
-        aria-label="Start position"
-        options={[
-          ["newest", "Newest"],
-          ["oldest", "Oldest"],
-          ["offset", "From offset"],
-          ["time", "From time"],
-        ]}
-        value={kind}
-        onInput={(value) => {
-          const begin =
-            value === "offset"
-              ? "offset:0"
-              : value === "time"
-                ? `time:${Date.now() - HOUR_MS}`
-                : value;
-          setQuery({ from: begin, tail: undefined }, false);
-        }}
-      />
+      <Input aria-label={labels.kind} options={options} value={kind} onInput={choose} />
       {kind === "offset" ? (
         <DraftInput
           type="number"
           min={0}
-          label="Offset"
+          label={labels.offset}
           style={{ width: "120px" }}
           value={detail}
           onCommit={(value) => {
-            if (/^\d+$/.test(value)) setQuery({ from: `offset:${value}` }, false);
+            if (/^\d+$/.test(value)) setQuery({ [name]: `offset:${value}` }, false);
           }}
         />
       ) : null}
-      {kind === "time" ? (
-        <DraftInput
-          type="datetime-local"
-          step={1}
-          label="Time"
-          value={localTime(Number(detail))}
-          onCommit={(value) => {
-            const atMs = Date.parse(value);
-            if (!Number.isNaN(atMs)) setQuery({ from: `time:${atMs}` }, false);
-          }}
-        />
-      ) : null}
+      {kind === "time" ? <TimeInput name={name} label={labels.time} position={position} /> : null}
     </>
+  );
+}
+
+/** Edits a parameter of the address that has the form `time:MILLISECONDS`. */
+function TimeInput({
+  name,
+  label,
+  position,
+}: {
+  name: "from" | "to";
+  label: string;
+  position: string;
+}): JSX.Element {
+  return (
+    <DraftInput
+      type="datetime-local"
+      step={1}
+      label={label}
+      value={localTime(Number(position.split(":")[1]))}
+      onCommit={(value) => {
+        const atMs = Date.parse(value);
+        if (!Number.isNaN(atMs)) setQuery({ [name]: `time:${Math.max(0, atMs)}` }, false);
+      }}
+    />
   );
 }
 

@@ -14,6 +14,7 @@ import { ProblemNotice, Waiting } from "../common/page.tsx";
 import { headerText, PayloadView } from "./payload.tsx";
 import { isTyping } from "../frame/keys.tsx";
 import { messageSnippets } from "../code/snippets.ts";
+import { TransactionNotice } from "./transaction-mark.tsx";
 import { ProduceDialog } from "./produce-dialog.tsx";
 
 export interface MessagePlace {
@@ -123,6 +124,7 @@ export function MessageDialog({
             {format.fullTime(whole.timestamp)} ({whole.timestampType})
             {whole.isMasked === true ? ". This console hides fields of the topic: ***" : ""}
           </p>
+          <TransactionNotice row={whole} />
           <PayloadView payload={whole.key} label="key" />
           <PayloadView key={`${partition} ${offset}`} payload={whole.value} label="value" />
           <HeaderTable message={whole} />

@@ -8,6 +8,7 @@ import { isNarrowed, type Wanted } from "../../state/message-pages.ts";
 import { setQuery } from "../../state/router.ts";
 import { isTyping } from "../frame/keys.tsx";
 import { FormatBadge, headerText, PayloadLine } from "./payload.tsx";
+import { TransactionBadge } from "./transaction-mark.tsx";
 import { Button } from "../common/button.tsx";
 import { Table, type TableColumn } from "../common/table.tsx";
 
@@ -111,6 +112,7 @@ function columnsFor(
       class: "value",
       cell: (row) => (
         <div>
+          <TransactionBadge row={row} />
           <PayloadLine payload={row.value} isValue />
           {hasSchemas ? <FormatBadge payload={row.value} /> : null}
         </div>
@@ -165,9 +167,8 @@ export function NoMessages({
   onProduce: () => void;
 }): JSX.Element | null {
   if (isBusy && !wanted.isTail) return null;
-  const isSearch = isNarrowed(wanted) || wanted.partition !== "";
-  const isKeyElsewhere = wanted.key !== "" && wanted.partition === "" && wanted.everywhere === "";
-  const isAtOffset = wanted.from.startsWith("offset:") && !isNarrowed(wanted);
+  const isSearch = isNarrowed(wanted) || wanted.partition !== "" || wanted.to !== "";
+  const isAtOffset = wanted.from.startsWith("offset:") && !isNarrowed(wanted) && wanted.to === "";
   if (!wanted.isTail && isAtOffset && older !== undefined) {
     return <BeyondEnd offset={Number(wanted.from.slice("offset:".length))} older={older} />;
   }
@@ -175,19 +176,12 @@ export function NoMessages({
     return (
       <div class="empty">
         <p>
-          No record matches
-          {isKeyElsewhere ? " in the partitions where producers usually put this key" : ""}.
+          No record matches.
           {older !== undefined ? " Older records were not searched yet." : ""}
         </p>
-        {isKeyElsewhere ? (
-          <Button onClick={() => setQuery({ everywhere: 1 }, false)}>Search all partitions</Button>
-        ) : null}
         <Button
           onClick={() =>
-            setQuery(
-              { search: undefined, key: undefined, filter: undefined, partition: undefined },
-              false,
-            )
+            setQuery({ search: "", key: "", where: "", filter: "", partition: "", to: "" }, false)
           }
         >
           Show all
@@ -201,7 +195,7 @@ export function NoMessages({
         {wanted.isTail
           ? "No new records yet. They appear here within a second."
           : wanted.from === "newest"
-            ? "No records. The topic is empty, or its retention has deleted all records."
+            ? "No records. The topic is empty, its retention has deleted all records, or none is committed."
             : "No records at or after this position."}
       </p>
       <Button data-changes onClick={onProduce}>

@@ -1,0 +1,51 @@
+/** Reads the query parameters with which all routes choose records. */
+import type { LogPosition } from "../../client/admin/log-positions.ts";
+import { parseComparisons } from "../../selection/comparison.ts";
+import type { Conditions } from "../../selection/selection.ts";
+import { wholeNumber } from "../http/request.ts";
+import { BadRequest } from "../shared/checks.ts";
+import { readBeginning, type Beginning } from "../shared/message-cursor.ts";
+
+export type Query = Readonly<Record<string, string | undefined>>;
+
+/** The records of one topic that a request asks for. */
+export interface RecordChoice extends Conditions {
+  /** Default: all partitions. */
+  readonly partition: number | undefined;
+  readonly beginning: Beginning;
+  /** The records end before this position. Default: the end of the topic. */
+  readonly to?: LogPosition | undefined;
+  /** Includes the records of open and aborted transactions. */
+  readonly withUncommitted?: boolean;
+}
+
+/** @throws MoldauError if a parameter is not understood */
+export function readRecordChoice(query: Query): RecordChoice {
+  const { from = "newest", to = "", partition = "", key = "", search, where = "" } = query;
+  const beginning = readBeginning(from);
+  if (beginning === undefined) {
+    const remedy = "Use newest, oldest, offset:N or time:MILLISECONDS.";
+    throw new BadRequest(`"${from}" is not a valid position.`, remedy);
+  }
+  return {
+    partition: partition === "" ? undefined : wholeNumber(partition, "partition"),
+    beginning,
+    to: to === "" ? undefined : readEnd(to),
+    withUncommitted: query["uncommitted"] === "1",
+    key: key === "" ? undefined : Buffer.from(key),
+    text: search,
+    where: parseComparisons(where),
+  };
+}
+
+/** The position from which a whole selection is read. A list of the newest records can go back to the first one. */
+export function positionOf(beginning: Beginning): LogPosition {
+  if (beginning.kind === "time") return { kind: "time", timestampMs: beginning.timeMs };
+  return beginning.kind === "offset" ? beginning : { kind: "earliest" };
+}
+
+function readEnd(text: string): LogPosition {
+  const end = readBeginning(text);
+  if (end?.kind === "offset" || end?.kind === "time") return positionOf(end);
+  throw new BadRequest(`"${text}" is not a valid end.`, "Use offset:N or time:MILLISECONDS.");
+}

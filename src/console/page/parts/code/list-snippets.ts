@@ -1,0 +1,215 @@
+/** The command and the program that find the records of a list. */
+import { commandFor, shellWord } from "../../../../core/shell-word.ts";
+import { readBeginning, type Beginning } from "../../../shared/message-cursor.ts";
+import type { PartitionRow } from "../../../shared/topic-api.ts";
+import { cluster } from "../../state/live.ts";
+import { isNarrowed, type Wanted } from "../../state/message-pages.ts";
+import {
+  addressFlag,
+  decodingOf,
+  literal,
+  program,
+  registryFlag,
+  registryOption,
+  type Snippets,
+} from "./snippets.ts";
+
+/** Records that the list shows at first. */
+const NEWEST = 50;
+
+export function messagesSnippets(
+  topic: string,
+  wanted: Wanted,
+  partitions: readonly PartitionRow[] | undefined,
+): Snippets {
+  const { isTail, uncommitted, filter } = wanted;
+  const asked = isTail ? wanted : forConsume(wanted, partitions);
+  const flags = [
+    ...(isTail ? ["--from latest"] : rangeFlags(startOf(asked), readBeginning(wanted.to))),
+    ...conditionFlags(asked),
+    ...(uncommitted === "" ? [] : ["--uncommitted"]),
+    ...(isTail ? [] : ["--until-end"]),
+    ...clusterFlags(),
+  ];
+  const note = "# without the JavaScript filter, which only the TypeScript program has\n";
+  const isSelection = !isTail && uncommitted === "" && startOf(wanted).kind !== "newest";
+  return {
+    cli: (filter === "" ? "" : note) + commandFor(isTail ? "tail" : "consume", topic, flags),
+    typescript: isSelection ? selectingProgram(topic, wanted) : consumingProgram(topic, wanted),
+  };
+}
+
+/** `consume` refuses to begin at an offset that one of the partitions lacks, so such an offset becomes a comparison. */
+function forConsume(wanted: Wanted, partitions: readonly PartitionRow[] | undefined): Wanted {
+  const from = startOf(wanted);
+  if (from.kind !== "offset") return wanted;
+  const isInAll = partitions
+    ?.filter(({ partition }) => ["", String(partition)].includes(wanted.partition))
+    .every(
+      ({ startOffset = Infinity, endOffset = 0 }) =>
+        startOffset <= from.offset && from.offset < endOffset,
+    );
+  if (isInAll === true) return wanted;
+  const where = [`offset >= ${from.offset}`, wanted.where.trim()].filter(Boolean).join(" and ");
+  return { ...wanted, from: "oldest", where };
+}
+
+/** Where the code begins. A search goes back to the first record, although its list begins with the newest. */
+function startOf(wanted: Wanted): Beginning {
+  const from = readBeginning(wanted.from) ?? { kind: "newest" };
+  const isSearch = from.kind === "newest" && (isNarrowed(wanted) || wanted.to !== "");
+  // Retention may have deleted offset 0.
+  return isSearch || wanted.from === "offset:0" ? { kind: "oldest" } : from;
+}
+
+function rangeFlags(from: Beginning, to: Beginning | undefined): string[] {
+  return [`--from ${positionWord(from)}`, ...(to ? [`--until ${positionWord(to)}`] : [])];
+}
+
+function positionWord(position: Beginning): string {
+  if (position.kind === "time") return `s@${position.timeMs}`;
+  if (position.kind === "offset") return String(position.offset);
+  return position.kind === "oldest" ? "earliest" : `-${NEWEST}`;
+}
+
+function conditionFlags({ partition, key, search, where }: Wanted): string[] {
+  return flagsOf({ "-p": partition, "--key-is": key, "--text": search, "--where": where });
+}
+
+/** The flags that have a value. After a space, a value with a leading hyphen would look like a flag. */
+function flagsOf(values: Readonly<Record<string, string>>): string[] {
+  return Object.entries(values)
+    .filter(([, value]) => value !== "")
+    .map(([flag, value]) => `${flag}${value.startsWith("-") ? "=" : " "}${shellWord(value)}`);
+}
+
+function clusterFlags(): string[] {
+  return [registryFlag().trim(), addressFlag().trim()].filter(Boolean);
+}
+
+function positionOption(position: Beginning): string {
+  if (position.kind === "time") return `{ time: ${position.timeMs} }`;
+  if (position.kind === "offset") return `{ offset: ${position.offset} }`;
+  return position.kind === "oldest" ? '"earliest"' : `{ last: ${NEWEST} }`;
+}
+
+function partitionsOption({ partition }: Wanted): string[] {
+  return partition === "" ? [] : [`partitions: [${Number(partition)}]`];
+}
+
+function selectingProgram(topic: string, wanted: Wanted): string {
+  const { key, search: text, where, filter } = wanted;
+  const to = readBeginning(wanted.to);
+  const options = [
+    `from: ${positionOption(startOf(wanted))}`,
+    ...(to === undefined ? [] : [`until: ${positionOption(to)}`]),
+    ...partitionsOption(wanted),
+    ...Object.entries({ key, text, where })
+      .filter(([, value]) => value !== "")
+      .map(([name, value]) => `${name}: ${literal(value)}`),
+    ...(cluster.value?.registry === undefined ? [] : [`registry: ${registryOption()}`]),
+  ];
+  const taken = `partition, offset, ${filter === "" ? "key, value" : "timestamp, key, value, headers"}`;
+  return program(
+    `${filter === "" ? "" : filterFunction(filter)}const records = selectRecords(kafka, ${literal(topic)}, {
+${options.map((option) => `  ${option},\n`).join("")}});
+for await (const { ${taken} } of records) {
+${filter === "" ? "" : `  if (!isWanted(${taken})) continue;\n`}  console.log(partition, offset, key, value);
+}`,
+    "connect, selectRecords",
+  );
+}
+
+/** `selectRecords` neither waits for new records nor reads uncommitted ones, so this program tests each record itself. */
+function consumingProgram(topic: string, wanted: Wanted): string {
+  const { search, key, filter, isTail } = wanted;
+  const options = [
+    `from: ${isTail ? '"latest"' : positionOption(startOf(wanted))}`,
+    ...partitionsOption(wanted),
+    ...(wanted.uncommitted === "" ? [] : ['isolation: "read_uncommitted"']),
+    ...(isTail ? [] : [`until: "end"`]),
+  ];
+  const lacking = [
+    ...(wanted.where === "" ? [] : ["the comparisons"]),
+    ...(wanted.to === "" || isTail ? [] : ["the end of the range"]),
+  ].join(" and ");
+  const note = lacking === "" ? "" : `// Without ${lacking}, which only the command has.\n`;
+  const { imports, declarations, text } = decodingOf(topic);
+  const hasSchemas = declarations !== "";
+  const [keyText, valueText] = hasSchemas ? ["keyText", "valueText"] : [text("key"), text("value")];
+  const isKey = hasSchemas
+    ? `keyText !== ${literal(key)} && keyText !== ${literal(JSON.stringify(key))}`
+    : `${keyText} !== ${literal(key)}`;
+  const tests = [
+    ...(hasSchemas
+      ? [`  const keyText = ${text("key")};`, `  const valueText = ${text("value")};`]
+      : []),
+    ...(key === "" ? [] : [`  if (${isKey}) continue;`]),
+    ...(search === ""
+      ? []
+      : [searchTest(search, hasSchemas ? "keyText, valueText" : "key, value")]),
+    ...(filter === ""
+      ? []
+      : [
+          `  if (!isWanted(partition, offset, timestamp, ${keyText}, ${valueText}, headers)) continue;`,
+        ]),
+  ];
+  const taken = [
+    "partition",
+    "offset",
+    ...(filter === "" ? [] : ["timestamp"]),
+    "key",
+    "value",
+    ...(filter === "" && search === "" && !hasSchemas ? [] : ["headers"]),
+  ];
+  return program(
+    `${declarations}${filter === "" ? "" : filterFunction(filter)}${note}const records = kafka.consume(${literal(topic)}, { ${options.join(", ")} });
+for await (const { ${taken.join(", ")} } of records) {
+${tests.map((line) => `${line}\n`).join("")}  console.log(partition, offset, ${keyText}, ${valueText});
+}`,
+    imports,
+  );
+}
+
+/** Code that skips messages without the search text. */
+function searchTest(search: string, parts: string): string {
+  return `  const parts = [${parts}, ...[...headers].flatMap((header) => [header.key, header.value])];
+  const needle = ${literal(search.toLowerCase())};
+  if (!parts.some((part) => part?.toString().toLowerCase().includes(needle))) continue;`;
+}
+
+/** The filter as a function with the same parameters as on the page. */
+function filterFunction(filter: string): string {
+  const text = filter.trim();
+  const body = /\breturn\b/.test(text) ? text : `return Boolean(${text.replace(/;$/, "")}\n    );`;
+  return `/** JSON, or text. */
+function contentOf(content: Uint8Array | string | null | undefined): any {
+  if (content === null || content === undefined) return null;
+  const text = typeof content === "string" ? content : Buffer.from(content).toString();
+  try {
+    return /^\\s*[[{]/.test(text) ? JSON.parse(text) : text;
+  } catch {
+    return text;
+  }
+}
+
+function isWanted(
+  partition: number,
+  offset: number,
+  timestamp: number,
+  keyText: string | null | undefined,
+  valueText: string | null | undefined,
+  headerList: Iterable<{ readonly key: string; readonly value: Uint8Array | null }>,
+): unknown {
+  const key = contentOf(keyText);
+  const value = contentOf(valueText);
+  const headers = Object.fromEntries([...headerList].map((one) => [one.key, contentOf(one.value)]));
+  try {
+    ${body}
+  } catch {
+    return false;
+  }
+}
+
+`;
+}
