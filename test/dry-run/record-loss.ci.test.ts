@@ -31,7 +31,7 @@ test("a deletion counts the records that each kind of group has not processed", 
   await commit(features, "billing", "orders", 3);
   assert.equal(
     await deletionWarnings(features, "orders"),
-    "The topic orders loses up to 3 records. The group billing has processed all of them.",
+    "The topic orders loses up to 3 records. The group billing has passed all of them.",
     "a transaction marker is no record",
   );
   await features.accept(1);

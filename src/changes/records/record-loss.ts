@@ -123,7 +123,7 @@ function describeLoss(loss: CountedLoss): string {
   if (caughtUp.length > 0)
     sentences.push(
       isComplete
-        ? `The ${groupsHave(caughtUp)} processed all of them.`
+        ? `The ${groupsHave(caughtUp)} passed all of them.`
         : `It is unknown whether the ${groupsHave(caughtUp)} processed them.`,
     );
   if (owners.length > 0)

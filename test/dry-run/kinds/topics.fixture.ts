@@ -28,7 +28,7 @@ async function createSales(
 
 function loses(records: number): RegExp {
   return new RegExp(
-    `The topic sales loses up to ${records} records. The group billing has not processed ${records - 4} of them. The group audit has processed all of them.$`,
+    `The topic sales loses up to ${records} records. The group billing has not processed ${records - 4} of them. The group audit has passed all of them.$`,
   );
 }
 
