@@ -107,14 +107,38 @@ test("the notes name the records that a comparison could not decide, and a missp
   assert.deepEqual(await notesOf("key = 1"), []);
 });
 
-test("a text is found in any case, and a part of JSON with any spaces", () => {
+test("a text is found in any case, and a part of JSON with any spaces and escapes", () => {
   const cases: [text: string, value: string, isMatch: boolean][] = [
     ['"Total": 5', '{"total":5}', true],
     ['{"a":["x y"]', '{ "a" : [\n"x  y" ] }', true],
     ['"a":"x.y"', '{"a": "xzy"}', false],
     ['"a":"x y"', '{"a": "xy"}', false],
     ["TRY.count", "{}", true],
+    ["münchen 😀", String.raw`{"city":"M\u00FCnchen \ud83d\ude00"}`, true],
+    ['"url": "a/b"', String.raw`{"url":"a\/b"}`, true],
+    ['say "hi"', String.raw`{"note":"say \"hi\""}`, true],
+    ["ü", String.raw`{"path":"\\u00fc"}`, false],
   ];
   for (const [text, value, isMatch] of cases)
     assert.equal(filterOf({ text }).matches(recordOf(value)), isMatch, `${text} in ${value}`);
+});
+
+test("a search says that it could not decode records with a schema, but not binary numbers", async () => {
+  const [framed, int64] = [
+    Buffer.from("000000000702", "hex"),
+    Buffer.from("0000000000000007", "hex"),
+  ];
+  for (const conditions of [{ key: Buffer.from("a") }, { text: "north" }, { pattern: /north/ }]) {
+    for (const part of ["key", "value"]) {
+      for (const bytes of [framed, int64]) {
+        const filter = filterOf(conditions);
+        assert.equal(await filter.matches({ ...recordOf("{}"), [part]: bytes }), false);
+        const isSearched = part === "key" || !("key" in conditions);
+        assert.equal(
+          /in orders .*--registry/.test(filter.notes().join(" ")),
+          isSearched && bytes === framed,
+        );
+      }
+    }
+  }
 });

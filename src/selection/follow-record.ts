@@ -169,6 +169,7 @@ class MarkFinder {
   }
 
   *notes(): Generator<string> {
+    yield* this.#byKey?.notes() ?? [];
     for (const [mark, topics] of Object.entries(this.#hiding)) {
       if (topics.size > 0)
         yield `The answer may lack records whose ${mark} is hidden, in ${listNames([...topics])}.`;

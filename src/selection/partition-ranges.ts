@@ -85,6 +85,13 @@ export function openTransactionNotes(partitions: readonly TopicPartition[]): str
   return [`The answer ends at a transaction that is still open in ${namesOf(partitions)}.`];
 }
 
+export function lateRecordNotes(partitions: readonly TopicPartition[]): string[] {
+  if (partitions.length === 0) return [];
+  return [
+    `The answer may lack records that were written long after their timestamp, because it has not read ${namesOf(partitions)} to the end.`,
+  ];
+}
+
 function namesOf(partitions: readonly TopicPartition[]): string {
   return listNames(partitions.map(({ topic, partition }) => topicPartitionName(topic, partition)));
 }

@@ -75,6 +75,14 @@ export class RecordDecoder {
     return schema === "not loaded" ? undefined : schema;
   }
 
+  /** Whether a part seems to name a schema that is not known. No registry gives out the id 0, with which most binary numbers begin. */
+  lacksSchema(record: SelectableRecord, part: Part): boolean {
+    const bytes = record[part];
+    const name = bytes === null ? undefined : schemaNameOf(bytes, schemaHeaderIn(record, part));
+    if (name === undefined || ("id" in name && name.id <= 0)) return false;
+    return this.schemaOf(record, part) === undefined;
+  }
+
   /** The JSON form of a part with a schema. Returns `undefined` if it has no known schema, or does not fit it. */
   decoded(record: SelectableRecord, part: Part): unknown {
     if (this.schemaOf(record, part) === undefined) return undefined;

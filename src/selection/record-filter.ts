@@ -2,6 +2,7 @@ import type { MessageSchema } from "../schemas/schema-format.ts";
 import { isComparable, meets, type Comparison } from "./comparison.ts";
 import { FieldReader, recordsText } from "./field-reader.ts";
 import { valueText } from "./field.ts";
+import { listNames } from "./partition-ranges.ts";
 import { partsOf, UNREADABLE, type Part, type RecordDecoder } from "./record-decoder.ts";
 import type { Conditions, RecordContent, SelectableRecord } from "./selection.ts";
 import { TextPattern } from "./text-pattern.ts";
@@ -25,6 +26,8 @@ export class RecordFilter {
   readonly #tests: readonly FieldTest[];
   /** The parts whose schemas the conditions need. */
   readonly #parts: readonly Part[];
+  /** The topics with records that might have matched if their schema were known. */
+  readonly #undecoded = new Set<string>();
 
   constructor({ key, text = "", pattern, where = [] }: Conditions, decoder: RecordDecoder) {
     this.#decoder = decoder;
@@ -56,7 +59,7 @@ export class RecordFilter {
   }
 
   /**
-   * Says what the comparisons could not decide so far, in whole sentences. Every front end shows these with its answer. If an
+   * Says what the conditions could not decide so far, in whole sentences. Every front end shows these with its answer. If an
    * answer comes from several filters, their notes without counts can be merged.
    */
   notes({ isCounted = true } = {}): string[] {
@@ -67,6 +70,11 @@ export class RecordFilter {
         return [...reader.notes(isCounted), ...(incomparable > 0 ? [note] : [])];
       },
     );
+    if (this.#undecoded.size > 0) {
+      notes.push(
+        `The answer may lack records in ${listNames([...this.#undecoded])} that seem to have a schema, and could not be decoded. Name their schema registry, as with --registry.`,
+      );
+    }
     return [...new Set(notes)];
   }
 
@@ -76,9 +84,18 @@ export class RecordFilter {
   }
 
   #matches(record: SelectableRecord): boolean {
-    if (this.#key !== undefined && !this.#hasKey(record, this.#key)) return false;
-    if (this.#text !== undefined && !this.#hasText(record, this.#text)) return false;
-    if (this.#isPattern !== undefined && !this.#hasPattern(record, this.#isPattern)) return false;
+    if (this.#key !== undefined && !this.#hasKey(record, this.#key)) {
+      if (this.#decoder.lacksSchema(record, "key")) this.#undecoded.add(record.topic);
+      return false;
+    }
+    if (
+      (this.#text !== undefined && !this.#hasText(record, this.#text)) ||
+      (this.#isPattern !== undefined && !this.#hasPattern(record, this.#isPattern))
+    ) {
+      if (this.#decoder.lacksSchema(record, "value") || this.#decoder.lacksSchema(record, "key"))
+        this.#undecoded.add(record.topic);
+      return false;
+    }
     for (const test of this.#tests) {
       const value = test.reader.read(record);
       if (value === UNREADABLE) return false;
@@ -113,7 +130,7 @@ export class RecordFilter {
     if (schema !== undefined && !mayBeIn(schema, bytes, text)) return false;
     const decoded = schema && this.#decoder.decoded(record, part);
     if (decoded === undefined) return this.#isInBytes(record, part, this.#isText);
-    return text.isInJson(JSON.stringify(decoded));
+    return text.isIn(JSON.stringify(decoded));
   }
 
   #hasPattern(record: SelectableRecord, isIn: IsIn): boolean {
@@ -147,8 +164,7 @@ export class RecordFilter {
 
 /** Whether a message may have the text. Decoding takes far longer than looking at the bytes. */
 function mayBeIn(schema: MessageSchema, bytes: Buffer, pattern: TextPattern): boolean {
-  if (schema.schemaType === "JSON")
-    return bytes.includes("\\") || pattern.isIn(bytes.toString("utf8"));
+  if (schema.schemaType === "JSON") return pattern.isIn(bytes.toString("utf8"));
   const { word } = pattern;
   if (word === undefined || schema.addsWord(word)) return true;
   return bytes.toString("utf8").toLowerCase().includes(word);

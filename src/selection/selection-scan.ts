@@ -5,7 +5,12 @@ import { MIB } from "../client/options/kinds.ts";
 import type { ConsumerRecord } from "../client/reading/consumer-record.ts";
 import { pushAll } from "../core/lists.ts";
 import { Turns } from "../platform/turns.ts";
-import { resolveRanges, unavailableNotes, type PartitionRange } from "./partition-ranges.ts";
+import {
+  lateRecordNotes,
+  resolveRanges,
+  unavailableNotes,
+  type PartitionRange,
+} from "./partition-ranges.ts";
 import type { RecordDecoder } from "./record-decoder.ts";
 import { RecordFilter } from "./record-filter.ts";
 import type { Selection } from "./selection.ts";
@@ -90,6 +95,8 @@ export class SelectionScan {
         this.#signal?.throwIfAborted();
         yield* this.#readTopic(topic, own);
       }
+      const unfinished = this.#ranges.filter(({ until, stableEnd }) => until < stableEnd);
+      if (lateOffsets > 0) pushAll(this.#notes, lateRecordNotes(unfinished));
     } catch (thrown) {
       const isStop = thrown instanceof KafkaError || thrown === this.#signal?.reason;
       if (this.#signal?.aborted !== true || !isStop) throw thrown;

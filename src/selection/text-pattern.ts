@@ -1,11 +1,10 @@
 /** Text that was copied from formatted JSON, or from the record itself. */
 const JSON_PART = /"\s?[:,\]}]|[[{,:]\s?"/;
+const JSON_ESCAPE = /\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g;
 
-/** A text to find, ignoring case and the spaces between the parts of JSON. */
+/** A text to find, ignoring case, the escapes of JSON, and the spaces between its parts. */
 export class TextPattern {
   readonly #text: string;
-  /** The text as it stands in a string of JSON, if that differs. */
-  readonly #escaped: string | undefined;
   readonly #anySpacing: RegExp | undefined;
 
   /** The longest word of ASCII letters, which a text with the pattern has too; `undefined` without one. */
@@ -13,8 +12,6 @@ export class TextPattern {
 
   constructor(text: string) {
     this.#text = text.toLowerCase();
-    const escaped = JSON.stringify(this.#text).slice(1, -1);
-    this.#escaped = escaped === this.#text ? undefined : escaped;
     this.#anySpacing = JSON_PART.test(text) ? withAnySpacing(this.#text) : undefined;
     // In "\\n", letters are an escape.
     const words = this.#text.includes("\\") ? [] : (this.#text.match(/[a-z]{2,}/g) ?? []);
@@ -25,15 +22,19 @@ export class TextPattern {
   }
 
   isIn(text: string): boolean {
+    if (this.#isIn(text)) return true;
+    // Producers differ in what they escape: Python writes "ü" as "\u00fc", and PHP "/" as "\/".
+    return text.includes("\\") && this.#isIn(text.replaceAll(JSON_ESCAPE, characterOf));
+  }
+
+  #isIn(text: string): boolean {
     const lower = text.toLowerCase();
     return lower.includes(this.#text) || this.#anySpacing?.test(lower) === true;
   }
+}
 
-  /** The same for JSON whose strings are shown without escapes. */
-  isInJson(json: string): boolean {
-    if (this.isIn(json)) return true;
-    return this.#escaped !== undefined && json.toLowerCase().includes(this.#escaped);
-  }
+function characterOf(escape: string): string {
+  return String(JSON.parse(`"${escape}"`));
 }
 
 /** Finds a part of JSON with any spaces between its tokens. Each run of spaces follows a literal character, so it is read only twice. */

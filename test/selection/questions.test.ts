@@ -21,6 +21,7 @@ import {
   type TrailMarks,
 } from "../../src/selection/follow-record.ts";
 import { RecordDecoder } from "../../src/selection/record-decoder.ts";
+import { LATE_OFFSETS_MAX } from "../../src/selection/selection-scan.ts";
 import { KitScene, numbers } from "../client/kit-scene.fixture.ts";
 
 const ALL = { from: { kind: "earliest" }, until: { kind: "latest" } } as const;
@@ -157,6 +158,21 @@ test("an answer says that an open transaction, an unavailable partition or a sto
   );
 });
 
+test("a count finds a late record, or says that it has not read far enough", async () => {
+  await using scene = await KitScene.open();
+  const kafka = await withOrders(scene, 2);
+  const nowMs = kafka.cluster.platform.clock.nowMs();
+  for (const partition of [0, 1]) {
+    const current = numbers(LATE_OFFSETS_MAX - 1 + partition).map(() => ({ value: "", partition }));
+    await kafka
+      .producer()
+      .sendAll("orders", [...current, { value: "", partition, timestamp: nowMs - 2000 }]);
+  }
+  const answer = await count(kafka, { until: at(nowMs - 1000) });
+  assert.equal(answer.count, 1);
+  assert.match(answer.notes.join(" "), /has not read orders-1 to the end/);
+});
+
 test("a hidden field is neither compared nor counted, and a trail names the topics that hide their keys", async () => {
   await using scene = await KitScene.open();
   const kafka = await withOrders(scene);
@@ -275,5 +291,6 @@ test("selectRecords compares keys and fields that have a schema", async () => {
   const found: string[] = [];
   for await (const { key, value } of selectRecords(kafka, "orders", options))
     found.push(`${key} ${value}`);
+  assert.match((await follow(kafka, { key: Buffer.from("k1") })).notes.join(" "), /--registry/);
   assert.deepEqual(found, ['k1 {"total":3}', 'k1 {"total":5}']);
 });

@@ -87,4 +87,6 @@ test("the recipes for finding records give the right answers, also in DuckDB wit
     "north,2,30.75",
     "south,1,200.50",
   ]);
+  env.MOLDAU_REGISTRY = "";
+  await assert.rejects(recipe("records-in-duckdb"), /a value is not text/);
 });
