@@ -116,11 +116,12 @@ export async function followRecord<Shown>(
   }
   const groups = new WaitingGroups();
   if (found.length > 0) await groups.load(cluster);
-  // A dead letter may have the timestamp of the record that failed.
+  // A dead letter may have the timestamp of the record that failed, and a result of a stream program that of its input.
   const inOrder = found.toSorted(
     ({ step: first }, { step: second }) =>
       first.timestamp - second.timestamp ||
-      Number(first.letter !== undefined) - Number(second.letter !== undefined),
+      Number(first.letter !== undefined) - Number(second.letter !== undefined) ||
+      Number(first.foundBy === "trace") - Number(second.foundBy === "trace"),
   );
   const steps = inOrder.map(({ step, place }, index) => ({
     ...step,
