@@ -179,6 +179,14 @@ async function deadLetterPictures(page: Page, watching: Page): Promise<void> {
   await show(watching, "#/groups/shop.payments");
   await watching.getByRole("list", { name: "Causes" }).waitFor();
   await take(watching, "console-dead-letters");
+  await show(watching, "#/topics/shop.orders-failed");
+  await click(watching, /^Open record 0 /);
+  await watching.getByRole("link", { name: "Follow" }).click();
+  await watching.getByRole("list", { name: "Timeline" }).waitFor();
+  await take(watching, "console-follow");
+  await show(watching, "#/topics/shop.orders?count=1&by=value.region&sum=value.amount");
+  await watching.getByRole("region", { name: "Counts" }).waitFor();
+  await take(watching, "console-count");
   await click(page, "Register the vouchers");
   await click(page, "Run the dead letters again");
 }

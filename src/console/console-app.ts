@@ -25,6 +25,7 @@ import { groupRoutes } from "./routes/group-routes.ts";
 import { messageRoutes } from "./routes/message-routes.ts";
 import { nodeRoutes } from "./routes/node-routes.ts";
 import { noteRoutes } from "./routes/note-routes.ts";
+import { questionRoutes } from "./routes/question-routes.ts";
 import { schemaRoutes } from "./routes/schema-routes.ts";
 import { securityRoutes } from "./routes/security-routes.ts";
 import { streamRoutes } from "./routes/stream-routes.ts";
@@ -118,6 +119,7 @@ export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: strin
   topicRoutes(app, state);
   noteRoutes(app, state);
   messageRoutes(app, state);
+  questionRoutes(app, state);
   groupRoutes(app, state);
   deadLetterRoutes(app, state);
   streamRoutes(app, state);

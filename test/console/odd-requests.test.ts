@@ -222,6 +222,8 @@ test("any path and query get a valid response", async () => {
           "",
           "/messages",
           "/messages/0/0",
+          "/messages/0/0/trail",
+          "/count",
           "/timeline",
           "/tail",
           "/config",
@@ -247,6 +249,8 @@ test("any path and query get a valid response", async () => {
           "to",
           "where",
           "uncommitted",
+          "by",
+          "sum",
         ),
         fc.oneof(
           fc.constantFrom(

@@ -1,7 +1,9 @@
 import { messageOf, MoldauError } from "../../core/errors.ts";
+import type { Clock } from "../../platform/clock.ts";
 
 /** Bytes that may wait for a slow reader. Beyond them, writers wait until the reader takes some. */
 const WAITING_BYTES_MAX = 256 * 1024;
+const PROGRESS_EVERY_MS = 250;
 const encoder = new TextEncoder();
 
 /** A response body that is sent piece by piece. */
@@ -133,4 +135,16 @@ export class EventStream extends TextStream {
 export function eventText(kind: string, data: unknown): string {
   // JSON escapes line breaks, so the data is one line.
   return `event: ${kind}\ndata: ${JSON.stringify(data)}\n\n`;
+}
+
+/** Sends progress at a bounded rate. It drops reports while the client has not taken the last one. */
+export function progressReporter<T>(clock: Clock, out: EventStream): (progress: T) => void {
+  let nextMs = 0;
+  return (progress) => {
+    if (clock.monotonicMs() < nextMs) return;
+    nextMs = Infinity;
+    void out.send("progress", progress).then(() => {
+      nextMs = clock.monotonicMs() + PROGRESS_EVERY_MS;
+    });
+  };
 }

@@ -1,7 +1,7 @@
 /** Reads the query parameters with which all routes choose records. */
 import type { LogPosition } from "../../client/admin/log-positions.ts";
 import { parseComparisons } from "../../selection/comparison.ts";
-import type { Conditions } from "../../selection/selection.ts";
+import type { Conditions, Selection } from "../../selection/selection.ts";
 import { wholeNumber } from "../http/request.ts";
 import { BadRequest } from "../shared/checks.ts";
 import { readBeginning, type Beginning } from "../shared/message-cursor.ts";
@@ -38,8 +38,14 @@ export function readRecordChoice(query: Query): RecordChoice {
   };
 }
 
-/** The position from which a whole selection is read. A list of the newest records can go back to the first one. */
-export function positionOf(beginning: Beginning): LogPosition {
+/** All committed records of a choice. A list that begins with the newest records can go back to the first one. */
+export function selectionOf(topic: string, choice: RecordChoice): Selection {
+  const { partition, beginning, to = { kind: "latest" }, key, text, where } = choice;
+  const partitions = partition === undefined ? undefined : [partition];
+  return { topics: [topic], partitions, from: positionOf(beginning), until: to, key, text, where };
+}
+
+function positionOf(beginning: Beginning): LogPosition {
   if (beginning.kind === "time") return { kind: "time", timestampMs: beginning.timeMs };
   return beginning.kind === "offset" ? beginning : { kind: "earliest" };
 }

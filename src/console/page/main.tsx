@@ -24,15 +24,7 @@ function Screen(): JSX.Element {
       <Lazy key="topics" load={() => import("./pages/topics.tsx")} pick={(m) => <m.Topics />} />
     );
   }
-  if (first === "topics") {
-    return (
-      <Lazy
-        key={`topic ${name}`}
-        load={() => import("./pages/topic.tsx")}
-        pick={(m) => <m.Topic name={name} tab={tab} />}
-      />
-    );
-  }
+  if (first === "topics") return <TopicScreen name={name} tab={tab} />;
   if (first === "groups" && name === "") {
     return (
       <Lazy key="groups" load={() => import("./pages/groups.tsx")} pick={(m) => <m.Groups />} />
@@ -89,6 +81,25 @@ function ClusterScreen({ first, name }: { first: string; name: string }): JSX.El
     return <Lazy key="nodes" load={() => import("./pages/nodes.tsx")} pick={(m) => <m.Nodes />} />;
   }
   return first === "" ? <Overview /> : <NoPage />;
+}
+
+function TopicScreen({ name, tab }: { name: string; tab: string }): JSX.Element {
+  if (tab === "follow") {
+    return (
+      <Lazy
+        key="follow"
+        load={() => import("./pages/follow.tsx")}
+        pick={(m) => <m.Follow topic={name} />}
+      />
+    );
+  }
+  return (
+    <Lazy
+      key={`topic ${name}`}
+      load={() => import("./pages/topic.tsx")}
+      pick={(m) => <m.Topic name={name} tab={tab} />}
+    />
+  );
 }
 
 function StreamsScreen({ name }: { name: string }): JSX.Element {

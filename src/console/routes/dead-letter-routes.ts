@@ -6,7 +6,7 @@ import {
 import { afterChanges, continuing } from "../audit/change-outcome.ts";
 import { listCauses, readChoice } from "../groups/dead-letters.ts";
 import { isDryRun } from "../http/dry-run.ts";
-import type { EventStream } from "../http/event-stream.ts";
+import { progressReporter } from "../http/event-stream.ts";
 import { problemOf } from "../http/problem.ts";
 import { readBody } from "../http/request.ts";
 import { HIDDEN_ERROR } from "../messages/masks.ts";
@@ -14,8 +14,6 @@ import type { LetterProgress, ListProgress } from "../shared/dead-letter-api.ts"
 import type { ConsoleState } from "../state/console-state.ts";
 import { planLetterAction } from "../../changes/groups/dead-letters.ts";
 import { respond } from "../http/respond.ts";
-
-const PROGRESS_EVERY_MS = 250;
 
 export function deadLetterRoutes(app: Hono, state: ConsoleState): void {
   app.get("/api/groups/:name/dead-letters", (context) =>
@@ -41,7 +39,7 @@ async function list(
   if (context.req.query("progress") !== "true")
     return context.json(await listCauses(state, { ...source, signal: context.req.raw.signal }));
   const out = state.streams.open();
-  const report = progressReporter<ListProgress>(state, out);
+  const report = progressReporter<ListProgress>(state.kafka.cluster.platform.clock, out);
   return out.events(async () => {
     const onProgress = (share: number): void => report({ share });
     const last = await listCauses(state, { ...source, signal: out.signal, onProgress }).then(
@@ -68,7 +66,7 @@ async function act(context: Context, state: ConsoleState, what: LetterAction): P
   }
   const out = state.streams.open();
   const { signal } = out;
-  const report = progressReporter<LetterProgress>(state, out);
+  const report = progressReporter<LetterProgress>(cluster.platform.clock, out);
   let progress: LetterProgress = { letters: 0, shortened: 0, tooLarge: 0, share: 0, done: false };
   const run = async (): Promise<void> => {
     try {
@@ -90,17 +88,4 @@ async function act(context: Context, state: ConsoleState, what: LetterAction): P
     }
     await out.send("progress", progress);
   });
-}
-
-/** Sends progress at a bounded rate. It drops reports while the client has not taken the last one. */
-function progressReporter<T>({ kafka }: ConsoleState, out: EventStream): (progress: T) => void {
-  const { clock } = kafka.cluster.platform;
-  let nextMs = 0;
-  return (progress) => {
-    if (clock.monotonicMs() < nextMs) return;
-    nextMs = Infinity;
-    void out.send("progress", progress).then(() => {
-      nextMs = clock.monotonicMs() + PROGRESS_EVERY_MS;
-    });
-  };
 }

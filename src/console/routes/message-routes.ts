@@ -14,6 +14,7 @@ import { readCursor, type Cursor } from "../shared/message-cursor.ts";
 import { messageLine } from "../shared/message-line.ts";
 import { endsOf, type PageRequest } from "../messages/message-reader.ts";
 import { decoded, decodedRow } from "../messages/decoded-rows.ts";
+import type { RawRecord } from "../messages/message-row.ts";
 import type { FinishRows } from "../messages/page-rows.ts";
 import { readRecordChoice } from "../messages/selection-query.ts";
 import { topicBounds } from "../messages/topic-bounds.ts";
@@ -58,15 +59,7 @@ export function messageRoutes(app: Hono, state: ConsoleState): void {
   downloadRoute(app, state, "csv");
 
   app.get("/api/topics/:name/messages/:partition/:offset", async (context) => {
-    const { name, partition, offset } = context.req.param();
-    return context.json(
-      await detailOf(
-        state,
-        name,
-        wholeNumber(partition, "partition"),
-        wholeNumber(offset, "offset"),
-      ),
-    );
+    return context.json(await detailOf(state, await recordIn(state, context.req.param())));
   });
 
   app.get("/api/topics/:name/timeline", async (context) => {
@@ -236,20 +229,26 @@ function cursorOf(query: string | undefined): Cursor | undefined {
   return cursor;
 }
 
-async function detailOf(
-  state: ConsoleState,
-  topic: string,
-  partition: number,
-  offset: number,
-): Promise<MessageDetail> {
-  const { reader } = state;
-  const record = await reader.record(topic, partition, offset);
+/** The record that the path of a request names. */
+export async function recordIn(
+  { reader }: ConsoleState,
+  path: Readonly<Record<"name" | "partition" | "offset", string>>,
+): Promise<RawRecord> {
+  const partition = wholeNumber(path.partition, "partition");
+  const offset = wholeNumber(path.offset, "offset");
+  const record = await reader.record(path.name, partition, offset);
   if (record === undefined) {
     throw new BadRequest(
       `There is no record at offset ${offset} of partition ${partition}.`,
       "The topic's retention may have deleted it.",
     );
   }
+  return record;
+}
+
+async function detailOf(state: ConsoleState, record: RawRecord): Promise<MessageDetail> {
+  const { reader } = state;
+  const { topic, partition, offset } = record;
   const row = await decodedRow(state, record);
   const [message = row] = await reader.marked(topic, [row]);
   if (record.key === null) return { message, scanned: 0 };

@@ -11,6 +11,7 @@ import { useCollapse } from "../parts/common/collapse.tsx";
 import { MessageControls } from "../parts/messages/message-controls.tsx";
 import { MessageDialog, type MessagePlace } from "../parts/messages/message-dialog.tsx";
 import { MessageRows, NoMessages } from "../parts/messages/message-rows.tsx";
+import { RecordCount } from "../parts/messages/record-count.tsx";
 import { Notes, SearchProgress } from "../parts/messages/search-state.tsx";
 import { TimeSlider } from "../parts/messages/time-slider.tsx";
 import { Card, ProblemNotice } from "../parts/common/page.tsx";
@@ -38,19 +39,43 @@ import { noteFormats } from "../state/seen-schemas.ts";
 /** Rows kept while new messages are shown live. */
 const TAIL_MAX = 500;
 
-export function Messages({
-  topic,
-  partitions,
-  written,
-  onProduce,
-}: {
+interface MessagesProps {
   topic: string;
   partitions: number;
   /** Incremented after each message produced on this page, to reload the list. */
   written: number;
   onProduce: () => void;
-}): JSX.Element {
+}
+
+/** The controls that choose records, and below them the list or the count of these records. */
+export function Messages(props: MessagesProps): JSX.Element {
+  const { topic, partitions } = props;
   const wanted = wantedOf(route.value.query);
+  const [searches, setSearches] = useState(0);
+  const written = props.written + searches;
+  return (
+    <>
+      <MessageControls
+        partitions={partitions}
+        wanted={wanted}
+        onReload={() => setSearches(searches + 1)}
+      />
+      {wanted.isCount ? (
+        <RecordCount topic={topic} wanted={wanted} times={written} />
+      ) : (
+        <MessageList {...props} written={written} wanted={wanted} />
+      )}
+    </>
+  );
+}
+
+function MessageList({
+  topic,
+  partitions,
+  written,
+  onProduce,
+  wanted,
+}: MessagesProps & { wanted: Wanted }): JSX.Element {
   useColumnsOf(topic);
   const columns = readColumns(wanted.columns);
   const paged = usePages(topic, wanted, written);
@@ -68,7 +93,6 @@ export function Messages({
   );
   return (
     <>
-      <MessageControls partitions={partitions} wanted={wanted} onReload={paged.reload} />
       {trouble === undefined ? null : (
         <div class="notice warning" role="status">
           <strong>Records with a schema are shown as bytes.</strong>

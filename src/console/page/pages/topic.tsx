@@ -28,7 +28,7 @@ import { StateBadge } from "../parts/groups/state-badge.tsx";
 import { AsCode } from "../parts/code/code.tsx";
 import { deleteTopicSnippets, morePartitionsSnippets } from "../parts/code/change-snippets.ts";
 import { messagesSnippets } from "../parts/code/list-snippets.ts";
-import { topicSnippets, type Snippets } from "../parts/code/snippets.ts";
+import { topicSnippets, type ShownCode } from "../parts/code/snippets.ts";
 import { showToast } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet, useReloadOnChange } from "../state/api.ts";
 import * as format from "../state/format.ts";
@@ -154,7 +154,7 @@ function Actions({
   snippets,
   onOpen,
 }: {
-  snippets: Snippets;
+  snippets: ShownCode;
   onOpen: (dialog: TopicDialog) => void;
 }): JSX.Element {
   const more = useCollapse("More");

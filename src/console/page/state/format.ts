@@ -11,6 +11,18 @@ export function short(value: number): string {
   return Math.abs(value) < 10_000 ? whole.format(value) : compact.format(value);
 }
 
+/** An exact decimal number, with commas in its whole part. */
+export function decimal(text: string): string {
+  return text.replace(/\d+/, (digits) => whole.format(BigInt(digits)));
+}
+
+/** 0.25, 1,234.5, 12.3K. */
+export function amount(value: number): string {
+  return Math.abs(value) < 10_000
+    ? value.toLocaleString("en", { maximumSignificantDigits: 6 })
+    : compact.format(value);
+}
+
 /** A rate: 0, 0.4, 12, 3.4K. */
 export function rate(value: number): string {
   if (value === 0) return "0";

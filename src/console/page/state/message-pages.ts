@@ -1,9 +1,10 @@
 import type { MessagePage, MessageRow } from "../../shared/message-api.ts";
-import { readCursor } from "../../shared/message-cursor.ts";
+import { readBeginning, readCursor } from "../../shared/message-cursor.ts";
 import { messageLine } from "../../shared/message-line.ts";
 import { csvHead, csvLine, type CsvLayout } from "../../shared/message-csv.ts";
 import { readColumns } from "../../shared/message-fields.ts";
 import type { TopicDetail } from "../../shared/topic-api.ts";
+import { dateAndTime } from "./format.ts";
 import { parseJson } from "./json.ts";
 import { ApiError, apiPath, call } from "./api.ts";
 import { MessageFilter } from "./filter.ts";
@@ -32,6 +33,10 @@ export interface Wanted {
   /** JavaScript, which the browser runs. */
   readonly filter: string;
   readonly isTail: boolean;
+  /** The page counts the records by the field `by`, and adds up the field `sum`. */
+  readonly isCount: boolean;
+  readonly by: string;
+  readonly sum: string;
   /** Fields that are columns of the list, as `writeColumns` writes them. */
   readonly columns: string;
 }
@@ -46,6 +51,15 @@ export function choiceOf({ from, to, partition, search, key, where, uncommitted 
   return { from, to, partition, search, key, where, uncommitted };
 }
 
+/** The range of a question, such as "from offset 5 until now". */
+export function rangeText({ from, to }: Wanted): string {
+  const [start = "the beginning", end = "now"] = [from, to].map(readBeginning).map((position) => {
+    if (position?.kind === "time") return dateAndTime(position.timeMs);
+    return position?.kind === "offset" ? `offset ${position.offset}` : undefined;
+  });
+  return `from ${start} until ${end}`;
+}
+
 export function wantedOf(query: URLSearchParams): Wanted {
   return {
     from: query.get("from") ?? "newest",
@@ -57,6 +71,9 @@ export function wantedOf(query: URLSearchParams): Wanted {
     uncommitted: query.get("uncommitted") === "1" ? "1" : "",
     filter: query.get("filter") ?? "",
     isTail: query.get("tail") === "1",
+    isCount: query.get("count") === "1",
+    by: query.get("by") ?? "",
+    sum: query.get("sum") ?? "",
     columns: query.get("columns") ?? "",
   };
 }

@@ -6,7 +6,7 @@ import { Dialog } from "../common/dialog.tsx";
 import { Button } from "../common/button.tsx";
 import { Icon } from "../common/icons.tsx";
 import { Waiting } from "../common/page.tsx";
-import type { Snippets } from "./snippets.ts";
+import type { ShownCode } from "./snippets.ts";
 import { showToast } from "../common/toast.tsx";
 
 export async function copy(text: string): Promise<void> {
@@ -46,17 +46,19 @@ export function WithAddress({ children }: { children: ComponentChildren }): Comp
 }
 
 /** Buttons that show what the page does as commands and as a TypeScript program. */
-export function AsCode({ of: { cli, typescript } }: { of: Snippets }): JSX.Element {
+export function AsCode({ of: { cli, typescript } }: { of: ShownCode }): JSX.Element {
   const [shown, show] = useState<"cli" | "typescript" | undefined>(undefined);
   const parts = [
     <section key="cli" class="page" style={{ gap: "8px" }}>
       <h3>On the command line</h3>
       <Code text={cli} label="commands" />
     </section>,
-    <section key="typescript" class="page" style={{ gap: "8px" }}>
-      <h3>In TypeScript</h3>
-      <Code text={typescript} label="program" />
-    </section>,
+    typescript !== undefined && (
+      <section key="typescript" class="page" style={{ gap: "8px" }}>
+        <h3>In TypeScript</h3>
+        <Code text={typescript} label="program" />
+      </section>
+    ),
   ];
   return (
     <>
@@ -64,7 +66,9 @@ export function AsCode({ of: { cli, typescript } }: { of: Snippets }): JSX.Eleme
         <Button onClick={() => show("cli")}>
           <Icon name="code" size={16} /> As CLI
         </Button>
-        {isNarrow.value ? null : <Button onClick={() => show("typescript")}>As TypeScript</Button>}
+        {isNarrow.value || typescript === undefined ? null : (
+          <Button onClick={() => show("typescript")}>As TypeScript</Button>
+        )}
       </span>
       {shown === undefined ? null : (
         <Dialog title="Show as code" onClose={() => show(undefined)} wide>

@@ -1,6 +1,8 @@
-/** The command and the program that find the records of a list. */
+/** The command and the program that find the records of a list, a count or a timeline. */
 import { commandFor, shellWord } from "../../../../core/shell-word.ts";
 import { readBeginning, type Beginning } from "../../../shared/message-cursor.ts";
+import { exactText } from "../../../shared/message-line.ts";
+import type { TrailAnswer } from "../../../shared/question-api.ts";
 import type { PartitionRow } from "../../../shared/topic-api.ts";
 import { cluster } from "../../state/live.ts";
 import { isNarrowed, type Wanted } from "../../state/message-pages.ts";
@@ -11,7 +13,7 @@ import {
   program,
   registryFlag,
   registryOption,
-  type Snippets,
+  type ShownCode,
 } from "./snippets.ts";
 
 /** Records that the list shows at first. */
@@ -21,7 +23,8 @@ export function messagesSnippets(
   topic: string,
   wanted: Wanted,
   partitions: readonly PartitionRow[] | undefined,
-): Snippets {
+): ShownCode {
+  if (wanted.isCount) return { cli: countCommand(topic, wanted) };
   const { isTail, uncommitted, filter } = wanted;
   const asked = isTail ? wanted : forConsume(wanted, partitions);
   const flags = [
@@ -37,6 +40,34 @@ export function messagesSnippets(
     cli: (filter === "" ? "" : note) + commandFor(isTail ? "tail" : "consume", topic, flags),
     typescript: isSelection ? selectingProgram(topic, wanted) : consumingProgram(topic, wanted),
   };
+}
+
+function countCommand(topic: string, wanted: Wanted): string {
+  const fields = flagsOf({ "--by": wanted.by, "--sum": wanted.sum });
+  const flags = [...wholeRangeFlags(wanted), ...conditionFlags(wanted), ...fields];
+  return commandFor("count", topic, [...flags, ...clusterFlags()]);
+}
+
+export function followCommand(
+  { key, traceId = "" }: TrailAnswer,
+  wanted: Wanted,
+  record: string,
+): string {
+  const isWord = key === undefined || (key.kind !== "binary" && key.text !== "" && !key.truncated);
+  const marks = isWord
+    ? { "--key-is": key ? exactText(key) : "", "--trace": traceId }
+    : { "--record": record };
+  const note =
+    isWord || wanted.by === "" ? "" : "# unlike the page, this also follows the trace id\n";
+  return (
+    note +
+    ["moldau follow", ...flagsOf(marks), ...wholeRangeFlags(wanted), ...clusterFlags()].join(" ")
+  );
+}
+
+function wholeRangeFlags({ from, to }: Wanted): string[] {
+  const start = from === "newest" ? undefined : readBeginning(from);
+  return rangeFlags(start ?? { kind: "oldest" }, readBeginning(to));
 }
 
 /** `consume` refuses to begin at an offset that one of the partitions lacks, so such an offset becomes a comparison. */

@@ -16,6 +16,9 @@ export interface Snippets {
   readonly typescript: string;
 }
 
+/** The library has no function for some commands. */
+export type ShownCode = Pick<Snippets, "cli"> & Partial<Snippets>;
+
 /** `bootstrap.servers` for clients. */
 export function bootstrap(): string {
   return cluster.value?.bootstrap ?? "localhost:9092";

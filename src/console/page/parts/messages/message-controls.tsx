@@ -94,6 +94,11 @@ export function MessageControls({
         </>
       )}
       <Button type="submit">Find</Button>
+      {filters.isOpen && !wanted.isCount && (
+        <Button onClick={() => setQuery({ search, key, where, filter, count: 1 }, false)}>
+          Count
+        </Button>
+      )}
     </form>
   );
 }
@@ -159,7 +164,7 @@ function PositionControls({
 }
 
 /** Edits a parameter of the address that has the form `time:MILLISECONDS`. */
-function TimeInput({
+export function TimeInput({
   name,
   label,
   position,

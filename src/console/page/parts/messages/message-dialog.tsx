@@ -6,6 +6,7 @@ import { apiPath, useGet } from "../../state/api.ts";
 import { fieldChanges } from "../../state/diff.ts";
 import { parseJson } from "../../state/json.ts";
 import * as format from "../../state/format.ts";
+import { linkTo } from "../../state/router.ts";
 import { AsCode, copy } from "../code/code.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { Button } from "../common/button.tsx";
@@ -16,6 +17,9 @@ import { isTyping } from "../frame/keys.tsx";
 import { messageSnippets } from "../code/snippets.ts";
 import { TransactionNotice } from "./transaction-mark.tsx";
 import { ProduceDialog } from "./produce-dialog.tsx";
+
+/** At first, *Follow* searches this long before and after a record, as `moldau follow --record` does. */
+const REACH_MS = 24 * 3_600_000;
 
 export interface MessagePlace {
   readonly partition: number;
@@ -120,10 +124,19 @@ export function MessageDialog({
         )
       ) : (
         <>
-          <p class="muted">
-            {format.fullTime(whole.timestamp)} ({whole.timestampType})
-            {whole.isMasked === true ? ". This console hides fields of the topic: ***" : ""}
-          </p>
+          <div class="row spread">
+            <p class="muted">
+              {format.fullTime(whole.timestamp)} ({whole.timestampType})
+              {whole.isMasked === true ? ". This console hides fields of the topic: ***" : ""}
+            </p>
+            <a
+              class="button small"
+              href={followLink(topic, whole)}
+              title="Finds the records with this key or trace id in all topics"
+            >
+              Follow
+            </a>
+          </div>
           <TransactionNotice row={whole} />
           <PayloadView payload={whole.key} label="key" />
           <PayloadView key={`${partition} ${offset}`} payload={whole.value} label="value" />
@@ -133,6 +146,17 @@ export function MessageDialog({
       <Before detail={detail?.message.offset === offset ? detail : undefined} onOpen={onOpen} />
     </Dialog>
   );
+}
+
+function followLink(topic: string, { partition, offset, timestamp }: MessageRow): string {
+  const range = {
+    from: `time:${Math.max(0, timestamp - REACH_MS)}`,
+    to: `time:${timestamp + REACH_MS}`,
+  };
+  return linkTo(["topics", topic, "follow"], {
+    at: `${partition}:${offset}`,
+    ...(timestamp < 0 ? {} : range),
+  });
 }
 
 function HeaderTable({ message }: { message: MessageRow }): JSX.Element | null {

@@ -1,0 +1,59 @@
+/** Counting and following records on a phone, in a read-only console. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { violationsInBothThemes } from "./accessibility.fixture.ts";
+import { cluster, open, useConsole } from "./cluster.fixture.ts";
+import { page, PHONE, useBrowser } from "./windows.fixture.ts";
+
+const ODD = `<b>bold</b>${"x".repeat(200)}`;
+
+useBrowser({ viewport: PHONE });
+useConsole({
+  async prepare() {
+    await cluster.kafka.admin.createTopic({ name: "orders" });
+    const value = JSON.stringify({ region: ODD, total: -1234.5 });
+    await cluster.kafka.producer().sendAll(
+      "orders",
+      [ODD, ODD, "other"].map((key) => ({ key, value })),
+    );
+  },
+  start: () => cluster.startConsole({ isReadOnly: true }),
+});
+
+async function checkPage(): Promise<void> {
+  assert.equal(await page.locator("main b").count(), 0);
+  const overflowing = await page
+    .locator("html, .card, .table-wrap")
+    .evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth).length);
+  assert.equal(overflowing, 0);
+  assert.deepEqual(await violationsInBothThemes(page), []);
+}
+
+test("a count can be stopped, keeps records as text, and says that it lacks the JavaScript filter", async () => {
+  await open("#/topics/orders?filter=false");
+  await page.route("**/count?*", () => undefined);
+  await page.getByRole("button", { name: "Filters" }).click();
+  await page.getByRole("button", { name: "Count" }).click();
+  await page.getByLabel("Count by").fill("value.region");
+  await page.getByRole("button", { name: "Stop" }).click();
+  await page.getByText("The search was stopped, so there is no answer.").waitFor();
+  await page.unroute("**/count?*");
+  await page.getByLabel("Add up").fill("value.total");
+  await page.keyboard.press("Enter");
+  await page.getByRole("row", { name: `${ODD} 3 -3,703.5` }).waitFor();
+  await page.getByRole("img", { name: "Sum of value.total per" }).waitFor();
+  await page.getByText("The count does not use the JavaScript filter.").waitFor();
+  await checkPage();
+});
+
+test("a timeline keeps records as text, and its range can be changed", async () => {
+  await open("#/topics/orders?at=0:0");
+  await page.getByRole("link", { name: "Follow" }).click();
+  await page.getByRole("status").getByText("2 records").waitFor();
+  await checkPage();
+  await page.getByLabel("Before").fill("2001-01-01T00:00");
+  await page.getByRole("status").getByText("0 records").waitFor();
+  await page.getByRole("button", { name: "Any time" }).click();
+  await page.getByRole("list", { name: "Timeline" }).getByRole("link").last().click();
+  await page.getByRole("dialog", { name: "Record 1 of partition 0" }).waitFor();
+});
