@@ -15,6 +15,7 @@ import type { RecordView } from "../../records/record-cursor.ts";
 import { difference, type Outcome, type Plan } from "../plan.ts";
 import { holdsState } from "./consequences.ts";
 import { KeptRecords, type RecordState } from "./kept-records.ts";
+import { lateRestoreWarnings } from "./late-restore.ts";
 import {
   checkSelection,
   isSelective,
@@ -90,6 +91,9 @@ export async function planKeepNewer(cluster: Cluster, choice: KeepChoice): Promi
   const tally = await count(job, pass);
   pass?.checkLateRecords();
   if (choice.groups.length === 0) checkNonePassed(groups, tally);
+  const isOfCluster = choice.point !== "" && choice.point !== present.replacedPoint;
+  const restore = { topic, restoredEnds: removed.restoredEnds, isOfCluster };
+  const tooLate = await lateRestoreWarnings(cluster, restore, selection ?? {});
   const { missing, kept: keptBefore } = tally.states;
   return {
     changes: [
@@ -114,6 +118,7 @@ export async function planKeepNewer(cluster: Cluster, choice: KeepChoice): Promi
       ...removed.warnings,
       ...(pass?.warnings({ isCompacted }) ?? []),
       ...leftOut(topic, tally),
+      ...tooLate,
     ],
     question: `Append ${countText(missing, "record")} to ${topic}?`,
     apply: async () => [await append(job)],

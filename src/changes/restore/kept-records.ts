@@ -4,15 +4,14 @@
  */
 import { logBounds } from "../../client/admin/log-positions.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import { Consumer } from "../../client/consumer/consumer.ts";
 import { kafkaError } from "../../client/errors.ts";
-import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
 import { copyOfRecord, type SourceRecord } from "../../client/producer/copying/record-copy.ts";
 import type { RawRecord } from "../../client/producer/records/producer-record.ts";
 import type { TransactionalProducer } from "../../client/producer/transactional-producer.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import type { RecordView } from "../../records/record-cursor.ts";
+import { presentRecords } from "./present-topic.ts";
 import type { SavedRange } from "./saved-records.ts";
 import { refusal, type Removed, type RemovedLog } from "./removed-logs.ts";
 import { epochAt } from "./shared-offsets.ts";
@@ -21,7 +20,6 @@ import { epochAt } from "./shared-offsets.ts";
 const ORIGIN_HEADER = "moldau.kept";
 const ORIGIN = /^([\w-]{22}:\d+):(\d+):(-?\d+)$/;
 const ATTEMPTS_MAX = 20;
-const FETCH_WAIT_MS = 20;
 
 /** Only a `missing` record is appended. A compacted topic has a later value of an `outdated` one, and refuses a `keyless` one. */
 export type RecordState = "missing" | "kept" | "duplicate" | "outdated" | "keyless";
@@ -172,33 +170,13 @@ export class KeptRecords {
     return (await logBounds(this.#cluster, partitions, options)).map(({ end }) => end);
   }
 
-  async *#read(
+  #read(
     isolation: "read_committed" | "read_uncommitted",
     ends: readonly number[],
   ): AsyncGenerator<ConsumerRecord> {
     const { topic } = this.#target;
-    const offsets = this.#positions.flatMap((offset, partition) =>
-      offset < ends[partition]! ? { topic, partition, offset } : [],
-    );
-    if (offsets.length === 0) return;
-    const consumer = new Consumer(this.#cluster, topic, {
-      ...READ_LARGE_BATCHES,
-      partitions: offsets.map(({ partition }) => partition),
-      from: { offsets },
-      until: "end",
-      isolation,
-      fetchWaitMs: FETCH_WAIT_MS,
-    });
-    try {
-      const batches = consumer.batches();
-      for (;;) {
-        const next = await this.#cluster.deadline().within(batches.next());
-        if (next.done === true) return;
-        yield* next.value.filter(({ partition, offset }) => offset < ends[partition]!);
-      }
-    } finally {
-      await consumer.close();
-    }
+    const starts = this.#positions.map((offset, partition) => ({ topic, partition, offset }));
+    return presentRecords(this.#cluster, starts, ends, isolation);
   }
 }
 

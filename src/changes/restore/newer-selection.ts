@@ -151,6 +151,12 @@ export class SelectionPass {
   }
 }
 
+/** Whether `until` leaves out a record, and `from` does not select it again. */
+export function isCutOff(place: Place, { from, until }: NewerSelection): boolean {
+  if (until === undefined || !hasReached(place, until)) return false;
+  return from === undefined || !isGap(from, until) || !hasReached(place, from);
+}
+
 function hasReached({ offset, timestamp }: Place, position: LogPosition): boolean {
   if (position.kind === "time") return timestamp >= position.timestampMs;
   return position.kind === "offset" ? offset >= position.offset : position.kind === "earliest";
@@ -166,6 +172,6 @@ function placeText({ offset, timestamp }: Place): string {
 }
 
 /** A producer may set a timestamp that is no date. */
-function timeText(timeMs: number): string {
+export function timeText(timeMs: number): string {
   return timeMs >= 0 && timeMs <= TIME_MS_MAX ? new Date(timeMs).toISOString() : String(timeMs);
 }

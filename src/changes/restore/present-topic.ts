@@ -2,13 +2,22 @@
 import { describeTopics } from "../../client/admin/describe-topics.ts";
 import { listGroupOffsets } from "../../client/admin/group-offsets.ts";
 import { listGroups } from "../../client/admin/groups.ts";
-import { logBounds, type LogBounds } from "../../client/admin/log-positions.ts";
+import {
+  logBounds,
+  type LogBounds,
+  type PartitionOffset,
+} from "../../client/admin/log-positions.ts";
 import { only } from "../../client/admin/outcome.ts";
 import { describeRestored, type RestoredTopic } from "../../client/admin/restored-topics.ts";
 import { listShareGroupOffsets } from "../../client/admin/share-offsets.ts";
 import type { CallOptions, Cluster } from "../../client/cluster/cluster.ts";
+import { Consumer } from "../../client/consumer/consumer.ts";
+import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
+import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import type { Progress } from "./consequences.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
+
+const FETCH_WAIT_MS = 20;
 
 export interface PresentTopic extends RestoredTopic {
   readonly name: string;
@@ -36,6 +45,35 @@ export async function readPresentTopic(
     options,
   );
   return { ...notes, name, topicId: topicId ?? ZERO_UUID, partitions: logs.length, logs };
+}
+
+/** Reads partitions of one topic from their starts. `ends` has the end offset of each partition of the topic. */
+export async function* presentRecords(
+  cluster: Cluster,
+  starts: readonly PartitionOffset[],
+  ends: readonly number[],
+  isolation: "read_committed" | "read_uncommitted",
+): AsyncGenerator<ConsumerRecord> {
+  const offsets = starts.filter(({ partition, offset }) => offset < ends[partition]!);
+  if (offsets.length === 0) return;
+  const consumer = new Consumer(cluster, offsets[0]!.topic, {
+    ...READ_LARGE_BATCHES,
+    partitions: offsets.map(({ partition }) => partition),
+    from: { offsets },
+    until: "end",
+    isolation,
+    fetchWaitMs: FETCH_WAIT_MS,
+  });
+  try {
+    const batches = consumer.batches();
+    for (;;) {
+      const next = await cluster.deadline().within(batches.next());
+      if (next.done === true) return;
+      yield* next.value.filter(({ partition, offset }) => offset < ends[partition]!);
+    }
+  } finally {
+    await consumer.close();
+  }
 }
 
 export async function readProgress(

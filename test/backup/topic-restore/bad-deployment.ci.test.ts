@@ -42,15 +42,17 @@ function timedWriter(kafka: Kafka): {
   };
 }
 
-test("the advice of the plan gives right sums and last values in generated histories", () =>
-  withOperator({ configs: UNTIERED }, async (operator) => {
-    for (const seed of HISTORY_SEEDS)
-      await playBadDeployment(`payments-${seed}`, {
-        random: new SimRandom(seed),
-        connect: () => operator.connect(),
-        run: (line) => operator.run(line),
-      });
-  }));
+for (const restoresTooLate of [false, true])
+  test(`the advice gives right sums and last values in generated histories${restoresTooLate ? ", also after too late a restore" : ""}`, () =>
+    withOperator({ configs: UNTIERED }, async (operator) => {
+      for (const seed of HISTORY_SEEDS)
+        await playBadDeployment(`payments-${seed}`, {
+          restoresTooLate,
+          random: new SimRandom(seed),
+          connect: () => operator.connect(),
+          run: (line) => operator.run(line),
+        });
+    }));
 
 test("the manual's recipe leaves a group with exactly the valid records", () =>
   withOperator({ configs: UNTIERED }, async (operator, tiered) => {
@@ -73,6 +75,27 @@ test("the manual's recipe leaves a group with exactly the valid records", () =>
     for (const line of recipe.split("\n"))
       await operator.ok(`${line.replaceAll(/^moldau | +#.*/g, "")} --yes`);
     assert.equal(await bill(), "a\nb\nc\nd\n");
+  }));
+
+test("restored records that --until leaves out are counted, by time and by offset", () =>
+  withOperator({ configs: UNTIERED }, async (operator) => {
+    await using kafka = await operator.connect();
+    const { write, at } = timedWriter(kafka);
+    await write("a10 b20 c30");
+    const restore = await makePoint(operator);
+    await write("d40 e50");
+    await operator.ok(restore);
+    for (const [flags, count] of [
+      [`--until ${at(15)} --from ${at(45)}`, "2"],
+      [`--until ${at(15)} --from ${at(25)}`, "1"],
+      [`--until ${at(15)}`, "2"],
+      ["--until 2 --from 4", "1"],
+      [`--until ${at(35)} --from ${at(45)}`, undefined],
+      [`--from ${at(45)}`, undefined],
+    ] as const) {
+      const plan = await operator.ok(`${KEEP} --all ${flags} --dry-run`);
+      assert.equal(/too late.* still has (\d+) record/.exec(plan)?.[1], count, flags);
+    }
   }));
 
 test("late and passed records need a decision, and a time keeps its meaning in later runs and restores", () =>

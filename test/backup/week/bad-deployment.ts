@@ -22,6 +22,8 @@ export interface Stage {
   readonly connect: () => Promise<Kafka>;
   readonly run: (line: string) => Promise<CommandOutcome>;
   readonly inTime?: <T>(what: string, work: Promise<T>) => Promise<T>;
+  /** Whether the operator first restores a time after the first bad record. Default: by chance. */
+  readonly restoresTooLate?: boolean;
   /** Makes a first attempt at a command, which may be interrupted. */
   readonly attempt?: (line: string) => Promise<unknown>;
 }
@@ -102,16 +104,28 @@ class Incident {
     for (const reader of this.#readers) reader.restored = [...reader.applied];
     if (random.chance(0.4)) await this.#work("valid");
     const deployed = await this.#noteTime();
+    const atDeployment = this.#readers.map(({ applied }) => [...applied]);
+    await this.#write("bad", { key: KEYS[0]! });
+    const tooLate = await this.#noteTime();
     await this.#work("bad");
     const rolledBack = await this.#noteTime();
     await this.#work("valid");
     if (random.chance(0.4)) await this.#writeLate(Date.parse(rolledBack) - PAUSE_MS);
 
-    const restore = `topic restore ${topic} --groups --replace --at ${restoredTime} --yes`;
-    const plan = await this.#ok(restore);
+    const isTooLate = this.#stage.restoresTooLate ?? random.chance(0.3);
+    const restore = `topic restore ${topic} --groups --replace --at ${isTooLate ? tooLate : restoredTime} --yes`;
+    let plan = await this.#ok(restore);
     // The operator has lost the terminal, and runs the command again.
     if (random.chance(0.3)) await this.#ok(restore);
-    await this.#keepValid(plan, { DEPLOY_TIME: deployed, ROLLBACK_TIME: rolledBack });
+    const times = { DEPLOY_TIME: deployed, ROLLBACK_TIME: rolledBack };
+    const again = adviceIn(await this.#keepValid(plan, times), `topic restore ${topic} --groups`);
+    if (again !== undefined) {
+      if (!isTooLate) report("working-advice", `a right restore is followed by moldau ${again}`);
+      const correction = await this.#ok(`${again} --yes`);
+      await this.#keepValid(plan, times);
+      plan += correction;
+      for (const [index, reader] of this.#readers.entries()) reader.restored = atDeployment[index]!;
+    }
     for (const reader of this.#readers) await this.#correct(reader, plan);
     await this.#check();
     await this.#ok(`topic delete ${topic} --yes`);
@@ -166,9 +180,9 @@ class Incident {
   }
 
   /** If the plan has no command for a bad deployment, the operator does not bring the bad records back. */
-  async #keepValid(plan: string, times: Readonly<Record<string, string>>): Promise<void> {
+  async #keepValid(plan: string, times: Readonly<Record<string, string>>): Promise<string> {
     const advice = adviceIn(plan, `topic keep-newer ${this.#topic} [^"]*_TIME`);
-    if (advice === undefined) return;
+    if (advice === undefined) return "";
     let line = advice.replaceAll(/[A-Z]+_TIME/g, (name) => times[name] ?? name);
     const { code, stderr } = await this.#stage.run(`${line} --dry-run`);
     if (code !== 0) {
@@ -176,7 +190,7 @@ class Incident {
       line += ` ${option.exec(stderr.replaceAll(/\s+/g, " "))?.[1] ?? ""}`;
     }
     await this.#stage.attempt?.(`${line} --yes`);
-    await this.#ok(`${line} --yes`);
+    return this.#ok(`${line} --yes`);
   }
 
   async #correct(reader: Reader, plan: string): Promise<void> {
