@@ -10,3 +10,8 @@ export function commandFor(command: string, name: string, flags: readonly string
     : [shellWord(name), ...flags];
   return `moldau ${command} ${words.join(" ")}`;
 }
+
+/** The command of `moldau` that follows a colon and ends a text, if there is one. */
+export function finalCommand(text: string): string | undefined {
+  return /: (moldau (?:(?![.,;:] ).)*[^.])$/.exec(text)?.[1];
+}

@@ -46,6 +46,21 @@ test("--strict fails for a user who may not see the backup", async () => {
   assert.partialDeepStrictEqual(await machines.lines("topic list"), [{ damagedPartitions: null }]);
 });
 
+test("the command in the warning about balance ends that warning", async () => {
+  using machines = new Machines();
+  await machines.start(1, ...ALONE, "auto.leader.rebalance.enable=false");
+  const follower = [...ALONE, "process.roles=broker"];
+  await machines.start(2, ...follower);
+  await machines.ok("topic create orders --assign 2,1");
+  await machines.ok("produce orders first");
+  await machines.nodes.get(2)!.close();
+  await machines.start(2, ...follower);
+  const printed = await machines.ok(`${HEALTH} --wait 2m`);
+  assert.match(printed, /! balance/);
+  await machines.ok(/^ +moldau (.*)/m.exec(printed)![1]!);
+  await machines.ok(`${HEALTH} --strict --wait 10s`);
+});
+
 test("the folders of a topic that was deleted while a broker was down are counted until they are removed", async () => {
   using machines = new Machines();
   const follower = [...ALONE, "process.roles=broker"];

@@ -10,7 +10,7 @@ import { Features, PASSWORD } from "../console/pairs/features.fixture.ts";
 import { commandsOf } from "./pairs/commands.fixture.ts";
 
 const GRANT = /moldau acl create (\S+) (.*)/;
-const GRANTS_MAX = 4;
+const GRANTS_MAX = 6;
 
 /** Each command, and the ACLs that its refusals ask for, in their order. */
 const COMMANDS: readonly (readonly [line: string, grants: string])[] = [
@@ -20,6 +20,10 @@ const COMMANDS: readonly (readonly [line: string, grants: string])[] = [
   ["consume orders -e", "read topic:orders"],
   ["consume orders -g mail -e", "read topic:orders; read group:mail"],
   ["topic create new", "create topic:new"],
+  [
+    "replay orders copy --create -y",
+    "describe topic:copy; describe topic:orders; describe-configs topic:orders; create topic:copy; read topic:orders; write topic:copy",
+  ],
   ["topic describe orders", "describe topic:orders"],
   ["topic offsets orders", "describe topic:orders"],
   ["topic alter new -p 2 -y", "describe topic:new; alter topic:new"],
@@ -89,6 +93,38 @@ test("the printed remedies let a user without permissions run each command", asy
     });
     assert.equal(grants, expected, line);
   }
+});
+
+test("health says what it has left out, and the command on a line of its own completes it", async (t) => {
+  const { follow, bob } = await start(t);
+  const grants = await follow(async () => {
+    const printed = await bob.ok("cluster health -o table");
+    if (printed.includes("✓ directories") && !printed.includes("left out")) return undefined;
+    assert.match(printed, /lacks the permission "describe" on the cluster.*left out[^\n]*\n$/s);
+    const strict = await bob.run("cluster health -o table --strict");
+    assert.equal(strict.code, 1);
+    return /^ +moldau .*/m.exec(strict.stdout)?.[0] ?? strict.stdout;
+  });
+  assert.equal(grants, "describe cluster");
+});
+
+test("nothing follows the command of a remedy if an import or keep-newer is stopped", async (t) => {
+  const { follow, admin, bob } = await start(t, true);
+  const refusalOf = (line: string) => async (): Promise<string | undefined> => {
+    const { code, stderr } = await bob.run(line, "a\nb\n");
+    return code === 0 ? undefined : stderr;
+  };
+  await admin.ok("acl create bob describe topic:orders -y");
+  assert.equal(await follow(refusalOf("produce orders")), "write topic:orders");
+  const point = /"after":"(\d+\.\d+)"/.exec(await admin.ok("backup now"))![1]!;
+  await admin.ok("produce orders newer");
+  await admin.ok(`topic restore orders --replace --groups --point ${point} -y`);
+  for (const grant of ["all cluster", "all topic:orders"])
+    await admin.ok(`acl create bob ${grant} -y`);
+  assert.equal(
+    await follow(refusalOf("topic keep-newer orders --all -y")),
+    "write txn:moldau-keep-newer-orders",
+  );
 });
 
 test("the errors of producers and consumers ask for all that they need on a resource", async (t) => {

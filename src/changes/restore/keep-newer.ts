@@ -104,7 +104,7 @@ export async function planKeepNewer(cluster: Cluster, choice: KeepChoice): Promi
         differences: [difference("records", null, `+${missing}`)],
         warnings: [
           ...repeatWarnings(topic, tally),
-          ...orderWarnings(present, removed),
+          ...orderWarnings(present, removed, kept),
           ...warnings,
         ],
         note:
@@ -233,8 +233,9 @@ async function append(job: Job): Promise<Outcome> {
     return { differences: [difference("records", null, `+${appended}`)] };
   } catch (cause) {
     if (!(cause instanceof MoldauError)) throw cause;
+    // The remedy of the cause comes last, because it may end in a command.
     const remedy =
-      `${cause.remedy ?? ""} If you repeat the command, it appends only the remaining records.`.trim();
+      `If you repeat the command, it appends only the remaining records. ${cause.remedy ?? ""}`.trim();
     throw new MoldauError(cause.message, { code: cause.code, cause, remedy });
   } finally {
     await producer.close();
@@ -306,11 +307,12 @@ function* repeatWarnings(
     yield `This includes ${countText(deleted, "record")} that ${topic} had deleted. A group also repeats those that it has processed between their last recovery point and their deletion.`;
 }
 
-function* orderWarnings({ name, logs }: PresentTopic, removed: Removed): Generator<string> {
-  const since = logs.reduce(
-    (sum, { end }, partition) => sum + end - removed.restoredEnds[partition]!,
-    0,
-  );
+function* orderWarnings(
+  { name, logs }: PresentTopic,
+  removed: Removed,
+  kept: KeptRecords,
+): Generator<string> {
+  const since = kept.receivedUpTo(logs.map(({ end }) => end));
   if (since > 0)
     yield `${name} has received up to ${countText(since, "record")} since its restore. Consumers get the appended records after these, although they may be older.`;
   if (removed.logs.some(({ saved }) => saved.logs.length !== logs.length))

@@ -42,6 +42,7 @@ export class KeptRecords {
   readonly #lastWrites = new Map<string, number>();
   /** For each partition, the offset up to which the topic was read. */
   #positions: readonly number[];
+  #readCount = 0;
 
   constructor(cluster: Cluster, target: Target, { logs, retained, restoredEnds }: Removed) {
     this.#cluster = cluster;
@@ -61,6 +62,7 @@ export class KeptRecords {
   async readCommitted(): Promise<void> {
     const ends = await this.#ends({ readCommitted: true });
     for await (const record of this.#read("read_committed", ends)) {
+      this.#readCount++;
       const number = this.#originOf(record);
       if (number !== undefined) this.#kept[Math.floor(number / 8)]! |= 1 << (number % 8);
       if (this.#target.isCompacted) this.#lastWrites.set(keyName(record), number ?? Infinity);
@@ -79,6 +81,14 @@ export class KeptRecords {
         retriable: true,
       });
     });
+  }
+
+  /** The most records that the topic can have received since its restore. Markers of transactions count only where it was not read. */
+  receivedUpTo(ends: readonly number[]): number {
+    return ends.reduce(
+      (sum, end, partition) => sum + Math.max(0, end - this.#positions[partition]!),
+      this.#readCount,
+    );
   }
 
   stateOf(log: RemovedLog, record: RecordView): RecordState {

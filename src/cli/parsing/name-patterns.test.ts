@@ -9,7 +9,7 @@ test("an unknown name has the most similar name as a hint", () => {
 
 test("the remedy for an unknown topic or group says that ACLs can hide it", () => {
   for (const noun of ["topic", "group"]) {
-    const remedy = `list all names: moldau ${noun} list; with ACLs, you see only the ${noun}s that you may describe`;
+    const remedy = `with ACLs, you see only the ${noun}s that you may describe; list all names: moldau ${noun} list`;
     assert.equal(notFound(noun, "orders", ["mails"]).remedy, remedy);
     assert.throws(() => namesMatching(noun, ["ord.*"], []), { remedy });
   }

@@ -58,7 +58,7 @@ export function notFound(noun: string, name: string, names: readonly string[]): 
 function listRemedy(noun: string): string {
   const remedy = `list all names: moldau ${noun} list`;
   if (noun !== "topic" && noun !== "group") return remedy;
-  return `${remedy}; with ACLs, you see only the ${noun}s that you may describe`;
+  return `with ACLs, you see only the ${noun}s that you may describe; ${remedy}`;
 }
 
 function remedyFor(noun: string, name: string, names: readonly string[]): string {

@@ -1,6 +1,7 @@
 import type { RawRecord, RecordMetadata } from "../../client/producer/records/producer-record.ts";
 import type { Producer } from "../../client/producer/producer.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
+import { finalCommand } from "../../core/shell-word.ts";
 import { countText } from "../../core/quantity-text.ts";
 import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -137,8 +138,13 @@ export class Import {
     const twice = this.#firstFailed === undefined ? 0 : this.#taken - next.record + 1 - this.failed;
     const again =
       twice <= 0 ? "" : ` (${countText(twice, "record")} after it will be written twice)`;
-    return new Problem(code, `${message}; ${written}${failed}`, {
-      remedy: `${[remedy, from].filter((part) => part !== undefined).join("; then ")}${again}`,
+    // A command can be pasted only if nothing follows it.
+    const endsInCommand = remedy !== undefined && finalCommand(remedy) !== undefined;
+    const later = endsInCommand && from !== undefined ? `; after the fix, ${from}${again}` : "";
+    return new Problem(code, `${message}; ${written}${failed}${later}`, {
+      remedy: endsInCommand
+        ? remedy
+        : `${[remedy, from].filter((part) => part !== undefined).join("; then ")}${again}`,
       exitCode: this.sent === 0 ? exitCode : ExitCode.partial,
       cause,
     });

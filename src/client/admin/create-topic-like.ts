@@ -19,10 +19,13 @@ export async function createTopicLike(
 ): Promise<void> {
   const bounds = callOptions(cluster.deadline(options));
   const resource = { type: ConfigResourceType.topic, name: source };
-  const [topics, settings] = await Promise.all([
+  const [topics, settings, [existing]] = await Promise.all([
     describeTopics(cluster, [source], bounds),
     describeConfigs(cluster, [resource], bounds),
+    describeTopics(cluster, [target], bounds),
   ]);
+  // A user who may only create the target would wait in vain for its leaders.
+  if (existing?.error?.code === "TOPIC_AUTHORIZATION_FAILED") throw existing.error;
   const { partitions } = only(topics);
   const replicationFactor = await targetFactorOf(cluster, only(topics), bounds);
   const suspended = await findSuspended(cluster, [[source, only(settings)]], bounds);

@@ -98,6 +98,15 @@ test("restored records that --until leaves out are counted, by time and by offse
     }
   }));
 
+test("markers of transactions do not count as records since the restore", () =>
+  withOperator({ configs: UNTIERED }, async (operator) => {
+    const restore = await makePoint(operator);
+    await operator.ok("produce orders a");
+    await operator.ok(restore);
+    await operator.ok("produce orders b --transactional-id import");
+    assert.match(await operator.ok(`${KEEP} --all --dry-run`), /received up to 1 record since/);
+  }));
+
 test("late and passed records need a decision, and a time keeps its meaning in later runs and restores", () =>
   withOperator({ configs: UNTIERED }, async (operator) => {
     await using kafka = await operator.connect();

@@ -13,11 +13,16 @@ import {
   type HealthProblem,
 } from "../../../client/admin/health/health-check.ts";
 import { pendingChecks } from "../../../client/admin/health/pending-checks.ts";
+import {
+  PERMISSION_CHECK,
+  permissionHealth,
+} from "../../../client/admin/health/permission-health.ts";
 import { strayHealth } from "../../../client/admin/health/stray-health.ts";
 import { expectedError } from "../../../client/admin/requests/settle.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { KafkaError } from "../../../client/errors.ts";
 import { largest } from "../../../core/lists.ts";
+import { finalCommand } from "../../../core/shell-word.ts";
 import { sleep } from "../../../platform/waiting.ts";
 import { duration, flag } from "../../command-line/option.ts";
 import { connectCall, timeoutMsOf, withCluster } from "../../connection/with-cluster.ts";
@@ -25,6 +30,7 @@ import { printItems } from "../../output/listing.ts";
 import { field, shape, type ItemOf } from "../../output/shape.ts";
 import { wrap } from "../../output/wrap.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
+import { loggedInUser } from "../../terminal/logged-in-user.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import { queryCommand } from "../query-command.ts";
 
@@ -77,10 +83,11 @@ export const clusterHealth = queryCommand({
     const report = async (cluster: Cluster): Promise<ExitCode> => {
       const fails = ({ items }: Findings): boolean =>
         isBroken(items) || (options.strict && items.some(failsIfStrict));
-      let findings = await examine(cluster, waitMs > 0);
+      const user = loggedInUser(terminal);
+      let findings = await examine(cluster, user, waitMs > 0);
       while ((fails(findings) || findings.pending.length > 0) && clock.monotonicMs() < untilMs) {
         await sleep(clock, CHECK_EVERY_MS);
-        findings = await examine(cluster, true);
+        findings = await examine(cluster, user, true);
       }
       const items = [
         ...findings.items,
@@ -136,11 +143,15 @@ function itemOf(check: HealthCheck): HealthItem {
 }
 
 /** While it waits, a cluster that does not answer is not healthy yet. */
-async function examine(cluster: Cluster, isWaiting: boolean): Promise<Findings> {
+async function examine(
+  cluster: Cluster,
+  user: string | undefined,
+  isWaiting: boolean,
+): Promise<Findings> {
   try {
     const facts = await clusterFacts(cluster);
     const checks = healthOf(facts, { needsAllVoters: isWaiting });
-    const items = checks.map(itemOf);
+    const items = [...checks, ...permissionHealth(facts, user)].map(itemOf);
     const leftovers = isBroken(items) ? [] : await examineLeftovers(cluster);
     const pending = [
       ...pendingChecks(facts, checks),
@@ -205,8 +216,15 @@ function inWords(terminal: Terminal, items: readonly HealthItem[], wide: boolean
   const lineWidth = Math.max(COLUMNS_MIN, terminal.stdout.columns ?? COLUMNS);
   const paragraphs = items
     .flatMap(({ problems }) => problems)
-    .map((text) => `${wrap(text, lineWidth).join("\n")}\n\n`);
+    .map((text) => `${paragraphLines(text, lineWidth).join("\n")}\n\n`);
   return `${lines.join("")}\n${paragraphs.join("")}`;
+}
+
+/** A final command stays on one line, so that it can be pasted. */
+function paragraphLines(text: string, width: number): string[] {
+  const command = finalCommand(text);
+  if (command === undefined) return wrap(text, width);
+  return [...wrap(text.slice(0, -command.length).trimEnd(), width), `  ${command}`];
 }
 
 function verdict(terminal: Terminal, { items, pending }: Findings, isStrict: boolean): string {
@@ -215,6 +233,8 @@ function verdict(terminal: Terminal, { items, pending }: Findings, isStrict: boo
   const failing = isStrict ? items.filter(failsIfStrict).map(({ check }) => check) : [];
   if (failing.length > 0)
     return paint.red(`With --strict, these checks fail: ${failing.join(", ")}.`);
+  if (items.some(({ check }) => check === PERMISSION_CHECK))
+    return paint.yellow("No check has failed, but some were left out for lack of a permission.");
   if (pending.length > 0)
     return paint.yellow(
       `The cluster is healthy so far. These checks are not known yet: ${pending.join(", ")}.`,

@@ -127,7 +127,17 @@ function balanceHealth(all: readonly Partition[]): HealthCheck[] {
   const moved = all.filter(({ leader, replicas }) => leader !== null && leader !== replicas[0]);
   if (moved.length === 0) return [];
   const detail = `${moved.length} not led by the preferred replica`;
-  return [{ ...plainCheck("balance", "warning", detail), items: namesOf(moved) }];
+  const problem: HealthProblem = {
+    severity: "info",
+    title: `The preferred replica does not lead ${countText(moved.length, "partition")}`,
+    why: "So some brokers have more work than others. By default the controller corrects that within five minutes.",
+    remedy:
+      "To correct it now, run: moldau kafka-leader-election --election-type preferred --all-topic-partitions",
+  };
+  // The election fails while a preferred replica is out of sync, which another check explains.
+  const canElect = moved.every(({ isr, replicas }) => isr.includes(replicas[0]!));
+  const problems = canElect ? [problem] : [];
+  return [{ ...plainCheck("balance", "warning", detail), items: namesOf(moved), problems }];
 }
 
 function writesHealth(
