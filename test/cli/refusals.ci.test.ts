@@ -1,5 +1,7 @@
 /** A refusal names the missing permission, and the command of its remedy grants it. */
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { AuthorizationError } from "../../src/client/errors.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
@@ -7,6 +9,7 @@ import { missingPermission, remedyForUser } from "../../src/client/missing-permi
 import type { Problem } from "../../src/console/shared/api.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import { Features, PASSWORD } from "../console/pairs/features.fixture.ts";
+import { scratchFolder } from "./moldau.fixture.ts";
 import { commandsOf } from "./pairs/commands.fixture.ts";
 
 const GRANT = /moldau acl create (\S+) (.*)/;
@@ -111,11 +114,15 @@ test("health says what it has left out, and the command on a line of its own com
 test("nothing follows the command of a remedy if an import or keep-newer is stopped", async (t) => {
   const { follow, admin, bob } = await start(t, true);
   const refusalOf = (line: string) => async (): Promise<string | undefined> => {
-    const { code, stderr } = await bob.run(line, "a\nb\n");
+    const { code, stderr } = await bob.run(line);
     return code === 0 ? undefined : stderr;
   };
+  const scratch = scratchFolder();
+  t.after(() => scratch.remove());
+  const file = join(scratch.path, "orders.txt");
+  writeFileSync(file, "a\nb\n");
   await admin.ok("acl create bob describe topic:orders -y");
-  assert.equal(await follow(refusalOf("produce orders")), "write topic:orders");
+  assert.equal(await follow(refusalOf(`produce orders -l ${file}`)), "write topic:orders");
   const point = /"after":"(\d+\.\d+)"/.exec(await admin.ok("backup now"))![1]!;
   await admin.ok("produce orders newer");
   await admin.ok(`topic restore orders --replace --groups --point ${point} -y`);
