@@ -34,6 +34,7 @@ test("the output of kcat -J can be read", () => {
 test("an unknown field is refused, so that a record does not become a tombstone", () => {
   refusal('{"key":"ada","vlaue":"x"}', /^line 1: there is no field "vlaue"\ndid you mean: value$/);
   refusal('{"Key":"ada","Value":"x"}', /there is no field "Key"\ndid you mean: key/);
+  refusal('{"value":"x","transaction":"aborted"}', /the record was not committed/);
   refusal('{"key":"ada","body":"x"}', /there is no field "body"\na record has key, value/);
   refusal('{"key":"ada"}', /the record has no value\n.*"value":null/);
   refusal('{"key":"ada","value":"x","payload":"y"}', /payload and value are the same field/);

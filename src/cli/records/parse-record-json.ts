@@ -216,6 +216,12 @@ function unknownField(name: string, wrong: Complain): Error {
   if (DECODED_FIELDS.test(name)) {
     return wrong(`${name} means that the value was decoded`, "run kcat without -s avro");
   }
+  if (name === "transaction") {
+    return wrong(
+      'the field "transaction" means that the record was not committed',
+      'download the records again without "Open and aborted"',
+    );
+  }
   const near = nearest(name, FIELD_NAMES);
   return wrong(
     `there is no field "${name}"`,
