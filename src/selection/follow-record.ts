@@ -108,7 +108,7 @@ export async function followRecord<Shown>(
       if (foundBy === undefined) continue;
       if (found.length === TRAIL_RECORDS_MAX) throw tooManyRecords();
       const { topic, partition, offset, timestamp } = record;
-      const letter = readDeadLetter(decoder.shown(record));
+      const letter = letterIn(record, decoder);
       const step = { topic, timestamp, foundBy, letter, record: await show(record) };
       found.push({ step, place: { topic, partition, offset } });
     }
@@ -129,6 +129,12 @@ export async function followRecord<Shown>(
     waitingGroups: groups.before(place),
   }));
   return { steps, topics, notes: [...notes, ...scan.notes(), ...finder.notes(), ...groups.notes] };
+}
+
+/** The mask for the message of an error also covers the header with its name, which quotes no record. */
+function letterIn(record: SelectableRecord, decoder: RecordDecoder): DeadLetter | undefined {
+  const letter = readDeadLetter(decoder.shown(record));
+  return letter && { ...letter, name: readDeadLetter(record)?.name ?? "" };
 }
 
 async function chooseTopics(
@@ -170,7 +176,7 @@ class MarkFinder {
   }
 
   *notes(): Generator<string> {
-    yield* this.#byKey?.notes() ?? [];
+    yield* this.#byKey?.notes({ withMasks: false }) ?? [];
     for (const [mark, topics] of Object.entries(this.#hiding)) {
       if (topics.size > 0)
         yield `The answer may lack records whose ${mark} is hidden, in ${listNames([...topics])}.`;

@@ -16,7 +16,7 @@ export interface PartitionRange extends TopicPartition {
   readonly from: number;
   /** The selection ends before this offset. */
   readonly until: number;
-  /** The end of the committed records. */
+  /** The end of the records that the selection may read. */
   readonly stableEnd: number;
 }
 
@@ -27,23 +27,24 @@ export async function resolveRanges(
   signal?: AbortSignal,
 ): Promise<{ readonly ranges: PartitionRange[]; readonly notes: string[] }> {
   const call = { timeoutMs: CALL_MAX_MS, signal };
+  const readCommitted = selection.withUncommitted !== true;
   const { led, leaderless } = await partitionsOf(cluster, selection, signal);
-  const bounds = await listLogBounds(cluster, led, { ...call, readCommitted: true });
+  const bounds = await listLogBounds(cluster, led, { ...call, readCommitted });
   const refusal = bounds.find(({ error }) => error instanceof AuthorizationError)?.error;
   if (refusal !== undefined) throw refusal;
   const known = bounds.filter(({ value }) => value !== undefined);
-  const resolve = (at: Selection["from"], readCommitted: boolean): Promise<{ offset: number }[]> =>
+  const resolve = (at: Selection["from"], isStable: boolean): Promise<{ offset: number }[]> =>
     resolvePositions(
       cluster,
       known.map(({ topic, partition }) => ({ topic, partition, at })),
-      { ...call, readCommitted },
+      { ...call, readCommitted: isStable },
     );
   // The last lookup includes open transactions, to notice that they hold records back.
   const [starts, ends] = await Promise.all([
-    resolve(selection.from, true),
+    resolve(selection.from, readCommitted),
     resolve(selection.until, false),
   ]);
-  const stable = await listLogBounds(cluster, known, { ...call, readCommitted: true });
+  const stable = await listLogBounds(cluster, known, { ...call, readCommitted });
   const ranges = valuesOf(stable).map(({ end: stableEnd }, index) => {
     const { topic, partition } = known[index]!;
     const until = Math.min(ends[index]!.offset, stableEnd);

@@ -116,8 +116,12 @@ export class RecordDecoder {
     return opaque !== undefined && found === opaque ? HIDDEN : found;
   }
 
+  isMasked(record: SelectableRecord): boolean {
+    return this.#masks?.of(record) !== undefined;
+  }
+
   hides(record: SelectableRecord, field: Field): boolean {
-    return this.#masks?.of(record) !== undefined && this.field(record, field) === HIDDEN;
+    return this.isMasked(record) && this.field(record, field) === HIDDEN;
   }
 
   /** If a name is there more than once, the last value counts, as in Kafka's clients. */

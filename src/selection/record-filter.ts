@@ -4,7 +4,12 @@ import { FieldReader, recordsText } from "./field-reader.ts";
 import { valueText } from "./field.ts";
 import { listNames } from "./partition-ranges.ts";
 import { partsOf, UNREADABLE, type Part, type RecordDecoder } from "./record-decoder.ts";
-import type { Conditions, RecordContent, SelectableRecord } from "./selection.ts";
+import {
+  hasConditions,
+  type Conditions,
+  type RecordContent,
+  type SelectableRecord,
+} from "./selection.ts";
 import { TextPattern } from "./text-pattern.ts";
 
 type IsIn = (text: string) => boolean;
@@ -28,8 +33,14 @@ export class RecordFilter {
   readonly #parts: readonly Part[];
   /** The topics with records that might have matched if their schema were known. */
   readonly #undecoded = new Set<string>();
+  /** A comparison refuses a hidden field, but a search passes over it. */
+  readonly #isSearch: boolean;
+  /** The topics in which a search has met records with a mask, whatever it hides in them. */
+  readonly #masked = new Set<string>();
 
-  constructor({ key, text = "", pattern, where = [] }: Conditions, decoder: RecordDecoder) {
+  constructor(conditions: Conditions, decoder: RecordDecoder) {
+    const { key, text = "", pattern, where = [], isSearchedLater = false } = conditions;
+    this.#isSearch = isSearchedLater || hasConditions({ key, text, pattern });
     this.#decoder = decoder;
     this.#key = key;
     this.#text = text === "" ? undefined : new TextPattern(text);
@@ -62,7 +73,7 @@ export class RecordFilter {
    * Says what the conditions could not decide so far, in whole sentences. Every front end shows these with its answer. If an
    * answer comes from several filters, their notes without counts can be merged.
    */
-  notes({ isCounted = true } = {}): string[] {
+  notes({ isCounted = true, withMasks = true } = {}): string[] {
     const notes = this.#tests.flatMap(
       ({ comparison: { field, constant }, reader, incomparable }) => {
         const kind = typeof constant === "string" ? "a string" : "a number";
@@ -75,6 +86,11 @@ export class RecordFilter {
         `The answer may lack records in ${listNames([...this.#undecoded])} that seem to have a schema, and could not be decoded. Name their schema registry, as with --registry.`,
       );
     }
+    if (withMasks && this.#masked.size > 0) {
+      notes.push(
+        `The answer may lack records, because the hidden fields in ${listNames([...this.#masked])} were not searched.`,
+      );
+    }
     return [...new Set(notes)];
   }
 
@@ -84,6 +100,8 @@ export class RecordFilter {
   }
 
   #matches(record: SelectableRecord): boolean {
+    if (this.#isSearch && !this.#masked.has(record.topic) && this.#decoder.isMasked(record))
+      this.#masked.add(record.topic);
     if (this.#key !== undefined && !this.#hasKey(record, this.#key)) {
       if (this.#decoder.lacksSchema(record, "key")) this.#undecoded.add(record.topic);
       return false;

@@ -1,4 +1,5 @@
 import type { LogPosition } from "../client/admin/log-positions.ts";
+import { Consumer } from "../client/consumer/consumer.ts";
 import type { Kafka } from "../client/kafka.ts";
 import type { TypeOf } from "../client/options/kind.ts";
 import {
@@ -14,11 +15,13 @@ import {
   whole,
 } from "../client/options/kinds.ts";
 import { checkArgument, declareOptions, oneField } from "../client/options/options.ts";
+import type { ConsumerRecord } from "../client/reading/consumer-record.ts";
 import type { Headers } from "../client/topics/headers.ts";
 import { registryOptions, serdeForClient } from "../client/topics/schema-codecs.ts";
 import { parseComparisons } from "./comparison.ts";
 import { valueText } from "./field.ts";
 import { RecordDecoder, type Part } from "./record-decoder.ts";
+import { RecordFilter } from "./record-filter.ts";
 import { SelectionScan } from "./selection-scan.ts";
 import type { SelectableRecord } from "./selection.ts";
 
@@ -32,8 +35,10 @@ export const selectOptions = declareOptions({
   partitions: listOf(whole()),
   /** Where to begin in each partition, as for a consumer. Default `earliest`. */
   from: position.or("earliest"),
-  /** Stops before this position. The end is that at the start of the loop. Default `latest`. */
-  until: position.or("latest"),
+  /** Stops before this position. The end is that at the start of the loop. `never` waits for new records. Default `latest`. */
+  until: anyOf(oneOf("never"), position).or("latest"),
+  /** `read_uncommitted` includes the records of open and aborted transactions. Default `read_committed`. */
+  isolation: oneOf("read_committed", "read_uncommitted").or("read_committed"),
   /** The exact key. A key with a schema is compared as its decoded text. */
   key: text(),
   /** A text in the key, the value or a header, ignoring case. */
@@ -63,8 +68,8 @@ export interface SelectedRecord {
 }
 
 /**
- * Finds committed records as the console and `moldau consume` do. If the answer lacks records, as those of an unavailable
- * partition, the client logs a warning at the end.
+ * Finds records as the console and `moldau consume` do. If the answer lacks records, as those of an unavailable
+ * partition, the client logs a warning.
  *
  * @throws MoldauError `INVALID_ARGUMENT` if `where` is not understood
  */
@@ -74,28 +79,55 @@ export async function* selectRecords(
   options: SelectOptions = {},
 ): AsyncGenerator<SelectedRecord, void, undefined> {
   checkArgument(anyOf(text(), listOf(text())), topics, "topics");
-  const { from, until, key, where = "", registry, signal, ...rest } = selectOptions.read(options);
+  const given = selectOptions.read(options);
+  const { from, until, partitions, isolation, key, where = "", registry, signal } = given;
   const decoder = new RecordDecoder(
     registry === undefined ? undefined : serdeForClient(registry, cluster.platform),
   );
-  const selection = {
-    ...rest,
-    topics: typeof topics === "string" ? [topics] : topics,
-    from: logPositionOf(from),
-    until: logPositionOf(until),
+  const conditions = {
     key: key === undefined ? undefined : Buffer.from(key),
+    text: given.text,
     where: parseComparisons(where),
   };
-  const scan = new SelectionScan(cluster, selection, { decoder, signal });
-  for await (const records of scan.batches()) {
-    for (const record of records) {
-      const { topic, partition, offset, timestamp, headers } = record;
-      await decoder.load(record, ["key", "value"]);
-      const [keyText, value] = [textOf(record, "key", decoder), textOf(record, "value", decoder)];
-      yield { topic, partition, offset, timestamp, key: keyText, value, headers };
+  if (until === "never") {
+    const filter = new RecordFilter(conditions, decoder);
+    const warned = new Set<string>();
+    await using consumer = new Consumer(cluster, topics, {
+      from,
+      isolation,
+      onOutOfRange: "earliest",
+      ...(partitions && { partitions }),
+      ...(signal && { signal }),
+    });
+    for await (const records of consumer.batches()) {
+      for (const record of records)
+        if (await filter.matches(record)) yield await selected(record, decoder);
+      for (const note of filter.notes({ isCounted: false })) {
+        if (!warned.has(note)) cluster.logger.warn(note);
+        warned.add(note);
+      }
     }
+    return;
   }
+  const selection = {
+    ...conditions,
+    topics: typeof topics === "string" ? [topics] : topics,
+    partitions,
+    withUncommitted: isolation === "read_uncommitted",
+    from: logPositionOf(from),
+    until: logPositionOf(until),
+  };
+  const scan = new SelectionScan(cluster, selection, { decoder, signal });
+  for await (const records of scan.batches())
+    for (const record of records) yield await selected(record, decoder);
   if (signal?.aborted !== true) for (const note of scan.notes()) cluster.logger.warn(note);
+}
+
+async function selected(record: ConsumerRecord, decoder: RecordDecoder): Promise<SelectedRecord> {
+  const { topic, partition, offset, timestamp, headers } = record;
+  await decoder.load(record, ["key", "value"]);
+  const [key, value] = [textOf(record, "key", decoder), textOf(record, "value", decoder)];
+  return { topic, partition, offset, timestamp, key, value, headers };
 }
 
 function textOf(record: SelectableRecord, part: Part, decoder: RecordDecoder): string | null {

@@ -43,7 +43,7 @@ interface OpenRange extends PartitionRange {
   until: number;
 }
 
-/** Reads the committed records of a selection once, topic by topic. */
+/** Reads the records of a selection once, topic by topic. */
 export class SelectionScan {
   readonly #cluster: Cluster;
   readonly #selection: Selection;
@@ -114,6 +114,7 @@ export class SelectionScan {
       partitions: [...open.keys()],
       from: { offsets: ranges.map(({ partition, from }) => ({ topic, partition, offset: from })) },
       until: "end",
+      isolation: this.#selection.withUncommitted === true ? "read_uncommitted" : "read_committed",
       // Records that retention deletes meanwhile no longer belong to the topic.
       onOutOfRange: "earliest",
       prefetchMaxBytes: PREFETCH_BYTES_MAX,

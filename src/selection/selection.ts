@@ -10,13 +10,17 @@ export interface Conditions {
   /** A regular expression for the same parts. It can run for ever, so a server must never take it from a request. */
   readonly pattern?: RegExp | undefined;
   readonly where?: readonly Comparison[] | undefined;
+  /** The caller searches the matches further, as the console's page does with JavaScript. */
+  readonly isSearchedLater?: boolean;
 }
 
-/** A choice of committed records. */
+/** A choice of records. */
 export interface Selection extends Conditions {
   readonly topics: readonly string[];
   /** Default: all partitions. */
   readonly partitions?: readonly number[] | undefined;
+  /** Includes the records of open and aborted transactions. */
+  readonly withUncommitted?: boolean;
   readonly from: LogPosition;
   /** The selection ends before this position. */
   readonly until: LogPosition;

@@ -107,7 +107,14 @@ test("a hidden field is not counted, added, followed or shown", async () => {
   assert.equal(trail.notes[0], "The key is hidden, so only the trace id is followed.");
   assert.equal((await client.fetch(`${TRAIL}?by=key`)).status, 400);
   const { steps } = await client.get<TrailAnswer>("/api/topics/dead/messages/0/0/trail");
-  assert.match(steps[0]?.letter?.error ?? "", /Hidden, since errors quote records/);
+  assert.match(steps[0]?.letter?.error ?? "", /^\w+: Hidden, since errors quote records/);
+  const list = "/api/topics/orders/messages";
+  for (const query of ["search=PRIVATE", "search=absent", "key=absent", "filtered=1"]) {
+    for (const path of [`${list}?`, `${list}.ndjson?notes=only&`, `${list}.csv?notes=last&`])
+      assert.match(await client.text(path + query), /hidden fields in orders were not/, query);
+  }
+  assert.doesNotMatch(await client.text(list), /were not searched/);
+  assert.equal((await client.fetch(`${list}.ndjson?where=value.email=a`)).status, 400);
 });
 
 test("a record comes before the results that have its timestamp and its trace", async () => {

@@ -163,3 +163,15 @@ test("the list and the live list name a partition that is unavailable", async ()
   assert.deepEqual((await client.get<MessagePage>("/api/topics/single/messages")).notes, notes);
   assert.deepEqual(await client.events("/api/topics/single/tail", "notes", () => true), [notes]);
 });
+
+test("a download has the notes of its search only on request", async () => {
+  await using features = await Features.start();
+  await features.write(["no JSON", '{"x":-1}']);
+  const client = await features.console();
+  const path = "messages.ndjson?where=value.x<0";
+  const records = await linesOf(client, path);
+  const notes = await linesOf(client, `${path}&notes=only`);
+  assert.equal(records.length, 1);
+  assert.match(notes.join(), /^\{"notes":\["The answer leaves out records in which value.x/);
+  assert.deepEqual(await linesOf(client, `${path}&notes=last`), [...records, ...notes]);
+});

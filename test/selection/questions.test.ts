@@ -294,3 +294,25 @@ test("selectRecords compares keys and fields that have a schema", async () => {
   assert.match((await follow(kafka, { key: Buffer.from("k1") })).notes.join(" "), /--registry/);
   assert.deepEqual(found, ['k1 {"total":3}', 'k1 {"total":5}']);
 });
+
+test("selectRecords applies its conditions to uncommitted records and to new ones", async () => {
+  await using scene = await KitScene.open({});
+  const kafka = await withOrders(scene);
+  const value = String.raw`{"region": "Z\u00fcrich"}`;
+  const transaction = await kafka.transactionalProducer("open").begin();
+  await transaction.sendAll(
+    "orders",
+    [{ value: "{}" }, { value }].map((one) => ({ ...one, partition: 0 })),
+  );
+  const options = { text: "zürich", isolation: "read_uncommitted" } as const;
+  const found: number[] = [];
+  for await (const { offset } of selectRecords(kafka, "orders", options)) found.push(offset);
+  assert.deepEqual(found, [1]);
+  const live = selectRecords(kafka, "orders", { ...options, until: "never" });
+  assert.equal((await live.next()).value?.offset, 1);
+  const next = live.next();
+  await transaction.send("orders", { value, partition: 0 });
+  assert.equal((await next).value?.offset, 2);
+  await live.return();
+  await transaction.abort();
+});

@@ -1,6 +1,7 @@
 import { hasConditions } from "../../selection/selection.ts";
 import type { MessagePage, MessageRow } from "../shared/message-api.ts";
 import { readCursor, type Cursor } from "../shared/message-cursor.ts";
+import type { PageNotes } from "../shared/page-notes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { decoded } from "./decoded-rows.ts";
 import { incompleteRead } from "./incomplete-read.ts";
@@ -18,9 +19,9 @@ const SLICE_MESSAGES = 250;
 const SLICE_BYTES = 4 * 1024 * 1024;
 const WHOLE = 2 ** 31;
 
-type Download = PageRequest & { readonly until: Cursor };
+type Download = PageRequest & { readonly until: Cursor; readonly notes: PageNotes };
 
-/** Yields the whole messages of a request. It throws rather than leave one out. */
+/** Yields the whole messages of a request. It throws rather than leave one out, and adds to `notes` what its search could not decide. */
 export async function* downloadMessages(
   state: ConsoleState,
   asked: Download,
@@ -88,10 +89,11 @@ async function* newestPage(
   yield newest;
 }
 
-async function readPage(state: ConsoleState, request: PageRequest): Promise<MessagePage> {
+async function readPage(state: ConsoleState, request: Download): Promise<MessagePage> {
   const page = await state.reader.page(request);
   // A consumer that is closed looks like one that has reached the end.
   if (state.closed.aborted || request.signal.aborted) throw incompleteRead("the session has ended");
+  request.notes.add(page);
   return page;
 }
 

@@ -34,6 +34,7 @@ export function readRecordChoice(query: Query): RecordChoice {
     withUncommitted: query["uncommitted"] === "1",
     key: key === "" ? undefined : Buffer.from(key),
     text: search,
+    isSearchedLater: query["filtered"] === "1",
     where: parseComparisons(where),
   };
 }

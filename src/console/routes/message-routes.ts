@@ -25,6 +25,7 @@ import { csvField } from "../../core/csv.ts";
 import { parseExactJson } from "../../core/exact-json.ts";
 import { csvHead, csvLine } from "../shared/message-csv.ts";
 import { readColumns } from "../shared/message-fields.ts";
+import { PageNotes } from "../shared/page-notes.ts";
 import { timelineOf } from "../messages/timeline.ts";
 import { LINE_BYTES_MAX, WHOLE_BYTES_MAX } from "../messages/payload.ts";
 import { problemOf } from "../http/problem.ts";
@@ -93,7 +94,13 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
     const asked = pageRequestOf(context, context.req.param("name"));
     // Fetching the offsets first fails for a missing topic while the response can still have an error status.
     const { bounds, held } = await topicBounds(state.kafka, { ...asked, mustBeComplete: true });
-    const request = { ...asked, until: cursorOf(context.req.query("until")) ?? endsOf(bounds) };
+    // The same goes for a comparison of a hidden field.
+    if ((asked.where ?? []).length > 0) await state.reader.page({ ...asked, limit: 1 });
+    const until = cursorOf(context.req.query("until")) ?? endsOf(bounds);
+    const request = { ...asked, until, notes: new PageNotes() };
+    const withNotes = context.req.query("notes") ?? "";
+    if (!["", "last", "only"].includes(withNotes))
+      throw new BadRequest(`"${withNotes}" is not a valid place for notes.`, "Use last or only.");
     const columns = readColumns(context.req.query("columns") ?? "");
     const layout = { columns, hasTransactions: asked.withUncommitted === true };
     const lineOf = (message: MessageRow): string =>
@@ -108,11 +115,13 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
         let lines = "";
         try {
           for await (const message of downloadMessages(state, { ...request, signal: out.signal })) {
-            lines += lineOf(message);
+            if (withNotes !== "only") lines += lineOf(message);
             if (lines.length < DOWNLOAD_CHUNK_CHARACTERS) continue;
             await out.write(lines);
             lines = "";
           }
+          if (withNotes !== "")
+            lines += notesText(format, [...openTransactionNotes(held), ...request.notes.all()]);
         } finally {
           await out.write(lines);
         }
@@ -124,6 +133,11 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
     for (const note of openTransactionNotes(held)) response.headers.set("moldau-held-back", note);
     return response;
   });
+}
+
+function notesText(format: "ndjson" | "csv", notes: readonly string[]): string {
+  if (format === "ndjson") return `${JSON.stringify({ notes })}\n`;
+  return notes.map((note) => `note,${csvField(note)}\r\n`).join("");
 }
 
 /** Routes that write messages. */

@@ -17,7 +17,7 @@ const BEGAN_MS = Date.now() + 1_800_000;
 /** `payments` has transactions, of which the last stays open. The first records of `orders-0` are deleted. */
 const TOPICS = ["orders", "payments"] as const;
 const KEYS = ["ada", "it's $HOME", "-7"];
-const REGIONS = ["north", "North East", "south"];
+const REGIONS = ["north", "North East", "south", "Zürich"];
 
 useBrowser();
 useShownCode();
@@ -44,7 +44,7 @@ async function prepare(): Promise<void> {
     .map(({ partition, key, value, source, indent, lateMs }, index) => ({
       partition,
       key,
-      value: JSON.stringify(value, null, indent),
+      value: JSON.stringify(value, null, indent).replace("ü", String.raw`\u00fc`),
       headers: { source },
       timestamp: BEGAN_MS + index * 1000 - lateMs,
     }));
@@ -97,6 +97,7 @@ const comparison = fc.oneof(
 const selection = fc.record({
   topic: fc.constantFrom(...TOPICS),
   parts: fc.record({
+    uncommitted: sometimes(fc.constant<Part>(["1", "1"])),
     from: fc.oneof(
       fc.constantFrom<Part>(["newest", "1"], ["oldest", "1"]),
       position(">=", fc.nat(120), fc.nat(70)),
@@ -108,10 +109,10 @@ const selection = fc.record({
     key: sometimes(fc.constantFrom(...KEYS).map((key): Part => [key, `key = ${quoted(key)}`])),
     search: sometimes(
       fc
-        .constantFrom("NORTH", '"region":"south"', "phone", "$home", "-7")
+        .constantFrom("NORTH", '"region":"south"', "phone", "$home", "-7", "zürich")
         .map((text): Part => [
           text,
-          `instr(lower(concat_ws(' ', key, json(payload), headers)), lower(${quoted(text)}))`,
+          `instr(lower(concat_ws(' ', key, json(payload), payload ->> 'region', headers)), lower(${quoted(text)}))`,
         ]),
     ),
     where: fc
@@ -191,7 +192,7 @@ test("the page, its download, its command and its program find the records that 
       .join(" AND ");
     const expected = database
       .prepare(
-        `SELECT partition || '/' || offset AS place FROM committed c WHERE topic = ? AND ${conditions}`,
+        `SELECT partition || '/' || offset AS place FROM ${parts.uncommitted[0] === "" ? "committed" : "written"} c WHERE topic = ? AND ${conditions}`,
       )
       .all(topic)
       .map(({ place }) => String(place))

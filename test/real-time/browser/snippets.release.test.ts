@@ -121,6 +121,23 @@ test("the program of a filter finds the same messages as the page", async () => 
   assert.equal((await runProgram(filtered.typescript)).trim().split("\n").length, 9);
 });
 
+test("the program of a filter tells 64-bit ids apart", async () => {
+  await cluster.kafka.admin.createTopic({ name: "ids", partitions: 1 });
+  const records = [2, 3].map((last) => ({ value: `{"id":900719925474099${last}}` }));
+  await cluster.kafka.producer().sendAll("ids", records);
+  for (const filter of ["value.id == 9007199254740993n", "value.id === 9007199254740993"]) {
+    await load(`#/topics/ids/messages?from=oldest&filter=${encodeURIComponent(filter)}`);
+    assert.match(await runProgram((await shown()).typescript), /^0 1 .*\n$/, filter);
+  }
+  await cluster.kafka.admin.deleteTopic("ids");
+});
+
+test("the page shows the notes of a download", async () => {
+  await load("#/topics/orders/messages?where=value.absent=1");
+  await page.getByRole("link", { name: "Download all matches", exact: true }).click();
+  await page.locator(".toast", { hasText: "has the field value.absent" }).waitFor();
+});
+
 test("code of the live list runs", async () => {
   await openLive("#/topics/orders/messages?tail=1");
   const { cli, typescript } = await shown();

@@ -3,6 +3,7 @@ import { readBeginning, readCursor } from "../../shared/message-cursor.ts";
 import { messageLine } from "../../shared/message-line.ts";
 import { csvHead, csvLine, type CsvLayout } from "../../shared/message-csv.ts";
 import { readColumns } from "../../shared/message-fields.ts";
+import { PageNotes } from "../../shared/page-notes.ts";
 import type { TopicDetail } from "../../shared/topic-api.ts";
 import { dateAndTime } from "./format.ts";
 import { parseJson } from "./json.ts";
@@ -47,8 +48,8 @@ export function isNarrowed({ search, key, where, filter }: Wanted): boolean {
 }
 
 /** The query parameters with which the server chooses the records. */
-export function choiceOf({ from, to, partition, search, key, where, uncommitted }: Wanted) {
-  return { from, to, partition, search, key, where, uncommitted };
+export function choiceOf({ from, to, partition, search, key, where, uncommitted, filter }: Wanted) {
+  return { from, to, partition, search, key, where, uncommitted, filtered: filter && "1" };
 }
 
 /** The range of a question, such as "from offset 5 until now". */
@@ -198,7 +199,7 @@ export async function readMatches(
   format: DownloadFormat,
   signal: AbortSignal,
   onProgress: (progress: DownloadProgress) => void,
-): Promise<string[]> {
+): Promise<{ readonly lines: string[]; readonly notes: readonly string[] }> {
   const filter = new MessageFilter(wanted.filter);
   const { partitionRows } = await call<TopicDetail>(
     "GET",
@@ -214,11 +215,13 @@ export async function readMatches(
   let cursor: PageCursor | undefined;
   let limit: number = FILTER_PAGE.min;
   let scanned = 0;
+  const notes = new PageNotes();
   try {
     for (;;) {
       const path = `${pathOf(topic, begin, cursor, filterPage(limit))}&complete=1`;
       const page = await call<MessagePage>("GET", path, undefined, signal);
       checkDecoded(page.messages);
+      notes.add(page);
       const kept = await filter.keep(page.messages);
       for (const message of kept) {
         const line = await lineOf(topic, message, wanted, format, signal);
@@ -234,7 +237,8 @@ export async function readMatches(
     filter.close();
   }
   const lines = found.sort((a, b) => a.timestamp - b.timestamp).map(({ line }) => line);
-  return format === "csv" ? [csvHead(layoutOf(wanted)), ...lines] : lines;
+  const head = format === "csv" ? [csvHead(layoutOf(wanted))] : [];
+  return { lines: [...head, ...lines], notes: notes.all() };
 }
 
 function layoutOf({ columns, uncommitted }: Wanted): CsvLayout {

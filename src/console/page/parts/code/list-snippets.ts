@@ -8,7 +8,6 @@ import { cluster } from "../../state/live.ts";
 import { isNarrowed, type Wanted } from "../../state/message-pages.ts";
 import {
   addressFlag,
-  decodingOf,
   literal,
   program,
   registryFlag,
@@ -35,10 +34,9 @@ export function messagesSnippets(
     ...clusterFlags(),
   ];
   const note = "# without the JavaScript filter, which only the TypeScript program has\n";
-  const isSelection = !isTail && uncommitted === "" && startOf(wanted).kind !== "newest";
   return {
     cli: (filter === "" ? "" : note) + commandFor(isTail ? "tail" : "consume", topic, flags),
-    typescript: isSelection ? selectingProgram(topic, wanted) : consumingProgram(topic, wanted),
+    typescript: selectingProgram(topic, wanted),
   };
 }
 
@@ -131,9 +129,13 @@ function partitionsOption({ partition }: Wanted): string[] {
 function selectingProgram(topic: string, wanted: Wanted): string {
   const { key, search: text, where, filter } = wanted;
   const to = readBeginning(wanted.to);
-  const options = [
+  const range = [
     `from: ${positionOption(startOf(wanted))}`,
     ...(to === undefined ? [] : [`until: ${positionOption(to)}`]),
+  ];
+  const options = [
+    ...(wanted.isTail ? ['from: "latest"', 'until: "never"'] : range),
+    ...(wanted.uncommitted === "" ? [] : ['isolation: "read_uncommitted"']),
     ...partitionsOption(wanted),
     ...Object.entries({ key, text, where })
       .filter(([, value]) => value !== "")
@@ -151,74 +153,33 @@ ${filter === "" ? "" : `  if (!isWanted(${taken})) continue;\n`}  console.log(pa
   );
 }
 
-/** `selectRecords` neither waits for new records nor reads uncommitted ones, so this program tests each record itself. */
-function consumingProgram(topic: string, wanted: Wanted): string {
-  const { search, key, filter, isTail } = wanted;
-  const options = [
-    `from: ${isTail ? '"latest"' : positionOption(startOf(wanted))}`,
-    ...partitionsOption(wanted),
-    ...(wanted.uncommitted === "" ? [] : ['isolation: "read_uncommitted"']),
-    ...(isTail ? [] : [`until: "end"`]),
-  ];
-  const lacking = [
-    ...(wanted.where === "" ? [] : ["the comparisons"]),
-    ...(wanted.to === "" || isTail ? [] : ["the end of the range"]),
-  ].join(" and ");
-  const note = lacking === "" ? "" : `// Without ${lacking}, which only the command has.\n`;
-  const { imports, declarations, text } = decodingOf(topic);
-  const hasSchemas = declarations !== "";
-  const [keyText, valueText] = hasSchemas ? ["keyText", "valueText"] : [text("key"), text("value")];
-  const isKey = hasSchemas
-    ? `keyText !== ${literal(key)} && keyText !== ${literal(JSON.stringify(key))}`
-    : `${keyText} !== ${literal(key)}`;
-  const tests = [
-    ...(hasSchemas
-      ? [`  const keyText = ${text("key")};`, `  const valueText = ${text("value")};`]
-      : []),
-    ...(key === "" ? [] : [`  if (${isKey}) continue;`]),
-    ...(search === ""
-      ? []
-      : [searchTest(search, hasSchemas ? "keyText, valueText" : "key, value")]),
-    ...(filter === ""
-      ? []
-      : [
-          `  if (!isWanted(partition, offset, timestamp, ${keyText}, ${valueText}, headers)) continue;`,
-        ]),
-  ];
-  const taken = [
-    "partition",
-    "offset",
-    ...(filter === "" ? [] : ["timestamp"]),
-    "key",
-    "value",
-    ...(filter === "" && search === "" && !hasSchemas ? [] : ["headers"]),
-  ];
-  return program(
-    `${declarations}${filter === "" ? "" : filterFunction(filter)}${note}const records = kafka.consume(${literal(topic)}, { ${options.join(", ")} });
-for await (const { ${taken.join(", ")} } of records) {
-${tests.map((line) => `${line}\n`).join("")}  console.log(partition, offset, ${keyText}, ${valueText});
-}`,
-    imports,
-  );
-}
+/** As in the worker that runs filters, which may import nothing: strings, comments, regular expressions and long integers. */
+const PIECES =
+  /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`(?:\\.|[^`\\])*`|\/\/.*|\/\*[^]*?\*\/|(?<=(?:^|[(,=:[!&|?{};+]|=>|return)\s*)\/(?:\\.|\[(?:\\.|[^\]\\])*\]|[^/\\\n])+\/|(?<![\w$.])\d{16,}(?![\w$.])/g;
 
-/** Code that skips messages without the search text. */
-function searchTest(search: string, parts: string): string {
-  return `  const parts = [${parts}, ...[...headers].flatMap((header) => [header.key, header.value])];
-  const needle = ${literal(search.toLowerCase())};
-  if (!parts.some((part) => part?.toString().toLowerCase().includes(needle))) continue;`;
+function withExactIntegers(code: string): string {
+  return code.replace(PIECES, (piece) =>
+    /^\d+$/.test(piece) && !Number.isSafeInteger(Number(piece)) ? `${piece}n` : piece,
+  );
 }
 
 /** The filter as a function with the same parameters as on the page. */
 function filterFunction(filter: string): string {
-  const text = filter.trim();
+  const text = withExactIntegers(filter.trim());
   const body = /\breturn\b/.test(text) ? text : `return Boolean(${text.replace(/;$/, "")}\n    );`;
-  return `/** JSON, or text. */
+  return `/** Integers that a number would round, such as 64-bit ids, become bigints. */
+function exact(_name: string, value: unknown, context?: { source?: string }): unknown {
+  if (typeof value !== "number" || Number.isSafeInteger(value)) return value;
+  const source = context?.source ?? "";
+  return /^-?\\d+$/.test(source) ? BigInt(source) : value;
+}
+
+/** JSON, or text. */
 function contentOf(content: Uint8Array | string | null | undefined): any {
   if (content === null || content === undefined) return null;
   const text = typeof content === "string" ? content : Buffer.from(content).toString();
   try {
-    return /^\\s*[[{]/.test(text) ? JSON.parse(text) : text;
+    return /^\\s*[[{]/.test(text) ? JSON.parse(text, exact) : text;
   } catch {
     return text;
   }

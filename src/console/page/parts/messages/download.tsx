@@ -11,7 +11,7 @@ import {
   type Wanted,
 } from "../../state/message-pages.ts";
 import { saveFile } from "../../state/save-file.ts";
-import { showProblem } from "../common/toast.tsx";
+import { showProblem, showToast } from "../common/toast.tsx";
 import { Button } from "../common/button.tsx";
 
 const types: Readonly<Record<DownloadFormat, string>> = {
@@ -36,7 +36,10 @@ export function DownloadMessages({
       : from === "oldest"
         ? "Download all"
         : "Download from here";
-  const link = (file: DownloadFormat): { readonly href: string; readonly download: string } => ({
+  const link = (file: DownloadFormat): { href: string; download: string; onClick: () => void } => ({
+    onClick: () => {
+      if (isNarrowed(wanted)) fetchNotes(topic, wanted).then(showNotes, showProblem);
+    },
     href: apiPath(["topics", topic, `messages.${file}`], {
       ...choiceOf(wanted),
       ...(file === "csv" ? { columns } : {}),
@@ -55,6 +58,19 @@ export function DownloadMessages({
   );
 }
 
+/** The browser saves the file without the page, so the search runs once more for its notes. */
+async function fetchNotes(topic: string, wanted: Wanted): Promise<readonly string[]> {
+  const query = { ...choiceOf(wanted), notes: "only" };
+  const { notes, error, message } = (await (
+    await fetch(apiPath(["topics", topic, "messages.ndjson"], query))
+  ).json()) as { notes?: string[]; error?: string; message?: string };
+  return notes ?? [error ?? message ?? ""];
+}
+
+function showNotes(notes: readonly string[]): void {
+  if (notes.length > 0) showToast("The download may lack records.", notes.join(" "), true);
+}
+
 /** Filters run in the browser, so the page reads the topic and creates the file itself. */
 function DownloadMatches({ topic, wanted }: { topic: string; wanted: Wanted }): JSX.Element {
   const [progress, setProgress] = useState<DownloadProgress | undefined>(undefined);
@@ -66,8 +82,9 @@ function DownloadMatches({ topic, wanted }: { topic: string; wanted: Wanted }): 
     running.current = abort;
     setProgress({ scanned: 0, found: 0 });
     try {
-      const lines = await readMatches(topic, wanted, file, abort.signal, setProgress);
+      const { lines, notes } = await readMatches(topic, wanted, file, abort.signal, setProgress);
       saveFile(`${topic}.${file}`, types[file], lines);
+      showNotes(notes);
     } catch (thrown) {
       if (!abort.signal.aborted) showProblem(thrown);
     }
