@@ -1,5 +1,4 @@
 import type { LogPosition } from "../client/admin/log-positions.ts";
-import { Consumer } from "../client/consumer/consumer.ts";
 import type { Kafka } from "../client/kafka.ts";
 import type { TypeOf } from "../client/options/kind.ts";
 import {
@@ -74,11 +73,12 @@ export interface SelectedRecord {
  * @throws MoldauError `INVALID_ARGUMENT` if `where` is not understood
  */
 export async function* selectRecords(
-  { cluster }: Kafka,
+  kafka: Kafka,
   topics: string | readonly string[],
   options: SelectOptions = {},
 ): AsyncGenerator<SelectedRecord, void, undefined> {
   checkArgument(anyOf(text(), listOf(text())), topics, "topics");
+  const { cluster } = kafka;
   const given = selectOptions.read(options);
   const { from, until, partitions, isolation, key, where = "", registry, signal } = given;
   const decoder = new RecordDecoder(
@@ -92,20 +92,24 @@ export async function* selectRecords(
   if (until === "never") {
     const filter = new RecordFilter(conditions, decoder);
     const warned = new Set<string>();
-    await using consumer = new Consumer(cluster, topics, {
+    const consumer = kafka.consume(topics, {
       from,
       isolation,
       onOutOfRange: "earliest",
       ...(partitions && { partitions }),
       ...(signal && { signal }),
     });
-    for await (const records of consumer.batches()) {
-      for (const record of records)
-        if (await filter.matches(record)) yield await selected(record, decoder);
-      for (const note of filter.notes({ isCounted: false })) {
-        if (!warned.has(note)) cluster.logger.warn(note);
-        warned.add(note);
+    try {
+      for await (const records of consumer.batches()) {
+        for (const record of records)
+          if (await filter.matches(record)) yield await selected(record, decoder);
+        for (const note of filter.notes({ isCounted: false })) {
+          if (!warned.has(note)) cluster.logger.warn(note);
+          warned.add(note);
+        }
       }
+    } finally {
+      await consumer.close();
     }
     return;
   }
