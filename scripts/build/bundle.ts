@@ -40,8 +40,12 @@ const scriptLoader = join(cli, "script-loader.ts");
 /** The oldest Node that runs the package. */
 export const TARGET = "node22.15";
 
-/** Whether an import names a package, and not a file. */
-export const isDependency = (id: string): boolean => !id.startsWith(".") && !isAbsolute(id);
+/** Whether an import names a package, and not a file. It refuses the bundler's own helpers, which users do not have. */
+export function isDependency(id: string, importer?: string): boolean {
+  if (id.startsWith("@oxc-project/runtime"))
+    throw new Error(`${importer} needs ${id}; avoid syntax that ${TARGET} lacks, such as "using"`);
+  return !id.startsWith(".") && !isAbsolute(id);
+}
 
 export interface BundleOptions {
   readonly folder: string;
