@@ -112,7 +112,7 @@ export class Tail {
     for (;;) {
       await sleep(kafka.cluster.platform.clock, NOTES_EVERY_MS, signal);
       if (signal.aborted) return;
-      const notes = this.#filter.notes();
+      let notes = this.#filter.notes();
       try {
         const { bounds, held, unavailable } = await topicBounds(kafka, this.#source);
         // A busy topic always has an open transaction, but not the same one.
@@ -120,7 +120,7 @@ export class Tail {
           ({ partition }) => before.get(partition)?.end === bounds.get(partition)?.end,
         );
         before = bounds;
-        notes.unshift(...openTransactionNotes(stalled), ...unavailableNotes(unavailable));
+        notes = [...openTransactionNotes(stalled), ...unavailableNotes(unavailable), ...notes];
       } catch (thrown) {
         notes.unshift(`The list may lack records: ${messageOf(thrown)}.`);
       }
