@@ -88,10 +88,11 @@ test("a hidden field cannot be compared", async () => {
     ["people", "value.email != a"],
   ] as const) {
     const query = `where=${encodeURIComponent(where)}`;
-    const { status, value } = await console_.ask("GET", `/api/topics/${topic}/messages?${query}`);
-    assert.equal(status, 400);
-    assert.match(JSON.stringify(value), /is hidden in \w+, so it can be neither compared/);
-    assert.match(await textOf(`${topic}/messages.ndjson?${query}`), /^\{"error":"\S+ is hidden/);
+    for (const route of ["messages", "messages.ndjson"]) {
+      const { status, value } = await console_.ask("GET", `/api/topics/${topic}/${route}?${query}`);
+      assert.equal(status, 400);
+      assert.match(JSON.stringify(value), /is hidden in \w+, so it can be neither compared/);
+    }
   }
   assert.match(await textOf("people/messages.ndjson?where=value.id=7"), /"id":7/);
 });

@@ -150,8 +150,9 @@ async function fileChoiceOf(
       "compare the key, the value, a header or the timestamp",
     );
   }
-  // In a file, a pattern sees the stored bytes and needs no registry.
-  const byPattern = choiceOf({ pattern }, new RecordDecoder());
+  // In a file, a pattern sees the stored bytes, so the advice to name a registry would not help.
+  const inBytes = choiceOf({ pattern }, new RecordDecoder());
+  const byPattern = inBytes && { ...inBytes, notes: () => [] };
   const byRest = hasConditions(conditions)
     ? choiceOf(conditions, await recordDecoderOf(terminal, options))
     : undefined;
