@@ -198,7 +198,13 @@ test("the thread for small files gives the same results and errors as the pool",
   );
   assert.ok(results.flat().filter((result) => result !== undefined).length > 40);
   await assert.rejects(store.get("t/missing"), { kind: "not-found" });
-  await assert.rejects(store.get("t"), { kind: "not-found" });
+  // A folder has the size 0 on Windows. On other systems, a range beyond its size reads no byte either.
+  const ranges = [0, 2 ** 20].flatMap((position) =>
+    [5, 2 ** 24].map((length) => ({ range: { position, length } })),
+  );
+  for (const reader of [store, plain])
+    for (const options of [{}, ...ranges])
+      await assert.rejects(reader.get("t", options), { kind: "not-found" });
   assert.deepEqual(readdirSync(join(root, UPLOADS)), []);
   renameSync(join(root, MARKER), join(root, "away"));
   await assertGone(store);

@@ -14,7 +14,8 @@ const PACE_AT_WORK = 50;
 const LOOK_MS_MAX = 10;
 
 test("a closed broker leaves nothing open", async () => {
-  const before = process.getActiveResourcesInfo().sort();
+  const openByKind = () => Map.groupBy(process.getActiveResourcesInfo(), (kind) => kind);
+  const before = openByKind();
   const uses = [{}, { network: "tcp" }, { disk: "directory" }, { clock: "virtual" }] as const;
   for (const options of uses) {
     await using broker = await testBroker(options);
@@ -26,8 +27,9 @@ test("a closed broker leaves nothing open", async () => {
     assert.equal(broker.isRunning, false);
   }
   // Node closes a port in a later turn of the event loop.
-  await eventually(nodeClock, "nothing is open", () => {
-    assert.deepEqual(process.getActiveResourcesInfo().sort(), before);
+  await eventually(nodeClock, "nothing new is open", () => {
+    const added = [...openByKind()].flatMap(([kind, open]) => open.slice(before.get(kind)?.length));
+    assert.deepEqual(added, []);
     return true;
   });
 });

@@ -259,15 +259,21 @@ export class FolderStore implements ObjectStore {
   }
 }
 
-async function readRange(call: Call, path: string, { range, into }: GetOptions): Promise<Buffer> {
+/** Resolves with `undefined`, or fails with `EISDIR`, if the path is a folder. */
+async function readRange(
+  call: Call,
+  path: string,
+  { range, into }: GetOptions,
+): Promise<Buffer | undefined> {
   const { position, length } = range ?? WHOLE_FILE;
   const file = await open(path, "r");
   try {
     // Each call waits for a turn of the event loop, and so would one for the size.
     const hasRoom = length <= (into?.length ?? SMALL_READ_BYTES);
-    const sizeBytes = hasRoom
-      ? length
-      : Math.max(0, Math.min(length, (await file.stat()).size - position));
+    const stats = hasRoom ? undefined : await file.stat();
+    if (stats?.isDirectory() === true) return undefined;
+    const sizeBytes =
+      stats === undefined ? length : Math.max(0, Math.min(length, stats.size - position));
     checkGetSize(call.what, sizeBytes);
     const bytes = bufferFor(sizeBytes, into);
     for (let at = 0; at < sizeBytes;) {
