@@ -11,7 +11,8 @@ import { binary, environmentOf, root, run, type Outcome, type Step } from "../li
 import { runWithSecuredBroker, writePrograms, type Commands } from "./other-runtimes.ts";
 import { withPackagedBroker } from "./packaged-broker.ts";
 import { inProject, succeeded } from "./projects.ts";
-import { SMALL_PACKAGES, tarballOf } from "./small-packages.ts";
+import { tarballOf } from "./pack.ts";
+import { SMALL_PACKAGES } from "./small-packages.ts";
 
 const FIXTURES = join(import.meta.dirname, "fixtures", "applications");
 const BUNDLERS = ["webpack@5.114.4", "esbuild@0.28.2", "vite@8.3.4", "zod@4.6.7"];

@@ -11,7 +11,7 @@ import { markedBlock } from "../docs/marked-blocks.ts";
 import { binary, environmentOf, root, run, runNpm, type Step } from "../lib.ts";
 import { startRegistry } from "./local-registry.ts";
 import { succeeded } from "./projects.ts";
-import { tarballOf } from "./small-packages.ts";
+import { tarballOf } from "./pack.ts";
 
 const tools = join(root, ".cache", "package", "package-managers");
 const PROBE = join(import.meta.dirname, "fixtures", "package-managers", "probe.mjs");

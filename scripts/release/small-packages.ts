@@ -1,4 +1,4 @@
-/** Packs `moldau-client` and `moldau-kafkajs`, and checks what an installation costs, for `npm run package`. */
+/** Checks what an installation of `moldau-client` or `moldau-kafkajs` costs, for `npm run package`. */
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
@@ -6,34 +6,20 @@ import {
   clientPackage,
   dropInPackage,
   smallPackages,
-  writeSmallPackage,
   type SmallPackage,
 } from "../build/small-packages/small-packages.ts";
-import { root, run, runNpm } from "../lib.ts";
+import { run } from "../lib.ts";
+import { tarballOf } from "./pack.ts";
 import { inProject, installedPackages, succeeded } from "./projects.ts";
 
 const INSTALLED_BYTES_MAX = 4_000_000;
 const IMPORT_ROUNDS = 15;
-const cache = join(root, ".cache", "package");
-
-export function tarballOf({ name, version }: SmallPackage): string {
-  return join(cache, `${name}-${version}.tgz`);
-}
 
 /** The arguments of `npm install` for both packages. */
 export const SMALL_PACKAGES = [
   tarballOf(clientPackage),
   `kafkajs@file:${tarballOf(dropInPackage)}`,
 ];
-
-/** Needs the declarations in `dist/`. */
-export async function packSmallPackages(): Promise<void> {
-  for (const small of smallPackages) {
-    const folder = join(cache, small.name);
-    await writeSmallPackage(small, folder, { withTypes: true });
-    succeeded(await runNpm(process.execPath, ["pack", "--pack-destination", cache], folder));
-  }
-}
 
 /** A small package must come alone, without an install script or an addon, and within its size on the disk. */
 export function checkInstallation(small: SmallPackage): Promise<string> {

@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { root, run } from "../../../scripts/lib.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
+import { environmentOf, root, run } from "../../../scripts/lib.ts";
+import { listWorkTree } from "../../../scripts/release/progress.ts";
+import { moldauVersion } from "../../../src/core/version.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { tryBroker } from "./broker-trial.fixture.ts";
 import { fetchPackage, outputOf } from "./installation.fixture.ts";
@@ -26,13 +29,12 @@ async function pinBrokenNode(runtime: string): Promise<void> {
   });
 }
 
-test("where the pinned Node does not run, a new clone works with Node 22.18 and refuses an older one", async (t) => {
+test("where the pinned Node does not run, a new clone starts and installs with Node 22.18, and refuses an older one", async (t) => {
   const scratch = scratchFolder();
   t.after(() => scratch.remove());
-  const folder = scratch.path;
-  const filter = (path: string): boolean => path !== join(root, "scripts/runtime");
-  for (const path of ["src", "scripts", "package.json", "package-lock.json", "tsconfig.json"]) {
-    fs.cpSync(join(root, path), join(folder, path), { recursive: true, filter });
+  const folder = join(scratch.path, "clone");
+  for (const { path } of listWorkTree(root)) {
+    if (!path.startsWith("scripts/runtime/")) fs.cpSync(join(root, path), join(folder, path));
   }
   await pinBrokenNode(join(folder, "scripts/runtime"));
   const script = join(folder, "scripts/run.mjs");
@@ -45,4 +47,14 @@ test("where the pinned Node does not run, a new clone works with Node 22.18 and 
   assert.match((await run(node, [script, "test"])).output, /the tests need Node 24/);
   await outputOf(node, [script, "moldau", "--version"]);
   await tryBroker({ command: [node, script, "moldau"], folder });
+
+  const prefix = join(scratch.path, "global");
+  const env = { ...environmentOf(node), npm_config_prefix: prefix, npm_config_audit: "false" };
+  await outputOf("sh", ["-ec", markedBlock("install")], { cwd: folder, env });
+  const project = { cwd: join(scratch.path, "my-app"), env };
+  const printed = [
+    await outputOf(join(prefix, "bin/moldau"), ["--version"], project),
+    await outputOf(node, ["--print", 'require("moldau").version'], project),
+  ];
+  assert.deepEqual(printed, [`${moldauVersion}\n`, `${moldauVersion}\n`]);
 });
