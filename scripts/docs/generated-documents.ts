@@ -1,4 +1,5 @@
 /** The files that `npm run docs` writes, besides `docs/reference/api`. */
+import { departuresDocument } from "./departures-document.ts";
 import { formatsDocument } from "./formats-document.ts";
 import { wasmModule } from "../build/wasm-module.ts";
 import { modulePicture, producePicture } from "./pictures.ts";
@@ -9,6 +10,7 @@ export const generatedDocuments: ReadonlyMap<string, () => string> = new Map([
   ["docs/reference/settings.md", settingsDocument],
   ["docs/internals/formats.md", formatsDocument],
   ["docs/reference/stream-time-rules.md", streamTimeDocument],
+  ["docs/reference/kafka-differences.md", departuresDocument],
   ["docs/images/modules.svg", modulePicture],
   ["docs/images/produce.svg", producePicture],
   ["src/core/crc32c-fold-module.ts", () => wasmModule("src/core/crc32c-fold.wat")],
