@@ -51,6 +51,7 @@ export class Kafka implements AsyncDisposable {
   /** For all producers without options. */
   #shared: SharedEngine | undefined;
   #closing: Promise<void> | undefined;
+  #cancelExitWarning: (() => void) | undefined;
   readonly #transactional = new TransactionalProducers((id) => this.transactionalProducer(id));
 
   private constructor(cluster: Cluster) {
@@ -71,6 +72,7 @@ export class Kafka implements AsyncDisposable {
    * this client, when done.
    */
   producer(options?: ProducerOptions): Producer {
+    this.#cancelExitWarning ??= this.cluster.platform.onExit?.(() => this.#warnOfUnsentRecords());
     if (options !== undefined) return this.#keep(new Producer(this.cluster, options));
     if (this.#shared?.isUsable !== true) this.#shared = this.#keep(new SharedEngine(this.cluster));
     return new Producer(this.cluster, {}, this.#shared.share());
@@ -166,6 +168,7 @@ export class Kafka implements AsyncDisposable {
     const failures = await closeAll(made.filter(isReader), options);
     pushAll(failures, await closeAll(made.filter((one) => !isReader(one))));
     this.#made.clear();
+    this.#cancelExitWarning?.();
     await this.cluster.shutdown();
     // Only a record that was not written is lost. Records without a committed offset are read again, and the
     // coordinator aborts open transactions.
@@ -175,6 +178,18 @@ export class Kafka implements AsyncDisposable {
       this.cluster.logger.warn("closing the client failed", { error: failure.error });
     }
     if (lost !== undefined) throw lost.error;
+  }
+
+  /** Transactions and dead letters do not count, because their input is not committed before they are written. */
+  #warnOfUnsentRecords(): void {
+    const hasRecords = (one: Made): boolean =>
+      (one instanceof Producer && one.bufferedBytes > 0) ||
+      (one instanceof SharedEngine && one.engine.bufferedBytes > 0);
+    if (![...this.#made].some(hasRecords)) return;
+    this.cluster.logger.warn(
+      "the process exits with records that no broker has acknowledged, so they may be lost",
+      { remedy: "Await kafka.close() before the process exits." },
+    );
   }
 
   #keep<T extends Made>(made: T): T {

@@ -21,6 +21,8 @@ import { declareOptions, unionOf } from "../options/options.ts";
 export interface ClientPlatform extends Pick<Platform, "clock" | "network" | "random"> {
   /** Carries the requests of codecs to schema registries instead of the machine's network. The test kit sets it. */
   readonly registryHttp?: HttpCaller | undefined;
+  /** Calls a function when the process exits, so that the client can warn of unsent records. The result cancels that. */
+  readonly onExit?: ((callback: () => void) => () => void) | undefined;
 }
 
 /** Options of every call on the cluster. */
