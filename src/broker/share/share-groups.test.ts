@@ -93,6 +93,26 @@ node.test(
   },
 );
 
+node.test("the broker warns of a partition's dropped records once a minute", async () => {
+  const key = await newKey();
+  await setGroupConfigs(node, key.groupId, { "share.delivery.count.limit": "2" });
+  const shared = await sharedOf(node, key);
+  const warnings = (): number =>
+    node.warnings.filter((line) => line.includes("drops records")).length;
+  const before = warnings();
+  acquire(shared);
+  await acknowledge(shared, "0-1 release");
+  assert.equal(acquire(shared), "0-1 x2");
+  await acknowledge(shared, "0-0 release");
+  await acknowledge(shared, "1-1 release, 2-2 release");
+  assert.equal(warnings() - before, 1);
+  await new Promise<void>((resolve) => node.world.clock.setTimer(MINUTE, resolve));
+  const later = await sharedOf(node, key);
+  assert.equal(textOfAcquired(await later.acquire(wanted)), "2-2 x2");
+  await acknowledge(later, "2-2 release");
+  assert.equal(warnings() - before, 2);
+});
+
 for (const [name, change, error] of [
   ["an unknown topic", { topicId: "UUUUUUUUUUUUUUUUUUUUUA" }, "UNKNOWN_TOPIC_ID"],
   ["an unknown partition", { partition: 1 }, "UNKNOWN_TOPIC_OR_PARTITION"],

@@ -23,6 +23,9 @@ export interface ShareGroupsOptions extends DeadLettersOptions {
   readonly coordinator: ShareCoordinator;
 }
 
+/** If all jobs of a partition fail, its warnings must not fill the log. */
+const DROP_WARNING_INTERVAL_MS = 60_000;
+
 /** The share partitions at this leader, and the sessions of the members that fetch them (KIP-932). */
 export class ShareGroups {
   readonly sessions = new ShareSessions();
@@ -37,6 +40,7 @@ export class ShareGroups {
   readonly #partitions = new Map<string, SharePartition | Promise<SharePartition | ErrorCode>>();
   /** Partitions of groups without members, until their dead letters are written. */
   readonly #dropping = new WeakMap<SharePartition, Promise<void>>();
+  readonly #warnedAtMs = new WeakMap<SharePartition, number>();
 
   constructor(options: ShareGroupsOptions) {
     this.#options = options;
@@ -218,6 +222,7 @@ export class ShareGroups {
       tieredReader: this.#options.tieredReader,
       settings: () => this.settings(groupId),
       writeDeadLetters: (letters) => this.deadLetters.write(groupId, partition, letters, handOver),
+      onDropped: (offsets) => this.#warnOfDropped(groupId, loaded, offsets),
       store: async (change) => {
         const error = leaderErrorOf(await state.write(key, change));
         if (outdating.has(error)) drop();
@@ -225,6 +230,20 @@ export class ShareGroups {
       },
     });
     return loaded;
+  }
+
+  #warnOfDropped(group: string, shared: SharePartition, offsets: readonly number[]): void {
+    const { clock, logger } = this.#options;
+    const nowMs = clock.monotonicMs();
+    if (nowMs - (this.#warnedAtMs.get(shared) ?? -Infinity) < DROP_WARNING_INTERVAL_MS) return;
+    this.#warnedAtMs.set(shared, nowMs);
+    logger.warn("a share group drops records that have reached share.delivery.count.limit", {
+      group,
+      partition: shared.partition.log.name,
+      firstOffset: offsets[0],
+      remedy:
+        "To keep such records, use the option deadLetter of Moldau's client, or set errors.deadletterqueue.topic.name on the group.",
+    });
   }
 
   /** Where a group begins that has never read the partition: `share.auto.offset.reset`. `undefined` if the log cannot be read. */

@@ -107,6 +107,7 @@ export class Scene {
   readonly writeErrors: ErrorCode[] = [];
   /** Each letter: `3 x1 Offset rejected by client.` */
   readonly letters: string[] = [];
+  readonly dropped: number[] = [];
   readonly #held = new Map<"writes" | "letters", Promise<void>>();
 
   constructor(t: TestContext, options: SceneOptions = {}) {
@@ -131,6 +132,7 @@ export class Scene {
       records: new ShareRecords(0, batchesOf(stored), () => deliveryCountMax),
       settings: () => this.settings,
       store: (written) => this.#store(written),
+      onDropped: (offsets) => this.dropped.push(...offsets),
       writeDeadLetters: async (letters) => {
         if (letters.length === 0) this.letters.push("a write without letters");
         this.letters.push(

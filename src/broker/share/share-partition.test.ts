@@ -544,3 +544,17 @@ test("many aborted records are skipped in several turns", async (t) => {
   clock.advance();
   assert.equal(textOfAcquired(await acquired), "3001-3002");
 });
+
+for (const hasDeadLetters of [false, true]) {
+  test(`only a stored release at the delivery limit can drop a record (dead letters: ${hasDeadLetters})`, async (t) => {
+    const scene = new Scene(t, { log: "0-4", deliveryCountMax: 2, hasDeadLetters });
+    scene.acquire("a");
+    await scene.acknowledge("a", "0-4 release");
+    assert.equal(scene.acquire("a"), "0-4 x2");
+    scene.writeErrors.push(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    await scene.acknowledge("a", "0-0 release");
+    await scene.acknowledge("a", "0-3 accept reject gap release");
+    await scene.pass(LOCK_MS);
+    assert.deepEqual(scene.dropped, hasDeadLetters ? [] : [3, 4]);
+  });
+}

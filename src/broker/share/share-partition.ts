@@ -73,6 +73,8 @@ interface AvailableRange {
 
 interface PendingChange {
   readonly changes: readonly StateChange[];
+  /** Those of the changes that come from a release or from the end of a lock. */
+  readonly released: readonly StateChange[];
   readonly done: (error: ErrorCode) => void;
 }
 
@@ -86,6 +88,8 @@ export interface SharePartitionOptions {
   readonly settings: () => ShareSettings;
   readonly store: (state: WrittenState) => Promise<ErrorCode>;
   readonly writeDeadLetters: (letters: readonly DeadLetter[]) => Promise<void>;
+  /** Gets the offsets of records that have reached the delivery limit in a group without a dead letter queue. */
+  readonly onDropped: (offsets: readonly number[]) => void;
 }
 
 /** A record whose letter is written and whose state could not be stored is tried again after this time. */
@@ -269,6 +273,7 @@ export class SharePartition {
     const { lockMs, mayRenew } = this.#options.settings();
     const givenUp = this.#givenUpState();
     const rejected: number[] = [];
+    const released: StateChange[] = [];
     for (const { firstOffset, lastOffset, acknowledgeTypes } of batches) {
       if (lastOffset < this.#records.startOffset) continue;
       if (this.#records.isPastEnd(lastOffset)) return ErrorCode.INVALID_REQUEST;
@@ -283,7 +288,9 @@ export class SharePartition {
           if (!mayRenew) return ErrorCode.INVALID_RECORD_STATE;
           renewed.push(offset);
         } else if (type === AcknowledgeType.RELEASE) {
-          changes.push(this.#records.released(offset, givenUp));
+          const change = this.#records.released(offset, givenUp);
+          changes.push(change);
+          released.push(change);
         } else if (type === AcknowledgeType.REJECT) {
           changes.push({ offset, state: givenUp });
           rejected.push(offset);
@@ -300,7 +307,7 @@ export class SharePartition {
       this.#startLock(lock, lockMs);
     }
     if (givenUp === DeliveryState.ARCHIVING) for (const one of rejected) this.#rejected.add(one);
-    return changes.length === 0 ? ErrorCode.NONE : this.#store(changes);
+    return changes.length === 0 ? ErrorCode.NONE : this.#store(changes, released);
   }
 
   /** A member is gone: its records go to others. */
@@ -338,7 +345,8 @@ export class SharePartition {
   async #release(offsets: readonly number[]): Promise<void> {
     if (offsets.length === 0) return;
     const givenUp = this.#givenUpState();
-    await this.#store(offsets.map((one) => this.#records.released(one, givenUp)));
+    const released = offsets.map((one) => this.#records.released(one, givenUp));
+    await this.#store(released, released);
   }
 
   #givenUpState(): DeliveryState {
@@ -378,10 +386,13 @@ export class SharePartition {
     this.#options.clock.setTimer(ARCHIVE_RETRY_MS, () => void this.#archive(left));
   }
 
-  #store(changes: readonly StateChange[]): Promise<ErrorCode> {
+  #store(
+    changes: readonly StateChange[],
+    released: readonly StateChange[] = [],
+  ): Promise<ErrorCode> {
     this.#records.begin(changes);
     return new Promise((done) => {
-      this.#pending.push({ changes, done });
+      this.#pending.push({ changes, released, done });
       if (!this.#isStoring) void this.#storeAll();
     });
   }
@@ -404,11 +415,19 @@ export class SharePartition {
       if (errorCode === ErrorCode.NONE && givenUp.length > 0) {
         this.#beginDeadLetters(givenUp.map(({ offset }) => offset));
       }
-      for (const { done } of stored) done(errorCode);
+      for (const { released, done } of stored) {
+        if (errorCode === ErrorCode.NONE && released.length > 0) this.#reportDropped(released);
+        done(errorCode);
+      }
       // Most changes accept records, which gives the waiting members nothing.
       if (errorCode !== ErrorCode.NONE || this.hasRecords) this.#waiting.end();
     }
     this.#isStoring = false;
+  }
+
+  #reportDropped(released: readonly StateChange[]): void {
+    const dropped = released.filter(({ state }) => state === DeliveryState.ARCHIVED);
+    if (dropped.length > 0) this.#options.onDropped(dropped.map(({ offset }) => offset));
   }
 
   /** Members keep records whose changes could not be stored; their locks may have ended meanwhile. */
