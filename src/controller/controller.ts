@@ -40,6 +40,7 @@ import {
   type Decision,
   type DecisionSteps,
 } from "./rules/decision.ts";
+import { sharedHostWarnings } from "./shared-hosts.ts";
 import { Takeover } from "./rules/takeover.ts";
 import type { FindingsOf } from "./rules/unclean-recovery.ts";
 import { decideControllerRegistration } from "./decisions/controller-registration.ts";
@@ -136,6 +137,7 @@ export class Controller implements DecidingController, QuorumListener {
   /** The decisions that wait for the end of that. */
   readonly #postponed: (() => void)[] = [];
   #hasWarnedOfOneReplica = false;
+  readonly #loggedHostWarnings = new Set<string>();
   #idleTimer: Timer | undefined;
   readonly #sessions: BrokerSessions;
   readonly #early: EarlyFencing;
@@ -319,6 +321,7 @@ export class Controller implements DecidingController, QuorumListener {
     for (let from = 0; from < records.length; from += batchMax) {
       proposer.propose(records.length <= batchMax ? records : records.slice(from, from + batchMax));
     }
+    this.#warnOfSharedHosts(records);
     const committed = this.#whenCommitted(reply);
     const { reason } = options;
     if (reason !== undefined && records.length > 0) {
@@ -342,6 +345,19 @@ export class Controller implements DecidingController, QuorumListener {
       "creating a partition with one replica. That is also the default, because default.replication.factor is not set on this " +
         "controller; set it and min.insync.replicas on the controllers, not only on the brokers",
     );
+  }
+
+  #warnOfSharedHosts(records: readonly ClusterRecord[]): void {
+    const changesNode = ({ kind }: ClusterRecord): boolean =>
+      kind === "BrokerRegistrationChangeRecord" || kind === "RegisterControllerRecord";
+    if (!this.isActive || !records.some(changesNode)) return;
+    const { state, proposer, logger } = this.#options;
+    const { brokers, controllers } = state.head;
+    const voters = proposer.describeQuorum().voters.flatMap(({ id }) => controllers.get(id) ?? []);
+    for (const warning of sharedHostWarnings([...brokers.values()], voters)) {
+      if (!this.#loggedHostWarnings.has(warning)) logger.warn(warning);
+      this.#loggedHostWarnings.add(warning);
+    }
   }
 
   #logWhenSettled(committed: Promise<unknown>, change: Omit<DecidedChange, "isCommitted">): void {
