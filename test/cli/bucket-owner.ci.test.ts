@@ -52,6 +52,8 @@ test("a broker with a wrong bucket uploads nothing, and a moved bucket is claime
   for (const [url, object] of new Map(objects)) objects.set(url.replace(BUCKET, MOVED), object);
   await shop.startAll([1, 2, 3], STATIC, `rsm.config.tier=${MOVED}`);
   await shop.healthSays(/cannot be used on brokers 1, 2/);
+  const planned = await shop.run(`backup claim ${MOVED} --dry-run`);
+  assert.deepEqual([planned.code, planned.stderr.includes("not carried over")], [0, false]);
   await shop.follow("claim-moved");
   await shop.tier("b");
   await shop.ok("backup now");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { alone, Shop } from "./shop.fixture.ts";
+import { alone, BUCKET, Shop } from "./shop.fixture.ts";
 
 test("a restore to a time can be repeated and undone, and a replaced cluster takes no records", async () => {
   using shop = await Shop.open();
@@ -25,6 +25,8 @@ test("a restore to a time can be repeated and undone, and a replaced cluster tak
   await shop.startAlone(1);
   await shop.fails("produce orders lost", /this cluster was replaced/);
   await shop.fails("cluster health", /backup claim/);
+  const claim = `backup claim ${BUCKET} --dry-run`;
+  assert.match((await shop.run(claim)).stderr, /are not carried over/);
   await shop.follow("restore-undo");
   await shop.tier("c");
   assert.equal(await shop.records(), "a b c");

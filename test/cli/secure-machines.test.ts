@@ -36,7 +36,7 @@ function assertMachine(host: string, expected: Readonly<Record<string, string | 
 }
 
 test("an edited folder of an early version gets machines, names and ports with its CA", async () => {
-  await secure("--nodes one --port 1000");
+  assert.match((await secure("--nodes one --port 1000")).stderr, /Keep a copy of .*data-secure/);
   const authority = read("authority.pem");
   const clusterId = readProperties(pathOf("one/data/meta.properties")).get("cluster.id");
   // The first version advertised no controller, and wrote fewer files.

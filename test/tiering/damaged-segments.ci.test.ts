@@ -74,6 +74,16 @@ test("health fails while a damaged segment stops the uploads, and they continue 
     await assertTiered(tiered, 1, [0, 20]);
   }));
 
+test("health says how long uploads wait for a damaged file, unless they are paused", () =>
+  TieredCluster.run({ configs }, async (tiered) => {
+    await meetDamage(tiered);
+    const operator = new Operator(tiered);
+    const health = async (): Promise<string> => (await operator.run("cluster health")).stdout;
+    assert.match(await health(), /Uploads wait only 15 minutes/);
+    await tiered.alter({ "remote.log.copy.disable": true, "local.retention.bytes": -2 });
+    assert.match(await health(), /put them directly into \S+ To give the records up/);
+  }));
+
 test("a damaged segment is read again only after a long pause", () =>
   TieredCluster.run({ configs }, async (tiered) => {
     flipBit(tiered, await meetDamage(tiered));

@@ -1,4 +1,5 @@
 import { MoldauError } from "../../core/errors.ts";
+import { durationText } from "../../core/quantity-text.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { DiskError, type Disk } from "../../platform/disk.ts";
@@ -125,7 +126,12 @@ export class LocalRepairs {
         isDownloading: false,
         detail: `The other records are uploaded, and the remains of the damaged files are in a -stray folder. Consumers stop at the lost offsets, and recovery points are incomplete, until you run \`${commandOf(partition)}\`.`,
       };
-    const remedy = `${adviseOnLoss(partition.log, this.#straysOf(partition.log))} To give the records up, run \`${commandOf(partition)}\`; with --dry-run it only prints their offsets. ${COPY_ADVICE}`;
+    const waitMs = uploadWaitMs(partition, this.#broker.logManager.disk);
+    const deadline =
+      waitMs === Infinity
+        ? ""
+        : ` Uploads wait only ${durationText(waitMs)} in all, and after that you cannot put the files back. To get more time, pause the uploads; see docs/operate/buckets.md#switch-tiering-off.`;
+    const remedy = `${adviseOnLoss(partition.log, this.#straysOf(partition.log))}${deadline} To give the records up, run \`${commandOf(partition)}\`; with --dry-run it only prints their offsets. ${COPY_ADVICE}`;
     if (partition.topic === REMOTE_LOG_METADATA_TOPIC)
       return {
         isDownloading: false,

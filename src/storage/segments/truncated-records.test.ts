@@ -89,7 +89,7 @@ for (const [behaviour, { start, highWatermark }, offset, files] of [
 test("a truncation is no error if the leader has compacted all committed records that it cuts", async () => {
   for (const [compactedTo, line] of [
     [7, /^error: .*were committed/],
-    [8, /^warn: .*has compacted/],
+    [8, /^warn: .*has compacted.*Do not produce them again/],
   ] as const) {
     const replica = await Replica.withRecords();
     replica.log.advanceHighWatermark(8);

@@ -65,7 +65,7 @@ export class TruncatedRecords {
       logger.warn(`${problem}, which may never have been acknowledged. ${kept}`);
     else if (highWatermark <= compactedTo)
       logger.warn(
-        `${problem}, but has compacted its log up to offset ${compactedTo}, so newer values have probably replaced them. ${kept}`,
+        `${problem}, but has compacted its log up to offset ${compactedTo}, so newer values have probably replaced them. Do not produce them again, because they would replace those values. ${kept}`,
       );
     else logger.error(`${problem}, and those below ${highWatermark} were committed. ${kept}`);
     return true;

@@ -79,7 +79,10 @@ export const backupClaim = changeCommand({
         difference("cluster", former.claim?.clusterId ?? null, claim.clusterId),
         difference("generation", former.claim?.generation ?? null, claim.generation),
       ];
+      const owner = former.claim?.clusterId ?? clusterId;
+      const leftBehind = `Records that were written to the cluster ${owner}, which has the bucket now, are not carried over.`;
       return carryOut(terminal, options, {
+        warnings: owner === clusterId ? [] : [leftBehind],
         changes: [{ kind: "claim", name: store.url, action: "set", differences }],
         question: `Give ${store.url} to this cluster? No other cluster can then tier or back up there.`,
         apply: async () => {

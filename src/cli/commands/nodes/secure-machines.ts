@@ -148,6 +148,10 @@ async function create(run: Run, users: readonly string[]): Promise<ExitCode> {
   for (const user of users)
     writeClientFiles(folder, { user, password: newPassword(platform.random), bootstrap });
   await makeMachines(platform, folder, { hosts, port, clusterId }, users, { authority, nowMs });
+  await write(
+    terminal.stderr,
+    `Keep a copy of ${shown} in a safe place, because the backup includes neither the CA nor the client files.\n`,
+  );
   const { bold, dim } = paintFor(terminal, terminal.stdout);
   return print(terminal, [
     `${bold(shown)} has a CA, clients, and a folder for each machine.`,
