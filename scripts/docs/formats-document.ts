@@ -6,6 +6,7 @@ import { apiMessages } from "../../src/protocol/all-messages.ts";
 import { apis, type Api } from "../../src/protocol/apis.ts";
 import { DIFFERENCE_KINDS } from "../../src/protocol/restore-difference.ts";
 import { type AnyField, type AnyMessage, type Fields } from "../../src/protocol/schema.ts";
+import { privateOperationsSection } from "./private-operations-section.ts";
 
 const INTRODUCTION = `# Formats
 
@@ -28,7 +29,13 @@ export function formatsDocument(): string {
   const heads = ["Key", "Name", "Versions", "Announced", "Flexible", "Served by", ""];
   const rows = apis.map(apiRow);
   const lines = [heads, heads.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
-  const parts = [INTRODUCTION, `${lines.join("\n")}\n`, fieldCount(), RECORDS];
+  const parts = [
+    INTRODUCTION,
+    `${lines.join("\n")}\n`,
+    fieldCount(),
+    privateOperationsSection(),
+    RECORDS,
+  ];
   for (const [module, messages] of Object.entries(storedRecords)) {
     parts.push(`### ${module}\n`);
     parts.push(`${messages.map(recordLine).join("\n")}\n`);

@@ -26,7 +26,9 @@ import type {
   DeleteTopicsResponse,
 } from "../protocol/messages/delete-topics.ts";
 import type { IncrementalAlterConfigsRequest } from "../protocol/messages/incremental-alter-configs.ts";
+import { onCluster } from "../protocol/private-operations.ts";
 import { OPTIONAL, type Access, type Verdict } from "../security/authorizer/access.ts";
+import { permissionCheck } from "../security/authorizer/permission-check.ts";
 import type { ControllerApi } from "./rules/controller-api.ts";
 import { apiError, type ApiError } from "./rules/decision.ts";
 
@@ -57,6 +59,12 @@ const clusterOperations: ReadonlyMap<number, AclOperation> = new Map([
   [ApiKey.UPDATE_FEATURES, AclOperation.ALTER],
   [ApiKey.UPDATE_RAFT_VOTER, AclOperation.CLUSTER_ACTION],
 ]);
+const clusterChecks = new Map(
+  Array.from(clusterOperations, ([key, operation]) => [
+    key,
+    permissionCheck(key, onCluster(operation)),
+  ]),
+);
 
 /** APIs whose decisions know who may do what: the owner and the renewers of a token. */
 const decidedLater: ReadonlySet<number> = new Set([
@@ -121,8 +129,8 @@ export function authorizeRequest<Request, Response>(
   // The check has the types of the API for which it is listed.
   if (rule !== undefined)
     return rule.run(request, access, image, api) as Verdict<Request, Response>;
-  const operation = clusterOperations.get(key);
-  if (operation !== undefined && access.toCluster(operation)) return undefined;
+  const refusalOf = clusterChecks.get(key);
+  if (refusalOf !== undefined && refusalOf(request, access) === undefined) return undefined;
   return { response: api.refuse(request, clusterFailed) };
 }
 

@@ -19,7 +19,7 @@ import { deletedTopic, restoreChoice, topicRestorePlan } from "./topic-restore.t
 import { groupChoice, savedGroup } from "./group-restore.ts";
 import { savedTopic, topicRead } from "./saved-topic.ts";
 
-/** `DESCRIBE` and `LIST_DELETED_TOPICS` need `Describe` on the cluster, and all others `Alter`. */
+/** `private-operations.ts` has the meaning and the permissions of each action. */
 export const BackupAction = {
   NONE: 0,
   DESCRIBE: 1,
@@ -31,7 +31,6 @@ export const BackupAction = {
   PREPARE_RESTORE: 7,
   RESTORE_GROUP: 10,
   FORGET_DAMAGED: 40,
-  /** For batches, this also needs `Read` on the topic. */
   READ_TOPIC: 50,
 } as const;
 

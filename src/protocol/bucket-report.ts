@@ -6,7 +6,6 @@ import { request, response } from "./api-message.ts";
 import { ApiKey } from "./apis.ts";
 import { backupRequest, backupResponse } from "./backup-request.ts";
 import {
-  DAMAGE_TAG,
   damageReport,
   damageRequest,
   lossRequest,
@@ -15,19 +14,11 @@ import {
 } from "./damage-report.ts";
 import { brokerRegistrationResponse } from "./messages/broker-registration.ts";
 import { describeLogDirsRequest, describeLogDirsResponse } from "./messages/describe-log-dirs.ts";
+import { BACKUP_FIELD, privateOperations, taggedFor } from "./private-operations.ts";
 import { array, bool, int32, int64, nested, string, struct, type ValueOf } from "./schema.ts";
 import { restoreReport } from "./topic-restore.ts";
-import { SETTINGS_TAG, settingsReport } from "./settings-report.ts";
-import { STALL_TAG, stallReport } from "./stall-report.ts";
-
-/** Far above the tags that Kafka counts up from 0. */
-const TAGGED = { tag: 19_788, taggedVersions: "2+", ignorable: true } as const;
-const BACKUP_TAGGED = { ...TAGGED, tag: 19_789 } as const;
-const DAMAGE_TAGGED = { ...TAGGED, tag: DAMAGE_TAG } as const;
-const STALL_TAGGED = { ...TAGGED, tag: STALL_TAG } as const;
-const LOSS_TAGGED = { ...TAGGED, tag: 19_791 } as const;
-const STRAY_TAGGED = { ...TAGGED, tag: 19_800 } as const;
-const SETTINGS_TAGGED = { ...TAGGED, tag: SETTINGS_TAG } as const;
+import { settingsReport } from "./settings-report.ts";
+import { stallReport } from "./stall-report.ts";
 
 /** What the node, the backup, the health check and the moves advise for a broker that lacks the bucket of its cluster. */
 export const MISSING_BUCKET_REMEDY =
@@ -110,30 +101,30 @@ export type BucketReport = ValueOf<typeof bucketReport>;
 
 export const logDirsAndBucketRequest = request(ApiKey.DESCRIBE_LOG_DIRS, {
   ...describeLogDirsRequest.fields,
-  includeBucket: bool("2+", TAGGED),
-  backup: nested("2+", backupRequest, BACKUP_TAGGED),
-  damage: nested("2+", damageRequest, DAMAGE_TAGGED),
-  loss: nested("2+", lossRequest, LOSS_TAGGED),
-  includeStalls: bool("2+", STALL_TAGGED),
+  includeBucket: bool("2+", taggedFor(privateOperations.reportBucket)),
+  backup: nested("2+", backupRequest, taggedFor(BACKUP_FIELD)),
+  damage: nested("2+", damageRequest, taggedFor(privateOperations.reportDamage)),
+  loss: nested("2+", lossRequest, taggedFor(privateOperations.acceptLoss)),
+  includeStalls: bool("2+", taggedFor(privateOperations.reportStalls)),
   /** Asks for the stray folders instead of the directories. */
-  wantsStrays: bool("2+", STRAY_TAGGED),
-  includeSettings: bool("2+", SETTINGS_TAGGED),
+  wantsStrays: bool("2+", taggedFor(privateOperations.reportStrays)),
+  includeSettings: bool("2+", taggedFor(privateOperations.reportSettings)),
 });
 
 export const logDirsAndBucketResponse = response(ApiKey.DESCRIBE_LOG_DIRS, {
   ...describeLogDirsResponse.fields,
-  bucket: nested("2+", bucketReport, TAGGED),
-  backup: nested("2+", backupResponse, BACKUP_TAGGED),
-  damage: nested("2+", damageReport, DAMAGE_TAGGED),
-  loss: nested("2+", lossResponse, LOSS_TAGGED),
-  stalls: nested("2+", stallReport, STALL_TAGGED),
+  bucket: nested("2+", bucketReport, taggedFor(privateOperations.reportBucket)),
+  backup: nested("2+", backupResponse, taggedFor(BACKUP_FIELD)),
+  damage: nested("2+", damageReport, taggedFor(privateOperations.reportDamage)),
+  loss: nested("2+", lossResponse, taggedFor(privateOperations.acceptLoss)),
+  stalls: nested("2+", stallReport, taggedFor(privateOperations.reportStalls)),
   /** One entry for each directory, so it is empty only if the broker has not looked. */
-  strays: array("2+", strayReport, STRAY_TAGGED),
-  settings: nested("2+", settingsReport, SETTINGS_TAGGED),
+  strays: array("2+", strayReport, taggedFor(privateOperations.reportStrays)),
+  settings: nested("2+", settingsReport, taggedFor(privateOperations.reportSettings)),
 });
 
 export const registrationWithBucketResponse = response(ApiKey.BROKER_REGISTRATION, {
   ...brokerRegistrationResponse.fields,
   /** Whether the controller runs with `--tier`, so that new topics are tiered. */
-  hasBucket: bool("0+", { ...TAGGED, taggedVersions: "0+" }),
+  hasBucket: bool("0+", taggedFor(privateOperations.announceBucket)),
 });

@@ -6,9 +6,8 @@ import {
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
 } from "./messages/offset-for-leader-epoch.ts";
+import { privateOperations, taggedFor } from "./private-operations.ts";
 import { array, bool, int32, int64, nested, struct, uuid, type ValueOf } from "./schema.ts";
-
-const TAG = 19_788;
 
 /** The records because of which a log lacks older values, whether it was compacted itself or copied from a compacted log. */
 export const compactionBasis = struct("CompactionBasis", {
@@ -31,18 +30,16 @@ export type ReportedBasis = ValueOf<typeof reportedBasis>;
 export const fetchWithBasesResponse = response(ApiKey.FETCH, {
   ...fetchResponse.fields,
   /** Only a follower gets them, and only with records that depend on them. */
-  bases: array("12+", reportedBasis, { tag: TAG, taggedVersions: "12+", ignorable: true }),
+  bases: array("12+", reportedBasis, taggedFor(privateOperations.replicateCompactionBases)),
 });
 export type FetchWithBasesResponse = ValueOf<typeof fetchWithBasesResponse>;
 
-const TAGGED = { tag: TAG, taggedVersions: "4+", ignorable: true } as const;
-
 export const epochEndsWithBasesRequest = request(ApiKey.OFFSET_FOR_LEADER_EPOCH, {
   ...offsetForLeaderEpochRequest.fields,
-  includeBases: bool("4+", TAGGED),
+  includeBases: bool("4+", taggedFor(privateOperations.reportCompactionBases)),
 });
 
 export const epochEndsWithBasesResponse = response(ApiKey.OFFSET_FOR_LEADER_EPOCH, {
   ...offsetForLeaderEpochResponse.fields,
-  bases: array("4+", reportedBasis, TAGGED),
+  bases: array("4+", reportedBasis, taggedFor(privateOperations.reportCompactionBases)),
 });

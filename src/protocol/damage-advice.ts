@@ -2,9 +2,9 @@
 import { response } from "./api-message.ts";
 import { ApiKey } from "./apis.ts";
 import { fetchWithBasesResponse } from "./compaction-report.ts";
+import { privateOperations, taggedFor } from "./private-operations.ts";
 import { array, bool, int32, string, struct, type ValueOf } from "./schema.ts";
 
-const ADVICE_TAG = 19_790;
 const SEPARATOR = ". Remedy: ";
 
 const damageAdvice = struct("DamageAdvice", {
@@ -19,7 +19,7 @@ export type DamageAdvice = ValueOf<typeof damageAdvice>;
 /** Fetch has no error messages, so it gets a tagged field, which other clients skip. */
 export const fetchWithAdviceResponse = response(ApiKey.FETCH, {
   ...fetchWithBasesResponse.fields,
-  advice: array("12+", damageAdvice, { tag: ADVICE_TAG, taggedVersions: "12+", ignorable: true }),
+  advice: array("12+", damageAdvice, taggedFor(privateOperations.adviseOnDamage)),
 });
 export type FetchWithAdviceResponse = ValueOf<typeof fetchWithAdviceResponse>;
 

@@ -5,10 +5,9 @@
 import { request, response } from "./api-message.ts";
 import { ApiKey } from "./apis.ts";
 import { describeClusterRequest, describeClusterResponse } from "./messages/describe-cluster.ts";
+import { privateOperations, taggedFor } from "./private-operations.ts";
 import { array, bool, int32, int64, nested, string, struct, type ValueOf } from "./schema.ts";
-import { STALL_TAG, stallReport } from "./stall-report.ts";
-
-export const DAMAGE_TAG = 19_790;
+import { stallReport } from "./stall-report.ts";
 
 export const damageRequest = struct("DamageRequest", {
   wantsReport: bool("0+"),
@@ -103,17 +102,14 @@ export const lossResponse = struct("LossResponse", {
 });
 export type LossResponse = ValueOf<typeof lossResponse>;
 
-const TAGGED = { tag: DAMAGE_TAG, taggedVersions: "0+", ignorable: true } as const;
-const STALL_TAGGED = { ...TAGGED, tag: STALL_TAG } as const;
-
 export const clusterWithDamageRequest = request(ApiKey.DESCRIBE_CLUSTER, {
   ...describeClusterRequest.fields,
-  damage: nested("0+", damageRequest, TAGGED),
-  includeStalls: bool("0+", STALL_TAGGED),
+  damage: nested("0+", damageRequest, taggedFor(privateOperations.reportControllerDamage)),
+  includeStalls: bool("0+", taggedFor(privateOperations.reportControllerStalls)),
 });
 
 export const clusterWithDamageResponse = response(ApiKey.DESCRIBE_CLUSTER, {
   ...describeClusterResponse.fields,
-  damage: nested("0+", damageReport, TAGGED),
-  stalls: nested("0+", stallReport, STALL_TAGGED),
+  damage: nested("0+", damageReport, taggedFor(privateOperations.reportControllerDamage)),
+  stalls: nested("0+", stallReport, taggedFor(privateOperations.reportControllerStalls)),
 });

@@ -6,10 +6,8 @@ import { request, response } from "./api-message.ts";
 import { ApiKey } from "./apis.ts";
 import { brokerHeartbeatRequest, brokerHeartbeatResponse } from "./messages/broker-heartbeat.ts";
 import { describeQuorumRequest, describeQuorumResponse } from "./messages/describe-quorum.ts";
+import { privateOperations, taggedFor } from "./private-operations.ts";
 import { array, bool, int32, int64, nested, string, struct, uuid, type ValueOf } from "./schema.ts";
-
-/** Far above the tags that Kafka counts up from 0. */
-const TAGGED = { tag: 19_788, taggedVersions: "0+", ignorable: true } as const;
 
 /** What the log and the health check advise if partitions wait for a broker. */
 export const WAITING_REMEDY =
@@ -45,18 +43,18 @@ const reportedLog = struct("ReportedLog", {
   lastEpoch: int32("0+"),
   epochs: array("0+", epochStart),
   /** Has one entry if the log is damaged. */
-  damage: array("0+", reportedDamage, TAGGED),
+  damage: array("0+", reportedDamage, taggedFor(privateOperations.collectLeaderlessLogs)),
 });
 export type ReportedLog = ValueOf<typeof reportedLog>;
 
 export const heartbeatWithLogsRequest = request(ApiKey.BROKER_HEARTBEAT, {
   ...brokerHeartbeatRequest.fields,
-  leaderlessLogs: array("0+", reportedLog, TAGGED),
+  leaderlessLogs: array("0+", reportedLog, taggedFor(privateOperations.collectLeaderlessLogs)),
 });
 
 export const heartbeatWithLogsResponse = response(ApiKey.BROKER_HEARTBEAT, {
   ...brokerHeartbeatResponse.fields,
-  wantsLeaderlessLogs: bool("0+", TAGGED),
+  wantsLeaderlessLogs: bool("0+", taggedFor(privateOperations.collectLeaderlessLogs)),
 });
 
 const awaitedBroker = struct("AwaitedBroker", {
@@ -78,10 +76,10 @@ export type RecoveryReport = ValueOf<typeof recoveryReport>;
 
 export const quorumWithRecoveryRequest = request(ApiKey.DESCRIBE_QUORUM, {
   ...describeQuorumRequest.fields,
-  includeRecovery: bool("0+", TAGGED),
+  includeRecovery: bool("0+", taggedFor(privateOperations.reportRecovery)),
 });
 
 export const quorumWithRecoveryResponse = response(ApiKey.DESCRIBE_QUORUM, {
   ...describeQuorumResponse.fields,
-  recovery: nested("0+", recoveryReport, TAGGED),
+  recovery: nested("0+", recoveryReport, taggedFor(privateOperations.reportRecovery)),
 });

@@ -1,8 +1,6 @@
 /** The settings of a broker that must be equal on all nodes. They travel in a tagged field of DescribeLogDirs. */
 import { array, int32, string, struct, type ValueOf } from "./schema.ts";
 
-export const SETTINGS_TAG = 19_801;
-
 const sharedSetting = struct("SharedSetting", {
   name: string("0+"),
   /** Only a fingerprint for a secret. */

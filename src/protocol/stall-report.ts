@@ -1,8 +1,6 @@
 /** The tagged field in which a node reports work and clients that make no progress. It travels beside the damage report. */
 import { array, bool, int32, int64, string, struct, type ValueOf } from "./schema.ts";
 
-export const STALL_TAG = 19_795;
-
 /** The value of `work` in stalls that concern clients. */
 export const CLIENTS = "clients";
 

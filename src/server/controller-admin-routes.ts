@@ -23,6 +23,7 @@ import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
 } from "../protocol/messages/incremental-alter-configs.ts";
+import { privateOperations } from "../protocol/private-operations.ts";
 import type { VoterEndpoint } from "../raft/voters/voter-set.ts";
 import { CLUSTER_OPERATIONS, OPERATIONS_NOT_ASKED } from "../security/authorized-operations.ts";
 
@@ -37,6 +38,7 @@ export function controllerAdminRoutes(quorum: QuorumMember): readonly Route[] {
       if (refusal !== undefined) return refusal;
       const brokers = controllersOf(quorum, context.listenerName);
       const { leaderId } = quorum.driver;
+      const startsScrub = privateOperations.startControllerScrub.isRequested(body);
       return {
         errorCode: ErrorCode.NONE,
         endpointType: EndpointType.CONTROLLER,
@@ -46,8 +48,11 @@ export function controllerAdminRoutes(quorum: QuorumMember): readonly Route[] {
         clusterAuthorizedOperations: body.includeClusterAuthorizedOperations
           ? CLUSTER_OPERATIONS
           : OPERATIONS_NOT_ASKED,
-        ...reportDamage(body.damage, node),
-        ...(body.includeStalls && { stalls: node.stalls.report(context.access) }),
+        ...(privateOperations.reportControllerDamage.isRequested(body) &&
+          reportDamage({ startsScrub }, node)),
+        ...(privateOperations.reportControllerStalls.isRequested(body) && {
+          stalls: node.stalls.report(context.access),
+        }),
       };
     }),
     // A broker changes only its own settings. A controller changes those of any broker, also of one that cannot start.

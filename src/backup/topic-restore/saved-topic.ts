@@ -80,20 +80,33 @@ async function findOpenBatches(
   return open;
 }
 
-/** Describes a topic, or returns the next batches of one partition. There are no batches at its end. */
-export async function readSavedTopic(
+async function findSavedTopic(
   reader: BucketReader,
-  { topic: name, point: wanted, partition, offset }: TopicRead,
-): Promise<{ readonly savedTopic: SavedTopic } | { readonly batches: Buffer }> {
+  { topic: name, point: wanted }: TopicRead,
+): Promise<{ readonly saved: SavedPoint; readonly topic: TopicImage }> {
   const point = (await listHistory(reader.store)).find((kept) => kept.name === wanted);
   if (point === undefined) throw notInBackup(`the backup has no recovery point ${wanted}`);
   const saved = await SavedPoint.read(reader, point);
   const topic = saved.image.topic(name);
   if (topic === undefined) throw notInBackup(`recovery point ${wanted} has no topic ${name}`);
-  if (partition < 0) {
-    const offsets = await unlessLost(readSavedOffsets(reader, saved, (key) => key.topic === name));
-    return { savedTopic: describeSaved(saved, topic, offsets?.values()) };
-  }
+  return { saved, topic };
+}
+
+export async function describeSavedTopic(
+  reader: BucketReader,
+  read: TopicRead,
+): Promise<SavedTopic> {
+  const { saved, topic } = await findSavedTopic(reader, read);
+  const offsets = await unlessLost(
+    readSavedOffsets(reader, saved, (key) => key.topic === topic.name),
+  );
+  return describeSaved(saved, topic, offsets?.values());
+}
+
+/** Returns the next batches of one partition. There are no batches at its end. */
+export async function readSavedRecords(reader: BucketReader, read: TopicRead): Promise<Buffer> {
+  const { topic: name, partition, offset } = read;
+  const { saved, topic } = await findSavedTopic(reader, read);
   const log = { ...saved.partition({ topicId: topic.id, partition }), topic: name };
   const range = { startOffset: Math.max(offset, log.logStartOffset), nextOffset: log.endOffset };
   const batches: Buffer[] = [];
@@ -104,10 +117,10 @@ export async function readSavedTopic(
       if (batch.nextOffset <= piece.startOffset) continue;
       batches.push(batch.slice());
       sizeBytes += batch.sizeBytes;
-      if (sizeBytes >= PACK_BYTES) return { batches: Buffer.concat(batches) };
+      if (sizeBytes >= PACK_BYTES) return Buffer.concat(batches);
     }
   }
-  return { batches: Buffer.concat(batches) };
+  return Buffer.concat(batches);
 }
 
 function progressOf(saved: SavedOffset): GroupProgress {

@@ -8,9 +8,9 @@ import {
   beginQuorumEpochResponse,
 } from "../../protocol/messages/begin-quorum-epoch.ts";
 import {
-  describeClusterRequest,
-  describeClusterResponse,
-} from "../../protocol/messages/describe-cluster.ts";
+  clusterWithDamageRequest,
+  clusterWithDamageResponse,
+} from "../../protocol/damage-report.ts";
 import {
   endQuorumEpochRequest,
   endQuorumEpochResponse,
@@ -46,7 +46,7 @@ for (const [asked, answered, version] of [
 }
 
 needs(
-  exchange(describeClusterRequest, describeClusterResponse, { ...toController, version: 1 }),
+  exchange(clusterWithDamageRequest, clusterWithDamageResponse, { ...toController, version: 1 }),
   "ALTER CLUSTER",
   refusal,
 );

@@ -1,8 +1,9 @@
 import { isAuthorizedByController } from "../../controller/authorization.ts";
 import { ApiKey, apiName } from "../../protocol/apis.ts";
 import { AclOperation } from "../../protocol/constants.ts";
-import { ErrorCode } from "../../protocol/error-code.ts";
+import { onCluster } from "../../protocol/private-operations.ts";
 import { Access } from "../../security/authorizer/access.ts";
+import { permissionCheck } from "../../security/authorizer/permission-check.ts";
 import type { StandardAuthorizer } from "../../security/authorizer/standard-authorizer.ts";
 import type { ListenerKind, Route } from "../handlers/route.ts";
 import { PendingResponse, type Answer } from "../request/answer.ts";
@@ -78,14 +79,14 @@ export function authorizedRoute(
 ): Route {
   const { key } = route;
   const operation = listener === "controller" ? controllerOperations.get(key) : undefined;
+  const check = operation === undefined ? undefined : permissionCheck(key, onCluster(operation));
   return {
     ...route,
     handle: (request, context, broker) => {
       const access = new Access(authorizer, context);
       context.access = access;
-      if (operation !== undefined && !access.toCluster(operation)) {
-        return { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED };
-      }
+      const errorCode = check?.(request, access);
+      if (errorCode !== undefined) return { errorCode };
       const rule = rules.get(key);
       if (rule === undefined) {
         if (!hasRule(key, listener)) throw new Error(`${apiName(key)} has no authorization rule`);

@@ -1,4 +1,4 @@
-import { BackupAction, type BackupRequest } from "../../protocol/backup-request.ts";
+import { ApiKey } from "../../protocol/apis.ts";
 import { logDirsAndBucketRequest, logDirsAndBucketResponse } from "../../protocol/bucket-report.ts";
 import { AclOperation, CoordinatorType } from "../../protocol/constants.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -36,7 +36,9 @@ import {
   listConfigResourcesRequest,
   listConfigResourcesResponse,
 } from "../../protocol/messages/list-config-resources.ts";
+import { onCluster } from "../../protocol/private-operations.ts";
 import type { Access, Verdict } from "../../security/authorizer/access.ts";
+import { permissionCheck } from "../../security/authorizer/permission-check.ts";
 import { clusterOperationsFor } from "./metadata-rights.ts";
 import { rule, type Rule, type RuleScope } from "./rule.ts";
 
@@ -46,6 +48,7 @@ const clusterFailed = {
 };
 /** From here FindCoordinator may have several keys (KIP-699). */
 const COORDINATOR_KEYS_VERSION = 4;
+const checkLogDirs = permissionCheck(ApiKey.DESCRIBE_LOG_DIRS, onCluster(AclOperation.DESCRIBE));
 
 /** APIs about the cluster that brokers answer themselves, and about users and coordinators. */
 export const clusterRules: readonly Rule[] = [
@@ -63,18 +66,9 @@ export const clusterRules: readonly Rule[] = [
       : undefined,
   ),
 
-  rule(logDirsAndBucketRequest, logDirsAndBucketResponse, ({ backup, damage, loss }, access) => {
-    const acceptsLoss = loss.topic !== "";
-    const operation = acceptsLoss || damage.startsScrub ? AclOperation.ALTER : operationFor(backup);
-    if (!access.toCluster(operation))
-      return { response: { errorCode: clusterFailed.errorCode, results: [] } };
-    const readsRecords = backup.action === BackupAction.READ_TOPIC && backup.read.partition >= 0;
-    if (readsRecords && !access.toTopic(AclOperation.READ, backup.read.topic))
-      return { response: { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, results: [] } };
-    // Records are given up, as with DeleteRecords.
-    if (acceptsLoss && !access.toTopic(AclOperation.DELETE, loss.topic))
-      return { response: { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, results: [] } };
-    return undefined;
+  rule(logDirsAndBucketRequest, logDirsAndBucketResponse, (request, access) => {
+    const errorCode = checkLogDirs(request, access);
+    return errorCode === undefined ? undefined : { response: { errorCode, results: [] } };
   }),
 
   rule(alterReplicaLogDirsRequest, alterReplicaLogDirsResponse, ({ dirs }, access) => {
@@ -142,14 +136,6 @@ export const clusterRules: readonly Rule[] = [
 
   rule(findCoordinatorRequest, findCoordinatorResponse, findCoordinator),
 ];
-
-function operationFor({ action }: BackupRequest): AclOperation {
-  const onlyReads =
-    action === BackupAction.NONE ||
-    action === BackupAction.DESCRIBE ||
-    action === BackupAction.LIST_DELETED_TOPICS;
-  return onlyReads ? AclOperation.DESCRIBE : AclOperation.ALTER;
-}
 
 type FindVerdict = Verdict<FindCoordinatorRequest, FindCoordinatorResponseInput>;
 

@@ -21,10 +21,7 @@ import {
   listTransactionsRequest,
   listTransactionsResponse,
 } from "../../protocol/messages/list-transactions.ts";
-import {
-  writeTxnMarkersRequest,
-  writeTxnMarkersResponse,
-} from "../../protocol/messages/write-txn-markers.ts";
+import { markersOrStepRequest, markersOrStepResponse } from "../backup/step-messages.ts";
 import { assertOutcome, exchange, needs } from "./rules.fixture.ts";
 
 const { CLUSTER_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED } = ErrorCode;
@@ -146,7 +143,7 @@ needs(
 const refusedMarker = [{ partitionIndex: 2, errorCode: CLUSTER_AUTHORIZATION_FAILED }];
 
 needs(
-  exchange(writeTxnMarkersRequest, writeTxnMarkersResponse, {
+  exchange(markersOrStepRequest, markersOrStepResponse, {
     version: 1,
     request: { markers: [{ producerId: 7, topics: [{ name: "open", partitionIndexes: [2] }] }] },
   }),

@@ -1,3 +1,4 @@
+import { ApiKey } from "../../protocol/apis.ts";
 import { AclOperation } from "../../protocol/constants.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
@@ -21,11 +22,10 @@ import {
   listTransactionsRequest,
   listTransactionsResponse,
 } from "../../protocol/messages/list-transactions.ts";
-import {
-  writeTxnMarkersRequest,
-  writeTxnMarkersResponse,
-} from "../../protocol/messages/write-txn-markers.ts";
+import { onCluster } from "../../protocol/private-operations.ts";
 import { OPTIONAL } from "../../security/authorizer/access.ts";
+import { permissionCheck } from "../../security/authorizer/permission-check.ts";
+import { markersOrStepRequest, markersOrStepResponse } from "../backup/step-messages.ts";
 import { rule, type Rule } from "./rule.ts";
 import { byName, splitTopics } from "./split-topics.ts";
 
@@ -33,6 +33,10 @@ const { TRANSACTIONAL_ID_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED } = 
 
 /** From here AddPartitionsToTxn comes from brokers. */
 const BROKERS_VERSION = 4;
+const checkMarkers = permissionCheck(ApiKey.WRITE_TXN_MARKERS, {
+  ...onCluster(AclOperation.CLUSTER_ACTION),
+  orOnCluster: AclOperation.ALTER,
+});
 
 /** APIs of producers with ids, and of transactions. */
 export const transactionRules: readonly Rule[] = [
@@ -102,13 +106,10 @@ export const transactionRules: readonly Rule[] = [
   }),
 
   // From coordinators, and from administrators who end a transaction that hangs.
-  rule(writeTxnMarkersRequest, writeTxnMarkersResponse, ({ markers }, access) => {
-    const isAllowed =
-      access.toCluster(AclOperation.ALTER, OPTIONAL) ||
-      access.toCluster(AclOperation.CLUSTER_ACTION);
-    if (isAllowed) return undefined;
-    const errorCode = CLUSTER_AUTHORIZATION_FAILED;
-    const refused = markers.map(({ producerId, topics }) => ({
+  rule(markersOrStepRequest, markersOrStepResponse, (request, access) => {
+    const errorCode = checkMarkers(request, access);
+    if (errorCode === undefined) return undefined;
+    const refused = request.markers.map(({ producerId, topics }) => ({
       producerId,
       topics: topics.map(({ name, partitionIndexes }) => ({
         name,

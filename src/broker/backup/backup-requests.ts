@@ -9,7 +9,8 @@ import { checkHoldName, holdPoint, releaseHold } from "../../backup/history/hold
 import { MANUAL_REQUEST, requestReason } from "../../backup/history/thinning.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { isObjectMissing } from "../../platform/object-store.ts";
-import { BackupAction, type BackupRequest } from "../../protocol/backup-request.ts";
+import type { BackupRequest } from "../../protocol/backup-request.ts";
+import { backupOperationOf, type BackupOperation } from "../../protocol/private-operations.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { TopicRestores } from "../topic-restore/topic-restores.ts";
 import type { BackupContext } from "./backup-context.ts";
@@ -17,7 +18,7 @@ import { Erasure } from "./erasure.ts";
 import type { PointMaker } from "./point-maker.ts";
 import { RunningOperations, type BackupAnswer } from "./running-operations.ts";
 import { makeCheckedPoint, predictDamagedTopics } from "./checked-point.ts";
-import { readSavedTopic } from "../../backup/topic-restore/saved-topic.ts";
+import { describeSavedTopic, readSavedRecords } from "../../backup/topic-restore/saved-topic.ts";
 
 const REASON_LENGTH_MAX = 100;
 
@@ -38,9 +39,11 @@ export class BackupRequests {
   }
 
   serve(request: BackupRequest): Promise<BackupAnswer> {
-    const id = `${request.action} ${request.operationId}`;
+    const operation = backupOperationOf(request);
+    // A request must not get the result of another operation, which may need other permissions.
+    const id = `${operation} ${request.operationId}`;
     return this.#operations.answer(id, (signal) =>
-      this.#run(request, signal).catch((error: unknown) => this.#explain(error)),
+      this.#run(operation, request, signal).catch((error: unknown) => this.#explain(error)),
     );
   }
 
@@ -59,30 +62,37 @@ export class BackupRequests {
     throw error;
   }
 
-  async #run(request: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {
-    switch (request.action) {
-      case BackupAction.DESCRIBE:
+  async #run(
+    operation: BackupOperation | undefined,
+    request: BackupRequest,
+    signal: AbortSignal,
+  ): Promise<BackupAnswer> {
+    switch (operation) {
+      case "describeBackup":
         return this.#describe(signal);
-      case BackupAction.MAKE_POINT:
+      case "makePoint":
         return this.#makePoint(request, signal);
-      case BackupAction.HOLD:
+      case "holdPoints":
         return this.#hold(request, signal);
-      case BackupAction.RELEASE:
+      case "releasePoints":
         return this.#release(request, signal);
-      case BackupAction.LIST_DELETED_TOPICS:
+      case "listDeletedTopics":
         return { deletedTopics: await this.#restores.deletedTopics(signal) };
-      case BackupAction.PREPARE_RESTORE:
+      case "prepareRestore":
         await this.#coverTime(request.restore, signal);
         return { plan: await this.#restores.plan(request.restore, request.isDryRun, signal) };
-      case BackupAction.RESTORE_GROUP:
+      case "restoreGroup":
         await this.#coverTime(request.group, signal);
         return { group: await this.#restores.restoreGroup(request, signal) };
-      case BackupAction.READ_TOPIC:
-        return readSavedTopic(this.#context, request.read);
-      case BackupAction.FORGET:
-      case BackupAction.FORGET_DAMAGED:
+      case "describeSavedTopic":
+        return { savedTopic: await describeSavedTopic(this.#context, request.read) };
+      case "readSavedRecords":
+        return { batches: await readSavedRecords(this.#context, request.read) };
+      case "forgetHistory":
+      case "forgetDamaged":
         return this.#erasure.run(request, signal);
-      default:
+      case "unknownBackupAction":
+      case undefined:
         throw new MoldauError(`this broker does not know the backup action ${request.action}`, {
           code: "BACKUP_REFUSED",
           remedy: "Use the same version of Moldau for the brokers and the command line.",

@@ -16,7 +16,8 @@ import { BackupInterruptedError } from "../../backup/interruption.ts";
 import type { StoredPoint } from "../../backup/points/kept-points.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { pushAll } from "../../core/lists.ts";
-import { BackupAction, type BackupRequest } from "../../protocol/backup-request.ts";
+import type { BackupRequest } from "../../protocol/backup-request.ts";
+import { backupOperationOf } from "../../protocol/private-operations.ts";
 import { isInternalTopic, REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { BackupContext } from "./backup-context.ts";
 import type { PointMaker } from "./point-maker.ts";
@@ -70,7 +71,7 @@ export class Erasure {
     if (request.isDryRun && selection.damagedIds !== undefined) return describeLoss(planned);
     if (request.isDryRun) return { points: planned.map(({ listed }) => listed), warnings };
 
-    if (request.action === BackupAction.FORGET_DAMAGED)
+    if (backupOperationOf(request) === "forgetDamaged")
       await this.#maker.timeline.acceptLosses(signal);
     // First make a point without any deleted records, which replaces the forgotten points.
     const current = await this.#maker.makeComplete({ signal });
@@ -87,7 +88,7 @@ export class Erasure {
     ).values())
       await segments.note(point);
     const isGeneral =
-      request.action === BackupAction.FORGET && topics.length + request.points.length === 0;
+      backupOperationOf(request) === "forgetHistory" && topics.length + request.points.length === 0;
     const remaining = await this.#erase({ clean, affected, segments, isGeneral }, signal);
     pushAll(remaining, warnOfLiveCopies(context.metadata.image, topics));
     const dropped = affected.filter((point) => point.isDropped).map(({ listed }) => listed.name);
@@ -101,7 +102,7 @@ export class Erasure {
   async #select(request: BackupRequest, signal: AbortSignal): Promise<Omit<Selection, "topics">> {
     const context = this.#context;
     const damaged =
-      request.action === BackupAction.FORGET_DAMAGED
+      backupOperationOf(request) === "forgetDamaged"
         ? await findDamagedPoints(context, this.#maker, { ...request, signal })
         : undefined;
     const points = await describeKeptPoints(context.store, { signal });

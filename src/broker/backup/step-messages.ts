@@ -9,6 +9,7 @@ import {
   writeTxnMarkersRequest,
   writeTxnMarkersResponse,
 } from "../../protocol/messages/write-txn-markers.ts";
+import { privateOperations, taggedFor } from "../../protocol/private-operations.ts";
 import {
   array,
   bool,
@@ -106,15 +107,12 @@ export function emptyStepResult(status: number, failure = ""): StepResult {
   };
 }
 
-/** The tag is far above Kafka's own tags, which count up from 0. */
-const TAGGED = { tag: 19_788, taggedVersions: "1+" } as const;
-
 export const markersOrStepRequest = request(ApiKey.WRITE_TXN_MARKERS, {
   ...writeTxnMarkersRequest.fields,
-  backup: nested("1+", stepRequest, TAGGED),
+  backup: nested("1+", stepRequest, taggedFor(privateOperations.runBackupStep)),
 });
 
 export const markersOrStepResponse = response(ApiKey.WRITE_TXN_MARKERS, {
   ...writeTxnMarkersResponse.fields,
-  backup: nested("1+", stepResult, TAGGED),
+  backup: nested("1+", stepResult, taggedFor(privateOperations.runBackupStep)),
 });

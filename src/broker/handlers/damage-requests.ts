@@ -17,12 +17,12 @@ const LISTED_MAX = 100;
 const TEXT_LENGTH_MAX = 2000;
 
 export function reportDamage(
-  { wantsReport, startsScrub }: DamageRequest,
+  { startsScrub }: Pick<DamageRequest, "startsScrub">,
   { logManager, repairs, localRepairs }: Uses<"logManager" | "repairs" | "localRepairs">,
 ): { damage?: DamageReport } {
   const { scrubber } = logManager;
   // A controller listens before that, while it does not know yet whether its cluster has ACLs.
-  if (!wantsReport || !scrubber.isStarted) return {};
+  if (!scrubber.isStarted) return {};
   if (startsScrub) void scrubber.scrubNow();
   const status = scrubber.status();
   const damaged = repairs

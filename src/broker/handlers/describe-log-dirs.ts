@@ -1,12 +1,12 @@
 import { metadataVersionOf } from "../../controller/rules/decision.ts";
 import { supports } from "../../metadata/features.ts";
-import { BackupAction } from "../../protocol/backup-request.ts";
 import { logDirsAndBucketRequest, logDirsAndBucketResponse } from "../../protocol/bucket-report.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type {
   DescribeLogDirsRequest,
   DescribeLogDirsResponseInput,
 } from "../../protocol/messages/describe-log-dirs.ts";
+import { backupOperationOf, privateOperations } from "../../protocol/private-operations.ts";
 import type { InputOf, ValueOf } from "../../protocol/schema.ts";
 import type { Log } from "../../storage/log.ts";
 import type { Partition } from "../partition/partition.ts";
@@ -48,10 +48,12 @@ function handle(
   context: RequestContext,
   broker: Parts,
 ): Answer | Promise<Answer> {
-  if (request.backup.action !== BackupAction.NONE)
+  if (backupOperationOf(request.backup) !== undefined)
     return broker.backup?.requests.serve(request.backup).then((backup) => ({ backup })) ?? {};
-  if (request.loss.topic !== "") return acceptLoss(request.loss, broker).then((loss) => ({ loss }));
-  if (request.wantsStrays) return inTurns(broker.clock, reportStrays(broker));
+  if (privateOperations.acceptLoss.isRequested(request))
+    return acceptLoss(request.loss, broker).then((loss) => ({ loss }));
+  if (privateOperations.reportStrays.isRequested(request))
+    return inTurns(broker.clock, reportStrays(broker));
   const wanted = wantedPartitions(request);
   const byDirectory = new Map<string, ReplicasByTopic>();
   const add = (partition: Partition, log: Log, offsetLag: number, isFutureKey: boolean): void => {
@@ -89,16 +91,27 @@ function handle(
         supports(metadataVersionOf(broker.metadata.image), "cordonedLogDirs"),
     };
   });
-  const bucket = request.includeBucket
+  return { errorCode: ErrorCode.NONE, results, ...requestedReports(request, context, broker) };
+}
+
+function requestedReports(
+  request: ValueOf<typeof logDirsAndBucketRequest>,
+  context: RequestContext,
+  broker: Parts,
+): Answer {
+  const bucket = privateOperations.reportBucket.isRequested(request)
     ? broker.tiering?.report(broker.backup?.figures())
     : undefined;
   return {
-    errorCode: ErrorCode.NONE,
-    results,
     ...(bucket && { bucket }),
-    ...reportDamage(request.damage, broker),
-    ...(request.includeStalls && { stalls: broker.stalls.report(context.access) }),
-    ...(request.includeSettings && { settings: reportSettings(context.access, broker) }),
+    ...(privateOperations.reportDamage.isRequested(request) &&
+      reportDamage({ startsScrub: privateOperations.startScrub.isRequested(request) }, broker)),
+    ...(privateOperations.reportStalls.isRequested(request) && {
+      stalls: broker.stalls.report(context.access),
+    }),
+    ...(privateOperations.reportSettings.isRequested(request) && {
+      settings: reportSettings(context.access, broker),
+    }),
   };
 }
 

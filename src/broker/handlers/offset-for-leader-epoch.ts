@@ -8,6 +8,7 @@ import type {
   OffsetForLeaderEpochRequest,
   OffsetForLeaderEpochResponseInput,
 } from "../../protocol/messages/offset-for-leader-epoch.ts";
+import { privateOperations } from "../../protocol/private-operations.ts";
 import type { InputOf, ValueOf } from "../../protocol/schema.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { route, type Uses } from "./route.ts";
@@ -29,7 +30,8 @@ function handle(
   _context: RequestContext,
   broker: Parts,
 ): InputOf<typeof epochEndsWithBasesResponse> {
-  const bases: ReportedBasis[] | undefined = request.includeBases ? [] : undefined;
+  const wantsBases = privateOperations.reportCompactionBases.isRequested(request);
+  const bases: ReportedBasis[] | undefined = wantsBases ? [] : undefined;
   const topics = request.topics.map(({ topic, partitions }) => ({
     topic,
     partitions: partitions.map((wanted) =>

@@ -1,5 +1,6 @@
 import { MISSING_BUCKET_REMEDY } from "../../protocol/bucket-report.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
+import { privateOperations } from "../../protocol/private-operations.ts";
 import type { InputOf, ValueOf } from "../../protocol/schema.ts";
 import {
   markersOrStepRequest,
@@ -27,11 +28,12 @@ function whyNoBackup({ tiering }: Parts): string {
  * v2 the version of the transaction protocol (KIP-1228). A tagged field carries the steps of a recovery point.
  */
 async function handle(
-  { markers, backup }: ValueOf<typeof markersOrStepRequest>,
+  request: ValueOf<typeof markersOrStepRequest>,
   _context: RequestContext,
   broker: Parts,
 ): Promise<InputOf<typeof markersOrStepResponse>> {
-  if (backup.step !== 0) {
+  const { markers, backup } = request;
+  if (privateOperations.runBackupStep.isRequested(request)) {
     if (broker.backup !== undefined) return { backup: await broker.backup.steps.serve(backup) };
     return { backup: { status: StepStatus.UNSUPPORTED, failure: whyNoBackup(broker) } };
   }

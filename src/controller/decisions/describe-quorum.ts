@@ -3,6 +3,7 @@ import type {
   DescribeQuorumRequest,
   DescribeQuorumResponse,
 } from "../../protocol/messages/describe-quorum.ts";
+import { privateOperations } from "../../protocol/private-operations.ts";
 import {
   quorumWithRecoveryRequest,
   quorumWithRecoveryResponse,
@@ -31,7 +32,9 @@ export const describeQuorum: ControllerApi<
     }
     const response = {
       ...describe(controller.describeQuorum()),
-      ...(request.includeRecovery === true ? { recovery: controller.describeRecovery() } : {}),
+      ...(privateOperations.reportRecovery.isRequested(request)
+        ? { recovery: controller.describeRecovery() }
+        : {}),
     };
     return Promise.resolve(apiVersion >= NODES_VERSION ? response : { ...response, nodes: [] });
   },
