@@ -9,10 +9,11 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { once } from "../../scripts/setup/once.mjs";
 import { QUICK_JVM } from "./jvm.ts";
+import { KAFKA_VERSION } from "./kafka-version.ts";
 import { run, type RunOptions } from "./processes.ts";
 
 /** The folder of this suite, and the root of the clone. */
@@ -58,7 +59,12 @@ export function need(program: keyof typeof packageOf): string {
   );
 }
 
-async function must(program: string, args: readonly string[], options: RunOptions): Promise<void> {
+/** Runs a program, and throws with the end of its output if it fails. */
+export async function must(
+  program: string,
+  args: readonly string[],
+  options: RunOptions,
+): Promise<void> {
   const outcome = await run(program, args, { timeoutMs: fetchTimeoutMs, ...options });
   if (outcome.code === 0) return;
   const tail = `${outcome.stdout}\n${outcome.stderr}`.trim().split("\n").slice(-15).join("\n");
@@ -102,6 +108,8 @@ async function cachedFolder(
   return folder;
 }
 
+/** Jars, and all that is made from them, are outdated when this file changes. */
+const versionFile = join(here, "kafka-version.ts");
 const dependencyPlugin = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1";
 
 function pomOf(name: string): string {
@@ -126,16 +134,22 @@ async function jars(
 }
 
 /** All that a pom asks for, as a class path. `name` names its folder in the cache. */
-export async function jarsOf(name: string, pom: string, kafkaVersion?: string): Promise<string> {
+export async function jarsOf(
+  name: string,
+  pom: string,
+  kafkaVersion = KAFKA_VERSION,
+): Promise<string> {
   need("java");
-  const suffix = kafkaVersion === undefined ? "" : `-${kafkaVersion}`;
-  const folder = await cached(`java-${name}${suffix}`, [pom], async (into) => {
+  const suffix = kafkaVersion === KAFKA_VERSION ? "" : `-${kafkaVersion}`;
+  const folder = await cached(`java-${name}${suffix}`, [pom, versionFile], async (into) => {
     need("mvn");
     const copy = join(into, "maven");
     mkdirSync(copy);
     cpSync(pom, join(copy, "pom.xml"));
     const args = [`${dependencyPlugin}:copy-dependencies`, `-DoutputDirectory=${into}/lib`];
-    if (kafkaVersion !== undefined) args.push(`-Dkafka.version=${kafkaVersion}`);
+    // The poms of other products may have a property of this name, which must keep its value.
+    const needsVersion = readFileSync(pom, "utf8").includes("{kafka.version}");
+    if (needsVersion) args.push(`-Dkafka.version=${kafkaVersion}`);
     const env = { MAVEN_OPTS: [...QUICK_JVM, process.env.MAVEN_OPTS ?? ""].join(" ") };
     await must("mvn", ["-q", "-B", ...args, "-DincludeScope=runtime"], { cwd: copy, env });
   });
@@ -154,13 +168,13 @@ export async function classArchive(
   const file = "classes.jsa";
   // Java reports a class that it leaves out, or an archive of another Java, on standard output.
   const silent = "-Xlog:disable";
-  const folder = await cached(`java-${name}-classes`, [pomOf(name)], (into) =>
+  const folder = await cached(`java-${name}-classes`, [pomOf(name), versionFile], (into) =>
     sample([silent, `-XX:ArchiveClassesAtExit=${join(into, file)}`], into),
   );
   return [silent, `-XX:SharedArchiveFile=${join(folder, file)}`];
 }
 
-/** The class path of Apache Kafka 4.4.0: broker and clients. */
+/** The class path of Apache Kafka: broker and clients. */
 export function javaClassPath(): Promise<string> {
   return jars("broker");
 }
@@ -250,14 +264,15 @@ export function javaTelemetry(): Promise<string> {
   return compiled("java-telemetry", "TelemetryFile.java");
 }
 
-async function compiled(
+/** The class path of Java sources, compiled. Their paths are absolute or relative to `java/`. */
+export async function compiled(
   name: string,
   files: string | readonly string[],
   libraries: "broker" | "tools" | "streams" | "spring" | "flink" | "schemas" = "broker",
 ): Promise<string> {
   const classPath = await jars(libraries);
-  const sources = [files].flat().map((file) => join(here, "java", file));
-  const folder = await cached(name, sources, async (into) => {
+  const sources = [files].flat().map((file) => resolve(here, "java", file));
+  const folder = await cached(name, [...sources, versionFile], async (into) => {
     need("javac");
     const quick = QUICK_JVM.map((option) => `-J${option}`);
     await must("javac", [...quick, "-cp", classPath, "-d", into, ...sources], {});
