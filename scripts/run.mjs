@@ -28,6 +28,7 @@ const commands = {
   "release-check": { file: "scripts/release/release-check.ts", startsBundle: true },
   hunt: { file: "scripts/hunt/hunt.ts" },
   golden: { file: "scripts/checks/golden.ts" },
+  "kafka-fixtures": { file: "test/kafka-fixtures/run.ts", startsBundle: true },
   interop: { file: "test/interop/run.ts", startsBundle: true },
   bench: { file: "bench/run.ts" },
   sim: { file: "src/simulator/run.ts" },

@@ -79,7 +79,6 @@ interface Answers {
 interface Tree {
   readonly lastWriteMs: number;
   readonly metaProperties: Readonly<Record<string, string>>;
-  readonly checkpoints: Readonly<Record<string, Readonly<Record<string, number>>>>;
   readonly admin: Answers & {
     readonly topics: Readonly<
       Record<string, { readonly id: string; readonly configs: Readonly<Record<string, string>> }>
@@ -90,7 +89,10 @@ interface Tree {
 }
 
 interface Expected {
-  readonly trees: { readonly clean: Tree; readonly killed: Tree };
+  readonly trees: {
+    readonly clean: Tree & { readonly cleanShutdown: { readonly brokerEpoch: number } };
+    readonly killed: Tree;
+  };
   readonly killedAfterRecovery: Answers & {
     readonly producerSnapshots: Readonly<Record<string, readonly string[]>>;
   };
@@ -260,7 +262,7 @@ test("a directory that Kafka closed opens with everything that Kafka finds in it
   });
   const manager = open(t, folder, tree);
   assert.equal(manager.clusterId, clusterId);
-  assert.equal(manager.previousBrokerEpoch, 12);
+  assert.equal(manager.previousBrokerEpoch, tree.cleanShutdown.brokerEpoch);
   await load(manager, tree);
   assert.deepEqual(
     [...manager.logs()].map((log) => log.name).sort(),
@@ -286,7 +288,7 @@ test("opening and closing a directory that Kafka closed changes no byte", async 
   const before = contents(folder);
   const manager = open(t, folder, tree);
   await load(manager, tree);
-  await manager.close({ brokerEpoch: 12 });
+  await manager.close({ brokerEpoch: tree.cleanShutdown.brokerEpoch });
   const after = contents(folder);
   for (const [name, content] of before) assert.equal(after.get(name), content, name);
   assert.deepEqual(

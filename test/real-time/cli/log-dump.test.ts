@@ -31,7 +31,6 @@ interface Tree {
     >
   >;
   readonly metadataLog: { readonly endOffset: number; readonly noOpRecords: number };
-  readonly checkpoints: Readonly<Record<string, readonly string[]>>;
 }
 
 const scratch = scratchFolder();

@@ -5,7 +5,7 @@ import { resultsOf, topologies, type Result } from "./reference-topologies.fixtu
 
 type Fields = [topic: string, key: string | null, value: string | null, time: number];
 
-/** Seeded inputs, and what the `TopologyTestDriver` of Kafka Streams 4.4.0 made of them without a cache. */
+/** Seeded inputs, and what the `TopologyTestDriver` of Kafka Streams made of them without a cache. */
 interface Recording {
   readonly topology: string;
   readonly inputs: Fields[];
