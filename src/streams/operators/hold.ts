@@ -1,6 +1,7 @@
 import { int64, type ByteString } from "../state/byte-string.ts";
 import type { Row } from "../state/state.ts";
 import { encodeItem, type Item } from "./item.ts";
+import { KeyTimes } from "./key-times.ts";
 import type { Place } from "./operator.ts";
 import type { RowCodec } from "./row-codec.ts";
 import { TIMED_SLOT_BYTES, TimedOperator } from "./timed-operator.ts";
@@ -37,8 +38,14 @@ export class HoldUpdates extends Holder {
   readonly #endsByTime =
     this.place.order.exactUpdates &&
     (this.task.idleMs < Infinity || this.place.order.followsRepartition);
-  /** The end of the last wait that has ended. */
-  #releasedUpTo = -1;
+  /** For each key, the end of its last wait that has ended. */
+  readonly #releasedUpTo = new KeyTimes(this.place);
+
+  constructor(place: Place, codec: RowCodec, holdMs: number) {
+    super(place, codec, holdMs);
+    // Ended waits are not stored, so the latest possible end counts for all keys.
+    this.#releasedUpTo.setAll(Math.min(this.time.now, this.time.newestRecord + holdMs));
+  }
 
   override receive(item: Item): void {
     if (!this.requireKey(item)) return;
@@ -47,7 +54,7 @@ export class HoldUpdates extends Holder {
     const [last] = this.store.scan(key, LAST_UPDATE);
     const value = encodeItem(item, this.codec);
     if (last === undefined) {
-      if (this.time.newestRecord < this.#releasedUpTo)
+      if (this.time.graceMs > 0 && clock < this.#releasedUpTo.get(key))
         this.task.drop(
           "late",
           this,
@@ -68,7 +75,7 @@ export class HoldUpdates extends Holder {
 
   protected override retire(row: Row): void {
     super.retire(row);
-    this.#releasedUpTo = Math.max(this.#releasedUpTo, row.due + this.time.graceMs);
+    this.#releasedUpTo.raise(row.key, row.due + this.time.graceMs);
   }
 }
 

@@ -3,6 +3,7 @@ import type { TableTimes } from "../task/contract.ts";
 import { sync } from "./callback.ts";
 import { Delay } from "./hold.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
+import { KeyTimes } from "./key-times.ts";
 import { LaterRows, type FirstRowSource } from "./later-rows.ts";
 import { Operator, type Place } from "./operator.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
@@ -14,8 +15,6 @@ import { tableAt, valueIn, type HistoryReader, type TableReader, type TableRow }
 const TOO_OLD = "it is older than the history of the table, and continues without a row";
 const CHANGED =
   "a change of the table, and continues with the current row. For the row of its own time, use app.table with a historyMs that covers this delay, and give the lookup orFirstRow: true, so that a record that is older than all rows of its key still gets one";
-/** Keys share this many slots for the time of their last lookup. */
-const LOOKUP_SLOTS = 4_096;
 const WAITING_REMEDY =
   ". If the table ran ahead while the record waited, give the lookup keepRows: true";
 
@@ -34,9 +33,7 @@ export class Lookup extends Operator implements HistoryReader {
   /** The largest clock of a record that has been looked up. */
   newestLookup = 0;
   readonly keepsRows: boolean;
-  readonly #lookupTimes = new Float64Array(
-    this.task.keys.form(this.place.keyCodec).hasSeveralEncodings ? 1 : LOOKUP_SLOTS,
-  );
+  readonly #lookupTimes = new KeyTimes(this.place);
   readonly #table: TableReader;
   readonly #laterRows: LaterRows;
   readonly #countsEarly: boolean;
@@ -92,7 +89,7 @@ export class Lookup extends Operator implements HistoryReader {
   /** The keys of earlier lookups are not stored, so their largest time counts for all keys. */
   resumeLookups(time: number): void {
     this.newestLookup = Math.max(this.newestLookup, time);
-    this.#lookupTimes.fill(this.newestLookup);
+    this.#lookupTimes.setAll(this.newestLookup);
   }
 
   /** A lookup that is added to an existing table has not seen the changes up to this time, except those that still wait. */
@@ -104,7 +101,7 @@ export class Lookup extends Operator implements HistoryReader {
   checkChange(item: KeyedItem, time: number, appliesAtOnce = false): void {
     this.#countEarly(this.#laterRows.noteChange(item.rawKey));
     if (!this.place.order.goesByTime) return;
-    if (time < this.#lookupTimes[this.#slotOf(item.rawKey)]!)
+    if (time < this.#lookupTimes.get(item.rawKey))
       this.task.drop(
         "late",
         this,
@@ -114,17 +111,10 @@ export class Lookup extends Operator implements HistoryReader {
     else if (appliesAtOnce) this.checkConfirmed(item);
   }
 
-  #slotOf(key: ByteString): number {
-    let hash = 0;
-    for (let at = 0; at < key.length; at++) hash = (Math.imul(hash, 31) + key.charCodeAt(at)) | 0;
-    return hash & (this.#lookupTimes.length - 1);
-  }
-
   override receive(item: Item): void {
     if (!this.requireValue(item)) return;
-    const slot = this.#slotOf(item.rawKey ?? "");
     const time = item.clock < item.time && isTriggered(item) ? item.time : item.clock;
-    if (time > this.#lookupTimes[slot]!) this.#lookupTimes[slot] = time;
+    this.#lookupTimes.raise(item.rawKey ?? "", time);
     if (time > this.newestLookup) this.newestLookup = time;
     const sortTime = time > item.clock ? time : undefined;
     if (sortTime !== undefined) this.#checkWaitingChange(item);
