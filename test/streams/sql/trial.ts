@@ -55,7 +55,10 @@ class Trial {
   readonly #input: LiveInput;
   readonly #warnings = new Set<string>();
   readonly #clocks: BlockingClock[] = [];
-  /** In a live run the windows and timers of a wrong clock are not due yet. */
+  /**
+   * The windows and timers of a wrong clock are not due yet in a live run. The same holds for a backlog whose topics stay
+   * busy, because stream time then continues from the last record, and does not jump to the wall clock.
+   */
   #pendingKeys: readonly number[];
   /** The instances then start again, at the time of that clock. */
   #wallAheadMs = 0;
@@ -67,7 +70,8 @@ class Trial {
     this.#results = new CommittedResults(kafka, scenario.outputs);
     const { events, steps, deployment } = scenario;
     const waits = steps.some(({ operation }) => operation?.waitsForTime || operation?.skipsChanges);
-    const isAhead = deployment.liveEvents > 0 && events.some(({ key }) => key === WRONG_CLOCK_KEY);
+    const isTimeGradual = deployment.liveEvents > 0 || deployment.staysBusy;
+    const isAhead = isTimeGradual && events.some(({ key }) => key === WRONG_CLOCK_KEY);
     this.#pendingKeys = waits && isAhead ? [WRONG_CLOCK_KEY] : [];
   }
 
