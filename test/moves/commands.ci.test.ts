@@ -150,6 +150,24 @@ story(
   },
 );
 
+story(
+  "only the rate of a dead broker outlasts a success, until that broker is back",
+  async ({ site, model }) => {
+    await model.create("orders", { records: [4], replicas: [[1]] });
+    await model.create("empty", { records: [0], replicas: [[1]] });
+    await run(site, "topic move orders --to 2 --throttle 4KiB --no-wait");
+    await site.untilWhole();
+    await killBroker(site, 2);
+    assert.throws(() => checkNoThrottle(site), /replicas of orders/);
+    await run(site, "topic move empty --to 3");
+    checkNoThrottle(site);
+    await site.start(2);
+    await site.untilWhole();
+    assert.throws(() => checkNoThrottle(site), /replicas of orders/);
+    await checkThrottleIsReported(site);
+  },
+);
+
 story("a dead broker is removed with a throttle", async ({ site, model, throttles }) => {
   await model.create("orders", { records: [4], replicas: [[3, 1]] });
   await killBroker(site, 3);

@@ -1,3 +1,4 @@
+import { parseThrottleList } from "../../src/changes/placement/throttles/throttle-list.ts";
 import { configKey, ConfigResourceType, type MetadataImage } from "../../src/metadata/image.ts";
 import type { Partition, Site } from "./site.ts";
 import { check, Violation } from "./violation.ts";
@@ -62,8 +63,22 @@ function limits(
 export function throttlesOf(site: Site): string[] {
   return [...site.image.configs.values()]
     .filter(({ type, name }) => type === TOPIC || name === "" || site.isUp(Number(name)))
-    .flatMap(({ name, values }) => Array.from(values.keys(), (key) => `${key} of ${name}`))
+    .flatMap(({ name, values }) =>
+      [...values]
+        .filter(([, value]) => !hasOnlyClaimsOnDeadBrokers(site, value))
+        .map(([key]) => `${key} of ${name}`),
+    )
     .filter((setting) => /throttled|log\.dirs\.io/.test(setting));
+}
+
+/** Such a list limits no replica. It tells a later command which rates to restore when those brokers are back. */
+function hasOnlyClaimsOnDeadBrokers(site: Site, value: string): boolean {
+  const { foreign, owned, claims } = parseThrottleList(value);
+  return (
+    foreign.length + owned.length === 0 &&
+    claims.length > 0 &&
+    claims.every(({ brokerId }) => site.image.brokers.has(brokerId) && !site.isUp(brokerId))
+  );
 }
 
 export function checkNoThrottle(site: Site): void {
