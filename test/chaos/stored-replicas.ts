@@ -10,8 +10,15 @@ import type { Kafka } from "../../src/client/kafka.ts";
 import { nodeClock } from "../../src/platform/node/clock.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { METADATA_FOLDER } from "../../src/raft/log/metadata-directory.ts";
-import { batchesIn, measureBatches, type RecordBatchView } from "../../src/records/record-batch.ts";
-import { SegmentSuffix } from "../../src/storage/file-names.ts";
+import {
+  batchesIn,
+  completeBatchSizeAt,
+  measureBatches,
+  nextOffsetAt,
+  verifyChecksumAt,
+  type RecordBatchView,
+} from "../../src/records/record-batch.ts";
+import { offsetOfFileName, SegmentSuffix } from "../../src/storage/file-names.ts";
 import { isNotFound } from "./file-damage.ts";
 
 /** The offsets that each replica of a partition must have. */
@@ -65,7 +72,7 @@ async function committedRanges(
 }
 
 /** Every data directory has the same committed records, with valid checksums. */
-function assertEqualReplicas(dataDirs: readonly string[], range: CommittedRange): void {
+export function assertEqualReplicas(dataDirs: readonly string[], range: CommittedRange): void {
   const folders = dataDirs.map((dataDir) => join(dataDir, range.folder));
   if (!range.isCompacted) {
     const digests = folders.map((folder) => digestOf(folder, range));
@@ -85,24 +92,31 @@ function assertEqualReplicas(dataDirs: readonly string[], range: CommittedRange)
 /** The metadata log and the snapshots have valid checksums, and contain each of the names. */
 function assertStoredMetadata(dataDir: string, names: readonly string[]): void {
   const folder = join(dataDir, METADATA_FOLDER);
-  const batches = [...storedBatches(folder, ".checkpoint"), ...storedBatches(folder)];
+  const batches = [...storedBatches(folder, { suffix: ".checkpoint" }), ...storedBatches(folder)];
   const bytes = Buffer.concat(batches.map((batch) => batch.slice()));
   for (const name of names) assert.ok(bytes.includes(name), `${folder} lacks ${name}`);
 }
 
-function storedBatches(folder: string, suffix: string = SegmentSuffix.log): RecordBatchView[] {
+/** The files must be whole from the batch with the log start on. A node does not repair deleted records. */
+function storedBatches(
+  folder: string,
+  { suffix = SegmentSuffix.log, start = 0 }: { suffix?: string; start?: number } = {},
+): RecordBatchView[] {
   try {
     const names = readdirSync(folder).filter((name) => name.endsWith(suffix));
-    return names.sort().flatMap((name, index) => {
+    const baseOffsets = names.sort().map((name) => offsetOfFileName(name) ?? Infinity);
+    return names.flatMap((name, index) => {
+      if (start > 0 && (baseOffsets[index + 1] ?? Infinity) <= start) return [];
       const bytes = readFileSync(join(folder, name));
-      const { rowEnd, validEnd } = measureBatches(bytes, 0, bytes.length, true);
+      const from = baseOffsets[index]! < start ? positionOf(start, bytes) : 0;
+      const { rowEnd, validEnd } = measureBatches(bytes, from, bytes.length, true);
       const isBeingWritten =
         rowEnd === "cut" && suffix === SegmentSuffix.log && index === names.length - 1;
       assert.ok(
         rowEnd === "whole" || isBeingWritten,
         `${folder}/${name}: ${rowEnd} at ${validEnd}`,
       );
-      return [...batchesIn(bytes)];
+      return [...batchesIn(bytes, from)];
     });
   } catch (thrown) {
     assert.ok(!isNotFound(thrown), String(thrown));
@@ -110,10 +124,26 @@ function storedBatches(folder: string, suffix: string = SegmentSuffix.log): Reco
   }
 }
 
+/**
+ * The position of the valid batch with this offset, or the end of the bytes if there is none. The search goes backwards,
+ * because the lengths and offsets of earlier batches may be damaged.
+ */
+function positionOf(offset: number, bytes: Buffer): number {
+  const position = bytes.findLastIndex(
+    (_byte, at) =>
+      completeBatchSizeAt(bytes, at, bytes.length) > 0 &&
+      verifyChecksumAt(bytes, at) &&
+      // `nextOffsetAt` would throw for a damaged base offset that is no safe integer.
+      bytes.readBigUInt64BE(at) <= offset &&
+      offset < nextOffsetAt(bytes, at),
+  );
+  return position < 0 ? bytes.length : position;
+}
+
 function digestOf(folder: string, { start, end }: CommittedRange): string {
   const hash = createHash("sha1");
   let next = start;
-  for (const batch of storedBatches(folder)) {
+  for (const batch of storedBatches(folder, { start })) {
     if (batch.nextOffset <= start || next >= end) continue;
     if (Math.max(batch.baseOffset, start) !== next) break;
     hash.update(batch.slice());
