@@ -50,7 +50,7 @@ export async function shiftClock(scene: Scene): Promise<void> {
     host.shiftWallClock(shiftMs);
     await site.passPeriods(random.between(2, 12));
     host.shiftWallClock(-shiftMs);
-    await site.passPeriods(2);
+    await site.passPeriodsWithPoint(2);
   };
   const isBefore = random.chance(0.4);
   if (isBefore) await shift();

@@ -116,7 +116,7 @@ export async function restoreTwice(scene: Scene): Promise<void> {
   }
   const [firstRestore, epochs] = [{ fromMs, toMs: site.nowMs }, site.leaderEpochs];
   await writer.sendByGateway(topic, {});
-  await site.passPeriods(random.between(0, 3));
+  await site.passPeriodsWithPoint(random.between(0, 3));
   const time = await site.spanFrom(site.nowMs);
   await site.passPeriods(THINNING_PERIODS);
   // Only a leader knows when it has committed records. Unless one has changed, no plan excuses the replaced record.

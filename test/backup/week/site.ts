@@ -27,7 +27,8 @@ const LOGIN_PORT = 9094;
 const PASSWORD = "secret";
 /** The machines run for this long in each period, and are suspended for the rest of it. */
 const AWAKE_MS = 1000;
-const BREAK_PERIODS_MAX = 15;
+const INTERVAL_PERIODS = 2;
+export const BREAK_PERIODS_MAX = 15;
 /** After a crash a node may watch the bucket for this long before it writes there. Suspended time does not count. */
 const ADMISSION_MS = 35_000;
 const WAIT_MS_MAX = 120_000;
@@ -92,7 +93,7 @@ export class Site {
       ...SETTINGS,
       ...shareSettings(nodes),
       ...streamsSettings(world.random),
-      `rsm.config.backup.interval.ms=${2 * periodMs}`,
+      `rsm.config.backup.interval.ms=${INTERVAL_PERIODS * periodMs}`,
       `default.replication.factor=${nodes}`,
       `min.insync.replicas=${Math.min(nodes, 2)}`,
     ];
@@ -180,21 +181,32 @@ export class Site {
     }
   }
 
+  passBreak(periods: number): Promise<void> {
+    this.lastBreakMs = this.nowMs;
+    return this.passPeriodsWithPoint(periods);
+  }
+
   /**
-   * Suspended nodes of a cluster fence each other, and may spend all of their seconds on elections. So their break lasts until
-   * they have made a complete point, as running nodes do in each period.
+   * Running nodes make a complete point in each backup interval. Suspended nodes of a cluster wake up together, and may spend
+   * all of their seconds on elections and on conflicting attempts at a point. So they get further periods, and at last one
+   * interval without suspension. Use this between a write and a time that the operator will ask for.
    */
-  async passBreak(periods: number): Promise<void> {
-    const { nowMs } = this;
-    this.lastBreakMs = nowMs;
+  async passPeriodsWithPoint(periods: number): Promise<void> {
+    const { nowMs, periodMs } = this;
     const isSaved = (): boolean =>
       [...this.#nodes.values()].some(
         ({ broker }) => (broker.backup?.figures().completePointTimeMs ?? 0) >= nowMs,
       );
     await this.passPeriods(periods);
-    if (this.#nodes.size === 1 || this.periodMs <= AWAKE_MS) return;
+    if (this.#nodes.size === 1 || periodMs <= AWAKE_MS || periods < INTERVAL_PERIODS) return;
     for (let count = periods; count < BREAK_PERIODS_MAX && !isSaved(); count++)
       await this.passPeriods(1);
+    const finding = "running nodes have made no complete recovery point in a backup interval";
+    await this.until(
+      "liveness",
+      () => (isSaved() ? undefined : finding),
+      INTERVAL_PERIODS * periodMs,
+    );
   }
 
   /** The sum over all partitions, which rises with each election. */
@@ -217,8 +229,9 @@ export class Site {
   async until(
     checker: Checker,
     find: () => string | undefined | Promise<string | undefined>,
+    withinMs = WAIT_MS_MAX,
   ): Promise<void> {
-    const endMs = this.nowMs + WAIT_MS_MAX;
+    const endMs = this.nowMs + withinMs;
     for (let finding = await find(); finding !== undefined; finding = await find()) {
       if (this.nowMs > endMs) throw new Violation(checker, finding);
       await this.sleep(LOOK_MS);
