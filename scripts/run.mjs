@@ -47,6 +47,7 @@ const commands = {
   build: { file: "scripts/build/build.ts" },
   package: { file: "scripts/release/package.ts" },
   docs: { file: "scripts/docs/docs.ts" },
+  site: { file: "scripts/site/site.ts" },
 };
 
 /** Runs a program in this process, which saves the start and the memory of a second one. */

@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { test } from "node:test";
 import { filesBelow, pathInClone, root } from "../lib.ts";
+import { headingAnchor } from "./heading-anchor.ts";
 
 interface Link {
   /** The document that has the link, relative to the clone. */
@@ -23,14 +24,6 @@ function linksOf(from: string): Link[] {
       return { from, path, anchor };
     },
   );
-}
-
-/** GitHub's rule for the anchor of a heading. */
-function headingAnchor(heading: string): string {
-  return heading
-    .toLowerCase()
-    .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
-    .replaceAll(" ", "-");
 }
 
 /** The anchors of a document's headings. A repeated heading gets a number. */

@@ -13,7 +13,11 @@ interface LockedPackage {
 const SYSTEMS = ["linux x64", "linux arm64", "darwin x64", "darwin arm64", "win32 x64"];
 
 // npm can drop the binaries of other systems from a lock file when it updates a package.
-for (const file of ["package-lock.json", "scripts/runtime/package-lock.json"]) {
+for (const file of [
+  "package-lock.json",
+  "scripts/runtime/package-lock.json",
+  "scripts/site/package-lock.json",
+]) {
   test(`${file} has each prebuilt binary for Linux, macOS and Windows`, () => {
     const { packages } = JSON.parse(readFileSync(join(root, file), "utf8")) as {
       packages: Record<string, LockedPackage>;
