@@ -22,6 +22,21 @@ for (const isAsync of [false, true]) {
   });
 }
 
+for (const keys of ["p-", "-p"]) {
+  test(`a list is awaited if only one of its items is a promise (${keys})`, async () => {
+    await using shop = await openShop(keys);
+    let ends = 0;
+    const failOnce = async (): Promise<void> => {
+      await shop.scene.pause(1_000);
+      if (++ends === 1) throw new RetryLater("down");
+    };
+    await shop.kafka.worker(orders, { ...JOB, batch: true }, (records) =>
+      records.map(({ key }) => (key === "p" ? failOnce() : undefined)),
+    ).done;
+    assert.equal(ends, 2);
+  });
+}
+
 test("a generator is refused", async () => {
   await using shop = await openShop("");
   assert.throws(

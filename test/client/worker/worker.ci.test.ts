@@ -257,6 +257,19 @@ for (const [name, wait] of Object.entries({
   });
 }
 
+for (const drainMs of [0, 3_000, 40_000]) {
+  test(`a stop with a drainMs of ${drainMs} waits that long for a call, and commits the records before it`, async () => {
+    await using shop = await openShop("ab");
+    let calls = 0;
+    const worker = shop.kafka.worker(orders, { group }, () => ++calls === 2 && forever());
+    await shop.until(() => calls === 2);
+    const beganMs = shop.nowMs();
+    await worker.stop({ drainMs });
+    assert.equal(Math.round((shop.nowMs() - beganMs) / 1_000), drainMs / 1_000);
+    assert.deepEqual([await shop.committed(), shop.warned(/last commit/)], [1, []]);
+  });
+}
+
 test("a function can stop its own worker, and its record is done", async () => {
   await using shop = await openShop("abc");
   const worker: Worker = shop.kafka.worker(orders, { group }, async () => {
