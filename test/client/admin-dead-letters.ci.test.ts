@@ -264,3 +264,65 @@ test("the dead letter topic adds no lag, and a reset moves it only by name and k
   assert.deepEqual(await moved([topic]), [topic, topic]);
   assert.deepEqual(await moved(), ["orders"]);
 });
+
+test("a record is chosen by its topic, its partition and its offset together", async (t) => {
+  const origins = ["orders", "refunds"].flatMap((source) =>
+    [0, 1].flatMap((partition) => [1, 2].map((offset) => ({ topic: source, partition, offset }))),
+  );
+  const { kafka } = await open(
+    t,
+    origins.map((origin) => letter({ ...origin, error: JSON.stringify(origin) })),
+  );
+  for (const [index, record] of origins.entries()) {
+    const action = index % 2 === 0 ? "discardDeadLetters" : "rerunDeadLetters";
+    const { letters, messages } = await kafka.admin[action](group, { record });
+    assert.deepEqual([letters, messages[0]?.message], [1, JSON.stringify(record)]);
+  }
+});
+
+test("a cause has the counts, the times and the newest letter of all partitions", async (t) => {
+  const { scene, kafka } = await open(t, []);
+  const nowMs = Math.floor(scene.broker.clock.nowMs());
+  const letters = [30, 10, 50, 40, 20].map((ageMs, offset) => ({
+    ...letter({ offset, partition: offset < 3 ? 0 : 1 }),
+    timestamp: nowMs - ageMs,
+  }));
+  await kafka.producer().sendAll(topic, letters);
+  assert.partialDeepStrictEqual((await kafka.admin.deadLetters({ group })).causes, [
+    { dead: 5, firstMs: nowMs - 50, lastMs: nowMs - 10, example: { origin: { offset: 1 } } },
+  ]);
+  await kafka.admin.rerunDeadLetters(group, { all: true });
+  assert.deepEqual(await causesOf(kafka), ["card … declined 0/5"]);
+  await kafka.admin.resetGroupOffsets(group, { offset: 4 }, { topics: [topic] });
+  assert.deepEqual(await causesOf(kafka), ["card … declined 0/2"]);
+});
+
+test("the ends of a list or a dry run protect the letters that an open transaction has hidden", async (t) => {
+  const { kafka } = await open(t, [
+    letter({ offset: 1 }),
+    ...[2, 3, 4].map((offset) => letter({ offset, partition: 1 })),
+  ]);
+  const { admin } = kafka;
+  const transaction = await kafka.transactionalProducer("foreign").begin();
+  await transaction.send(topic, letter({ offset: 5 }));
+  await kafka.producer().send(topic, letter({ offset: 6 }));
+  const { ends } = await admin.deadLetters({ group });
+  const dryRun = await admin.discardDeadLetters(group, { all: true, dryRun: true });
+  assert.deepEqual([dryRun.letters, dryRun.ends], [4, ends]);
+  await transaction.commit();
+  const discard = async (before: typeof ends): Promise<number> =>
+    (await admin.discardDeadLetters(group, { all: true, before })).letters;
+  assert.equal(await discard(ends.filter(({ partition }) => partition === 1)), 3);
+  assert.equal(await discard(ends), 1);
+  assert.deepEqual(await causesOf(kafka), ["card … declined 2/0"]);
+});
+
+test("a refused write is reported with its own error, and its letters stay dead", async (t) => {
+  const { scene, kafka } = await open(t, [letter({ offset: 1 })]);
+  for (const action of ["rerunDeadLetters", "discardDeadLetters"] as const) {
+    const code = "TOPIC_AUTHORIZATION_FAILED";
+    scene.broker.faults.answer("Produce", code);
+    await assert.rejects(kafka.admin[action](group, { all: true }), { code });
+    assert.deepEqual(await causesOf(kafka), ["card … declined 1/0"]);
+  }
+});
