@@ -1,0 +1,72 @@
+/** Deletions of records in several partitions and topics, of which some may fail. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { applyPlan, warningsOf } from "../../src/changes/plan.ts";
+import { planRecordDeletion } from "../../src/changes/topics/record-deletion.ts";
+import { planTopicEmptying } from "../../src/changes/topics/topic-emptying.ts";
+import type { Kafka } from "../../src/client/kafka.ts";
+import { KitScene, numbers } from "../client/kit-scene.fixture.ts";
+
+/** `counts` has the number of records for each partition. */
+function fill(kafka: Kafka, topic: string, counts: readonly number[]): Promise<unknown> {
+  return kafka.producer().sendAll(
+    topic,
+    counts.flatMap((count, partition) => numbers(count).map(() => ({ value: "v", partition }))),
+  );
+}
+
+test("a deletion counts from the first offset of each partition to the chosen offset or the end", async () => {
+  await using scene = await KitScene.open();
+  const kafka = await scene.connect();
+  const topic = "orders";
+  await kafka.admin.createTopic({ name: topic, partitions: 2 });
+  await fill(kafka, topic, [5, 8]);
+  await kafka.admin.deleteRecords([{ topic, partition: 0, before: 2 }]);
+  await kafka.admin.alterGroupOffsets(
+    "billing",
+    [1, 6].map((offset, partition) => ({ topic, partition, offset })),
+  );
+  for (const [ends, lost, unprocessed] of [
+    [["end", "end"], 11, 5],
+    [["end", 4], 7, 3],
+    [[3, "end"], 9, 3],
+    [[1, 7], 7, 1],
+  ] as const) {
+    const deletions = ends.map((before, partition) => ({ topic, partition, before }));
+    const plan = await planRecordDeletion(kafka.cluster, deletions);
+    assert.equal(plan.question, `Delete up to ${lost} records?`);
+    assert.deepEqual(warningsOf(plan), [
+      `The topic orders loses up to ${lost} records. The group billing has not processed ${unprocessed} of them.`,
+    ]);
+  }
+});
+
+test("without one broker, each emptied topic reports its loss, and whether only a part of it is deleted", async () => {
+  await using scene = await KitScene.open({ brokers: 3 });
+  const kafka = await scene.connect();
+  const leaders = { online: [1, 2], half: [3, 1], offline: [3, 3] };
+  for (const [name, brokers] of Object.entries(leaders)) {
+    await kafka.admin.createTopic({ name, assignments: brokers.map((broker) => [broker]) });
+    await fill(kafka, name, [2, 3]);
+  }
+  await scene.broker.faults.stop({ broker: 3 });
+  const plan = await planTopicEmptying(kafka.cluster, Object.keys(leaders), { timeoutMs: 2_000 });
+  assert.equal(plan.question, "Delete all records of online, half, offline?");
+  assert.deepEqual(warningsOf(plan), [
+    "The topic half loses an unknown number of records.",
+    "The topic offline loses an unknown number of records.",
+    "The topic online loses up to 5 records.",
+  ]);
+  assert.deepEqual(
+    (await applyPlan(plan)).map(({ value, error, isPartial }) => ({
+      value,
+      hasFailed: error !== undefined,
+      isPartial,
+    })),
+    [
+      { value: 5, hasFailed: false, isPartial: false },
+      { value: 3, hasFailed: true, isPartial: true },
+      { value: 0, hasFailed: true, isPartial: false },
+    ],
+  );
+});
