@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { BatchNote } from "../../src/postgres/relay/batch-note.ts";
+import { KitScene } from "../client/kit-scene.fixture.ts";
+
+const NAME = "shop.outbox";
+const DATABASE = { id: "1", name: "shop", stored: null, sent: null, error: null };
+
+test("the note is read from the outbox's topic, and a stable read waits for the end of its transaction", async () => {
+  await using scene = await KitScene.open();
+  const kafka = await scene.connect();
+  await kafka.admin.createTopics(["orders", NAME].map((name) => ({ name, partitions: 1 })));
+  await kafka.admin.alterGroupOffsets(NAME, [{ topic: "orders", partition: 0, offset: 0 }]);
+  const note = new BatchNote(kafka, NAME, DATABASE);
+  const producer = kafka.transactionalProducer(NAME);
+  for (const [batch, end, before, after] of [
+    ["a", "commit", undefined, "a"],
+    ["b", "abort", "a", "a"],
+    ["c", "commit", "a", "c"],
+  ] as const) {
+    const transaction = await producer.begin();
+    await transaction.commitOffsets(note.offsetsFor(batch));
+    assert.equal(await note.read({ requireStable: false }), before);
+    const reading = note.read({ requireStable: true });
+    await scene.pause(1_000);
+    await transaction[end]();
+    assert.equal(await reading, after);
+  }
+  for (const other of [{ id: "2" }, { name: "copy" }]) {
+    const foreign = new BatchNote(kafka, NAME, { ...DATABASE, ...other });
+    await assert.rejects(foreign.read({ requireStable: false }), { code: "NAME_CONFLICT" });
+  }
+});
