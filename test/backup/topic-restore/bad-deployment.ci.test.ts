@@ -8,17 +8,11 @@ import { SimRandom } from "../../../src/platform/simulated/random.ts";
 import { startTestRegistry } from "../../registry/registry.fixture.ts";
 import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
 import { playBadDeployment } from "../week/bad-deployment.ts";
-import { withOperator, type Operator } from "./operator.fixture.ts";
+import { makePoint, withOperator } from "./operator.fixture.ts";
 
 const KEEP = "topic keep-newer orders --yes -o table";
 /** A whole topic, a compacted one with a late record, and one without its first records. The hunt of the week draws others. */
 const HISTORY_SEEDS = [1, 3, 4];
-
-/** Returns the command that restores the present state. */
-async function makePoint(operator: Operator): Promise<string> {
-  const point = /"after":"(\d+\.\d+)"/.exec(await operator.ok("backup now"))![1]!;
-  return `topic restore orders --groups --replace --point ${point} --yes`;
-}
 
 /** Each value is a key of one letter and its timestamp in seconds, which is counted from an hour ago. */
 function timedWriter(kafka: Kafka): {

@@ -2,15 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
-import { withOperator, type Operator } from "./operator.fixture.ts";
+import { makePoint, withOperator, type Operator } from "./operator.fixture.ts";
 
 const KEEP = "topic keep-newer orders --yes -o table";
-
-/** Returns the command that restores the present state. */
-async function makePoint(operator: Operator): Promise<string> {
-  const point = /"after":"(\d+\.\d+)"/.exec(await operator.ok("backup now"))![1]!;
-  return `topic restore orders --groups --replace --point ${point} --yes`;
-}
 
 /** Each letter is a record. Small letters go to partition 0, and capitals to partition 1. */
 async function write(operator: Operator, letters: string): Promise<void> {

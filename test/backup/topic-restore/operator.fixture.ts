@@ -33,6 +33,12 @@ export function withOperator(
   );
 }
 
+/** Returns the command that restores the present state of `orders`. */
+export async function makePoint(operator: Operator): Promise<string> {
+  const point = /"after":"(\d+\.\d+)"/.exec(await operator.ok("backup now"))![1]!;
+  return `topic restore orders --groups --replace --point ${point} --yes`;
+}
+
 /** Uses the command line and the client against simulated brokers with a bucket. */
 export class Operator {
   readonly #tiered: TieredCluster;
