@@ -41,7 +41,7 @@ export interface TrailStep<Shown> {
   readonly foundBy: "key" | "trace";
   /** The time since the step before. The first step has none. */
   readonly afterMs: number | undefined;
-  /** It is set if the record is a dead letter, or another entry of a dead letter topic. */
+  /** This field is set if the record is a dead letter, or another entry of a dead letter topic. */
   readonly letter: DeadLetter | undefined;
   /** The groups that read the topic and have not committed an offset beyond the record. */
   readonly waitingGroups: readonly string[];
