@@ -182,13 +182,15 @@ export class Kafka implements AsyncDisposable {
 
   /** Transactions and dead letters do not count, because their input is not committed before they are written. */
   #warnOfUnsentRecords(): void {
-    const hasRecords = (one: Made): boolean =>
-      (one instanceof Producer && one.bufferedBytes > 0) ||
-      (one instanceof SharedEngine && one.engine.bufferedBytes > 0);
-    if (![...this.#made].some(hasRecords)) return;
+    let bytes = 0;
+    for (const one of this.#made) {
+      if (one instanceof Producer) bytes += one.bufferedBytes;
+      if (one instanceof SharedEngine) bytes += one.engine.bufferedBytes;
+    }
+    if (bytes === 0) return;
     this.cluster.logger.warn(
       "the process exits with records that no broker has acknowledged, so they may be lost",
-      { remedy: "Await kafka.close() before the process exits." },
+      { bytes, remedy: "Await kafka.close() before the process exits." },
     );
   }
 

@@ -549,7 +549,23 @@ export class ProducerEngine {
       queueMicrotask(() => onError(error, records));
       return;
     }
+    // A program may never flush. But `close` and the commit of a transaction reject with this error.
+    const isFirst = this.failures.reported === this.failures.total;
+    if (isFirst && !this.isClosed && !this.#identities.isTransactional) {
+      queueMicrotask(() => this.#warnOfFailedPost(error));
+    }
     this.failures.add(error, records.count);
+  }
+
+  #warnOfFailedPost(error: Error): void {
+    try {
+      this.#cluster.logger.warn(`posted records were not delivered: ${error.message}`, {
+        remedy:
+          "Await flush(), or give the producer onError. Further failures are not logged until the next flush.",
+      });
+    } catch {
+      // A logger that throws must not end the program.
+    }
   }
 
   #topicIsGone(topic: ProducerTopic, error: Error): void {
