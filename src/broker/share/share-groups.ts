@@ -242,7 +242,7 @@ export class ShareGroups {
       partition: shared.partition.log.name,
       firstOffset: offsets[0],
       remedy:
-        "To keep such records, use the option deadLetter of Moldau's client, or set errors.deadletterqueue.topic.name on the group.",
+        "To keep such records, use the option deadLetter of Moldau's client. Or create a topic dlq.NAME with errors.deadletterqueue.group.enable=true, and set errors.deadletterqueue.topic.name=dlq.NAME and errors.deadletterqueue.copy.record.enable=true on the group.",
     });
   }
 

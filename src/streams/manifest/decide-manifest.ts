@@ -259,7 +259,7 @@ function refuseOrphans(
   const choice =
     store === undefined || store.step in (plan.options.startFrom ?? {})
       ? ""
-      : ` Then also choose ${startChoices(plan, store.step)}.`;
+      : ` If you delete it, also choose ${startChoices(plan, store.step)}.`;
   // A copy has processed other records than its successor needs, so it must never be renamed.
   const renaming =
     originalName(first.step) === first.step

@@ -139,6 +139,7 @@ async function call(run: Run, options: RerunOptions): Promise<RerunResult> {
     ...options,
     onProgress(progress) {
       if (options.dryRun !== true) run.counts = progress;
+      if (progress.share === 0) return;
       report(progress.share, `${countText(progress.letters, "letter")} ${verb}`);
     },
   });
