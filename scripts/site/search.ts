@@ -8,13 +8,15 @@ function rowsAsSections(html: string): string {
   const row = /<tr id="([^"]+)">\n<td[^>]*>(.*?)<\/td>([^]*?)<\/tr>/g;
   const sections = html.split(/(?=<h\d )/).filter((text) => !text.includes('id="shared-flags"'));
   return sections
-    .flatMap((section) => [
-      section.replaceAll(row, ""),
-      ...Array.from(
+    .flatMap((section) => {
+      // With a fixed level, VitePress would show a row below the last subsection of an earlier section.
+      const tag = `h${Number(/^<h(\d)/.exec(section)?.[1] ?? 0) + 1}`;
+      const rows = Array.from(
         section.matchAll(row),
-        ([, anchor, name, cells]) => `<h6>${name}<a href="#${anchor}"></a></h6>${cells}`,
-      ),
-    ])
+        ([, anchor, name, cells]) => `<${tag}>${name}<a href="#${anchor}"></a></${tag}>${cells}`,
+      );
+      return [section.replaceAll(row, "")].concat(rows);
+    })
     .join("\n");
 }
 
@@ -40,6 +42,7 @@ function resultWeight(url: string, term: string, { title, titles }: Section): nu
   let weight = 1;
   if (/\/(?:project|internals|reference\/api)\/|\/commands\/(?:kafka|record)-/.test(url))
     weight *= 0.4;
+  if (/\.\w+\.html/.test(url)) weight *= 0.1; // A whole file, such as the alert rules, has almost every word.
   if (/\/(?:develop|operate|security)\//.test(url)) weight *= 1.3;
   if (/\/(?:produce|consume|settings|\w+-create)\.html/.test(url)) weight *= 1.4;
   // A word such as "backup" should lead to the page about it, and not to a metric that has the word in its name.
@@ -62,7 +65,8 @@ export const searchOptions = {
     options: { tokenize: words, processTerm: indexTerms },
     searchOptions: {
       combineWith: "AND",
-      processTerm: (word: string): string => word.toLowerCase(),
+      processTerm: (word: string): string | null =>
+        /^(?:how|do|i|a|an|the)$/i.test(word) ? null : word.toLowerCase(),
       // A flag or code that differs in one character is another flag or code, and no typing error.
       fuzzy: (word: string): number => (/^[a-z]{6,}$/.test(word) ? 1 : 0),
       boost: { title: 6, titles: 2, text: 1 },

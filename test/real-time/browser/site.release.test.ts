@@ -59,6 +59,10 @@ const FIRST_HITS = {
   MLD1002: /^reference\/error-codes\.html#row-mld1002$/,
   backup: /^operate\/backup\.html#backup/,
   "topic create": /^commands\/topic-create\.html/,
+  "how do I create a topic": /^commands\/topic-create\.html/,
+  rollback: /^operate\/broker\.html#roll-back/,
+  ssl: /^security\/tls\.html/,
+  DLQ: /^develop\/failures\.html/,
   "dead letter": /^develop\/failures\.html#(?!row-)/,
 };
 
@@ -73,6 +77,14 @@ for (const [query, expected] of Object.entries(FIRST_HITS)) {
     await page.locator(new URL(page.url()).hash).waitFor();
   });
 }
+
+test("a hit in a table has only the headings above its row", async (t) => {
+  const page = await open(t, "");
+  await page.getByRole("button", { name: "Search" }).click();
+  await page.getByRole("searchbox").fill("retention.ms");
+  const hit = page.locator('a.result[href$="settings.html#row-retention-ms"]');
+  assert.equal(await hit.getAttribute("aria-label"), "Settings > Topics > retention.ms");
+});
 
 test("the sidebar leads to a page from outside docs", async (t) => {
   const page = await open(t, "internals/architecture.html");
