@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { testBroker } from "../../src/testing/test-broker.ts";
 
 test("a posted record that fails is logged, unless the program hears of it in another way", async () => {
@@ -16,23 +17,25 @@ test("a posted record that fails is logged, unless the program hears of it in an
     partitions: 1,
     config: { "cleanup.policy": "compact" },
   });
+  const { clock } = kafka.cluster.platform;
   const withoutKey = { value: "a" };
   const logged = (): number =>
     warnings.splice(0).filter((line) => /^posted .*rows/.test(line)).length;
 
   for (const producer of [kafka.producer(), kafka.producer({})]) {
-    for (const round of ["before a flush", "after a flush"]) {
-      for (const expected of [1, 0]) {
-        producer.post("rows", withoutKey);
-        await eventually(
-          kafka.cluster.platform.clock,
-          "it has failed",
-          () => producer.bufferedBytes === 0,
-        );
-        assert.equal(logged(), expected, round);
-      }
-      await assert.rejects(producer.flush(), /2 posted records were not delivered/);
+    for (const [pauseMs, expected] of [
+      [0, 1],
+      [1_000, 0],
+      [60_000, 1],
+    ] as const) {
+      await sleep(clock, pauseMs);
+      producer.post("rows", withoutKey);
+      await eventually(clock, "it has failed", () => producer.bufferedBytes === 0);
+      assert.equal(logged(), expected, `after ${pauseMs} ms`);
     }
+    await sleep(clock, 60_000);
+    producer.post("rows", withoutKey);
+    await assert.rejects(producer.flush(), /4 posted records were not delivered/);
     await assert.rejects(producer.send("rows", withoutKey));
     producer.post("rows", withoutKey);
     await assert.rejects(producer.close());

@@ -43,6 +43,7 @@ import { forgetIdleTopics, TOPIC_IDLE_MS_MAX } from "./idle-topics.ts";
 
 /** Reading the clock costs as much as a record, so one reading serves this many records of a tick. */
 const RECORDS_PER_TIME = 64;
+const POST_WARNING_INTERVAL_MS = 60_000;
 
 export const sendOptions = declareOptions({
   /** A signal that cancels the wait. A record that is already in a batch may still be sent. */
@@ -109,6 +110,8 @@ export class ProducerEngine {
   #lastTopic: TopicLike = "";
   #lastState: ProducerTopic | undefined;
   #sweptMs: number;
+  #waitingFlushes = 0;
+  #warnedOfPostsAtMs = -Infinity;
   #timeMs = 0;
   #timeLeft = 0;
   /** Posted records that failed, for producers without `onError`. */
@@ -469,7 +472,12 @@ export class ProducerEngine {
     { signal, timeoutMs }: FlushOptions = {},
     failures: FailureReports = this.#failures,
   ): Promise<void> {
-    await this.#bounded(this.#flushed(), "flushed", { signal, timeoutMs });
+    this.#waitingFlushes++;
+    try {
+      await this.#bounded(this.#flushed(), "flushed", { signal, timeoutMs });
+    } finally {
+      this.#waitingFlushes--;
+    }
     failures.throwNew();
   }
 
@@ -549,19 +557,20 @@ export class ProducerEngine {
       queueMicrotask(() => onError(error, records));
       return;
     }
-    // A program may never flush. But `close` and the commit of a transaction reject with this error.
-    const isFirst = this.failures.reported === this.failures.total;
-    if (isFirst && !this.isClosed && !this.#identities.isTransactional) {
-      queueMicrotask(() => this.#warnOfFailedPost(error));
-    }
     this.failures.add(error, records.count);
+    queueMicrotask(() => this.#warnOfFailedPosts(error));
   }
 
-  #warnOfFailedPost(error: Error): void {
+  /** Logs a failure that no `flush`, `close` or commit is about to report, because a program may never call them. */
+  #warnOfFailedPosts(error: Error): void {
+    if (this.#waitingFlushes > 0 || this.isClosed || this.#identities.isTransactional) return;
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - this.#warnedOfPostsAtMs < POST_WARNING_INTERVAL_MS) return;
+    this.#warnedOfPostsAtMs = nowMs;
     try {
       this.#cluster.logger.warn(`posted records were not delivered: ${error.message}`, {
-        remedy:
-          "Await flush(), or give the producer onError. Further failures are not logged until the next flush.",
+        failedSoFar: this.failures.total,
+        remedy: "To handle such failures, await flush() or give the producer onError.",
       });
     } catch {
       // A logger that throws must not end the program.
