@@ -73,7 +73,7 @@ interface AvailableRange {
 
 interface PendingChange {
   readonly changes: readonly StateChange[];
-  /** Those of the changes that come from a release or from the end of a lock. */
+  /** The changes that come from a release or from the end of a lock. */
   readonly released: readonly StateChange[];
   readonly done: (error: ErrorCode) => void;
 }

@@ -45,7 +45,7 @@ export interface TrailRow {
   readonly foundBy: "key" | "trace";
   /** The time since the step before. */
   readonly afterMs?: number | undefined;
-  /** It is set for an entry of a dead letter topic. */
+  /** Only an entry of a dead letter topic has this field. */
   readonly letter?:
     | {
         readonly kind: "letter" | "rerun" | "discard" | "unknown";

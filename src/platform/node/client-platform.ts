@@ -14,7 +14,7 @@ export const nodeClientPlatform: Pick<Platform, "clock" | "network" | "random"> 
   onExit: onProcessExit,
 };
 
-/** They share one listener, because Node warns of a leak if an event has more than ten. */
+/** These callbacks share one listener, because Node warns of a leak if an event has more than ten. */
 const exitCallbacks = new Set<() => void>();
 
 /** Calls a function when the process exits, unless the returned function was called before. */

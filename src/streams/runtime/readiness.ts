@@ -17,7 +17,7 @@ export class Readiness {
     this.#loadsAll = readyWith === "all";
   }
 
-  /** It stays `ready`, because a rebalance would otherwise fail the probes of all instances at once. */
+  /** The state stays `ready`, because a rebalance would otherwise fail the probes of all instances at once. */
   get state(): "loading" | "ready" | undefined {
     return this.#state;
   }

@@ -95,7 +95,7 @@ function hasClosedReplicas({ settings }: NodeFacts): boolean {
   return (settings?.replicasWithoutBucket ?? 0) > 0;
 }
 
-/** It only warns until a tiered topic is affected, because a cluster gets its bucket in a rolling restart. */
+/** This is only a warning until a tiered topic is affected, because a cluster gets its bucket in a rolling restart. */
 function withoutBucket({ nodes }: ClusterFacts): HealthProblem[] {
   const lacking = nodes.filter(lacksBucket);
   if (lacking.length === 0) return [];

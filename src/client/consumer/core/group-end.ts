@@ -153,7 +153,7 @@ export class GroupEnd {
     });
   }
 
-  /** It fails if another member reads a topic that this user may not describe. Then only the offsets decide. */
+  /** The request fails if another member reads a topic that this user may not describe. Then only the offsets decide. */
   async #describe({ metadata: { group } }: Membership): Promise<WatchedGroup | undefined> {
     const { cluster, closing: signal } = this.#core;
     const [outcome] = await describeGroups(cluster, [group], { signal });
