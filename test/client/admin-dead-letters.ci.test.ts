@@ -1,6 +1,8 @@
 /** Listing, running again and discarding the dead letters of a group. */
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { planLetterAction } from "../../src/changes/groups/dead-letters.ts";
+import { applySingle } from "../../src/changes/single-change.ts";
 import type { RerunOptions } from "../../src/client/admin/dead-letters/act-on-letters.ts";
 import { LetterScan, type OpenEntry } from "../../src/client/admin/dead-letters/letter-scan.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
@@ -324,5 +326,38 @@ test("a refused write is reported with its own error, and its letters stay dead"
     scene.broker.faults.answer("Produce", code);
     await assert.rejects(kafka.admin[action](group, { all: true }), { code });
     assert.deepEqual(await causesOf(kafka), ["card … declined 1/0"]);
+  }
+});
+
+test("whole messages are counted over all partitions, and the most frequent comes first", async (t) => {
+  const { kafka } = await open(
+    t,
+    [500, 404, 503, 404, 503, 404].map((status, offset) =>
+      letter({ offset, partition: offset % 2, error: `status ${status}` }),
+    ),
+  );
+  const { messages } = await kafka.admin.discardDeadLetters(group, { all: true });
+  assert.deepEqual(messages, [
+    { message: "status 404", letters: 3 },
+    { message: "status 503", letters: 2 },
+    { message: "status 500", letters: 1 },
+  ]);
+});
+
+test("only the plan of a discard that has letters asks a question and warns of a loss", async (t) => {
+  const { kafka } = await open(t, []);
+  for (const [action, letters, question, warning] of [
+    ["rerun", 2, undefined, /^The group has no members/],
+    ["discard", 2, "Discard 2 dead letters of billing?", /never process the records of 2 dead/],
+    ["rerun", 0, undefined, /^No dead letter matches/],
+    ["discard", 0, undefined, /^No dead letter matches/],
+  ] as const) {
+    const added = numbers(letters).map((partition) => letter({ offset: 1, partition }));
+    await kafka.producer().sendAll(topic, added);
+    const plan = await planLetterAction(kafka.cluster, { action, group }, { all: true });
+    assert.partialDeepStrictEqual(plan.changes, [{ kind: "dead-letters", name: group, action }]);
+    assert.equal(plan.question, question);
+    assert.match(String(plan.warnings), warning);
+    assert.equal((await applySingle(plan)).letters, letters);
   }
 });

@@ -26,3 +26,14 @@ test("each retry and each letter is logged with its record, attempt and error, a
     await shop.kafka.admin.rerunDeadLetters(group, { all: true });
   }
 });
+
+test("of the warnings about a record that keeps failing, only the sixth names a way out", async () => {
+  await using shop = await openShop("a");
+  await shop.kafka.worker(orders, { group, until: "end", deadLetter: false }, ({ attempt }) => {
+    if (attempt <= 7) throw new Error("declined");
+  }).done;
+  assert.deepEqual(
+    shop.warned(/is retried/).map(({ remedy }) => remedy !== undefined),
+    [false, false, false, false, false, true, false],
+  );
+});
