@@ -329,6 +329,22 @@ test("the lag of a blocked partition keeps growing, in the status and in the met
   await shop.until(() => callbacks.size === 0);
 });
 
+test("the metrics of a worker have units, which exporters append to their names", async (t) => {
+  await using shop = await openShop("");
+  const meter: Meter = Object.create(createNoopMeter());
+  const { mock } = t.mock.method(meter, "createObservableGauge");
+  metrics.setGlobalMeterProvider({ getMeter: () => meter });
+  t.after(() => metrics.disable());
+  await shop.kafka.worker(orders, JOB, () => undefined).done;
+  const units = mock.calls.map(({ arguments: [name, options] }) => [name, options?.unit]);
+  assert.partialDeepStrictEqual(Object.fromEntries(units), {
+    "moldau.worker.ready": "",
+    "moldau.worker.stuck": "",
+    "moldau.worker.lag": "{record}",
+    "moldau.worker.failure.age": "s",
+  });
+});
+
 test("options that cannot work are refused, and the types follow the options", async () => {
   await using shop = await openShop("");
   const { kafka } = shop;
