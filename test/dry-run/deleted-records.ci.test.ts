@@ -70,3 +70,33 @@ test("without one broker, each emptied topic reports its loss, and whether only 
     ],
   );
 });
+
+test("a deletion in a missing topic fails alone, and the others are counted and applied", async () => {
+  await using scene = await KitScene.open();
+  const kafka = await scene.connect();
+  await kafka.admin.createTopic({ name: "orders", partitions: 1 });
+  await fill(kafka, "orders", [5]);
+  const deletions = ["ordrs", "orders"].map((topic) => ({ topic, partition: 0, before: 3 }));
+  const plan = await planRecordDeletion(kafka.cluster, deletions, { timeoutMs: 2_000 });
+  assert.equal(plan.question, "Delete up to 3 records?");
+  assert.deepEqual(
+    (await applyPlan(plan)).map(({ error }) => error !== undefined),
+    [true, false],
+  );
+});
+
+test("a deletion names no number if one of its own partitions has no leader", async () => {
+  await using scene = await KitScene.open({ brokers: 3 });
+  const kafka = await scene.connect();
+  const topic = "orders";
+  await kafka.admin.createTopic({ name: topic, assignments: [[1], [3]] });
+  await fill(kafka, topic, [2, 3]);
+  await scene.broker.faults.stop({ broker: 3 });
+  for (const [partitions, question] of [
+    [[0], "Delete up to 2 records?"],
+    [[0, 1], "Delete an unknown number of records?"],
+  ] as const) {
+    const deletions = partitions.map((partition) => ({ topic, partition, before: "end" as const }));
+    assert.equal((await planRecordDeletion(kafka.cluster, deletions)).question, question);
+  }
+});

@@ -69,3 +69,17 @@ test("a topic with the state of the registry or of a stream program is refused, 
     for (const name of others)
       await operator.fails(`topic keep-newer ${name} --yes`, /has not replaced another topic/);
   }));
+
+test("a second selection does not count the records of the first as left out, and warns only where they overtook others", () =>
+  withOperator({ configs: UNTIERED }, async (operator) => {
+    await operator.ok("topic alter orders --partitions 2 --yes");
+    await write(operator, "aA");
+    const restore = await makePoint(operator);
+    await write(operator, "bcdXYZ");
+    await operator.ok(restore);
+    await operator.ok(`${KEEP} --all --grep ^[cX]$`);
+    const output = await operator.ok(`${KEEP} --all --grep ^[bY]$`);
+    assert.match(output, /The selection leaves out 2 newer records/);
+    assert.match(output, /An earlier run has left out 1 of the 2 records/);
+    assert.equal((await operator.values()).join(""), "acbAXY");
+  }));
