@@ -8,6 +8,7 @@ import type { Client, ClientOwner } from "../connection/client-owner.ts";
 import { pauseMs, retrying } from "../connection/retry.ts";
 import { KafkaJSNumberOfRetriesExceeded } from "../errors/errors.ts";
 import { protocolError, translateError } from "../errors/translate.ts";
+import type { Logger } from "../logger.ts";
 import { numberOr } from "../number-option.ts";
 import { Engines, sharedOptions } from "./engines.ts";
 import { MessageWriter, type Engine } from "./message-writer.ts";
@@ -27,6 +28,7 @@ export class Session {
   readonly #config: ProducerConfig;
   readonly #writer: MessageWriter;
   readonly #pending = new PendingCalls();
+  readonly #cancelExitWarning: (() => void) | undefined;
   #transactional: TransactionalProducer | undefined;
 
   constructor(
@@ -45,6 +47,7 @@ export class Session {
     const inFlightMax = Math.ceil(numberOr(config.maxInFlightRequests, 0)) || Infinity;
     const queues = new QueueSizes(cluster, owner.instrumentation, inFlightMax);
     this.#writer = new MessageWriter(partitions, partitioner, queues);
+    this.#cancelExitWarning = cluster.platform.onExit?.(exitWarning(this.#pending, owner.logger));
   }
 
   /** Writes the messages of a call, with the engine of a transaction or with that of its `acks`. */
@@ -128,6 +131,7 @@ export class Session {
 
   async #close(): Promise<void> {
     while (!this.#pending.isIdle) await this.#pending.idle();
+    this.#cancelExitWarning?.();
     await this.engines.close();
     if (this.#transactional === undefined) return;
     const parts = partsOf(this.#transactional);
@@ -140,4 +144,14 @@ export class Session {
     }
     await this.#transactional.close();
   }
+}
+
+/** The result does not refer to the session, so that a producer without `disconnect` can still be collected. */
+function exitWarning(pending: PendingCalls, logger: Logger): () => void {
+  return () => {
+    if (pending.isIdle) return;
+    logger.warn(
+      "The process exits during a call of the producer, so its messages may be lost. Await producer.disconnect() before the process exits",
+    );
+  };
 }

@@ -44,6 +44,33 @@ test("only the clients with unacknowledged records warn when the process exits",
   assert.match(stderr, /^moldau: .*the process exits .* may be lost.*kafka\.close\(\)/m);
 });
 
+/** Each producer prints its name if it warns. */
+const DROP_IN_PROGRAM = `
+import { Kafka } from ${JSON.stringify(import.meta.resolve("../../../src/kafkajs/index.ts"))};
+const [bootstrap, topic] = process.argv.slice(1);
+const call = { topic, messages: [{ value: "a" }] };
+const producers = {};
+for (const name of ["awaited", "disconnected", "sending", "disconnecting"]) {
+  const logCreator = () => ({ log }) => log.message.includes("exits") && console.log(name);
+  producers[name] = new Kafka({ brokers: bootstrap.split(","), logCreator }).producer();
+  await producers[name].connect();
+  await producers[name].send(call);
+}
+producers.disconnected.send(call);
+await producers.disconnected.disconnect();
+
+producers.sending.send(call);
+producers.disconnecting.send(call);
+producers.disconnecting.disconnect();
+process.exit(0);`;
+
+test("only the drop-in's producers with a pending call warn when the process exits", async () => {
+  const given = [String(target.bootstrap), uniqueName("exit")];
+  const args = ["--input-type=module", "-e", DROP_IN_PROGRAM, ...given];
+  const { stdout } = await promisify(execFile)(process.execPath, args);
+  assert.deepEqual(stdout.trim().split("\n"), ["sending", "disconnecting"]);
+});
+
 test("clients share one listener for the exit, and the last one removes it", async () => {
   const before = process.listenerCount("exit");
   const clients = [await connect(target.bootstrap), await connect(target.bootstrap)];
