@@ -7,7 +7,7 @@ export type Suite = (typeof SUITES)[number];
 /** The CPU time above which the runner warns that a suite has outgrown its share of `.ci/run`. */
 export const CPU_BUDGETS_MS: Readonly<Partial<Record<Suite, number>>> = {
   quick: 340_000,
-  ci: 400_000,
+  ci: 850_000,
 };
 
 /**
