@@ -95,7 +95,8 @@ export class Producer implements AsyncDisposable {
 
   /**
    * Sends a record without waiting for its acknowledgement. A later error goes to `onError`, or rejects the next
-   * {@link flush}. Throws `BUFFER_FULL` if the buffer is full: wait for {@link ready} when this returns false.
+   * {@link flush}. Throws `BUFFER_FULL` if the buffer is full: wait for {@link ready} when this returns false. An error of
+   * the record itself, such as its size, is thrown too if it is known at once.
    *
    * @returns whether the program may send more records
    */
