@@ -135,9 +135,9 @@ async function traffic(page: Page, perSecond: number): Promise<void> {
 
 /** Stops and starts payments, then starts Black Friday with more instances. */
 async function busyDay(page: Page): Promise<void> {
-  await traffic(page, 30);
   await until(page, async () => (await numberIn(page, "#counted")) > 200);
   await take(page, "stream-store");
+  await traffic(page, 30);
   await click(page, "Stop payments");
   await until(page, async () => (await paymentsLag(page)) > 300);
   await take(page, "stream-store-stopped");
