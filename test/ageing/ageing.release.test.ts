@@ -56,6 +56,7 @@ test("after a year of changing clients, all tables and files are back at their l
     await clock.wait(year.passMonth(month, JOBS));
     planted.grow(month);
     if (month % QUARTER_MONTHS !== 0) continue;
+    await clock.wait(year.settle());
     await clock.wait(createFetchSessions(site));
     const { counts, labels } = await countHeap((text) => {
       const named = monthIn(text);
