@@ -151,7 +151,7 @@ test("hidden fields are shown to the users that may see them", async () => {
   ] as const) {
     const headers = { cookie: (await logIn(user, password, masked)).replace(/;.*/, "") };
     const messages = await api("/api/topics/people/messages", { headers, at: masked });
-    assert.equal((await messages.text()).includes("1234"), isShown, user);
+    assert.equal((await messages.text()).includes("30 1234"), isShown, user);
   }
 });
 
