@@ -100,9 +100,23 @@ test("a value that does not fit an Avro schema is refused with its place", async
   assert.throws(() => nulls.decode(billions), /more than 100000 empty items/);
   const numbers = await parseSchema("AVRO", '{"type":"array","items":"int"}');
   assert.throws(() => numbers.decode(billions), /it ends too early/);
-  const node = '{"type":"record","name":"N","fields":[{"name":"next","type":["null","N"]}]}';
-  const list = await parseSchema("AVRO", node);
-  assert.throws(() => list.decode(Buffer.alloc(100_000, 2)), /nested deeper than 1000 levels/);
+});
+
+test("an Avro message reaches the limit of its depth before the end of the stack, also in optimized code", async () => {
+  const link = ["null", "N"];
+  const linked = (type: unknown, ...others: object[]): string =>
+    JSON.stringify({ type: "record", name: "N", fields: [{ name: "next", type }, ...others] });
+  const endless = Buffer.alloc(100_000, 2);
+  for (const type of [link, { type: "array", items: link }, { type: "map", values: link }]) {
+    const writer = await parseSchema("AVRO", linked(type));
+    const newer = await parseSchema("AVRO", linked(type, { name: "n", type: "int", default: 1 }));
+    for (let round = 0; round < 25; round++) {
+      for (const reader of [writer, newer]) {
+        const decode = (): unknown => writer.decode(endless, undefined, { reader });
+        assert.throws(decode, /nested deeper than 1000 levels/);
+      }
+    }
+  }
 });
 
 test("Avro schemas use named types of their references", async () => {

@@ -43,18 +43,26 @@ export class AvroReader {
     return value;
   }
 
-  #value(writer: AvroNode, reader: AvroNode): unknown {
-    if (writer.kind === "union") return this.#value(this.#choice(writer.branches), reader);
-    if (reader.kind === "union") {
-      const branch = branchFor(reader, writer);
-      if (branch === undefined) throw unread(`its union has no type for ${describeType(writer)}`);
-      const value = this.#value(writer, branch);
-      return value !== null && reader.isAmbiguous ? { [branchName(branch)]: value } : value;
-    }
+  /** Each level of a message takes only a few small frames, so that the stack has room for `DEPTH_MAX` levels. */
+  #value(written: AvroNode, wanted: AvroNode): unknown {
+    const writer = written.kind === "union" ? this.#choice(written.branches) : written;
+    const reader = wanted.kind === "union" ? branchFor(wanted, writer) : wanted;
+    if (reader === undefined) throw unread(`its union has no type for ${describeType(writer)}`);
     if (writer !== reader) checkMatch(reader, writer);
+    let value: unknown;
+    if (writer.kind === "record" || writer.kind === "array" || writer.kind === "map") {
+      if (++this.#depth > DEPTH_MAX) throw unfit(`it is nested deeper than ${DEPTH_MAX} levels`);
+      value = this.#compound(writer, reader);
+      this.#depth--;
+    } else {
+      value = this.#scalar(writer, reader);
+    }
+    const isWrapped = wanted.kind === "union" && wanted.isAmbiguous && value !== null;
+    return isWrapped ? { [branchName(reader)]: value } : value;
+  }
+
+  #scalar(writer: AvroNode, reader: AvroNode): unknown {
     switch (writer.kind) {
-      case "null":
-        return null;
       case "boolean":
         return this.#byte() !== 0;
       case "int":
@@ -77,7 +85,7 @@ export class AvroReader {
         return symbol;
       }
       default:
-        return this.#nested(writer, reader);
+        return null;
     }
   }
 
@@ -94,13 +102,6 @@ export class AvroReader {
     const date = new Date(Number(inUnits(number, perMs, 1)));
     if (Number.isNaN(date.getTime())) throw unfit(`no Date can hold the timestamp ${number}`);
     return date;
-  }
-
-  #nested(writer: AvroNode, reader: AvroNode): unknown {
-    if (++this.#depth > DEPTH_MAX) throw unfit(`it is nested deeper than ${DEPTH_MAX} levels`);
-    const value = this.#compound(writer, reader);
-    this.#depth--;
-    return value;
   }
 
   #compound(writer: AvroNode, reader: AvroNode): unknown {
