@@ -19,13 +19,12 @@ import {
 } from "./shop.ts";
 import type { Site } from "./site.ts";
 import { confirm, since } from "./timeline.ts";
-import type { Writer } from "./writer.ts";
+import { TRANSACTION_TIMEOUT_MS, type Writer } from "./writer.ts";
 
 export const MEMBERSHIP = { sessionTimeoutMs: 3000, heartbeatIntervalMs: 1000 };
 /** After this time the sessions, locks and transactions of a killed application have expired. */
 export const EXPIRY_MS = 6000;
 const HOST = "application";
-const TRANSACTION_TIMEOUT_MS = 4000;
 const PAUSE_MS_MAX = 600;
 
 /** Producers, a consumer group, a share group and a stream program. The groups are slow, so they have a lag. */

@@ -1,5 +1,6 @@
 import type { Kafka } from "../../../src/client/kafka.ts";
 import type { TransactionalProducer } from "../../../src/client/producer/transactional-producer.ts";
+import { MoldauError } from "../../../src/core/errors.ts";
 import type { SimRandom } from "../../../src/platform/simulated/random.ts";
 import { sleep } from "../../../src/platform/waiting.ts";
 import type { Model, ShopRecord } from "./model.ts";
@@ -11,6 +12,7 @@ export const KEYS: readonly string[] = ["a", "b", "c", "d"];
 /** Begins the key that all records of one transaction share. */
 export const TRANSACTION_KEY = "transaction-";
 const CLOCK_ERRORS_MS = [-86_400_000, -5000, 5000, 1_800_000];
+export const TRANSACTION_TIMEOUT_MS = 4000;
 const OPEN_MS_MAX = 1200;
 
 /** Writes records, and notes them in the model. */
@@ -54,9 +56,17 @@ export class Writer {
       })),
     );
     const transaction = await producer.begin();
-    for (const { topic, record } of writes) {
-      record.offset = (await transaction.send(topic, record)).offset;
-      await sleep(cluster.platform.clock, this.#random.below(OPEN_MS_MAX / writes.length));
+    const expiresMs = this.#site.nowMs + TRANSACTION_TIMEOUT_MS;
+    try {
+      for (const { topic, record } of writes) {
+        record.offset = (await transaction.send(topic, record)).offset;
+        await sleep(cluster.platform.clock, this.#random.below(OPEN_MS_MAX / writes.length));
+      }
+    } catch (thrown) {
+      // A broker can be down for so long that the coordinator aborts the transaction.
+      const isFenced = thrown instanceof MoldauError && thrown.code === "INVALID_PRODUCER_EPOCH";
+      if (!isFenced || this.#site.nowMs < expiresMs) throw thrown;
+      return transaction.abort();
     }
     if (this.#random.chance(0.25)) return transaction.abort();
     const begins = since(this.#site.nowMs);
