@@ -4,10 +4,13 @@ import { filesBelow } from "../lib.ts";
 export const SUITES = ["quick", "ci", "release", "interop"] as const;
 export type Suite = (typeof SUITES)[number];
 
-/** The CPU time above which the runner warns that a suite has outgrown its share of `.ci/run`. */
+/**
+ * The CPU time above which the runner warns that a suite has outgrown its share of `.ci/run`.
+ * The budget of `ci` holds for two shared cores at 2.0 GHz. A recent processor needs about half of it.
+ */
 export const CPU_BUDGETS_MS: Readonly<Partial<Record<Suite, number>>> = {
   quick: 340_000,
-  ci: 850_000,
+  ci: 1_600_000,
 };
 
 /**
