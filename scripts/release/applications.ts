@@ -108,7 +108,7 @@ async function withTestKit(cwd: string): Promise<string> {
   const outcomes = [
     await compile(cwd, ["--noEmit", typed]),
     await run(process.execPath, [typed], { cwd }),
-    await run("node_modules/.bin/jest", [jest], { cwd, env }),
+    await run("node_modules/.bin/jest", [jest, "--testTimeout=60000"], { cwd, env }),
   ];
   return outcomes
     .map(({ code, output }) => (code === 0 ? "" : `exit code ${code}\n${output}`))

@@ -7,6 +7,9 @@ import { partOfTest, parts, type Part } from "./parts.ts";
 /** Only the groups of the interop suite import files of these folders. */
 const INTEROP_CHECKS = /^test\/interop\/(groups|parts|tool-effects)\//;
 
+/** The benchmarks write this page when the code is finished. No check reads it, but it is in the packed files. */
+const FIGURES = "docs/reference/performance.md";
+
 function checksOfGroup(group: string, sources: ReadonlyMap<string, SourceFile>): string[] {
   const reached = new Set([`test/interop/groups/${group}.ts`]);
   for (const path of reached) {
@@ -32,7 +35,8 @@ export function readDependencies(): (part: string, path: string) => boolean {
   for (const [name, part] of parts) {
     const interop =
       part.interopGroup === undefined ? [] : checksOfGroup(part.interopGroup, sources);
-    checks.set(name, new Set(interop.concat(tests.filter((file) => runsTest(name, part, file)))));
+    const files = interop.concat(tests.filter((file) => runsTest(name, part, file)));
+    checks.set(name, new Set(name === "package" ? [...files, FIGURES] : files));
   }
   const all = new Set([...checks.values()].flatMap((own) => [...own]));
   return (part, path) => !all.has(path) || (checks.get(part)?.has(path) ?? true);
