@@ -4,7 +4,6 @@ import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
-import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
 import { once as withLock } from "../setup/once.mjs";
 import { pathInClone, readArguments, refuseUsage, root, run, wholeNumberOf } from "../lib.ts";
@@ -17,6 +16,7 @@ import {
   type Batch,
 } from "./batches.ts";
 import { generators } from "./generators.ts";
+import { isMachineIdle } from "./idle-machine.ts";
 import { lowerPriority } from "./low-priority.ts";
 
 /** The fixed seeds of the tests are far below. */
@@ -65,9 +65,6 @@ function checkOutLastCommit(): string {
     console.log("The search leaves out the changes that are not committed.");
   return commit;
 }
-
-/** The search's own batches add about 1 to the load. */
-const isMachineIdle = (): boolean => (loadavg()[0] ?? 0) < availableParallelism() / 4 + 1;
 
 async function runBatch(commit: string, generator: string): Promise<Batch> {
   const seed = randomInt(NEW_SEED_MIN, NEW_SEED_MAX);
@@ -118,8 +115,10 @@ async function search(minutes: number): Promise<void> {
   console.log(`Searching ${commit} for ${minutes} minutes, into ${pathInClone(RESULTS_FILE)}`);
   const endMs = performance.now() + minutes * 60_000;
   while (performance.now() < endMs && !stop.signal.aborted) {
+    const isIdle = await isMachineIdle();
+    stop.signal.throwIfAborted();
     const allowed = [...generators].filter(([name, { needsMachine }]) =>
-      positionals.length > 0 ? positionals.includes(name) : !needsMachine || isMachineIdle(),
+      positionals.length > 0 ? positionals.includes(name) : !needsMachine || isIdle,
     );
     const recent = readBatches(RESULTS_FILE).slice(-RECENT_BATCHES);
     const name = nextGenerator(new Map(allowed), recent) ?? "";
