@@ -1,3 +1,4 @@
+import { KafkaError } from "../../../src/client/errors.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
 import { MoldauError } from "../../../src/core/errors.ts";
 import { json, topic as typedTopic } from "../../../src/index.ts";
@@ -109,7 +110,15 @@ export class Application {
       const confirmations = (await consumer.poll(PAUSE_MS_MAX, { max: 2 })).map(
         ({ topic, value }) => this.#process({ group, topic }, String(value)),
       );
-      if (confirmations.length > 0) await consumer.commit();
+      const polledAtMs = this.#site.nowMs;
+      try {
+        if (confirmations.length > 0) await consumer.commit();
+      } catch (thrown) {
+        // A fault can outlast the member's session. The group then refuses the commit, and repeats the records.
+        const followsFault = polledAtMs < this.#site.recoveredAtMs + MEMBERSHIP.sessionTimeoutMs;
+        if (followsFault && thrown instanceof KafkaError && thrown.needsRejoin) return;
+        throw thrown;
+      }
       for (const noteCommit of confirmations) noteCommit();
     });
   }

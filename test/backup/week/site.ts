@@ -73,6 +73,8 @@ export interface SiteOptions {
 export class Site {
   /** The start of the last break. It lies between the current incident and the earlier ones. */
   lastBreakMs = 0;
+  /** When the cluster has recovered from its last fault. It is `Infinity` during a fault. */
+  recoveredAtMs = -Infinity;
   readonly world: SimWorld;
   readonly addresses: readonly NodeAddress[];
   readonly periodMs: number;
@@ -142,9 +144,11 @@ export class Site {
         start: () => this.start(address),
       };
     });
+    this.recoveredAtMs = Infinity;
     await this.inTime("a restart", bringBriefFault(this.world, nodes, random));
     this.#lastFaultMs = this.nowMs;
     await this.untilWhole();
+    this.recoveredAtMs = this.nowMs;
   }
 
   /** Starts a new process on the host. Without a user it is a super user. */
