@@ -15,6 +15,7 @@ import {
   lineage,
   newSteps,
   reaching,
+  sourcesOf,
   type Observations,
   type Story,
 } from "./story.ts";
@@ -22,6 +23,7 @@ import {
 const NO_OLD_ROW = "no row that is old enough";
 const GLOBAL_RETENTION = "can lose rows to retention";
 const MISPLACED_ROWS = /has its keys in \d+ partitions|rows (of "\w+" )?were placed by/;
+const UNEQUAL_PARTITIONS = "need the same number of partitions";
 const NOT_MURMUR2 = "are not partitioned by murmur2";
 const WAITING_LOOKUP = /records for a lookup in "\w+" may still wait/;
 const LACKING_TABLE = /the new table "\w+" would lack the records/;
@@ -88,7 +90,11 @@ export function judgeFailure(story: Story, message: string): Omit<Verdict, "warn
     return { problems: [], reached: ["refusals to duplicate a waiting lookup"] };
   const addsJoin =
     story.oldOutputs.length > 0 && newSteps(story).some(({ inputs }) => inputs.length > 1);
-  return addsJoin && !isPlacedAlike(story) && MISPLACED_ROWS.test(message)
+  const counts = new Set(story.scenario.topics.map(({ partitions }) => partitions));
+  const isMisplaced =
+    (!isPlacedAlike(story) && MISPLACED_ROWS.test(message)) ||
+    (counts.size > 1 && message.includes(UNEQUAL_PARTITIONS));
+  return addsJoin && isMisplaced
     ? { problems: [], reached: ["refusals to move rows"] }
     : { problems: [`the program stopped: ${message}`] };
 }
@@ -100,17 +106,24 @@ function isPlacedAlike({ scenario: { topics } }: Story): boolean {
   );
 }
 
-/** The manual asks for a stop before a lookup that waits is duplicated. It never waits if both sides are sources that are placed alike. */
+/**
+ * The manual asks for a stop before a second waiting lookup with the same table and sources is added.
+ * A lookup never waits if both sides are sources that are placed alike.
+ */
 function duplicatesLookup(story: Story): boolean {
   const old = story.oldOutputs.flatMap(lineage).filter(isLookup);
+  const sourceNames = (step: Step): string =>
+    [...new Set(sourcesOf(step).map(({ name }) => name))].sort().join();
   return newSteps(story)
     .filter(isLookup)
     .filter(
       ({ inputs }) =>
         !isPlacedAlike(story) || inputs.some(({ operation }) => operation !== undefined),
     )
-    .some(({ inputs }) =>
-      old.some((other) => other.inputs.every((input, side) => input === inputs[side])),
+    .some((added) =>
+      old.some(
+        (other) => other.inputs[1] === added.inputs[1] && sourceNames(other) === sourceNames(added),
+      ),
     );
 }
 

@@ -85,10 +85,15 @@ export function lineage(step: Step): Step[] {
   return [step, ...step.inputs.flatMap(lineage)];
 }
 
-/** The events of the sources whose records reach a step. A table that is only looked up is no such source. */
+/** The sources whose records reach a step. A table that is only looked up is no such source. */
+export function sourcesOf(step: Step): Step[] {
+  if (step.operation === undefined) return [step];
+  return step.inputs.slice(0, isLookup(step) ? 1 : 2).flatMap(sourcesOf);
+}
+
+/** The events of a step's sources. */
 export function reaching(step: Step, events: readonly LoggedEvent[]): LoggedEvent[] {
-  if (step.operation === undefined) return events.filter(({ topic }) => topic === step.name);
-  return step.inputs.slice(0, isLookup(step) ? 1 : 2).flatMap((input) => reaching(input, events));
+  return sourcesOf(step).flatMap(({ name }) => events.filter(({ topic }) => topic === name));
 }
 
 export function newSteps({ scenario, oldOutputs }: Story): Step[] {
