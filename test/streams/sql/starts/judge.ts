@@ -22,7 +22,8 @@ import {
 
 const NO_OLD_ROW = "no row that is old enough";
 const GLOBAL_RETENTION = "can lose rows to retention";
-const MISPLACED_ROWS = /has its keys in \d+ partitions|rows (of "\w+" )?were placed by/;
+const MISPLACED_ROWS =
+  /has its keys in \d+ partitions|rows (of "\w+" )?were placed by|were written with different partitioners/;
 const UNEQUAL_PARTITIONS = "need the same number of partitions";
 const NOT_MURMUR2 = "are not partitioned by murmur2";
 const WAITING_LOOKUP = /records for a lookup in "\w+" may still wait/;
