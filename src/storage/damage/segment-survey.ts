@@ -24,6 +24,8 @@ const HOLES_MAX = 100;
 /** Records may contain bytes that look like headers. The search for the next batch gives up after so many of them. */
 const FALSE_HEADERS_MAX = 1000;
 const MAGIC_AT = 16;
+/** The size of a disk block, which a faulty device can write into the wrong file. */
+const BLOCK_BYTES = 4096;
 
 export interface SurveyedSegment {
   /** The segment's file, without the holes that are known. */
@@ -71,6 +73,14 @@ function* digestAround(segment: SurveyedSegment, holes: readonly Hole[]): FileRe
   return digest;
 }
 
+/** The first sound batch after a hole. */
+interface NextBatch {
+  readonly position: number;
+  readonly offset: number;
+  /** Whether the length and the offsets of the damaged batch lead to it. */
+  readonly isLinked?: true;
+}
+
 class Walk {
   isOtherFile = false;
   readonly digest: HeaderDigest;
@@ -96,6 +106,7 @@ class Walk {
   *findHoles(): FileReads<Hole[]> {
     const { sizeBytes, offsetLimit, expected } = this.#segment;
     const holes = this.#holes;
+    let next: NextBatch | undefined;
     while (this.#position < sizeBytes) {
       const badPosition = yield* this.#passSoundBatches();
       if (badPosition === undefined) break;
@@ -109,7 +120,12 @@ class Walk {
             toOffset: offsetLimit,
           },
         ];
-      const next = holes.length < HOLES_MAX ? yield* this.#findBatchAfter(badPosition) : undefined;
+      const first = next;
+      next = holes.length < HOLES_MAX ? yield* this.#findBatchAfter(badPosition) : undefined;
+      if (this.#mayBeForeignBlock(first, next)) {
+        this.#reopenLastHole();
+        next = yield* this.#findBatchAfter(badPosition);
+      }
       this.#skipTo(next ?? { position: sizeBytes, offset: offsetLimit });
     }
     const isComplete = holes.length === 0 && this.#offset >= expected.endOffset;
@@ -120,6 +136,22 @@ class Walk {
     if (this.#offset < expected.endOffset)
       this.#skipTo({ position: sizeBytes, offset: offsetLimit });
     return [...holes, ...this.#impossibleEpochs()].sort((a, b) => a.position - b.position);
+  }
+
+  /** Batches do not name their log. So a few of them between two holes count only if a length links them to the rest of the file. */
+  #mayBeForeignBlock(first: NextBatch | undefined, next: NextBatch | undefined): boolean {
+    if (first === undefined || first.isLinked || next?.isLinked) return false;
+    return (
+      first.position === this.#holes.at(-1)?.endPosition &&
+      this.#position - first.position <= BLOCK_BYTES &&
+      // A crash can leave a torn end beyond the known size, which is no second hole.
+      this.#position < this.#segment.expected.sizeBytes
+    );
+  }
+
+  #reopenLastHole(): void {
+    const { position, fromOffset } = this.#holes.pop()!;
+    [this.#position, this.#offset] = [position, fromOffset];
   }
 
   /** Returns the position of the first batch that is not sound, if there is one. */
@@ -137,8 +169,7 @@ class Walk {
       const hole = this.#holes.at(-1);
       if ((isWrongGap || baseOffset < this.#offset) && hole?.endPosition === positionBefore) {
         // Nothing has confirmed the offset of the first batch after a hole.
-        this.#holes.pop();
-        [this.#position, this.#offset] = [hole.position, hole.fromOffset];
+        this.#reopenLastHole();
         return positionBefore;
       }
       positionBefore = position;
@@ -194,7 +225,7 @@ class Walk {
     if (this.#position <= expected.sizeBytes) this.#sum = this.digest.sum;
   }
 
-  #skipTo(next: { readonly position: number; readonly offset: number }): void {
+  #skipTo(next: NextBatch): void {
     const from = { position: this.#position, fromOffset: this.#offset };
     this.#holes.push({ ...from, endPosition: next.position, toOffset: next.offset });
     this.#position = next.position;
@@ -221,15 +252,18 @@ class Walk {
   #impossibleEpochs(): Hole[] {
     const [only, second] = this.#otherEpochs;
     if (only === undefined || second !== undefined) return [];
-    if (this.#holes.some(({ position }) => position === only.position)) return [];
+    if (
+      this.#holes.some(
+        ({ position, endPosition }) => position <= only.position && only.position < endPosition,
+      )
+    )
+      return [];
     const isKnown = this.#segment.epochs.entries.some(({ epoch }) => epoch === only.epoch);
     return this.#hasEpochFallen || !(isKnown || this.#segment.mayLackEpochs) ? [only] : [];
   }
 
   /** Tries the length of the damaged batch first, because its records may contain other batches. */
-  *#findBatchAfter(
-    badPosition: number,
-  ): FileReads<{ position: number; offset: number } | undefined> {
+  *#findBatchAfter(badPosition: number): FileReads<NextBatch | undefined> {
     const { source: file, sizeBytes, offsetLimit } = this.#segment;
     const target = Buffer.allocUnsafe(Math.min(WHOLE_WINDOW_BYTES, sizeBytes - badPosition));
     let attempts = 0;
@@ -248,7 +282,7 @@ class Walk {
         const offsets = hasUsableOffsets(target, 0)
           ? lastOffsetAt(target, 0) - baseOffsetAt(target, 0)
           : 0;
-        if (next?.offset === this.#offset + offsets + 1) return next;
+        if (next?.offset === this.#offset + offsets + 1) return { ...next, isLinked: true };
       }
       for (let at = position === badPosition ? 1 : 0; at <= lastAt; at++) {
         if (target[at + MAGIC_AT] !== 2 || !this.#mayContinue(target, at)) continue;
@@ -273,7 +307,7 @@ class Walk {
     );
   }
 
-  *#soundBatchAt(position: number): FileReads<{ position: number; offset: number } | undefined> {
+  *#soundBatchAt(position: number): FileReads<NextBatch | undefined> {
     const { source, sizeBytes } = this.#segment;
     if (position >= sizeBytes) return undefined;
     const scan = new BatchScan(source, position, sizeBytes, "whole", Buffer.alloc(0));
