@@ -141,11 +141,12 @@ class Walk {
   /** Batches do not name their log. So a few of them between two holes count only if a length links them to the rest of the file. */
   #mayBeForeignBlock(first: NextBatch | undefined, next: NextBatch | undefined): boolean {
     if (first === undefined || first.isLinked || next?.isLinked) return false;
+    // Beyond the known end, valid batches tell damage from a torn write. Without them, recovery would truncate the log.
+    const { endOffset, sizeBytes } = this.#segment.expected;
+    if (endOffset === UNKNOWN || this.#position >= sizeBytes) return false;
     return (
       first.position === this.#holes.at(-1)?.endPosition &&
-      this.#position - first.position <= BLOCK_BYTES &&
-      // A crash can leave a torn end beyond the known size, which is no second hole.
-      this.#position < this.#segment.expected.sizeBytes
+      this.#position - first.position <= BLOCK_BYTES
     );
   }
 
