@@ -122,7 +122,7 @@ export const parts: ReadonlyMap<string, Part> = new Map(
     "real-time": {
       about: "the release tests with real processes that no other part runs",
       tests: ["test/real-time"],
-      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx" },
+      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx", prometheus: "prometheus" },
       condaForge: { duckdb: "duckdb-cli" },
     },
     package: {
