@@ -22,8 +22,8 @@ import {
 
 const NO_OLD_ROW = "no row that is old enough";
 const GLOBAL_RETENTION = "can lose rows to retention";
-const MISPLACED_ROWS =
-  /has its keys in \d+ partitions|rows (of "\w+" )?were placed by|were written with different partitioners/;
+const MISPLACED_ROWS = /has its keys in \d+ partitions|rows (of "\w+" )?were placed by/;
+const UNEQUAL_PARTITIONERS = "were written with different partitioners";
 const UNEQUAL_PARTITIONS = "need the same number of partitions";
 const NOT_MURMUR2 = "are not partitioned by murmur2";
 const WAITING_LOOKUP = /records for a lookup in "\w+" may still wait/;
@@ -89,13 +89,18 @@ export function judge(story: Story, seen: Observations): Verdict {
 export function judgeFailure(story: Story, message: string): Omit<Verdict, "warnings"> {
   if (story.plot.handover !== "close" && duplicatesLookup(story) && WAITING_LOOKUP.test(message))
     return { problems: [], reached: ["refusals to duplicate a waiting lookup"] };
-  const addsJoin =
-    story.oldOutputs.length > 0 && newSteps(story).some(({ inputs }) => inputs.length > 1);
-  const counts = new Set(story.scenario.topics.map(({ partitions }) => partitions));
+  const joins = newSteps(story).filter(({ inputs }) => inputs.length > 1);
+  const differIn = (property: "partitions" | "partitioner"): boolean =>
+    joins.some((join) => {
+      const names = lineage(join).map(({ name }) => name);
+      const topics = story.scenario.topics.filter(({ name }) => names.includes(name));
+      return new Set(topics.map((topic) => topic[property])).size > 1;
+    });
   const isMisplaced =
     (!isPlacedAlike(story) && MISPLACED_ROWS.test(message)) ||
-    (counts.size > 1 && message.includes(UNEQUAL_PARTITIONS));
-  return addsJoin && isMisplaced
+    (differIn("partitioner") && message.includes(UNEQUAL_PARTITIONERS)) ||
+    (differIn("partitions") && message.includes(UNEQUAL_PARTITIONS));
+  return story.oldOutputs.length > 0 && joins.length > 0 && isMisplaced
     ? { problems: [], reached: ["refusals to move rows"] }
     : { problems: [`the program stopped: ${message}`] };
 }
