@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { liveMemory } from "../../src/core/live-memory.fixture.ts";
+import { promisesSettled } from "../../src/platform/simulated/clock.ts";
 import { ApiKey } from "../../src/protocol/apis.ts";
 import { fetchRequest, fetchResponse } from "../../src/protocol/messages/fetch.ts";
 import { apiCall } from "../../src/wire/api-call.ts";
@@ -34,6 +36,23 @@ async function createFetchSessions(site: Site): Promise<void> {
   }
 }
 
+/**
+ * Some tables lose their rows in finalizers. Node serves only one `FinalizationRegistry` in each turn of the event
+ * loop, and has several of its own, so this function adds one to the end of the queue and waits for it.
+ */
+async function runDueFinalizers(): Promise<void> {
+  liveMemory();
+  const pending = new Set(["last"]);
+  const registry = new FinalizationRegistry<string>((name) => pending.delete(name));
+  registry.register({}, "last", pending);
+  while (pending.size > 0) {
+    liveMemory();
+    await promisesSettled();
+  }
+  // Without this later use, the registry itself could be collected.
+  registry.unregister(pending);
+}
+
 /** The test must find these leaks, so that it cannot pass because a new version of Node has blinded it. */
 class PlantedLeaks {
   readonly #numbers = new Set<number>();
@@ -58,6 +77,7 @@ test("after a year of changing clients, all tables and files are back at their l
     if (month % QUARTER_MONTHS !== 0) continue;
     await clock.wait(year.settle());
     await clock.wait(createFetchSessions(site));
+    await runDueFinalizers();
     const { counts, labels } = await countHeap((text) => {
       const named = monthIn(text);
       return named !== undefined && named <= month - QUARTER_MONTHS ? named : undefined;
