@@ -2,15 +2,11 @@
  * JSON numbers that a double cannot hold. The parser remembers their digits beside the object or
  * array that contains them, so that a number which nobody changes is written as it was read.
  */
+import { hasLongNumber, isInteger, significantDigits } from "../core/exact-json.ts";
 import { sharedByCopies } from "../core/package-copies.ts";
 
-/** A number with fewer characters is never rounded. */
-const LONG_NUMBER_BYTES = 16;
-/** A decimal up to this length has the 17 digits with which programs print a double. */
-const DOUBLE_BYTES_MAX = 18;
+/** Programs print a double with up to this many digits. */
 const DOUBLE_DIGITS_MAX = 17;
-const INTEGER = /^-?\d+$/;
-const [QUOTE, POINT, ZERO, NINE] = [0x22, 0x2e, 0x30, 0x39];
 
 const digitsByHolder = sharedByCopies("json-digits", new WeakMap<object, Map<string, string>>());
 const seen = sharedByCopies("json-numbers", { hasKeptDigits: false, roundedIntegers: 0 });
@@ -75,28 +71,6 @@ function isHolder(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null;
 }
 
-/** Whether JSON may have a number that a double cannot hold. It reads about every 16th byte. */
-export function mayHaveLongNumber(bytes: Buffer, start: number, end: number): boolean {
-  for (let at = start + LONG_NUMBER_BYTES - 1; at < end; at += LONG_NUMBER_BYTES) {
-    if (!isNumeric(bytes[at]!)) continue;
-    let first = at;
-    while (first > start && isNumeric(bytes[first - 1]!)) first--;
-    while (at < end && isNumeric(bytes[at]!)) at++;
-    if (at - first < LONG_NUMBER_BYTES || (first > start && bytes[first - 1] === QUOTE)) continue;
-    if (isLongNumber(bytes.toString("latin1", first, at))) return true;
-  }
-  return false;
-}
-
-function isNumeric(byte: number): boolean {
-  return (byte >= ZERO && byte <= NINE) || byte === POINT;
-}
-
-function isLongNumber(digits: string): boolean {
-  if (INTEGER.test(digits)) return !Number.isSafeInteger(Number(digits));
-  return digits.length > DOUBLE_BYTES_MAX && String(Number(digits)) !== digits;
-}
-
 /** Parses JSON. A large integer becomes a `bigint` if `bigint` is set, and is otherwise rounded. */
 export function parseLongNumbers(text: string, bigint: boolean): unknown {
   function revive(
@@ -106,8 +80,8 @@ export function parseLongNumbers(text: string, bigint: boolean): unknown {
     context?: { source?: string },
   ): unknown {
     const digits = context?.source;
-    if (typeof value !== "number" || digits === undefined || !isLongNumber(digits)) return value;
-    if (INTEGER.test(digits)) {
+    if (typeof value !== "number" || digits === undefined || !hasLongNumber(digits)) return value;
+    if (isInteger(digits)) {
       if (bigint) return BigInt(digits);
       if (String(value) === digits) return value;
       seen.roundedIntegers++;
@@ -124,22 +98,17 @@ export function parseLongNumbers(text: string, bigint: boolean): unknown {
  */
 export function parseExactIntegers(bytes: Buffer, bigint: boolean): unknown {
   const text = bytes.toString("utf8");
-  if (!mayHaveLongNumber(bytes, 0, bytes.length)) return JSON.parse(text);
+  if (!hasLongNumber(text)) return JSON.parse(text);
   return JSON.parse(
     text,
     function (this: object, name, value: unknown, context?: { source?: string }) {
       const digits = context?.source ?? "";
-      if (typeof value !== "number" || !isLongNumber(digits) || String(value) === digits)
+      if (typeof value !== "number" || !hasLongNumber(digits) || String(value) === digits)
         return value;
-      if (!bigint && (INTEGER.test(digits) || exceedsDouble(digits))) return JSON.rawJSON(digits);
+      const isExact = isInteger(digits) || significantDigits(digits).length > DOUBLE_DIGITS_MAX;
+      if (!bigint && isExact) return JSON.rawJSON(digits);
       keepDigits(this, name, digits);
-      return INTEGER.test(digits) ? BigInt(digits) : value;
+      return isInteger(digits) ? BigInt(digits) : value;
     },
   );
-}
-
-/** Whether a decimal has more digits than programs print for a double. */
-function exceedsDouble(decimal: string): boolean {
-  const significant = decimal.replace(/e.*|\D/gi, "").replace(/^0+/, "");
-  return /[1-9]/.test(significant.slice(DOUBLE_DIGITS_MAX));
 }

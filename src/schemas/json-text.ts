@@ -32,15 +32,6 @@ export function orderedText(value: unknown): string {
   return `{${names.map((name) => `${JSON.stringify(name)}:${orderedText(value[name])}`).join(",")}}`;
 }
 
-/** Parses JSON; a number keeps the text that `written` gives it, if JavaScript would write another one. */
-export function parseWithNumbers(text: string, written: (source: string) => string): unknown {
-  return JSON.parse(text, (_name, value: unknown, context?: { readonly source?: string }) => {
-    if (typeof value !== "number" || context?.source === undefined) return value;
-    const number = written(context.source);
-    return String(value) === number ? value : JSON.rawJSON(number);
-  });
-}
-
 /** Replaces comments outside of strings by spaces, so that errors still name the right line and column. */
 export function withoutComments(text: string): string {
   const next = /"|\/\/|\/\*/g;

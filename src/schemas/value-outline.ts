@@ -10,6 +10,8 @@ export type ValueKind =
   | "boolean"
   | "integer"
   | "float"
+  /** A number of JSON, which keeps all its digits. */
+  | "number"
   /** An exact number, which the encoder takes as a string. */
   | "decimal"
   /** Days since 1970. */
@@ -27,4 +29,12 @@ export interface ValueOutline {
   readonly fields?: ReadonlyMap<string, readonly ValueKind[]>;
   /** The kinds of a field that the schema does not name; empty if it allows no such field. */
   readonly otherField?: (name: string) => readonly ValueKind[];
+}
+
+/** The type of one field, as far as its JSON form does not show it. */
+export interface FieldType {
+  /** A type or logical type of Avro, such as `float` or `timestamp-millis`. All fields of Protobuf have `protobuf`. */
+  readonly name: string;
+  /** The symbols of an enum. */
+  readonly symbols?: readonly string[];
 }

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { messageOf } from "../../core/errors.ts";
-import { parseExactJson } from "../../core/exact-json.ts";
+import { isRawNumber, parseExactJson, parseJsonAsWritten } from "../../core/exact-json.ts";
 import { reasonOf } from "../files/json-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { nearest } from "../../core/nearest-name.ts";
@@ -115,8 +115,11 @@ function originalOf(
   wrong: Complain,
 ): Buffer | undefined {
   const base64 = fields[`${name}Base64`];
-  const json = JSON.stringify(fields[name]);
-  if (base64 !== undefined && fields[`${name}Checksum`] === jsonChecksum(json)) {
+  const isUnchanged = (text: string): boolean => fields[`${name}Checksum`] === jsonChecksum(text);
+  const written = JSON.stringify(fields[name]);
+  // A tool in between may have written 1 as 1.0.
+  const json = isUnchanged(written) ? written : JSON.stringify(parseExactJson(written));
+  if (base64 !== undefined && isUnchanged(json)) {
     const bytes = fromBase64(base64, `${name}Base64`, wrong);
     if (encode === undefined || encode.keeps?.(bytes, json) === true) return bytes;
   }
@@ -140,7 +143,7 @@ const IN_LINES = "write one record per line; jq -c . converts objects, jq -c '.[
 function parsedObject(text: string, wrong: Complain): object {
   let parsed: unknown;
   try {
-    parsed = parseExactJson(text);
+    parsed = parseJsonAsWritten(text);
   } catch (thrown) {
     // Arrays and indented objects span several lines.
     const remedy = /^\s*[[{]\s*$/.test(text) ? IN_LINES : "write one record per line, as an object";
@@ -233,8 +236,14 @@ function unknownField(name: string, wrong: Complain): Error {
 
 function wholeNumber(value: unknown, name: string, wrong: Complain): number | undefined {
   if (value === undefined || value === null) return undefined;
-  if (typeof value === "number" && Number.isSafeInteger(value)) return value;
+  const number = shortest(value);
+  if (typeof number === "number" && Number.isSafeInteger(number)) return number;
   throw wrong(`${name} must be a whole number, not ${JSON.stringify(value)}`);
+}
+
+/** Turns 7.0 into 7, for places that take only a number's value. */
+function shortest(value: unknown): unknown {
+  return isRawNumber(value) ? parseExactJson(JSON.stringify(value)) : value;
 }
 
 /** The bytes of a field: text as UTF-8, `…Base64` decoded, any other JSON as JSON text. */
@@ -250,7 +259,7 @@ function bytesOf(
     throw wrong(`the record has both ${name} and ${name}Base64`, "remove one of them");
   }
   if (value === undefined || value === null) return value;
-  const text = typeof value === "string" ? value : JSON.stringify(value);
+  const text = typeof value === "string" ? value : JSON.stringify(encode ? shortest(value) : value);
   if (encode === undefined) return Buffer.from(text);
   try {
     return encode(text);

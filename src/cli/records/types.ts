@@ -226,7 +226,7 @@ function plain(text: string): Decoded {
 
 function decodedNumber(value: number | bigint): Decoded {
   // Numbers that JSON cannot represent exactly become text.
-  const isExact = typeof value === "number" || BigInt(Number(value)) === value;
+  const isExact = typeof value === "number" || String(Number(value)) === String(value);
   const json = isExact && Number.isFinite(Number(value)) ? Number(value) : String(value);
   return { text: String(value), json };
 }

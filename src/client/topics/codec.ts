@@ -1,3 +1,4 @@
+import { hasLongNumber } from "../../core/exact-json.ts";
 import { isDeepStrictEqual } from "node:util";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { messageOf, MoldauError } from "../../core/errors.ts";
@@ -6,11 +7,7 @@ import { emitWarning } from "../../core/standard-error.ts";
 import type { ClientPlatform } from "../cluster/cluster-options.ts";
 import { flag } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
-import {
-  mayHaveLongNumber,
-  parseLongNumbers,
-  shareDigitsDeeply,
-} from "../../schemas/json-numbers.ts";
+import { parseLongNumbers, shareDigitsDeeply } from "../../schemas/json-numbers.ts";
 import { bigintAsNumber, stringifyJson } from "../../schemas/json-writer.ts";
 import { wellFormed } from "../../schemas/plain-value.ts";
 import { validateJson } from "./json-revival.ts";
@@ -363,7 +360,7 @@ function jsonBytes(value: unknown, text: string | undefined): Buffer {
 function decodeJson(bytes: Buffer, start: number, end: number, bigint: boolean): unknown {
   try {
     const text = bytes.toString("utf8", start, end);
-    return mayHaveLongNumber(bytes, start, end) ? parseLongNumbers(text, bigint) : JSON.parse(text);
+    return hasLongNumber(text) ? parseLongNumbers(text, bigint) : JSON.parse(text);
   } catch (thrown) {
     throw new MalformedError("it is not JSON", thrown);
   }

@@ -4,7 +4,6 @@ import { z } from "zod";
 import { json, type Codec } from "./codec.ts";
 import {
   keepDigits,
-  mayHaveLongNumber,
   roundedIntegerCount,
   shareDigitsIfSpread,
 } from "../../schemas/json-numbers.ts";
@@ -15,33 +14,14 @@ async function write(codec: Codec<unknown>, value: unknown): Promise<string> {
   return Buffer.from(await codec.encode(value)).toString();
 }
 
-test("a number that a double cannot hold is found at every position", () => {
-  const cases: [string, boolean][] = [
-    ["9007199254740991", false],
-    ["9007199254740993", true],
-    ["-9007199254740993", true],
-    [`"${ID}"`, false],
-    ["0.30000000000000004", false],
-    ["1234567890.12345678", true],
-    ["[1234567890123456,9007199254740993]", true],
-  ];
-  for (const [text, expected] of cases) {
-    for (let spaces = 0; spaces <= 32; spaces++) {
-      for (const neighbour of ["9", '"']) {
-        const bytes = Buffer.from(neighbour + " ".repeat(spaces) + text + neighbour);
-        assert.equal(
-          mayHaveLongNumber(bytes, 1, bytes.length - 1),
-          expected,
-          `${text} at ${spaces}`,
-        );
-      }
-    }
-  }
-});
-
 test("json() gives numbers, counts the rounded integers, and writes unchanged digits", async () => {
-  const text = `{"id":${ID},"list":[1790000000000000000,-${ID}],"price":1234567890.1234567891}`;
-  const schema = z.object({ id: z.number(), list: z.array(z.number()), price: z.number() });
+  const text = `{"id":${ID},"list":[1790000000000000000,-${ID}],"price":1234567890.1234567891,"tax":99999999.999999999}`;
+  const schema = z.object({
+    id: z.number(),
+    list: z.array(z.number()),
+    price: z.number(),
+    tax: z.number(),
+  });
   const asynchronous = schema.refine(() => Promise.resolve(true));
   for (const codec of [json<z.infer<typeof schema>>(), json(schema), json(asynchronous)]) {
     const before = roundedIntegerCount();

@@ -1,5 +1,5 @@
 /** Writing JSON into topics that have a schema. The command line uses it too. */
-import { parseExactJson } from "../../core/exact-json.ts";
+import { parseExactJson, parseJsonAsWritten } from "../../core/exact-json.ts";
 import {
   RegistryRefusal,
   type RegistryClient,
@@ -47,7 +47,7 @@ export function encodeJson(
   const encode = (value: unknown): Buffer => writeFrame(id, schema.encode(value, indexes), indexes);
   let problem: unknown;
   try {
-    return encode(parseExactJson(text));
+    return encode(schema.schemaType === "JSON" ? parseJsonAsWritten(text) : parseExactJson(text));
   } catch (thrown) {
     problem = thrown;
   }

@@ -1,4 +1,5 @@
-import { parseWithNumbers, withoutComments } from "../json-text.ts";
+import { parseWithNumbers } from "../../core/exact-json.ts";
+import { withoutComments } from "../json-text.ts";
 
 /**
  * Parses the JSON of a schema. As in Java's library it may have comments, and the name of a primitive type may stand without

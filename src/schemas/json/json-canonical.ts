@@ -1,4 +1,5 @@
-import { orderedText, parseWithNumbers, stringEnd } from "../json-text.ts";
+import { parseWithNumbers } from "../../core/exact-json.ts";
+import { orderedText, stringEnd } from "../json-text.ts";
 
 /** Valid JSON as Confluent's registry stores it: without white space, in the given order, with each digit of its numbers. */
 export function canonicalJson(text: string): string {

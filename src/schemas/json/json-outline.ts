@@ -7,7 +7,7 @@ const KINDS: readonly (readonly [bits: number, kind: ValueKind])[] = [
   [TYPE.string, "string"],
   [TYPE.boolean, "boolean"],
   [TYPE.integer, "integer"],
-  [TYPE.fraction, "float"],
+  [TYPE.fraction, "number"],
   [TYPE.object | TYPE.array, "nested"],
 ];
 

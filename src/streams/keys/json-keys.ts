@@ -1,10 +1,10 @@
-import { isObject, orderedText, parseWithNumbers } from "../../schemas/json-text.ts";
+import { hasLongNumber, parseWithNumbers } from "../../core/exact-json.ts";
+import { isObject, orderedText } from "../../schemas/json-text.ts";
 import { decodeUtf8, encodeUtf8 } from "../operators/plain-data.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import { ByteKeys, type KeyStyle } from "./byte-keys.ts";
 import { Memo } from "./memo.ts";
 
-const LONG_NUMBER = /[\d.]{16}/;
 /** Matches a JSON string, with its colon if it is a field name, or the digits before a decimal point. */
 const TOKEN = /"(?:[^"\\]|\\.)*"(\s*:)?|-?\d+/g;
 /**
@@ -74,7 +74,7 @@ function rewrite(bytes: ByteString, write: (key: unknown) => string): ByteString
   if (encodeUtf8(text) !== bytes) return bytes;
   try {
     return encodeUtf8(
-      write(LONG_NUMBER.test(text) ? parseWithNumbers(text, shortestExact) : JSON.parse(text)),
+      write(hasManyDigits(text) ? parseWithNumbers(text, shortestExact) : JSON.parse(text)),
     );
   } catch {
     return bytes;
@@ -82,5 +82,10 @@ function rewrite(bytes: ByteString, write: (key: unknown) => string): ByteString
 }
 
 function shortestExact(digits: string): string {
-  return LONG_NUMBER.test(digits) ? digits : String(Number(digits));
+  return hasManyDigits(digits) ? digits : String(Number(digits));
+}
+
+/** Stores hold these identities, so a long number keeps its spelling even if a double has its value. */
+function hasManyDigits(text: string): boolean {
+  return hasLongNumber(text, () => true);
 }

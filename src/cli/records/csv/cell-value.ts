@@ -1,8 +1,8 @@
 /** Converts a cell to the type that a schema has for it. The content never decides the type. */
 
-import { parseExactJson } from "../../../core/exact-json.ts";
+import { parseExactJson, parseJsonAsWritten } from "../../../core/exact-json.ts";
 import { exactNumber } from "../../../schemas/avro/avro-json.ts";
-import { isIsoDate } from "../../../schemas/json/string-formats.ts";
+import { parseDate, parseTimestamp } from "../../../schemas/iso-times.ts";
 import { shortText } from "../../../schemas/schema-problem.ts";
 import type { ValueKind } from "../../../schemas/value-outline.ts";
 
@@ -16,7 +16,6 @@ interface CellParser {
   readonly parse: (text: string, mark: DecimalMark) => unknown;
 }
 
-const DAY_MS = 86_400_000;
 const NUMBER =
   "a number without thousands separators (--decimal point reads 1.234, and --decimal comma reads 1,234)";
 const TIME = "a time with a zone, such as 2026-01-31T12:00:00Z";
@@ -38,6 +37,7 @@ const PARSERS: readonly CellParser[] = [
   { kind: "integer", expected: "a whole number", parse: parseInteger },
   { kind: "decimal", expected: NUMBER, parse: withDecimalPoint },
   { kind: "float", expected: NUMBER, parse: parseFinite },
+  { kind: "number", expected: NUMBER, parse: parseJsonNumber },
   { kind: "boolean", expected: "true or false", parse: (text) => BOOLEANS.get(text.toLowerCase()) },
   { kind: "nested", expected: "JSON", parse: parseNested },
   { kind: "symbol", expected: "text", parse: (text) => text },
@@ -84,19 +84,12 @@ function parseFinite(text: string, mark: DecimalMark): number | undefined {
   return Number.isFinite(number) ? number : undefined;
 }
 
-function parseDate(text: string): number | undefined {
-  return isIsoDate(text) ? Date.parse(text) / DAY_MS : undefined;
-}
-
-/** The time since 1970, in the unit that has this many digits after the seconds. */
-function parseTimestamp(text: string, digits: number): number | bigint | undefined {
-  const [, date = "", time, seconds = ":00", fraction = "", hours = "+00", minutes = "00"] =
-    /^(.{10})[T ](\d\d:\d\d)(?:(:\d\d)(?:\.(\d+))?)?(?:Z|([+-]\d\d)(?::?(\d\d))?)$/i.exec(text) ??
-    [];
-  const timeMs = isIsoDate(date) ? Date.parse(`${date}T${time}${seconds}${hours}:${minutes}`) : NaN;
-  if (Number.isNaN(timeMs)) return undefined;
-  const units = BigInt(fraction.slice(0, digits).padEnd(digits, "0"));
-  return exactNumber(BigInt(timeMs / 1000) * 10n ** BigInt(digits) + units);
+/** JSON has no plus sign and no zeros at the start, and needs digits on both sides of a point. */
+function parseJsonNumber(text: string, mark: DecimalMark): unknown {
+  const json = withDecimalPoint(text, mark)
+    ?.replace(/^\+?(-?)0*(\d*)/, (_all, sign: string, whole: string) => sign + (whole || "0"))
+    .replace(/\.(?!\d)/, "");
+  return json && parseJsonAsWritten(json);
 }
 
 function parseNested(text: string): unknown {

@@ -353,10 +353,13 @@ function useTail(topic: string, wanted: Wanted, isPaused: boolean) {
       source.addEventListener("message", (event: MessageEvent<string>) => {
         after = event.lastEventId;
         const received = JSON.parse(event.data) as TailEvents["message"];
-        const add = (kept: readonly MessageRow[]): void =>
+        const add = (kept: readonly MessageRow[]): void => {
+          const own = filter?.notes() ?? [];
+          if (own.length > 0) setNotes((before) => [...new Set([...before, ...own])]);
           (takesRows.current ? setRows : setWaiting)((before) =>
             [...[...kept].reverse(), ...before].slice(0, TAIL_MAX),
           );
+        };
         if (filter === undefined) add(received);
         else filtering = filtering.then(() => keep(filter, received)).then(add, showProblem);
       });

@@ -1,3 +1,4 @@
+import { hasLongNumber, isInteger } from "../../../core/exact-json.ts";
 import type { MessageRow, Payload } from "../../shared/message-api.ts";
 import { isTooDeep } from "./json.ts";
 
@@ -14,44 +15,41 @@ export interface FilterInput {
 /** A filter that runs longer than this is stopped. */
 const FILTER_MS_MAX = 2000;
 
-/** JSON without 16 digits in a row has no integer that `number` would round. */
-const MANY_DIGITS = /\d{16}/;
-
 /** Parses integers that `number` would round as `bigint`, so that filters can compare large ids. */
-function parseExactly(text: string): unknown {
-  if (!MANY_DIGITS.test(text)) return JSON.parse(text);
-  const revive = (
-    _key: string,
-    value: unknown,
-    context?: { readonly source?: string },
-  ): unknown => {
-    if (typeof value !== "number" || Number.isSafeInteger(value)) return value;
+function parseExactly(text: string, rounded: Set<string>): unknown {
+  if (!hasLongNumber(text)) return JSON.parse(text);
+  return JSON.parse(text, (name, value: unknown, context?: { readonly source?: string }) => {
     const source = context?.source ?? "";
-    return /^-?\d+$/.test(source) ? BigInt(source) : value;
-  };
-  return JSON.parse(text, revive);
+    if (typeof value !== "number" || !hasLongNumber(source)) return value;
+    if (isInteger(source)) return BigInt(source);
+    rounded.add(name);
+    return value;
+  });
 }
 
-function contentOf({ kind, text, decoded }: Payload): unknown {
+function contentOf({ kind, text, decoded }: Payload, rounded: Set<string>): unknown {
   if (kind === "null") return null;
-  if (decoded !== undefined) return contentOf({ kind: "json", text: decoded.text, bytes: 0 });
+  if (decoded !== undefined)
+    return contentOf({ kind: "json", text: decoded.text, bytes: 0 }, rounded);
   if (kind !== "json" || isTooDeep(text)) return text;
   try {
-    return parseExactly(text);
+    return parseExactly(text, rounded);
   } catch {
     // The JSON is truncated, but its text can still be searched.
     return text;
   }
 }
 
-function inputOf(message: MessageRow): FilterInput {
+function inputOf(message: MessageRow, rounded: Set<string>): FilterInput {
   return {
     partition: message.partition,
     offset: message.offset,
     timestamp: message.timestamp,
-    key: contentOf(message.key),
-    value: contentOf(message.value),
-    headers: Object.fromEntries(message.headers.map(({ key, value }) => [key, contentOf(value)])),
+    key: contentOf(message.key, rounded),
+    value: contentOf(message.value, rounded),
+    headers: Object.fromEntries(
+      message.headers.map(({ key, value }) => [key, contentOf(value, rounded)]),
+    ),
   };
 }
 
@@ -65,6 +63,8 @@ type Answer =
  */
 export class MessageFilter {
   readonly #source: string;
+  /** The names of the fields with a decimal that JavaScript cannot hold. */
+  readonly #rounded = new Set<string>();
   #worker: Worker | undefined;
   #id = 0;
 
@@ -97,9 +97,19 @@ export class MessageFilter {
         clearTimeout(timer);
         fail("The filter could not be started.");
       };
-      worker.postMessage({ id, source: this.#source, messages: messages.map(inputOf) });
+      const inputs = messages.map((message) => inputOf(message, this.#rounded));
+      worker.postMessage({ id, source: this.#source, messages: inputs });
     });
     return messages.filter((_message, index) => kept[index] === true);
+  }
+
+  /** Says if the filter has seen rounded numbers in a field that it names. */
+  notes(): string[] {
+    return [...this.#rounded].some((name) => this.#source.includes(name))
+      ? [
+          "JavaScript has rounded long decimals for the filter. To compare all their digits, write the condition under Where.",
+        ]
+      : [];
   }
 
   close(): void {

@@ -150,7 +150,7 @@ export async function readPage(
         ? { older: (edge ?? page).older, newer: page.newer }
         : { older: page.older, newer: (edge ?? page).newer };
       refutedNotes = [...new Set([...refutedNotes, ...(page.refutedNotes ?? [])])];
-      notes = [...new Set([...notes, ...(page.notes ?? [])])].filter(
+      notes = [...new Set([...notes, ...(page.notes ?? []), ...(filter?.notes() ?? [])])].filter(
         (note) => !refutedNotes.includes(note),
       );
       // Older pages do not move the end of the list.
@@ -238,7 +238,7 @@ export async function readMatches(
   }
   const lines = found.sort((a, b) => a.timestamp - b.timestamp).map(({ line }) => line);
   const head = format === "csv" ? [csvHead(layoutOf(wanted))] : [];
-  return { lines: [...head, ...lines], notes: notes.all() };
+  return { lines: [...head, ...lines], notes: [...notes.all(), ...filter.notes()] };
 }
 
 function layoutOf({ columns, uncommitted }: Wanted): CsvLayout {

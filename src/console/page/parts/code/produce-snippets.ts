@@ -1,3 +1,4 @@
+import { hasLongNumber } from "../../../../core/exact-json.ts";
 import type { Content, ProduceRequest } from "../../../shared/message-api.ts";
 import {
   addressFlag,
@@ -132,6 +133,10 @@ function filledLiteral(content: Content, filling: Filling): string {
   return `\`${text.join("")}\``;
 }
 
+/** A reviver for JSON with a number that a double would round. */
+const KEEP_DIGITS = `(_name, value, context?: any) =>
+    typeof value === "number" && String(value) !== context.source ? (JSON as any).rawJSON(context.source) : value`;
+
 interface ProgramOptions {
   readonly filling: Filling;
   readonly codecs: readonly (readonly [part: Part, codec: string])[];
@@ -153,7 +158,8 @@ function produceProgram(
         typeof content === "string" &&
         withSchema(request).includes(part) &&
         /^\s*[[{"\d-]/.test(content);
-      return `${part}: ${isJson ? `JSON.parse(${text})` : text}`;
+      if (!isJson) return `${part}: ${text}`;
+      return `${part}: JSON.parse(${text}${hasLongNumber(content) ? `, ${KEEP_DIGITS}` : ""})`;
     }),
     ...(partition === undefined ? [] : [`partition: ${partition}`]),
     ...(headers.length === 0
