@@ -1,6 +1,6 @@
 import { withoutComments } from "./json-text.ts";
 import { SchemaProblem } from "./schema-problem.ts";
-import type { ValueOutline } from "./value-outline.ts";
+import type { FieldType, ValueOutline } from "./value-outline.ts";
 
 /** The formats of Confluent's registry, by its names. */
 export const SCHEMA_TYPES = ["AVRO", "JSON", "PROTOBUF"] as const;
@@ -65,6 +65,8 @@ export interface MessageSchema {
   readonly encodeRaw?: ((value: unknown) => Buffer) | undefined;
   /** The types of a value and of its fields. */
   outline(messageIndexes?: readonly number[]): ValueOutline;
+  /** The type of the field at a path such as `items.0.price`. JSON Schema has only the types of JSON. */
+  typeAt?(path: string): FieldType | undefined;
   /** The path to a message type of Protobuf by its name; by default the first message. */
   indexesOf?(messageName: string | undefined): readonly number[];
 }

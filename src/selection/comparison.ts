@@ -1,5 +1,5 @@
-import { compareDecimals, decimalOf, type Decimal } from "./decimal.ts";
-import { parseField, valueText, type Field } from "./field.ts";
+import { decimalOf } from "./decimal.ts";
+import { parseField, type Field } from "./field.ts";
 import { selectionRefusal } from "./refusal.ts";
 
 /** The length of the text that {@link parseComparisons} accepts. */
@@ -33,7 +33,13 @@ export interface Comparison {
   readonly field: Field;
   readonly operator: Operator;
   /** Null stands for a field that is null or missing. */
-  readonly constant: Decimal | string | null;
+  readonly constant: Constant | null;
+}
+
+/** A constant as the user wrote it. Its type depends on the field. */
+export interface Constant {
+  readonly text: string;
+  readonly isQuoted: boolean;
 }
 
 /**
@@ -58,11 +64,12 @@ export function parseComparisons(text: string): Comparison[] {
 }
 
 /** A word without quotes is a string too, because a shell removes the quotes. */
-function constantOf(literal: string): Comparison["constant"] {
-  if (literal.startsWith("'")) return literal.slice(1, -1);
-  if (!literal.startsWith('"')) return literal === "null" ? null : (decimalOf(literal) ?? literal);
+function constantOf(literal: string): Constant | null {
+  if (literal.startsWith("'")) return { text: literal.slice(1, -1), isQuoted: true };
+  if (!literal.startsWith('"'))
+    return literal === "null" ? null : { text: literal, isQuoted: false };
   try {
-    return String(JSON.parse(literal));
+    return { text: String(JSON.parse(literal)), isQuoted: true };
   } catch {
     throw selectionRefusal(`${literal} is not a string of JSON`, "Put it in single quotes.");
   }
@@ -72,42 +79,20 @@ function checked(comparison: Comparison): Comparison {
   const { field, operator, constant } = comparison;
   if (constant === null && operator !== "=" && operator !== "!=")
     throw selectionRefusal(`nothing is ${operator} null`, "Compare null with = or !=.");
-  if (["partition", "offset", "timestamp"].includes(field.root) && typeof constant === "string") {
+  const isWord = constant !== null && (constant.isQuoted || decimalOf(constant.text) === undefined);
+  if (["partition", "offset", "timestamp"].includes(field.root) && isWord) {
     throw selectionRefusal(
-      `${field.root} is a number, and "${constant}" is not`,
+      `${field.root} is a number, and "${constant.text}" is not`,
       "Compare it with a number. A timestamp counts milliseconds since 1970.",
     );
   }
   return comparison;
 }
 
-/** Whether a field's value can be ordered against the constant. A number has no order with a word. */
-export function isComparable({ operator, constant }: Comparison, value: unknown): boolean {
-  if (operator === "=" || operator === "!=") return true;
-  return orderOf(value, constant) !== undefined;
-}
-
-/** Whether the value of a field meets a comparison. `!=` is the opposite of `=`, also for a missing field. */
-export function meets({ operator, constant }: Comparison, value: unknown): boolean {
-  if (operator === "=" || operator === "!=") return isEqual(value, constant) === (operator === "=");
-  const order = orderOf(value, constant);
+/** Whether an operator accepts the sign of a value minus the constant. Without a sign, the two are only different. */
+export function holds(operator: Operator, order: number | undefined): boolean {
+  if (operator === "=" || operator === "!=") return (order === 0) === (operator === "=");
   if (order === undefined) return false;
   if (order === 0) return operator === "<=" || operator === ">=";
   return order < 0 === operator.startsWith("<");
-}
-
-function isEqual(value: unknown, constant: Comparison["constant"]): boolean {
-  if (value === undefined || value === null) return constant === null;
-  if (typeof constant === "string") return valueText(value) === constant;
-  return orderOf(value, constant) === 0;
-}
-
-function orderOf(value: unknown, constant: Comparison["constant"]): number | undefined {
-  if (constant === null) return undefined;
-  if (typeof constant === "string") {
-    if (typeof value !== "string") return undefined;
-    return value === constant ? 0 : value < constant ? -1 : 1;
-  }
-  const number = decimalOf(value);
-  return number === undefined ? undefined : compareDecimals(number, constant);
 }

@@ -1,15 +1,9 @@
 /** Counts the records of a selection by a field, or adds up a field. */
 import type { Cluster } from "../client/cluster/cluster.ts";
+import { isInteger, isRawNumber } from "../core/exact-json.ts";
 import { countText } from "../core/quantity-text.ts";
 import { Turns } from "../platform/turns.ts";
-import {
-  addDecimals,
-  compareDecimals,
-  decimalOf,
-  formatDecimal,
-  ZERO,
-  type Decimal,
-} from "./decimal.ts";
+import { compareDecimals, decimalOf, formatDecimal, numberOf, type Decimal } from "./decimal.ts";
 import { FieldReader } from "./field-reader.ts";
 import { valueText, type Field } from "./field.ts";
 import { partsOf, UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
@@ -17,10 +11,13 @@ import { SelectionScan, type ScanProgress } from "./selection-scan.ts";
 import { selectionRefusal } from "./refusal.ts";
 import type { SelectableRecord, Selection } from "./selection.ts";
 import { TimeSeries } from "./time-series.ts";
+import { ValueTotals, type Total } from "./value-totals.ts";
 
-/** The number of different values by which records are counted, and the length of each. */
-export const DISTINCT_VALUES_MAX = 1000;
+/** The number of rows in a count, and the length of the value of each. */
+export const COUNT_ROWS_MAX = 1000;
 const VALUE_LENGTH_MAX = 1000;
+/** The console may share its process with a broker. */
+const DEFAULT_MEMORY_BYTES = 32 * 1024 * 1024;
 const ONE: Decimal = { units: 1n, scale: 0 };
 /** `Date` has no later time. */
 const TIMESTAMP_MAX = 8.64e15;
@@ -28,6 +25,8 @@ const TIMESTAMP_MAX = 8.64e15;
 export interface CountRequest extends Selection {
   readonly by?: Field | undefined;
   readonly sum?: Field | undefined;
+  /** The memory for the totals of the values. Beyond it, small totals are dropped. */
+  readonly memoryBytes?: number;
 }
 
 /** How a question about records is answered. */
@@ -44,7 +43,9 @@ export interface CountRow {
   readonly count: number;
   /** The exact sum, as a decimal number. */
   readonly sum?: string;
-  /** The sum, or else the count, for each bucket of time. */
+  /** The row may lack records, because the values did not fit into memory. A note says how many. */
+  readonly isPartial?: true;
+  /** The sum, or else the count, for each bucket of time. It is empty if rows are left out. */
   readonly series: readonly number[];
 }
 
@@ -53,6 +54,8 @@ export interface RecordCount {
   readonly sum?: string;
   /** The largest comes first. Without a field `by` there is one row, unless no record matches. */
   readonly rows: readonly CountRow[];
+  /** If rows are left out, this is the series of all records. */
+  readonly series?: readonly number[];
   /** The start of the first bucket of each series, and the length of a bucket. */
   readonly fromMs: number;
   readonly stepMs: number;
@@ -62,7 +65,7 @@ export interface RecordCount {
 /**
  * A range of times refers to the timestamp of each record.
  *
- * @throws MoldauError if a field is hidden, or has too many values
+ * @throws MoldauError if a field is hidden, or has a value that is too long
  */
 export async function countRecords(
   cluster: Cluster,
@@ -90,16 +93,20 @@ class Tally {
   readonly #request: CountRequest;
   readonly #by: FieldReader | undefined;
   readonly #sum: FieldReader | undefined;
-  readonly #totals = new Map<string | null, { count: number; amount: Decimal }>();
+  readonly #totals: ValueTotals;
   readonly #series = new TimeSeries<string | null>();
+  /** With more values than rows, all records are in the series of null. */
+  #hasOneSeries = false;
+  #count = 0;
   #withoutNumber = 0;
   #withoutTime = 0;
 
   constructor(request: CountRequest, decoder: RecordDecoder, nowMs: number) {
-    const { by, sum, from, until } = request;
+    const { by, sum, from, until, memoryBytes = DEFAULT_MEMORY_BYTES } = request;
     this.#request = request;
     this.#by = by && new FieldReader(by, decoder);
     this.#sum = sum && new FieldReader(sum, decoder);
+    this.#totals = new ValueTotals({ isBySum: sum !== undefined, bytesMax: memoryBytes });
     // The chart shows the whole range that was asked for, so that a time without records is visible.
     const untilMs = until.kind === "time" ? Math.min(nowMs, until.timestampMs - 1) : nowMs;
     if (from.kind !== "time" || from.timestampMs <= 0 || from.timestampMs > untilMs) return;
@@ -111,40 +118,38 @@ class Tally {
     const field = this.#by?.read(record) ?? null;
     const summand = this.#sum?.read(record);
     if (field === UNREADABLE || summand === UNREADABLE) return;
-    const value = field === null ? null : valueText(field);
+    const value = field === null ? null : this.#textOf(field);
     const amount = this.#sum === undefined ? ONE : decimalOf(summand);
-    const total = this.#totals.get(value) ?? this.#begin(value);
-    total.count++;
-    if (amount === undefined) {
-      this.#withoutNumber++;
-      return;
+    this.#count++;
+    this.#totals.add(value, this.#sum && amount);
+    if (!this.#hasOneSeries && this.#totals.size > COUNT_ROWS_MAX) {
+      this.#hasOneSeries = true;
+      this.#series.mergeInto(null);
     }
-    total.amount = addDecimals(total.amount, amount);
-    if (record.timestamp < 0 || record.timestamp > TIMESTAMP_MAX) this.#withoutTime++;
-    else this.#series.add(value, record.timestamp, amount);
+    if (amount === undefined) this.#withoutNumber++;
+    else if (record.timestamp < 0 || record.timestamp > TIMESTAMP_MAX) this.#withoutTime++;
+    else this.#series.add(this.#hasOneSeries ? null : value, record.timestamp, amount);
   }
 
   result(notes: readonly string[]): RecordCount {
-    const totals = [...this.#totals].sort(
-      ([firstValue, first], [secondValue, second]) =>
-        compareDecimals(second.amount, first.amount) ||
-        ((firstValue ?? "") < (secondValue ?? "") ? -1 : 1),
-    );
-    const sumOf = (amount: Decimal): { sum?: string } =>
-      this.#sum === undefined ? {} : { sum: formatDecimal(amount) };
+    const totals = this.#totals.largest(COUNT_ROWS_MAX);
+    const seriesOf = (value: string | null): number[] =>
+      this.#series.amountsOf(value).map(numberOf);
     const { fromMs, stepMs } = this.#series.axis;
     return {
-      count: totals.reduce((sum, [, { count }]) => sum + count, 0),
-      ...sumOf(totals.reduce((sum, [, { amount }]) => addDecimals(sum, amount), ZERO)),
-      rows: totals.map(([value, { count, amount }]) => ({
+      count: this.#count,
+      ...(this.#sum && { sum: formatDecimal(this.#totals.sum) }),
+      rows: totals.map(({ value, count, sum, droppedMax }) => ({
         value,
         count,
-        ...sumOf(amount),
-        series: this.#series.amountsOf(value).map((one) => Number(`${one.units}e-${one.scale}`)),
+        ...(this.#sum && { sum: formatDecimal(sum) }),
+        ...(droppedMax !== undefined && { isPartial: true as const }),
+        series: this.#hasOneSeries ? [] : seriesOf(value),
       })),
+      ...(this.#hasOneSeries && { series: seriesOf(null) }),
       fromMs,
       stepMs,
-      notes: [...new Set([...notes, ...this.#notes()])],
+      notes: [...new Set([...notes, ...this.#notes(), ...this.#notesOnRows(totals)])],
     };
   }
 
@@ -157,22 +162,37 @@ class Tally {
       yield `The chart leaves out ${countText(this.#withoutTime, "record")} without a valid timestamp.`;
   }
 
-  #begin(value: string | null): { count: number; amount: Decimal } {
-    const name = this.#request.by?.text;
-    const remedy =
-      'Narrow the selection, choose another field, or pipe "moldau consume" into DuckDB.';
-    if (this.#totals.size >= DISTINCT_VALUES_MAX)
-      throw selectionRefusal(
-        `${name} has more than ${DISTINCT_VALUES_MAX} different values`,
-        remedy,
-      );
-    if (value !== null && value.length > VALUE_LENGTH_MAX)
-      throw selectionRefusal(
-        `${name} has a value of more than ${VALUE_LENGTH_MAX} characters`,
-        remedy,
-      );
-    const total = { count: 0, amount: ZERO };
-    this.#totals.set(value, total);
-    return total;
+  *#notesOnRows(rows: readonly Total[]): Generator<string> {
+    if (!this.#hasOneSeries) return;
+    const { size, droppedMax } = this.#totals;
+    const others = countText(
+      this.#count - rows.reduce((sum, { count }) => sum + count, 0),
+      "record",
+    );
+    const values = droppedMax === undefined ? size : `more than ${size}`;
+    yield `${this.#request.by?.text} has ${values} different values. The answer has the ${rows.length} largest, without a chart for each, and no row for the other ${others}.`;
+    if (droppedMax === undefined) return;
+    const most = Math.ceil(droppedMax);
+    const amount = this.#sum
+      ? `records with a sum of up to ${most}`
+      : `up to ${countText(most, "record")}`;
+    yield `The values did not fit into memory, so not all figures are exact. A row that is marked as partial may lack ${amount}, and a value with ${amount} more than the last row may be missing. For exact figures, count one partition or a shorter range.`;
   }
+
+  #textOf(field: unknown): string {
+    const text = isRawNumber(field) ? shortestText(field) : valueText(field);
+    if (text.length <= VALUE_LENGTH_MAX) return text;
+    throw selectionRefusal(
+      `${this.#request.by?.text} has a value of more than ${VALUE_LENGTH_MAX} characters`,
+      'Narrow the selection, choose another field, or pipe "moldau consume" into DuckDB.',
+    );
+  }
+}
+
+/** 12.50 keeps its text only in a record with a long number, and belongs to the row of 12.5. */
+function shortestText(number: unknown): string {
+  const text = valueText(number);
+  const [exact, rounded] = [decimalOf(number), decimalOf(Number(text))];
+  const isSame = exact && rounded && compareDecimals(exact, rounded) === 0;
+  return isSame && !isInteger(text) ? String(Number(text)) : text;
 }

@@ -1,7 +1,9 @@
-import { isRawNumber } from "../core/exact-json.ts";
+import { isRawNumber, significantDigits } from "../core/exact-json.ts";
 
 /** A number of JSON. Its bounds keep the arithmetic on a hostile record short. */
 const NUMBER = /^(-?(?:0|[1-9]\d{0,399}))(?:\.(\d{1,400}))?(?:[eE]([+-]?\d{1,3}))?$/;
+/** Programs print a 32-bit float with up to this many digits. */
+const FLOAT_DIGITS_MAX = 9;
 
 /** An exact number: `units` divided by 10 to the power of `scale`. Floating point would round ids and sums of money. */
 export interface Decimal {
@@ -44,6 +46,21 @@ export function formatDecimal({ units, scale }: Decimal): string {
   const point = digits.length - scale;
   const fraction = digits.slice(point).replace(/0+$/, "");
   return `${units < 0n ? "-" : ""}${digits.slice(0, point)}${fraction === "" ? "" : "."}${fraction}`;
+}
+
+/** The nearest double. */
+export function numberOf({ units, scale }: Decimal): number {
+  return Number(`${units}e-${scale}`);
+}
+
+/**
+ * What a field of 32-bit floats holds for a number, such as 0.10000000149011612 for 0.1. It is `undefined` if that is a number
+ * which a user could have meant instead, such as 16777216 for 16777217.
+ */
+export function nearestFloat(number: number): number | undefined {
+  const float = Math.fround(number);
+  const isRounded = significantDigits(String(float)).length > FLOAT_DIGITS_MAX;
+  return isRounded && float !== number && !Number.isSafeInteger(float) ? float : undefined;
 }
 
 function unitsAt({ units, scale }: Decimal, wanted: number): bigint {

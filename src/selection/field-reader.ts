@@ -11,6 +11,7 @@ export class FieldReader {
   #read = 0;
   #present = 0;
   #unreadable = 0;
+  #mayHaveSchema = false;
 
   constructor(field: Field, decoder: RecordDecoder) {
     this.#field = field;
@@ -33,6 +34,8 @@ export class FieldReader {
     this.#read++;
     if (value === UNREADABLE) this.#unreadable++;
     else if (value !== undefined) this.#present++;
+    if (this.#field.text === "key" && value !== UNREADABLE)
+      this.#mayHaveSchema ||= record.key?.length === 8 && this.#decoder.lacksSchema(record, "key");
     return value;
   }
 
@@ -42,6 +45,8 @@ export class FieldReader {
       const part = root === "headers" ? "header" : root;
       yield `The answer leaves out ${recordsText(this.#unreadable, isCounted)} in which ${text} cannot be read. Such a ${part} is not JSON, or its schema is unknown.`;
     }
+    if (this.#mayHaveSchema)
+      yield "Keys of 8 bytes were read as 64-bit integers. If they have a schema instead, name their schema registry, as with --registry.";
     if (this.#present === 0 && this.#read > this.#unreadable) yield this.#absenceNote;
   }
 

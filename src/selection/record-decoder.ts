@@ -7,7 +7,10 @@ import { SchemaProblem } from "../schemas/schema-problem.ts";
 import type { SchemaSerde } from "../schemas/schema-serde.ts";
 import { subjectName } from "../schemas/subject-names.ts";
 import { schemaHeaderOf, schemaNameOf } from "../schemas/wire-format.ts";
+import type { FieldType } from "../schemas/value-outline.ts";
+import { binaryKeyOf } from "./binary-key.ts";
 import type { Field } from "./field.ts";
+import { isBinary } from "./key-pattern.ts";
 import type { RecordContent, SelectableRecord } from "./selection.ts";
 import { MASK_TEXT, valueAt } from "./value-at.ts";
 
@@ -75,12 +78,22 @@ export class RecordDecoder {
     return schema === "not loaded" ? undefined : schema;
   }
 
+  /** What the schema of a record says about a field. Without a schema it is `undefined`. */
+  typeOf(record: SelectableRecord, { root, path }: Field): FieldType | undefined {
+    return root === "key" || root === "value"
+      ? this.schemaOf(record, root)?.typeAt?.(path)
+      : undefined;
+  }
+
   /** Whether a part seems to name a schema that is not known. No registry gives out the id 0, with which most binary numbers begin. */
   lacksSchema(record: SelectableRecord, part: Part): boolean {
     const bytes = record[part];
     const name = bytes === null ? undefined : schemaNameOf(bytes, schemaHeaderIn(record, part));
     if (name === undefined || ("id" in name && name.id <= 0)) return false;
-    return this.schemaOf(record, part) === undefined;
+    if (this.schemaOf(record, part) !== undefined) return false;
+    // A larger `long` begins like any schema id, so only the registry can tell that it has none.
+    const type = part === "key" && bytes !== null ? binaryKeyOf(bytes)?.type : undefined;
+    return type === undefined || (type === "int64" && this.#serde === undefined);
   }
 
   /** The JSON form of a part with a schema. Returns `undefined` if it has no known schema, or does not fit it. */
@@ -136,7 +149,10 @@ export class RecordDecoder {
 
   #whole(record: SelectableRecord, part: Part): unknown {
     const decoded = this.decoded(record, part);
-    return decoded === undefined ? textIn(this.shown(record)[part]) : decoded;
+    if (decoded !== undefined) return decoded;
+    const bytes = this.shown(record)[part];
+    const binary = part === "key" && bytes !== null && isBinary(bytes) && binaryKeyOf(bytes);
+    return binary ? binary.text : textIn(bytes);
   }
 
   #content(record: SelectableRecord, part: Part): unknown {

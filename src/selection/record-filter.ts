@@ -1,9 +1,9 @@
 import type { MessageSchema } from "../schemas/schema-format.ts";
-import { isComparable, meets, type Comparison } from "./comparison.ts";
-import { FieldReader, recordsText } from "./field-reader.ts";
+import { FieldTest } from "./field-test.ts";
 import { valueText } from "./field.ts";
+import { KeyTest } from "./key-test.ts";
 import { listNames } from "./partition-ranges.ts";
-import { partsOf, UNREADABLE, type Part, type RecordDecoder } from "./record-decoder.ts";
+import { partsOf, type Part, type RecordDecoder } from "./record-decoder.ts";
 import {
   hasConditions,
   type Conditions,
@@ -14,17 +14,10 @@ import { TextPattern } from "./text-pattern.ts";
 
 type IsIn = (text: string) => boolean;
 
-interface FieldTest {
-  readonly comparison: Comparison;
-  readonly reader: FieldReader;
-  /** The records whose field has no order with the constant. */
-  incomparable: number;
-}
-
 /** Decides which records meet the conditions of a selection. It never finds what a mask hides. */
 export class RecordFilter {
   readonly #decoder: RecordDecoder;
-  readonly #key: Buffer | undefined;
+  readonly #key: KeyTest | undefined;
   readonly #text: TextPattern | undefined;
   readonly #isText: IsIn;
   readonly #isPattern: IsIn | undefined;
@@ -39,18 +32,14 @@ export class RecordFilter {
   readonly #masked = new Set<string>();
 
   constructor(conditions: Conditions, decoder: RecordDecoder) {
-    const { key, text = "", pattern, where = [], isSearchedLater = false } = conditions;
+    const { key, keyType, text = "", pattern, where = [], isSearchedLater = false } = conditions;
     this.#isSearch = isSearchedLater || hasConditions({ key, text, pattern });
     this.#decoder = decoder;
-    this.#key = key;
+    this.#key = key && new KeyTest(key, keyType, decoder);
     this.#text = text === "" ? undefined : new TextPattern(text);
     this.#isText = (content) => this.#text?.isIn(content) === true;
     this.#isPattern = pattern && ((content) => pattern.test(content));
-    this.#tests = where.map((comparison) => ({
-      comparison,
-      reader: new FieldReader(comparison.field, decoder),
-      incomparable: 0,
-    }));
+    this.#tests = where.map((comparison) => new FieldTest(comparison, decoder));
     const parts = partsOf(where.map(({ field }) => field));
     if (key !== undefined) parts.push("key");
     this.#parts = text === "" && pattern === undefined ? parts : ["key", "value"];
@@ -74,16 +63,12 @@ export class RecordFilter {
    * answer comes from several filters, their notes without counts can be merged.
    */
   notes({ isCounted = true, withMasks = true } = {}): string[] {
-    const notes = this.#tests.flatMap(
-      ({ comparison: { field, constant }, reader, incomparable }) => {
-        const kind = typeof constant === "string" ? "a string" : "a number";
-        const note = `The answer leaves out ${recordsText(incomparable, isCounted)} in which ${field.text} is not ${kind}.`;
-        return [...reader.notes(isCounted), ...(incomparable > 0 ? [note] : [])];
-      },
-    );
-    if (this.#undecoded.size > 0) {
+    const notes = this.#tests.flatMap((test) => [...test.notes(isCounted)]);
+    for (const note of this.#key?.notes() ?? []) notes.push(note);
+    const undecoded = new Set([...this.#undecoded, ...(this.#key?.undecodedTopics() ?? [])]);
+    if (undecoded.size > 0) {
       notes.push(
-        `The answer may lack records in ${listNames([...this.#undecoded])} that seem to have a schema, and could not be decoded. Name their schema registry, as with --registry.`,
+        `The answer may lack records in ${listNames([...undecoded])} that seem to have a schema, and could not be decoded. Name their schema registry, as with --registry.`,
       );
     }
     if (withMasks && this.#masked.size > 0) {
@@ -96,16 +81,13 @@ export class RecordFilter {
 
   /** The notes that such a merge must drop, because this filter has seen records that contradict them. */
   refutedNotes(): string[] {
-    return this.#tests.flatMap(({ reader }) => [...reader.refutedNotes()]);
+    return [this.#key, ...this.#tests].flatMap((test) => [...(test?.refutedNotes() ?? [])]);
   }
 
   #matches(record: SelectableRecord): boolean {
     if (this.#isSearch && !this.#masked.has(record.topic) && this.#decoder.isMasked(record))
       this.#masked.add(record.topic);
-    if (this.#key !== undefined && !this.#hasKey(record, this.#key)) {
-      if (this.#decoder.lacksSchema(record, "key")) this.#undecoded.add(record.topic);
-      return false;
-    }
+    if (this.#key?.passes(record) === false) return false;
     if (
       (this.#text !== undefined && !this.#hasText(record, this.#text)) ||
       (this.#isPattern !== undefined && !this.#hasPattern(record, this.#isPattern))
@@ -114,23 +96,8 @@ export class RecordFilter {
         this.#undecoded.add(record.topic);
       return false;
     }
-    for (const test of this.#tests) {
-      const value = test.reader.read(record);
-      if (value === UNREADABLE) return false;
-      if (meets(test.comparison, value)) continue;
-      if ((value ?? null) !== null && !isComparable(test.comparison, value)) test.incomparable++;
-      return false;
-    }
+    for (const test of this.#tests) if (!test.passes(record)) return false;
     return true;
-  }
-
-  #hasKey(record: SelectableRecord, key: Buffer): boolean {
-    if (record.key === null) return false;
-    if (record.key.equals(key)) return this.#decoder.shown(record).key?.equals(key) === true;
-    const decoded = this.#decoder.decoded(record, "key");
-    if (decoded === undefined) return false;
-    const wanted = key.toString("utf8");
-    return decoded === wanted || JSON.stringify(decoded) === wanted;
   }
 
   #hasText(record: SelectableRecord, text: TextPattern): boolean {
@@ -185,7 +152,7 @@ function mayBeIn(schema: MessageSchema, bytes: Buffer, pattern: TextPattern): bo
   if (schema.schemaType === "JSON") return pattern.isIn(bytes.toString("utf8"));
   const { word } = pattern;
   if (word === undefined || schema.addsWord(word)) return true;
-  return bytes.toString("utf8").toLowerCase().includes(word);
+  return pattern.fold(bytes.toString("utf8")).includes(word);
 }
 
 function hasHeader({ headers }: RecordContent, isIn: IsIn): boolean {

@@ -1,10 +1,15 @@
 import type { LogPosition } from "../client/admin/log-positions.ts";
 import type { Comparison } from "./comparison.ts";
 
+/** Decodes a key. Throws if its bytes are not of this type. */
+export type KeyType = (key: Buffer) => { readonly text: string; readonly json: unknown };
+
 /** What a record must contain. It must meet all conditions that are set. */
 export interface Conditions {
-  /** The exact key: its bytes, or its decoded text if it has a schema. */
+  /** The key as text, or its bytes. It is compared as what each record's key is: text, JSON or a binary number. */
   readonly key?: Buffer | undefined;
+  /** The type of the keys, if the user has named it. */
+  readonly keyType?: KeyType | undefined;
   /** A text in the key, the value or a header. Case and the spaces between the parts of JSON are ignored. */
   readonly text?: string | undefined;
   /** A regular expression for the same parts. It can run for ever, so a server must never take it from a request. */

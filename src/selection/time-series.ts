@@ -44,6 +44,14 @@ export class TimeSeries<Name> {
     this.#put(name, timeMs, amount);
   }
 
+  /** Adds all series to one, and forgets the others. */
+  mergeInto(name: Name): void {
+    const all = [...this.#series.values()];
+    this.#series.clear();
+    for (const amounts of all)
+      for (const [startMs, amount] of amounts) this.#put(name, startMs, amount);
+  }
+
   /** The amount of each bucket of the axis. */
   amountsOf(name: Name): Decimal[] {
     const { fromMs, stepMs, buckets } = this.axis;

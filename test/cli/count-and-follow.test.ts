@@ -209,3 +209,35 @@ test("count and follow show their progress on a terminal, and fail with a note a
     assert.match(stderr, /warning: The search was stopped before its end\./);
   }
 });
+
+test("count finds the largest groups among many values, and says how many it leaves out", async () => {
+  await using features = await Features.start();
+  const keys = Array.from({ length: 1503 }, (_, n) => (n < 1500 ? `user-${n}` : "hot"));
+  await features.kafka.producer().sendAll(
+    "orders",
+    keys.map((key) => ({ key, value: "0.5" })),
+  );
+  const { stdout, stderr } = await commandsOf(features).run(
+    "count orders --by key --sum value -o csv",
+  );
+  const lines = stdout.trimEnd().split("\n");
+  assert.equal(lines.length, 1001);
+  assert.match(lines[1] ?? "", /^hot,3,1\.5,/);
+  assert.match(stderr, /key has 1501 different values.* the other 501 records\.\n$/);
+});
+
+test("a binary key is found, counted and followed, and only tables show it as a number", async () => {
+  await using features = await Features.start({ schemas: true });
+  const { ok } = commandsOf(features, { schemas: true });
+  await ok("produce orders -K : --encode key=int64", "17:a\n1769860800000:b\n");
+  await ok("produce orders -K :", "17:c\n");
+  assert.equal(await ok("count orders --by key -o id"), "17\n1769860800000\n");
+  assert.equal(await ok("consume orders -e --key-is 1769860800000 -t %v"), "b\n");
+  assert.match(
+    await ok("consume orders -e -o table"),
+    / 17 \(int64\) → a\n.* 1769860800000 \(int64\) → b/,
+  );
+  assert.match(await ok("consume orders -e -o ndjson"), /"keyBase64":"AAAAAAAAABE="/);
+  for (const start of ["--key-is 17", "--record orders-0@0"])
+    assert.match(await ok(`follow ${start} -o table`), / 17 \(int64\) +a\n.* 17 +c\n$/);
+});

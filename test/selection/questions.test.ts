@@ -8,7 +8,7 @@ import { avro, selectRecords, topic } from "../../src/index.ts";
 import { parseComparisons } from "../../src/selection/comparison.ts";
 import {
   countRecords,
-  DISTINCT_VALUES_MAX,
+  COUNT_ROWS_MAX,
   type CountRequest,
   type RecordCount,
 } from "../../src/selection/count-records.ts";
@@ -211,12 +211,32 @@ test("a count and a trail are refused only beyond their limits", async () => {
       values.map((n) => ({ key: "k", value: String(n) })),
     );
   const [byValue, key] = [{ by: parseField("value") }, Buffer.from("k")];
-  await send(numbers(DISTINCT_VALUES_MAX));
-  assert.equal((await count(kafka, byValue)).rows.length, DISTINCT_VALUES_MAX);
+  await send(numbers(COUNT_ROWS_MAX));
+  assert.equal((await count(kafka, byValue)).rows.length, COUNT_ROWS_MAX);
   assert.equal((await follow(kafka, { key })).steps.length, TRAIL_RECORDS_MAX);
   await send([-1]);
-  await assert.rejects(count(kafka, byValue), /more than 1000 different values/);
+  await kafka.producer().send("orders", { value: "x".repeat(1001) });
+  await assert.rejects(count(kafka, byValue), /more than 1000 characters/);
   await assert.rejects(follow(kafka, { key }), /more than 1000 records/);
+});
+
+test("a count with too little memory keeps the hot key, and marks the rows that may lack records", async () => {
+  await using scene = await KitScene.open();
+  const kafka = await withOrders(scene, 1);
+  const keys = numbers(4000).map((n) => (n % 100 === 0 ? "early" : n > 3900 ? "late" : `k${n}`));
+  const values = ['{"n":12.5}', '{"n":12.50,"id":9007199254740993}'];
+  await kafka.producer().sendAll(
+    "orders",
+    keys.map((key, n) => ({ key, value: values[n % 2]! })),
+  );
+  const answer = await count(kafka, { by: parseField("key"), memoryBytes: 300_000 });
+  assert.deepEqual(answer.rows.slice(0, 2), [
+    { value: "late", count: 99, isPartial: true, series: [] },
+    { value: "early", count: 40, series: [] },
+  ]);
+  assert.deepEqual([answer.count, answer.series?.reduce((sum, one) => sum + one)], [4000, 4000]);
+  assert.match(answer.notes.join(" "), /not all figures are exact.* may lack up to [12] record/);
+  assert.equal((await count(kafka, { by: parseField("value.n") })).rows.length, 1);
 });
 
 test("a trail has the records of a key or trace in order, with dead letters and the groups that are behind", async () => {

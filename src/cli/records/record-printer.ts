@@ -4,11 +4,14 @@ import type { RECORD_FORMATS } from "../parsing/choices.ts";
 import { BYTE_ORDER_MARK, csvField, spreadsheetField } from "../../core/csv.ts";
 import { paintFor, type Terminal } from "../terminal/terminal.ts";
 import { headerText, type PrintableRecord } from "./printable.ts";
+import { isRegistryOutage } from "../../schemas/registry-client.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import { NO_DECODERS, recordToJson, utf8Text, type Decoders } from "./record-json.ts";
 import { compileTemplate } from "./record-template.ts";
 import { schemaOf, type Decoder } from "./types.ts";
 import { longLabel, shortLabel } from "../../console/shared/schema-label.ts";
+import { binaryKeyOf, type BinaryKey } from "../../selection/binary-key.ts";
+import { isBinary } from "../../selection/key-pattern.ts";
 import { Problem } from "../terminal/problem.ts";
 
 export type RecordFormat = (typeof RECORD_FORMATS)[number];
@@ -112,13 +115,19 @@ function makeLine(
     if (schema === undefined) return marked;
     return `${marked} ${dim(`(${printable(isWide ? longLabel(schema) : shortLabel(schema))})`)}`;
   };
+  const keyContent = (key: Buffer): string => {
+    const binary = undecodedKeyOf(key, decoders.key);
+    return binary
+      ? `${cyan(binary.text)} ${dim(`(${binary.type})`)}`
+      : cyan(content(key, decoders.key));
+  };
   let placeWidth = PLACE_WIDTH_MIN;
   return (record) => {
     const { topic, partition, offset, timestamp, key, value, headers } = record;
     const place = `${isWide || withTopic ? `${topic}-` : ""}${partition}@${offset}`;
     placeWidth = Math.max(placeWidth, place.length);
     const time = timeText(timestamp, isWide, terminal.platform.clock.nowMs());
-    const keyText = key === null ? "" : `${cyan(content(key, decoders.key))} ${dim("→")} `;
+    const keyText = key === null ? "" : `${keyContent(key)} ${dim("→")} `;
     const valueText = value === null ? dim("(no value)") : content(value, decoders.value);
     const tail = Array.from(headers, ({ key: name, value: bytes }) => {
       return `${printable(name)}=${bytes === null ? "" : shown(Buffer.from(bytes), undefined)}`;
@@ -129,6 +138,17 @@ function makeLine(
 }
 
 const PLACE_WIDTH_MIN = 6;
+
+/** A binary number or UUID that neither a schema nor `--decode` has explained. */
+function undecodedKeyOf(key: Buffer, decoder: Decoder | undefined): BinaryKey | undefined {
+  if (!isBinary(key)) return undefined;
+  try {
+    if (decoder !== undefined && decoder(key).text !== utf8Text(key)) return undefined;
+  } catch (thrown) {
+    if (!(thrown instanceof SchemaProblem) || isRegistryOutage(thrown)) return undefined;
+  }
+  return binaryKeyOf(key);
+}
 
 /** The local time, with the date unless it is today; in wide tables UTC. */
 export function timeText(timestamp: number, wide: boolean, nowMs: number): string {

@@ -18,8 +18,12 @@ export interface CountAnswer {
     readonly value: string | null;
     readonly count: number;
     readonly sum?: string;
+    /** The row may lack records, because the values did not fit into memory. */
+    readonly isPartial?: true;
     readonly series: readonly number[];
   }[];
+  /** With more than 1,000 values, the rows have no series, and this is that of all records. */
+  readonly series?: readonly number[];
   readonly fromMs: number;
   readonly stepMs: number;
   readonly notes: readonly string[];

@@ -1,7 +1,7 @@
 import { addedWords } from "../added-words.ts";
 import { readerIn, type MessageSchema, type ReferencedSchema } from "../schema-format.ts";
 import type { AvroNode } from "./avro-node.ts";
-import { avroOutline } from "./avro-outline.ts";
+import { avroOutline, avroTypeAt } from "./avro-outline.ts";
 import { avroNode } from "./avro-parser.ts";
 import { AvroReader } from "./avro-reader.ts";
 import { writeAvro } from "./avro-writer.ts";
@@ -22,6 +22,7 @@ export function parseAvro(text: string, references: readonly ReferencedSchema[])
     },
     addsWord: addedWords([text, ...references.map((reference) => reference.schema)]),
     outline: () => avroOutline(node),
+    typeAt: (path) => avroTypeAt(node, path === "" ? [] : path.split(".")),
     encode: (value) => writeAvro(node, value),
     encodeRaw: isBytes ? (value) => withoutLength(writeAvro(node, value)) : undefined,
   };

@@ -37,6 +37,7 @@ export function parseProtobuf(
       const reader = readerIn(parsedSchemas, schema, reading);
       return decode(own, messageAt(files, indexes), reader, bytes, reading);
     },
+    typeAt: () => ({ name: "protobuf" }),
     addsWord: hasOtherWords(texts) ? () => true : addedWords(texts),
     encode(value, indexes = [0]) {
       const message = messageAt(files, indexes);

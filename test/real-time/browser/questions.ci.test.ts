@@ -6,6 +6,13 @@ import { cluster, open, useConsole } from "./cluster.fixture.ts";
 import { page, PHONE, useBrowser } from "./windows.fixture.ts";
 
 const ODD = `<b>bold</b>${"x".repeat(200)}`;
+const LONG_DECIMAL = '{"amount":99999999.999999999}';
+const BINARY_KEYS = [
+  ["0000000000000011", "17"],
+  ["3ff8000000000000", "1.5"],
+  ["ff0102", "0xff0102"],
+  [Buffer.from('{"id": 17}').toString("hex"), '{"id": 17}'],
+] as const;
 
 useBrowser({ viewport: PHONE });
 useConsole({
@@ -15,6 +22,11 @@ useConsole({
     await cluster.kafka.producer().sendAll(
       "orders",
       [ODD, ODD, "other"].map((key) => ({ key, value })),
+    );
+    await cluster.kafka.admin.createTopic({ name: "ledger" });
+    await cluster.kafka.producer().sendAll(
+      "ledger",
+      BINARY_KEYS.map(([hex]) => ({ key: Buffer.from(hex, "hex"), value: LONG_DECIMAL })),
     );
   },
   start: () => cluster.startConsole({ isReadOnly: true }),
@@ -56,4 +68,24 @@ test("a timeline keeps records as text, and its range can be changed", async () 
   await page.getByRole("button", { name: "Any time" }).click();
   await page.getByRole("list", { name: "Timeline" }).getByRole("link").last().click();
   await page.getByRole("dialog", { name: "Record 1 of partition 0" }).waitFor();
+});
+
+test("a key is shown in the form that finds it, and a long decimal with all its digits", async () => {
+  for (const [, shown] of BINARY_KEYS) {
+    await open(`#/topics/ledger?key=${encodeURIComponent(shown)}`);
+    await page.locator("td.key").getByText(shown, { exact: true }).waitFor();
+    assert.deepEqual(await page.locator("td.key").allTextContents(), [shown]);
+  }
+  await open("#/topics/ledger?at=0:0");
+  await page.getByRole("dialog").getByText("99999999.999999999").waitFor();
+  await page.getByRole("link", { name: "Follow" }).click();
+  await page.getByRole("status").getByText("17", { exact: true }).waitFor();
+  await checkPage();
+});
+
+test("a search says that JavaScript has rounded a decimal, or that it is too long", async () => {
+  await open("#/topics/ledger?filter=value.amount<1e8");
+  await page.getByText("JavaScript has rounded long decimals").waitFor();
+  await open(`#/topics/ledger?search=${"x".repeat(20_000)}`);
+  await page.getByText("The search is too long for the console.").waitFor();
 });

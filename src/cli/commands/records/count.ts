@@ -10,7 +10,7 @@ import { alias } from "../../command-line/command.ts";
 import type { OutputOptions } from "../../command-line/common-options.ts";
 import { text } from "../../command-line/option.ts";
 import { printItems } from "../../output/listing.ts";
-import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
+import { field, nullable, optional, shape, type ItemOf } from "../../output/shape.ts";
 import { renderTable, type Column } from "../../output/table.ts";
 import { parsePosition } from "../../parsing/log-position.ts";
 import { parseNumbers } from "../../parsing/name-patterns.ts";
@@ -23,13 +23,19 @@ import { answerQuestion } from "./question.ts";
 import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
 
 const CHART_WIDTH_MAX = 40;
+/** Enough for the exact totals of a million UUIDs. */
+const MEMORY_BYTES = 256 * 1024 * 1024;
 const BARS = "▁▂▃▄▅▆▇█";
 
 const countShape = shape("RecordCount", "the records that have one value in the field of --by", {
   value: nullable(field.text("the value; null for records that lack it, and without --by")),
   count: field.integer("number of records"),
   sum: nullable(field.text("exact sum of the field of --sum, as a decimal number")),
-  series: field.list(field.number(""), "the sum, or else the count, in each step of time"),
+  isPartial: optional(field.boolean("the row may lack records; a warning says how many")),
+  series: field.list(
+    field.number(""),
+    "the sum, or else the count, in each step of time; empty with more than 1000 values",
+  ),
   seriesFromMs: nullable(field.integer("start of the first step, in milliseconds since 1970")),
   seriesStepMs: field.integer("length of a step"),
 });
@@ -65,6 +71,7 @@ export const count = queryCommand({
       until: parsePosition(until, nowMs, "until"),
       by: by === undefined ? undefined : parseField(by),
       sum: sum === undefined ? undefined : parseField(sum),
+      memoryBytes: MEMORY_BYTES,
       ...conditionsOf(options),
     };
     const cluster = await connect();
@@ -106,7 +113,13 @@ function printCount(
     { field: "value", title: by?.text ?? "", text: valueLabel, shrinks: true, programsOnly: !by },
     { field: "count", right: true },
     { title: "sum", of: sumCell, right: true, programsOnly: !sum },
-    { title: "over time", of: chartOf, peopleOnly: true, color: () => "cyan" },
+    answer.series === undefined
+      ? { title: "over time", of: chartOf, peopleOnly: true, color: () => "cyan" }
+      : {
+          title: "exact",
+          of: ({ isPartial }) => (isPartial ? "partial" : "yes"),
+          peopleOnly: true,
+        },
     { field: "seriesFromMs", programsOnly: true },
     { field: "seriesStepMs", programsOnly: true },
     { title: "series", of: ({ series }) => series.join(" "), programsOnly: true },

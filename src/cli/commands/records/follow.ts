@@ -3,6 +3,7 @@ import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { Position } from "../../../client/consumer/consumer-options.ts";
 import type { DeadLetter } from "../../../client/failures/letter-formats.ts";
 import { countText, durationText } from "../../../core/quantity-text.ts";
+import { binaryKeyOf } from "../../../selection/binary-key.ts";
 import { valueText } from "../../../selection/field.ts";
 import {
   followRecord,
@@ -11,6 +12,7 @@ import {
   type TrailMarks,
   type TrailStep,
 } from "../../../selection/follow-record.ts";
+import { isBinary } from "../../../selection/key-pattern.ts";
 import { RecordDecoder } from "../../../selection/record-decoder.ts";
 import { SelectionScan } from "../../../selection/selection-scan.ts";
 import { alias } from "../../command-line/command.ts";
@@ -174,6 +176,16 @@ function placeOf({ topic, partition, offset }: Step): string {
   return `${topic}-${partition}@${offset}`;
 }
 
+/** A key as `--key-is` takes it. */
+function keyLabel({ key, keyBase64, keySchema }: Step): string | null {
+  if (key === null || keySchema !== undefined) return key === null ? null : valueText(key);
+  const bytes =
+    keyBase64 === undefined ? Buffer.from(valueText(key)) : Buffer.from(keyBase64, "base64");
+  if (!isBinary(bytes)) return bytes.toString("utf8");
+  const binary = binaryKeyOf(bytes);
+  return binary === undefined ? `0x${bytes.toString("hex")}` : `${binary.text} (${binary.type})`;
+}
+
 function columnsAt(nowMs: number): Column<Step>[] {
   const content = (step: Step, part: "key" | "value"): string | null =>
     step[part] === null ? null : valueText(step[part] ?? step[`${part}Base64`]);
@@ -211,7 +223,7 @@ function columnsAt(nowMs: number): Column<Step>[] {
       of: ({ waitingGroups }) => waitingGroups.join(" "),
       programsOnly: true,
     },
-    { title: "key", of: (step) => content(step, "key"), shrinks: true },
+    { title: "key", of: (step) => content(step, "key"), text: keyLabel, shrinks: true },
     { title: "value", of: (step) => content(step, "value"), shrinks: true },
   ];
 }

@@ -44,14 +44,25 @@ export async function call<T>(
       0,
     );
   }
+  if (!response.ok) throw await refusal(response);
   const text = await response.text();
-  const value: unknown = text === "" ? undefined : JSON.parse(text);
-  if (!response.ok) throw refusal(value as Problem, response.status);
-  return value as T;
+  return (text === "" ? undefined : JSON.parse(text)) as T;
 }
 
+/** Node and proxies refuse a long address before the console sees it. */
+const TOO_LONG_STATUSES = [414, 431];
+const TOO_LONG: Problem = {
+  code: "INVALID_ARGUMENT",
+  message: "The search is too long for the console.",
+  remedy: "Search for a shorter part, or use the command line.",
+};
+
 /** The error for a response. Without a session the page asks for a login. */
-export function refusal(problem: Problem, status: number): ApiError {
+export async function refusal(response: Response): Promise<ApiError> {
+  const { status } = response;
+  const problem = TOO_LONG_STATUSES.includes(status)
+    ? TOO_LONG
+    : ((await response.json()) as Problem);
   if (status === 401) void learnSession();
   return new ApiError(problem, status);
 }

@@ -1,4 +1,3 @@
-import type { Problem } from "../../shared/api.ts";
 import { refusal } from "./api.ts";
 
 type TakeEvent = (kind: string, data: unknown) => void;
@@ -29,7 +28,7 @@ export async function getEvents(path: string, signal: AbortSignal, take: TakeEve
 
 async function readEvents(response: Response, take: TakeEvent): Promise<void> {
   if (!response.ok || response.body === null) {
-    throw refusal((await response.json()) as Problem, response.status);
+    throw await refusal(response);
   }
   let kind = "";
   let rest = "";

@@ -19,7 +19,8 @@ export function CountChart({
   answer: CountAnswer;
   what: string;
 }): JSX.Element | null {
-  const { rows, fromMs, stepMs } = answer;
+  const { fromMs, stepMs } = answer;
+  const rows = answer.series === undefined ? answer.rows : [{ series: answer.series }];
   const bars = (rows[0]?.series ?? []).map((_, step) =>
     stack(rows.map(({ series }) => series[step] ?? 0)),
   );

@@ -2,6 +2,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import * as format from "../../state/format.ts";
 import type { Payload } from "../../../shared/message-api.ts";
+import { binaryKeyOf } from "../../../../selection/binary-key.ts";
 import { parseJson } from "../../state/json.ts";
 import { tokensOf, type Token } from "../../state/schema-tokens.ts";
 import { copy } from "../code/code.tsx";
@@ -37,6 +38,7 @@ export function PayloadLine({
       </span>
     );
   }
+  if (payload.kind === "binary" && !isValue) return <BinaryKeyLine payload={payload} />;
   if (payload.kind === "binary") {
     return (
       <span class="message-value muted" title={payload.undecodable}>
@@ -48,6 +50,18 @@ export function PayloadLine({
   return (
     <span class="message-value" title={payload.text.slice(0, 600)}>
       {payload.kind === "json" ? <JsonLine text={line} /> : line || "(empty)"}
+    </span>
+  );
+}
+
+/** A binary key in the form in which "Exact key" finds it. */
+function BinaryKeyLine({ payload }: { payload: Payload }): JSX.Element {
+  const hex = `0x${hexOf(bytesOf(payload), "")}`;
+  const key = binaryKeyOf(bytesOf(payload));
+  const title = key === undefined ? (payload.undecodable ?? hex) : `${hex}, read as ${key.type}`;
+  return (
+    <span class={`message-value${key === undefined ? " muted" : ""}`} title={title.slice(0, 600)}>
+      {key === undefined ? hex.slice(0, LINE_MAX) : <span data-type={key.type}>{key.text}</span>}
     </span>
   );
 }
@@ -73,8 +87,15 @@ export function FormatBadge({ payload }: { payload: Payload }): JSX.Element | nu
 }
 
 /** The format of an opened key or value, with a link to its schema. */
-function Format({ payload: { kind, schema } }: { payload: Payload }): JSX.Element {
-  if (schema === undefined) return <>{kindNames[kind]}</>;
+function Format({
+  payload: { kind, schema },
+  type,
+}: {
+  payload: Payload;
+  type: string | undefined;
+}): JSX.Element {
+  if (schema === undefined)
+    return <>{type === undefined ? kindNames[kind] : `bytes, read as ${type}`}</>;
   if (schema.subject === undefined) return <>{longLabel(schema)}</>;
   return (
     <a class="in-text" href={linkTo(["schemas", schema.subject], { version: schema.version })}>
@@ -89,11 +110,16 @@ const viewNames: Readonly<Record<View, string>> = { tree: "Tree", text: "Text", 
 
 /** A whole key or value: as a tree if it is JSON, as text, or in hex. */
 export function PayloadView({ payload, label }: { payload: Payload; label: string }): JSX.Element {
-  const { decoded, undecodable } = payload;
+  const { decoded } = payload;
+  const isBinaryKey = label === "key" && payload.kind === "binary" && decoded === undefined;
+  const binary = isBinaryKey ? binaryKeyOf(bytesOf(payload)) : undefined;
+  // Most binary numbers begin like a schema id that the registry does not have.
+  const undecodable = binary && !payload.needsRegistry ? undefined : payload.undecodable;
+  const keyText = isBinaryKey && (binary?.text ?? `0x${hexOf(bytesOf(payload), "")}`);
   // With a schema, the text is the decoded form, and hex shows the bytes of the message.
   const readable: Payload =
     decoded === undefined
-      ? payload
+      ? { ...payload, ...(keyText && { kind: "text", text: keyText }) }
       : { kind: decoded.isCut ? "text" : "json", text: decoded.text, bytes: payload.bytes };
   const views: readonly View[] =
     readable.kind === "json"
@@ -115,7 +141,7 @@ export function PayloadView({ payload, label }: { payload: Payload; label: strin
             {payload.kind === "null" ? null : (
               <>
                 {" "}
-                · <Format payload={payload} />
+                · <Format payload={payload} type={binary?.type} />
               </>
             )}
           </span>

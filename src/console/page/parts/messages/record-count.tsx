@@ -112,10 +112,18 @@ function Counted({ answer, wanted }: { answer: CountAnswer; wanted: Wanted }): J
             {
               title: wanted.by,
               class: "mono",
-              cell: ({ value, index }) => (
+              cell: ({ value, index, isPartial }) => (
                 <>
-                  <span class="swatch" style={{ background: seriesColor(index) }} />
+                  {answer.series ? null : (
+                    <span class="swatch" style={{ background: seriesColor(index) }} />
+                  )}
                   {value || <em class="muted">{value === null ? "missing or null" : "empty"}</em>}
+                  {isPartial && (
+                    <>
+                      {" "}
+                      <span class="badge warn">partial</span>
+                    </>
+                  )}
                 </>
               ),
             },

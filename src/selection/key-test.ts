@@ -1,0 +1,101 @@
+import { isBinary, KeyPattern } from "./key-pattern.ts";
+import { listNames } from "./partition-ranges.ts";
+import type { RecordDecoder } from "./record-decoder.ts";
+import type { KeyType, SelectableRecord } from "./selection.ts";
+
+const OTHER_FORM =
+  "No key matches, and some keys have another form: they are binary, or have other fields. Write the key as a list of the records shows it.";
+
+/** Decides which records have a key, and remembers what could make the answer misleading. */
+export class KeyTest {
+  readonly #pattern: KeyPattern;
+  readonly #type: KeyType | undefined;
+  readonly #decoder: RecordDecoder;
+  readonly #undecoded = new Set<string>();
+  /** The topics with keys of 8 bytes that begin like a schema id, as most `long`s from 2^24 on do. */
+  readonly #perhapsUndecoded = new Set<string>();
+  /** The topics in which such a number has matched. */
+  readonly #withNumbers = new Set<string>();
+  /** The topics with a key that is text, but also has the bytes of the wanted number. */
+  readonly #ambiguous = new Set<string>();
+  #hasMatched = false;
+  #hasOtherForm = false;
+
+  constructor(key: Buffer, type: KeyType | undefined, decoder: RecordDecoder) {
+    this.#pattern = new KeyPattern(key);
+    this.#type = type;
+    this.#decoder = decoder;
+  }
+
+  passes(record: SelectableRecord): boolean {
+    const { key } = record;
+    const isMatch = key !== null && this.#isMatch(record, key);
+    this.#hasMatched ||= isMatch;
+    return isMatch;
+  }
+
+  /** The topics with keys that might have matched if their schema were known. */
+  undecodedTopics(): string[] {
+    const unclear = [...this.#perhapsUndecoded].filter((topic) => !this.#withNumbers.has(topic));
+    return [...this.#undecoded, ...unclear];
+  }
+
+  *notes(): Generator<string> {
+    if (this.#hasOtherForm && !this.#hasMatched) yield OTHER_FORM;
+    if (this.#ambiguous.size > 0)
+      yield `The answer leaves out keys in ${listNames([...this.#ambiguous])} that have the bytes of this key in binary form, but are text too. Search for that text, or name the type, as with --decode key=int32.`;
+  }
+
+  refutedNotes(): string[] {
+    return this.#hasMatched ? [OTHER_FORM] : [];
+  }
+
+  #isMatch(record: SelectableRecord, key: Buffer): boolean {
+    const [pattern, decoder] = [this.#pattern, this.#decoder];
+    if (pattern.isText(key)) return this.#isShown(record, key);
+    if (this.#type !== undefined) return this.#isOfType(key, this.#type);
+    if (pattern.isBinaryForm(key) && this.#isShown(record, key) && this.#isNotText(record, key))
+      return true;
+    const decoded = decoder.decoded(record, "key");
+    if (decoded !== undefined) {
+      const isTyped = decoder.schemaOf(record, "key")?.schemaType !== "JSON";
+      if (pattern.isDecoded(decoded, isTyped)) return true;
+      if (this.#isInDoubt) this.#hasOtherForm = !pattern.hasShapeOf(decoded);
+      return false;
+    }
+    if (pattern.isJsonForm(key)) return this.#isShown(record, key);
+    if (decoder.lacksSchema(record, "key")) {
+      (key.length === 8 ? this.#perhapsUndecoded : this.#undecoded).add(record.topic);
+    } else if (this.#isInDoubt && isBinary(key) && !decoder.isMasked(record)) {
+      this.#hasOtherForm = !pattern.hasShapeOfBinary(key);
+    }
+    return false;
+  }
+
+  get #isInDoubt(): boolean {
+    return !this.#hasMatched && !this.#hasOtherForm;
+  }
+
+  #isOfType(key: Buffer, type: KeyType): boolean {
+    try {
+      return this.#pattern.isOfType(key, type);
+    } catch {
+      this.#hasOtherForm = true;
+      return false;
+    }
+  }
+
+  /** The text "AB" has the bytes of the short 16706, and a copy of the wrong records cannot be undone. */
+  #isNotText({ topic }: SelectableRecord, key: Buffer): boolean {
+    if (!isBinary(key)) {
+      this.#ambiguous.add(topic);
+      return false;
+    }
+    if (key.length === 8) this.#withNumbers.add(topic);
+    return true;
+  }
+
+  #isShown(record: SelectableRecord, key: Buffer): boolean {
+    return this.#decoder.shown(record).key?.equals(key) === true;
+  }
+}
