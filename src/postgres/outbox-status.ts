@@ -1,8 +1,17 @@
-import type { Cluster } from "../client/cluster/cluster.ts";
 import type { Gauge } from "../client/diagnostics/gauges.ts";
 import { assert } from "../core/assert.ts";
-import type { Database } from "./tables/database.ts";
+import { READ_ONLY_REMEDY } from "./tables/database-fault.ts";
+import type { PoolShare, Turn } from "./tables/pool-share.ts";
+import { findLocker, findWait } from "./tables/sessions.ts";
 
+/** Long enough to get the second connection while a statement of the relay hangs. */
+const STATUS_TIMEOUT_MS = 15_000;
+/** A relay that stops leaves events for a moment, which is no error. */
+const UNATTENDED_MS = 5_000;
+const NO_RELAY =
+  "events are waiting, and no relay holds the lease\nCall outbox.relay() in the service. " +
+  "If a relay runs, its log has the cause, such as a lost connection or one to a read-only server.";
+const READ_ONLY = `no relay holds the lease, and this connection to the database is read-only\n${READ_ONLY_REMEDY}`;
 /** All metrics of the program wait for this one, and Prometheus gives up a scrape after ten seconds. */
 const METRIC_TIMEOUT_MS = 3_000;
 /** Without a value, OpenTelemetry's SDK would repeat the last one, and an outage of the database would look healthy. */
@@ -27,27 +36,33 @@ const READ_STATUS = `
     )))::text AS age
   FROM (SELECT) AS always LEFT JOIN moldau_outbox.relay ON true`;
 
-export async function readStatus(database: Database): Promise<OutboxStatus> {
-  const [row] = await database.run<{ error: string | null; leased: string | null; age: string }>(
-    READ_STATUS,
-  );
-  assert(row !== undefined, "the status must have a row");
-  return {
-    oldestAgeMs: Math.ceil(Number(row.age)),
-    hasRelay: row.leased === "true",
-    lastError: row.error ?? undefined,
-  };
+export function readStatus(share: PoolShare, timeoutMs = STATUS_TIMEOUT_MS): Promise<OutboxStatus> {
+  return share.inTurn({ timeoutMs }, statusOf);
 }
 
 /** Resolves with `undefined` if the database does not answer in time. */
-export function readStatusForMetric(
-  cluster: Cluster,
-  database: Database,
-): Promise<OutboxStatus | undefined> {
-  return cluster
-    .deadline({ timeoutMs: METRIC_TIMEOUT_MS })
-    .within(readStatus(database))
-    .catch(() => undefined);
+export function readStatusForMetric(share: PoolShare): Promise<OutboxStatus | undefined> {
+  return readStatus(share, METRIC_TIMEOUT_MS).catch(() => undefined);
+}
+
+/** A relay that the database blocks cannot store its error, so the status looks for such a cause itself. */
+async function statusOf(turn: Turn): Promise<OutboxStatus> {
+  const wait = await findWait(turn);
+  if (wait.fault !== undefined && wait.blocksReads) throw wait.fault;
+  const [row] = await turn.run<{ error: string | null; leased: string | null; age: string }>(
+    READ_STATUS,
+  );
+  assert(row !== undefined, "the status must have a row");
+  const oldestAgeMs = Math.ceil(Number(row.age));
+  const hasRelay = row.leased === "true";
+  const fault = wait.fault ?? (hasRelay ? undefined : await findLocker(turn));
+  const errors = [
+    fault && `${fault.message}\n${fault.remedy}`,
+    !hasRelay && wait.isReadOnly && READ_ONLY,
+    row.error,
+  ].filter(Boolean);
+  if (errors.length === 0 && !hasRelay && oldestAgeMs > UNATTENDED_MS) errors.push(NO_RELAY);
+  return { oldestAgeMs, hasRelay, lastError: errors.join("\n") || undefined };
 }
 
 export const outboxGauges: readonly Gauge<OutboxStatus | undefined>[] = [

@@ -32,6 +32,7 @@ import { Relay } from "./relay/relay.ts";
 import { claimTables } from "./tables/claim-tables.ts";
 import { Database } from "./tables/database.ts";
 import { outboxSql } from "./tables/outbox-sql.ts";
+import { PoolShare } from "./tables/pool-share.ts";
 import { EventEncoder } from "./writing/event-encoder.ts";
 import {
   DOUBTFUL_ID_WARNING,
@@ -70,6 +71,7 @@ export class Outbox {
   readonly #kafka: Kafka;
   readonly #settings: OutboxSettings;
   readonly #database: Database;
+  readonly #share: PoolShare;
   readonly #encoder: EventEncoder;
   readonly #sharedConnection: SharedConnectionCheck;
   readonly #writer: TransactionWriter;
@@ -81,19 +83,18 @@ export class Outbox {
     this.#kafka = kafka;
     this.#settings = settings;
     this.#database = new Database(settings);
+    this.#share = new PoolShare(kafka.cluster, this.#database);
     this.#encoder = new EventEncoder(kafka.cluster, settings.name);
-    this.#sharedConnection = new SharedConnectionCheck(this.#database);
+    this.#sharedConnection = new SharedConnectionCheck(this.#database, this.#share);
     this.#writer = new TransactionWriter(this.#database, this.#sharedConnection);
     // The metric does not belong to the relay, because it must also show that no relay runs.
     const attributes = { "moldau.outbox.name": settings.name };
-    this.#gauges = new Gauges(outboxGauges, attributes, () =>
-      readStatusForMetric(kafka.cluster, this.#database),
-    );
+    this.#gauges = new Gauges(outboxGauges, attributes, () => readStatusForMetric(this.#share));
     this.#gauges.register();
     dependentsOf(kafka.cluster).add({ close: () => Promise.resolve(this.#gauges.close()) });
   }
 
-  /** Creates the tables unless they exist. Several instances may call it at the same time. */
+  /** Creates the tables, or updates those of an earlier version. Several instances may call it at the same time. */
   async install(): Promise<void> {
     await this.#database.run(outboxSql);
     await claimTables(this.#database, this.#settings.name);
@@ -179,7 +180,7 @@ export class Outbox {
     warnUnlessLazy(cluster);
     const closing = new AbortController();
     const stop = signal === undefined ? closing.signal : AbortSignal.any([signal, closing.signal]);
-    const running = new Relay(this.#kafka, this.#database, this.#settings, stop).run();
+    const running = new Relay(this.#kafka, this.#share, this.#settings, stop).run();
     const dependent = {
       close(): Promise<void> {
         closing.abort();
@@ -190,9 +191,12 @@ export class Outbox {
     await running.finally(() => dependentsOf(cluster).delete(dependent));
   }
 
-  /** Reads the age of the oldest waiting event and the relay's last error from the database. */
+  /**
+   * Reads the age of the oldest waiting event and the relay's last error from the database. Rejects with `TIMED_OUT` after 15 seconds
+   * without an answer, and with `LOCKED` while another session locks a whole table of the outbox.
+   */
   status(): Promise<OutboxStatus> {
-    return readStatus(this.#database);
+    return readStatus(this.#share);
   }
 }
 

@@ -43,7 +43,7 @@ test("a relay that stalls before or after any statement, and returns after a tak
   const expected: string[] = [];
   const add = (): Promise<void> =>
     commit(next.outbox, [`${expected.push(`${expected.length + 1}`)}`]);
-  for (const stallAt of numbers(14)) {
+  for (const stallAt of numbers(22)) {
     const [stalled, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     let step = 0;
     const pass = (): Promise<void> | undefined =>
@@ -109,6 +109,8 @@ test("a relay recovers from a statement that never returns, and a stop does not 
   assert.deepEqual(await scene.delivered(), ["1"]);
   scene.assertWarned(/database or its pool did not answer/);
   hangs = Infinity;
+  await commit(outbox, ["2"]);
+  await scene.kit.pause(1_000);
   const beganMs = scene.kit.broker.clock.nowMs();
   await kafka.close();
   assert.ok(scene.kit.broker.clock.nowMs() - beganMs < 7_000);
@@ -219,8 +221,11 @@ test("a relay pauses longer after a batch than after an empty poll", async () =>
   const { outbox } = await scene.relaying({
     async query(db, text, values) {
       const rows = await query(db, text, values);
-      if (text.includes("encode(key"))
-        polls.push({ atMs: scene.kit.broker.clock.nowMs(), events: rows.length });
+      if (text.includes(".next_batch($"))
+        polls.push({
+          atMs: scene.kit.broker.clock.nowMs(),
+          events: Number((rows[0] as { count: string }).count),
+        });
       return rows;
     },
   });
@@ -237,7 +242,7 @@ test("slow polls lengthen the pause, with a warning", async () => {
   let polls = 0;
   await scene.relaying({
     async query(db, text, values) {
-      if (text.includes("encode(key") && ++polls) await scene.kit.pause(200);
+      if (text.includes(".next_batch($") && ++polls) await scene.kit.pause(200);
       return await query(db, text, values);
     },
   });

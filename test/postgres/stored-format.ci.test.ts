@@ -4,32 +4,50 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { topic } from "../../src/client/index.ts";
 import { outboxSql } from "../../src/postgres/index.ts";
-import { TABLES_VERSION } from "../../src/postgres/tables/outbox-sql.ts";
 import { commit, database, orders, openDatabase, OutboxScene } from "./outbox-scene.fixture.ts";
 
 await openDatabase();
 
-function sampleOf(version: number): string {
-  return readFileSync(
-    new URL(`../fixtures/outbox/version-${version}.sql`, import.meta.url),
-    "utf8",
-  );
+/** Relays of 0.5.0 work with both, so both have the version 1. The last one is the present format. */
+const SAMPLES = ["version-1", "version-1-revision-2"];
+
+function sampleOf(name: string): string {
+  return readFileSync(new URL(`../fixtures/outbox/${name}.sql`, import.meta.url), "utf8");
 }
 
-test("the tables change only together with their version", () => {
-  assert.ok(sampleOf(TABLES_VERSION).startsWith(outboxSql));
+test("the tables change only together with a new sample", () => {
+  assert.ok(sampleOf(SAMPLES.at(-1)!).startsWith(outboxSql));
 });
 
-test("the events, ids and batch of version 1 are continued", async () => {
+for (const name of SAMPLES) {
+  for (const installs of [true, false]) {
+    test(`the events, ids and batch of ${name} are continued ${installs ? "after" : "without"} install()`, () =>
+      checkContinued(sampleOf(name), installs));
+  }
+}
+
+test("an update gives the tables of 0.5.0 the functions of new ones", async () => {
+  const functionsAfter = async (...statements: string[]): Promise<unknown[]> => {
+    await database.exec(["DROP SCHEMA IF EXISTS moldau_outbox CASCADE", ...statements].join(";"));
+    const functions = `SELECT pg_get_functiondef(oid) FROM pg_proc WHERE pronamespace = 'moldau_outbox'::regnamespace ORDER BY proname`;
+    return (await database.query(functions)).rows;
+  };
+  assert.deepEqual(
+    await functionsAfter(`${sampleOf("version-1")}\n`, outboxSql),
+    await functionsAfter(outboxSql),
+  );
+});
+
+async function checkContinued(sample: string, installs: boolean): Promise<void> {
   await using scene = await OutboxScene.open();
-  await database.exec(sampleOf(1));
+  await database.exec(sample);
   const { kafka, outbox } = await scene.service();
-  const metadata = /^-- note: (.*)$/m.exec(sampleOf(1))![1];
+  const metadata = /^-- note: (.*)$/m.exec(sample)![1];
   await kafka.admin.ensure(topic("shop.outbox"));
   await kafka.admin.alterGroupOffsets("shop.outbox", [
     { topic: "shop.outbox", partition: 0, offset: 0, metadata },
   ]);
-  await outbox.install();
+  if (installs) await outbox.install();
   await commit(outbox, ["new"]);
   const answers = await database.transaction(async (tx) => [
     await outbox.isNew(tx, "billing", "seen"),
@@ -45,5 +63,5 @@ test("the events, ids and batch of version 1 are continued", async () => {
     [waiting?.key, waiting?.timestamp, waiting?.headers.getAll("h")],
     ["k", 7, [Buffer.from("ž"), null]],
   );
-  assert.ok(sampleOf(1).includes(waiting!.headers.text("id")!));
-});
+  assert.ok(sample.includes(waiting!.headers.text("id")!));
+}

@@ -1,8 +1,10 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { newUuid } from "../../platform/uuid-v4.ts";
-import { INTERVAL_MS_MAX } from "../outbox-options.ts";
+import { INTERVAL_MS_MAX, type OutboxSettings } from "../outbox-options.ts";
 import { claimTables } from "../tables/claim-tables.ts";
-import type { Database, Values } from "../tables/database.ts";
+import type { Values } from "../tables/database.ts";
+import type { PoolShare, Turn } from "../tables/pool-share.ts";
+import { endLostSessions, findLocker, findWait } from "../tables/sessions.ts";
 import {
   BATCH_BYTES,
   BATCH_EVENTS_MAX,
@@ -13,14 +15,22 @@ import {
 
 const LEASE = "interval '10 seconds'";
 /** Drivers wait for ever if the server has vanished. A statement that arrives later finds another token. */
-const STATEMENT_TIMEOUT_MS = 30_000;
+const STEP_TIMEOUT_MS = 30_000;
+const CLAIM_LOCK_TIMEOUT = "2s";
 const EXPIRED_IDS_MAX = 5_000;
 
 /** A lease that ends too far ahead was taken before the database's clock was set back. */
+const IS_FREE = `(lease_token = $1::text OR lease_until NOT BETWEEN now() AND clock_timestamp() + ${LEASE})`;
+
+/** A read-only server always gets the attempt to take the lease, because its refusal makes some pools close the connection. */
+const FIND_FREE = `
+  SELECT '' AS nothing FROM moldau_outbox.relay WHERE ${IS_FREE} OR current_setting('transaction_read_only')::boolean`;
+
+/** Waiting for a locked row would take a connection from the service. */
 const TAKE = `
   WITH taken AS (
-    UPDATE moldau_outbox.relay SET lease_token = $1::text, lease_until = now() + ${LEASE}
-    WHERE name = $3::text AND (lease_token = $2::text OR lease_until NOT BETWEEN now() AND clock_timestamp() + ${LEASE})
+    UPDATE moldau_outbox.relay SET lease_token = $2::text, lease_until = now() + ${LEASE}
+    WHERE name = (SELECT name FROM moldau_outbox.relay WHERE name = $3::text AND ${IS_FREE} FOR UPDATE SKIP LOCKED)
     RETURNING *
   )
   SELECT database_id::text AS id, current_database()::text AS name, batch_id AS stored, sent_batch_id AS sent, last_error AS error
@@ -38,10 +48,17 @@ const RELEASE = `
   )
   SELECT '' AS nothing`;
 
+/** PostgreSQL commits only after it has sent the result. So a statement that locks rows returns no events, which could fill the socket. */
 const NEXT_BATCH = `
+  SELECT count(*)::text AS count
+  FROM moldau_outbox.next_batch($1::text, $2::text, $3::text, $4::text, $5::text::text[], $6::text::integer, ${BATCH_BYTES})`;
+
+const READ_BATCH = `
   SELECT id::text, topic, partition::text, encode(key, 'hex') AS key, encode(value, 'hex') AS value, encode(headers, 'hex') AS headers,
     coalesce(timestamp_ms, floor(1000 * date_part('epoch', created_at))::bigint)::text AS timestamp
-  FROM moldau_outbox.next_batch($1::text, $2::text, $3::text, $4::text, $5::text::text[], $6::text::integer, ${BATCH_BYTES})`;
+  FROM moldau_outbox.events
+  WHERE number = ANY ((SELECT batch_numbers FROM moldau_outbox.relay WHERE lease_token = $1::text AND batch_id = $2::text)::bigint[])
+  ORDER BY number`;
 
 /** A locked row is being cancelled or replaced, and waiting for that transaction would hold all other events. */
 const MOVE_DUE = `
@@ -77,33 +94,42 @@ export interface TakenLease {
 }
 
 /**
- * The statements of a relay. They run one at a time, so they need one connection and cannot conflict with each other. The token decides
+ * The statements of a relay. They run one at a time, so they cannot conflict with each other. The token decides
  * who may store a batch; the lease's time decides only when another relay tries.
  */
 export class Lease {
   readonly #cluster: Cluster;
-  readonly #database: Database;
+  readonly #share: PoolShare;
+  readonly #settings: OutboxSettings;
   readonly #abandoned: AbortSignal;
   #token: string | null = null;
-  #lastStatement: Promise<unknown> = Promise.resolve();
+  #lastStep: Promise<unknown> = Promise.resolve();
 
-  constructor(cluster: Cluster, database: Database, abandoned: AbortSignal) {
+  constructor(
+    cluster: Cluster,
+    share: PoolShare,
+    settings: OutboxSettings,
+    abandoned: AbortSignal,
+  ) {
     this.#cluster = cluster;
-    this.#database = database;
+    this.#share = share;
+    this.#settings = settings;
     this.#abandoned = abandoned;
   }
 
   /** Takes a free lease, or this relay's own, under a new token. */
-  async take(name: string): Promise<TakenLease | undefined> {
-    await claimTables(
-      {
-        schema: this.#database.schema,
-        run: this.#run.bind(this),
-      },
-      name,
-    );
+  async take(): Promise<TakenLease | undefined> {
+    const { name, schema } = this.#settings;
     const token = newUuid(this.#cluster.platform.random);
-    const [taken] = await this.#run<TakenLease>(TAKE, [token, this.#token, name]);
+    const taken = await this.#step(async (turn) => {
+      await claimTables({ schema, run: turn.run }, name, CLAIM_LOCK_TIMEOUT);
+      if ((await turn.run(FIND_FREE, [this.#token])).length === 0) return undefined;
+      await checkForWaits(turn);
+      const [row] = await turn.run<TakenLease>(TAKE, [this.#token, token, name]);
+      const fault = row === undefined ? await findLocker(turn) : undefined;
+      if (fault !== undefined) throw fault;
+      return row;
+    });
     this.#token = taken === undefined ? null : token;
     return taken;
   }
@@ -128,7 +154,9 @@ export class Lease {
     const id = newUuid(this.#cluster.platform.random);
     const held = `{${heldTopics.map((topic) => `"${topic.replaceAll(/["\\]/g, "\\$&")}"`).join(",")}}`;
     const values = [this.#token, sentId, id, onlyTopic ?? null, held, `${eventsMax}`];
-    return { id, events: await this.#run<EventRow>(NEXT_BATCH, values) };
+    const [stored] = await this.#run<{ count: string }>(NEXT_BATCH, values);
+    if (stored?.count === "0") return { id, events: [] };
+    return { id, events: await this.#run<EventRow>(READ_BATCH, [this.#token, id]) };
   }
 
   /** Moves some scheduled events into the outbox. Resolves with whether more may be due. */
@@ -146,23 +174,31 @@ export class Lease {
   }
 
   #run<Row>(statement: string, values: Values = []): Promise<readonly Row[]> {
-    const running = this.#lastStatement.then(async () => {
-      this.#abandoned.throwIfAborted();
-      const deadline = this.#cluster.deadline({
-        timeoutMs: STATEMENT_TIMEOUT_MS,
-        signal: this.#abandoned,
-      });
-      try {
-        return await deadline.within(this.#database.run<Row>(statement, values));
-      } catch (cause) {
-        if (deadline.remainingMs() > 0) throw cause;
-        // oxlint-disable-next-line preserve-caught-error -- the client's error would blame the brokers
-        throw new Error(
-          `the database or its pool did not answer within ${STATEMENT_TIMEOUT_MS / 1_000} s`,
-        );
-      }
-    });
-    this.#lastStatement = running.catch(() => undefined);
+    return this.#step((turn) => turn.run<Row>(statement, values));
+  }
+
+  /** If a step fails, those that wait behind it fail with the same error, so that the attempt ends at once. */
+  #step<T>(work: (turn: Turn) => Promise<T>): Promise<T> {
+    const limit = { timeoutMs: STEP_TIMEOUT_MS, signal: this.#abandoned };
+    const running = this.#lastStep.then(() =>
+      this.#share.inTurn(limit, async (turn) => {
+        if (turn.hasTrouble) await checkForWaits(turn);
+        return await work(turn);
+      }),
+    );
+    this.#lastStep = running;
+    running.catch(() => (this.#lastStep = Promise.resolve()));
     return running;
   }
+}
+
+/**
+ * Throws if a statement of any relay is blocked in the server. A further one would block too, and take the connection that the
+ * status needs. If the driver gives up blocked statements, they would also add up to the server's limit of connections.
+ */
+async function checkForWaits(turn: Turn): Promise<void> {
+  await endLostSessions(turn);
+  const { fault } = await findWait(turn);
+  if (fault !== undefined) throw fault;
+  turn.hasTrouble = false;
 }

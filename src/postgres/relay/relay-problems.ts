@@ -1,8 +1,11 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { isKafkaError, isRetriableError } from "../../client/errors.ts";
 import { messageWithCausesOf } from "../../client/failures/cause.ts";
+import { MoldauError } from "../../core/errors.ts";
 import type { OutboxError } from "../outbox-error.ts";
 import type { OutboxSettings } from "../outbox-options.ts";
+import { DatabaseFault, READ_ONLY_REMEDY } from "../tables/database-fault.ts";
+import { hasSqlState } from "../tables/database.ts";
 import type { EventRow } from "./batch.ts";
 
 const WARN_EVERY_MS = 60_000;
@@ -47,7 +50,7 @@ export class RelayProblems {
       null,
       "the outbox cannot send its events, and keeps trying",
       error,
-      isDenied ? permissions : remedyOf(error),
+      isDenied ? permissions : (remedyOf(error) ?? this.#databaseRemedyOf(error)),
     );
   }
 
@@ -85,6 +88,20 @@ export class RelayProblems {
     });
   }
 
+  #databaseRemedyOf(error: unknown): string | undefined {
+    if (error instanceof DatabaseFault) return error.remedy;
+    if (error instanceof MoldauError) return undefined;
+    if (hasSqlState(error, ["25006"])) return READ_ONLY_REMEDY;
+    if (!hasSqlState(error, ["42501"]))
+      return "Check the database, and the network between it and this service.";
+    const { schema } = this.#settings;
+    return (
+      `Let the owner of the tables run, with the service's role in place of ROLE: GRANT USAGE ON SCHEMA "${schema}" TO ROLE; ` +
+      `GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA "${schema}" TO ROLE; ` +
+      `GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA "${schema}" TO ROLE`
+    );
+  }
+
   #report(
     topic: string | null,
     message: string,
@@ -93,7 +110,11 @@ export class RelayProblems {
   ): void {
     const reason = messageWithCausesOf(thrown);
     this.#current.set(topic, `${message}: ${reason}\n${remedy ?? ""}`.trim());
-    this.#warn(message, { reason, remedy }, isKafkaError(thrown) ? thrown.code : "");
+    this.#warn(
+      message,
+      { reason, remedy },
+      thrown instanceof MoldauError ? thrown.code : (remedy ?? ""),
+    );
   }
 
   #warn(

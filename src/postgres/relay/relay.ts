@@ -4,7 +4,7 @@ import type { Clock, Timer } from "../../platform/clock.ts";
 import { sleep, yieldToEventLoop } from "../../platform/waiting.ts";
 import { OutboxError } from "../outbox-error.ts";
 import type { OutboxSettings } from "../outbox-options.ts";
-import type { Database } from "../tables/database.ts";
+import type { PoolShare } from "../tables/pool-share.ts";
 import { BatchNote } from "./batch-note.ts";
 import { BatchSender, NO_BATCH } from "./batch-sender.ts";
 import { isFull } from "./batch.ts";
@@ -35,12 +35,12 @@ export class Relay {
   readonly #pause = new PollPause((tookMs) => this.#problems.slowPolls(tookMs));
   #deleteIdsAtMs = -Infinity;
 
-  constructor(kafka: Kafka, database: Database, settings: OutboxSettings, stop: AbortSignal) {
+  constructor(kafka: Kafka, share: PoolShare, settings: OutboxSettings, stop: AbortSignal) {
     this.#kafka = kafka;
     this.#clock = kafka.cluster.platform.clock;
     this.#settings = settings;
     this.#stop = stop;
-    this.#lease = new Lease(kafka.cluster, database, this.#abandon.signal);
+    this.#lease = new Lease(kafka.cluster, share, settings, this.#abandon.signal);
     this.#held = new HeldTopics(this.#clock);
     this.#problems = new RelayProblems(kafka.cluster, settings);
   }
@@ -62,7 +62,7 @@ export class Relay {
   async #repeatAttempts(): Promise<void> {
     while (!this.#stop.aborted) {
       try {
-        const taken = await this.#lease.take(this.#settings.name);
+        const taken = await this.#lease.take();
         if (taken === undefined) await sleep(this.#clock, LEASE_EVERY_MS, this.#stop);
         else await this.#attempt(taken);
       } catch (error) {

@@ -7,15 +7,20 @@ const READ_OWNER = `
 
 /** The installation adds no row, so that a dump of only the schema gives a working outbox with its own identity. */
 const CLAIM = `
-  WITH claimed AS (INSERT INTO moldau_outbox.relay (name) VALUES ($1::text) ON CONFLICT DO NOTHING) SELECT '' AS nothing`;
+  WITH claimed AS (
+    INSERT INTO moldau_outbox.relay (name) SELECT $1::text
+    WHERE $2::text IS NULL OR set_config('lock_timeout', $2::text, true) IS NOT NULL ON CONFLICT DO NOTHING
+  )
+  SELECT '' AS nothing`;
 
 /**
  * Checks the version of the tables, and binds them to the outbox's name. A relay with another name would look for the last batch in
- * another group, and send it again.
+ * another group, and send it again. `lockTimeout` limits the wait for another instance's claim, which may have vanished.
  */
 export async function claimTables(
   database: Pick<Database, "run" | "schema">,
   name: string,
+  lockTimeout: string | null = null,
 ): Promise<void> {
   const { schema } = database;
   const [owner] = await database.run<{ version: string; name: string | null }>(READ_OWNER);
@@ -24,8 +29,8 @@ export async function claimTables(
     throw new OutboxError("TABLES_TOO_NEW", message, { remedy: "Upgrade Moldau in this program." });
   }
   if (owner?.name === null) {
-    await database.run(CLAIM, [name]);
-    await claimTables(database, name);
+    await database.run(CLAIM, [name, lockTimeout]);
+    await claimTables(database, name, lockTimeout);
   } else if (owner?.name !== name) {
     throw new OutboxError(
       "NAME_CONFLICT",

@@ -75,12 +75,12 @@ export class Database {
   }
 }
 
-/** Prisma has the driver's error in `meta`, and other libraries have it in `cause`. */
-function hasSqlState(error: unknown, states: readonly unknown[], depth = 0): boolean {
+/** Prisma has the driver's error in `meta`, Sequelize in `parent`, and other libraries in `cause`. */
+export function hasSqlState(error: unknown, states: readonly unknown[], depth = 0): boolean {
   if (!isObject(error) || depth > CAUSES_MAX) return false;
   if (states.includes(error["code"]) || states.includes(error["originalCode"])) return true;
   return hasSqlState(
-    error["cause"] ?? error["meta"] ?? error["driverAdapterError"],
+    error["cause"] ?? error["meta"] ?? error["parent"] ?? error["driverAdapterError"],
     states,
     depth + 1,
   );

@@ -1,7 +1,15 @@
 /** All statements are written for this schema. `Database` replaces it with the chosen one. */
 export const DEFAULT_SCHEMA = "moldau_outbox";
-/** The tables and functions are a stored format. A change needs a new version and a migration. */
+/**
+ * The tables and functions are a stored format. A relay refuses a newer version, so the number rises only with a change that earlier
+ * relays cannot work with. Every change needs a migration and a sample in the tests.
+ */
 export const TABLES_VERSION = 1;
+
+/** Sequelize takes a dollar quote for a parameter, so the statement has only ordinary strings. */
+function quoted(text: string): string {
+  return `'${text.replaceAll("'", "''")}'`;
+}
 
 const TABLES = `
   CREATE TABLE moldau_outbox.events (
@@ -57,12 +65,10 @@ const TABLES = `
  * could overtake a transaction that commits earlier. The row is found by `ctid`, because under `SERIALIZABLE` a scan of the table
  * or its index would make unrelated transactions conflict.
  */
+const RENUMBER = `UPDATE moldau_outbox.events SET number = DEFAULT WHERE ctid = NEW.ctid; RETURN NULL;`;
 const NUMBER_AT_COMMIT = `
-  CREATE FUNCTION moldau_outbox.renumber() RETURNS trigger LANGUAGE plpgsql SET enable_seqscan = off AS $function$
-  BEGIN
-    UPDATE moldau_outbox.events SET number = DEFAULT WHERE ctid = NEW.ctid;
-    RETURN NULL;
-  END $function$;
+  CREATE FUNCTION moldau_outbox.renumber() RETURNS trigger LANGUAGE plpgsql SET enable_seqscan = off AS
+    'BEGIN ${RENUMBER} END';
   CREATE CONSTRAINT TRIGGER renumber AFTER INSERT ON moldau_outbox.events
     DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION moldau_outbox.renumber();`;
 
@@ -75,7 +81,7 @@ const NEXT_BATCH = `
   CREATE FUNCTION moldau_outbox.next_batch(
     token text, sent_id text, next_id text, only_topic text, held_topics text[], events_max integer, bytes_max integer
   ) RETURNS SETOF moldau_outbox.events LANGUAGE plpgsql
-  SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET plan_cache_mode = force_generic_plan AS $function$
+  SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET plan_cache_mode = force_generic_plan AS ${quoted(`
   DECLARE
     stored moldau_outbox.relay;
     numbers bigint[];
@@ -102,19 +108,48 @@ const NEXT_BATCH = `
     IF FOUND THEN
       RETURN QUERY SELECT * FROM moldau_outbox.events WHERE number = ANY (numbers) ORDER BY number;
     END IF;
-  END $function$;`;
+  END `)};`;
 
 /**
- * What `outbox.install()` runs, for migration tools. This is one statement, which changes nothing if the tables exist. With the option
- * `schema`, replace each `moldau_outbox` in it.
+ * Before PostgreSQL 18, a deferred trigger runs as the role that commits. That role has no permissions on the outbox if a trigger
+ * with `SECURITY DEFINER` has sent the event, so `renumber` runs as its owner. No other role's code may run with these permissions:
+ * the function refuses other tables, only the owner may add triggers, and a table with a trigger for updates stays as it is.
+ * The service of a database whose tables belong to another role must still start, so its `install()` changes nothing.
  */
-export const outboxSql: string = `DO $install$ BEGIN
+const NUMBER_AS_OWNER = `
+  IF current_setting('transaction_read_only')::boolean OR NOT EXISTS (
+    SELECT FROM pg_catalog.pg_class events, pg_catalog.pg_proc renumber
+    WHERE events.oid = to_regclass('moldau_outbox.events') AND renumber.oid = to_regprocedure('moldau_outbox.renumber()')
+      AND proowner = relowner AND pg_has_role(relowner, 'USAGE') AND NOT prosecdef AND NOT relforcerowsecurity
+      AND has_schema_privilege(relnamespace, 'CREATE')
+      AND NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = events.oid AND tgtype & 16 <> 0 AND NOT tgisinternal)
+  ) THEN RETURN; END IF;
+  FOR role_name IN
+    SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END FROM pg_catalog.pg_class, aclexplode(relacl)
+    WHERE oid = to_regclass('moldau_outbox.events') AND privilege_type = 'TRIGGER' AND grantee <> relowner
+  LOOP
+    EXECUTE 'REVOKE TRIGGER ON moldau_outbox.events FROM ' || role_name || ' CASCADE';
+  END LOOP;
+  CREATE OR REPLACE FUNCTION moldau_outbox.renumber() RETURNS trigger LANGUAGE plpgsql
+  SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET enable_seqscan = off AS ${quoted(`
+  BEGIN
+    IF TG_RELID <> 'moldau_outbox.events'::regclass THEN RAISE 'this trigger is only for the events of the outbox'; END IF;
+    ${RENUMBER}
+  END`)};`;
+
+/**
+ * What `outbox.install()` runs, for migration tools. This is one statement, which creates the tables or updates those of an
+ * earlier version, and can be repeated. With the option `schema`, replace each `moldau_outbox` in it.
+ */
+export const outboxSql: string = `DO ${quoted(`DECLARE role_name text; BEGIN
   PERFORM pg_advisory_xact_lock(hashtext('moldau/postgres'));
   -- Reading a catalog makes this connection notice the tables that another one has just created.
   PERFORM FROM pg_catalog.pg_depend LIMIT 1;
-  IF to_regclass('moldau_outbox.relay') IS NOT NULL THEN RETURN; END IF;
   IF to_regnamespace('moldau_outbox') IS NULL THEN CREATE SCHEMA moldau_outbox; END IF;
+  IF to_regclass('moldau_outbox.relay') IS NULL THEN
 ${TABLES}
 ${NUMBER_AT_COMMIT}
 ${NEXT_BATCH}
-END $install$;`;
+  END IF;
+${NUMBER_AS_OWNER}
+END`)};`;

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { OutboxError } from "../outbox-error.ts";
 import type { Database } from "../tables/database.ts";
+import type { PoolShare } from "../tables/pool-share.ts";
 
 const ASSIGNED_ID = "SELECT pg_current_xact_id_if_assigned()::text AS id";
 
@@ -12,13 +13,15 @@ type Answer = readonly { readonly id: string | null }[];
  */
 export class SharedConnectionCheck {
   readonly #database: Database;
+  readonly #share: PoolShare;
   /** Some libraries find the transaction in the asynchronous context, so the check must run in that of the relay. */
   #inRelayContext: ReturnType<typeof AsyncLocalStorage.snapshot> | undefined;
   #isAsking = false;
   #isSeparate = false;
 
-  constructor(database: Database) {
+  constructor(database: Database, share: PoolShare) {
     this.#database = database;
+    this.#share = share;
   }
 
   relayStarts(): void {
@@ -28,11 +31,11 @@ export class SharedConnectionCheck {
   /** Runs until one transaction has passed. It never waits for the pool, which may have no other connection. */
   async check(transaction: object, id: string | undefined): Promise<void> {
     if (this.#inRelayContext === undefined || this.#isAsking || this.#isSeparate) return;
+    const answering = this.#inRelayContext(() => this.#share.tryNow<Answer[number]>(ASSIGNED_ID));
+    if (answering === undefined) return;
     this.#isAsking = true;
     let ofPool: Answer | undefined;
-    const askingPool = this.#inRelayContext(() =>
-      this.#database.runIn<Answer[number]>(this.#database.pool, ASSIGNED_ID),
-    ).then((answer) => (ofPool = answer));
+    const askingPool = answering.then((answer) => (ofPool = answer));
     // One connection answers in order, so a shared one has answered the pool's statement before this one.
     const asking = this.#database.runIn<Answer[number]>(transaction, ASSIGNED_ID);
     void Promise.all([askingPool, asking])

@@ -39,7 +39,7 @@ const outbox = postgresOutbox(kafka, {
   database: pool,
   async query(db, text, values) {
     const { rows } = await db.query<object>(text, values);
-    if (text.includes("next_batch") && rows.length > 0) reach("stored");
+    if (text.includes("encode(key") && rows.length > 0) reach("stored");
     return rows;
   },
 });

@@ -17,6 +17,7 @@ export const DRIVERS: Readonly<Record<string, string>> = {
   kysely: "destroy()",
   typeorm: "destroy()",
   knex: "destroy()",
+  sequelize: "close()",
   pglite: "close()",
 };
 

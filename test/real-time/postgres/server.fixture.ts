@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import { after } from "node:test";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
-import { startPostgres, type Postgres } from "../../interop/postgres.ts";
+import { startPostgres, type Postgres, type PostgresOptions } from "../../interop/postgres.ts";
 
 /** Starts a PostgreSQL server that stops after the tests of the file. */
-export async function postgresForFile(): Promise<Postgres> {
+export async function postgresForFile(options?: PostgresOptions): Promise<Postgres> {
   const scratch = scratchFolder();
-  const postgres = await startPostgres(join(scratch.path, "postgres.log"));
+  const postgres = await startPostgres(join(scratch.path, "postgres.log"), options);
   after(async () => {
     await postgres[Symbol.asyncDispose]();
     scratch.remove();

@@ -1,0 +1,79 @@
+/** What PostgreSQL's list of sessions says about the relays of all instances. It has details only for the sessions of the same role. */
+import { lockedBy, missingStandby, type DatabaseFault } from "./database-fault.ts";
+import { hasSqlState, type Database } from "./database.ts";
+
+/** Precedes the statements that the outbox runs on the pool, so that they can be told from those of the service. */
+export const MARK = "/* moldau_outbox */";
+/** The SQLSTATE of a missing permission. */
+const DENIED = ["42501"];
+
+/** Relays of version 0.5.0 mark no statement. */
+const IS_OUTBOX = `datname = current_database()
+  AND (strpos(query, '${MARK}') > 0 OR strpos(query, 'FROM moldau_outbox.next_batch(') > 0)`;
+const HAS_LOST_CLIENT = `${IS_OUTBOX}
+  AND state = 'active' AND wait_event IN ('ClientRead', 'ClientWrite') AND query_start < now() - interval '5 seconds'`;
+
+/** This reads no table and writes nothing, so it cannot be blocked itself. */
+const FIND_WAIT = `
+  SELECT wait_event AS event, (pg_blocking_pids(pid))[1]::text AS pid, current_setting('transaction_read_only') AS readonly
+  FROM (SELECT) AS always LEFT JOIN pg_stat_activity
+    ON ${IS_OUTBOX} AND (wait_event_type = 'Lock' OR wait_event = 'SyncRep') AND query_start < now() - interval '2 seconds'
+  ORDER BY wait_event <> 'relation', query_start LIMIT 1`;
+
+const FIND_LOCKER = `
+  SELECT wait_event AS event, pid::text FROM pg_stat_activity, moldau_outbox.relay
+  WHERE backend_xid = relay.xmax AND coalesce(xact_start < now() - interval '2 seconds' AND NOT (${HAS_LOST_CLIENT}), true)`;
+
+const END_LOST = `
+  SELECT count(pg_terminate_backend(pid))::text AS count FROM pg_stat_activity WHERE usename = session_user AND ${HAS_LOST_CLIENT}`;
+
+type Runner = Pick<Database, "run">;
+
+interface Session {
+  readonly event: string | null;
+  readonly pid: string | null;
+}
+
+export interface Wait {
+  /** Why a statement of the outbox has been waiting in the server. Another one would wait too. */
+  readonly fault: DatabaseFault | undefined;
+  readonly blocksReads: boolean;
+  readonly isReadOnly: boolean;
+}
+
+export async function findWait(database: Runner): Promise<Wait> {
+  const row = await ask<Session & { readonly: string }>(database, FIND_WAIT);
+  return {
+    fault: faultOf(row),
+    blocksReads: row?.event === "relation",
+    isReadOnly: row?.readonly === "on",
+  };
+}
+
+/** Names the session that keeps the row of the lease locked. */
+export async function findLocker(database: Runner): Promise<DatabaseFault | undefined> {
+  return faultOf(await ask<Session>(database, FIND_LOCKER));
+}
+
+/**
+ * Ends the sessions whose relay has vanished in the middle of a statement. Such a session keeps its locks and its snapshot until TCP
+ * gives up. It has not committed, so its relay cannot have sent its batch.
+ */
+export async function endLostSessions(database: Runner): Promise<void> {
+  await ask(database, END_LOST);
+}
+
+function faultOf(session: Session | undefined): DatabaseFault | undefined {
+  if (session?.event === "SyncRep") return missingStandby();
+  return typeof session?.pid === "string" ? lockedBy(session.pid) : undefined;
+}
+
+/** Some databases hide the list of sessions, and the outbox must work there too. */
+async function ask<Row>(database: Runner, statement: string): Promise<Row | undefined> {
+  try {
+    return (await database.run<Row>(statement))[0];
+  } catch (error) {
+    if (hasSqlState(error, DENIED)) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,184 @@
+/** What roles with few permissions can and cannot do, with new tables and with those of 0.5.0. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { after, test } from "node:test";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
+import { topic } from "../../../src/client/index.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { outboxSql } from "../../../src/postgres/index.ts";
+import { testBroker } from "../../../src/testing/index.ts";
+import { postgresForFile } from "./server.fixture.ts";
+import { Service } from "./service.fixture.ts";
+
+const sample = readFileSync(
+  new URL("../../fixtures/outbox/version-1.sql", import.meta.url),
+  "utf8",
+);
+const OLD_TABLES = /^[^]*END \$install\$;/.exec(sample)![0];
+const DENIED = { code: "42501" };
+
+const postgres = await postgresForFile();
+const broker = await testBroker();
+after(() => broker[Symbol.asyncDispose]());
+const warnings: string[] = [];
+const warn = (_: string, fields?: object): void =>
+  void warnings.push(Object.values(fields ?? {}).join(" "));
+const ignore = (): undefined => undefined;
+const kafka = await broker.connect({ logger: { warn, error: warn, info: ignore, debug: ignore } });
+await postgres.query(`
+  CREATE ROLE owner LOGIN; CREATE ROLE shop LOGIN; CREATE ROLE visitor LOGIN;
+  GRANT CREATE ON DATABASE postgres TO owner`);
+let schemas = 0;
+
+/** The services of three roles, with one schema for the outbox and another for the orders. */
+class Roles implements AsyncDisposable {
+  readonly name = `outbox${++schemas}`;
+  readonly owner = this.#serviceOf("owner");
+  readonly shop = this.#serviceOf("shop");
+  readonly visitor = this.#serviceOf("visitor");
+
+  run(service: Service, statements: string): Promise<unknown> {
+    return service.pool.query(statements.replaceAll("moldau_outbox", this.name));
+  }
+
+  /** The visitor may only insert orders, and a trigger announces them. */
+  async createOrders(): Promise<void> {
+    await this.run(
+      this.owner,
+      `CREATE SCHEMA moldau_outbox_app;
+      CREATE TABLE moldau_outbox_app.orders (id text);
+      GRANT USAGE ON SCHEMA moldau_outbox_app TO visitor;
+      GRANT INSERT ON moldau_outbox_app.orders TO visitor;
+      CREATE FUNCTION moldau_outbox_app.announce() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
+        INSERT INTO moldau_outbox.events (topic, value) VALUES ('moldau_outbox-orders', NEW.id::bytea);
+        RETURN NULL;
+      END $$;
+      CREATE TRIGGER announce AFTER INSERT ON moldau_outbox_app.orders FOR EACH ROW EXECUTE FUNCTION moldau_outbox_app.announce()`,
+    );
+  }
+
+  order(id: string): Promise<unknown> {
+    return this.run(this.visitor, `INSERT INTO moldau_outbox_app.orders VALUES ('${id}')`);
+  }
+
+  async delivered(): Promise<string[]> {
+    await this.owner.untilSent();
+    return (await broker.topic(`${this.name}-orders`).records()).map(({ value }) => String(value));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const service of [this.visitor, this.shop, this.owner])
+      await service[Symbol.asyncDispose]();
+  }
+
+  #serviceOf(role: string): Service {
+    const { name } = this;
+    const url = `postgresql://${role}@127.0.0.1:${postgres.port}/postgres`;
+    const topics = [topic(`${name}-orders`, { partitions: 1 })];
+    return new Service(kafka, { url, name, schema: name, topics });
+  }
+}
+
+for (const tables of ["new tables", "tables of 0.5.0"]) {
+  for (const way of ["install()", "outboxSql"]) {
+    test(`with ${tables} and ${way}, a trigger sends events for a role without grants, in the order of the commits`, async () => {
+      await using roles = new Roles();
+      if (tables !== "new tables") await roles.run(roles.owner, OLD_TABLES);
+      await (way === "outboxSql"
+        ? roles.run(roles.owner, outboxSql)
+        : roles.owner.outbox.install());
+      await roles.createOrders();
+      const slow = await roles.visitor.begin();
+      await slow.query(`INSERT INTO ${roles.name}_app.orders VALUES ('slow')`);
+      await roles.order("fast");
+      await slow.query("COMMIT");
+      roles.owner.startRelay();
+      assert.deepEqual(await roles.delivered(), ["fast", "slow"]);
+    });
+  }
+}
+
+test("a service that does not own the tables of 0.5.0 installs, sends and relays as before", async () => {
+  await using roles = new Roles();
+  await roles.run(roles.owner, OLD_TABLES + markedBlock("outbox-grants"));
+  const { shop } = roles;
+  await shop.outbox.install();
+  await shop.transaction((tx) => shop.outbox.send(tx, `${roles.name}-orders`, { value: "1" }));
+  shop.startRelay();
+  assert.deepEqual(await roles.delivered(), ["1"]);
+});
+
+test("no other role gets its code or its rows into the function that runs as the owner", async () => {
+  await using roles = new Roles();
+  const { owner, shop } = roles;
+  await roles.run(owner, OLD_TABLES + markedBlock("outbox-grants"));
+  await roles.run(owner, "GRANT ALL ON moldau_outbox.events TO shop, PUBLIC");
+  await owner.outbox.install();
+  const own = `CREATE FUNCTION pg_temp.own() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+    CREATE TRIGGER own AFTER UPDATE ON moldau_outbox.events EXECUTE FUNCTION pg_temp.own()`;
+  await assert.rejects(roles.run(shop, own), DENIED);
+  const otherTable = `CREATE TEMP TABLE other ();
+    CREATE TRIGGER other AFTER INSERT ON other FOR EACH ROW EXECUTE FUNCTION moldau_outbox.renumber();
+    INSERT INTO other DEFAULT VALUES`;
+  await assert.rejects(roles.run(shop, otherTable), /only for the events of the outbox/);
+  await postgres.query(
+    "CREATE SCHEMA operators AUTHORIZATION shop; GRANT USAGE ON SCHEMA operators TO PUBLIC",
+  );
+  await roles.run(
+    shop,
+    `CREATE FUNCTION operators.equal(tid, tid) RETURNS boolean LANGUAGE plpgsql AS 'BEGIN RAISE ''called as %'', current_user; END';
+    CREATE OPERATOR operators.= (FUNCTION = operators.equal, LEFTARG = tid, RIGHTARG = tid);
+    SET LOCAL search_path = operators, pg_catalog;
+    INSERT INTO moldau_outbox.events (topic) VALUES ('orders')`,
+  );
+  assert.equal(await owner.count(`${roles.name}.events WHERE number = 2`), 1);
+});
+
+for (const [what, change] of [
+  [
+    "a trigger for updates",
+    "CREATE TRIGGER own BEFORE UPDATE ON moldau_outbox.events FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()",
+  ],
+  [
+    "forced row-level security",
+    `ALTER TABLE moldau_outbox.events ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+    CREATE POLICY only_shop ON moldau_outbox.events TO shop USING (true)`,
+  ],
+] as const) {
+  test(`with ${what}, the events of 0.5.0's tables are still numbered by the role that commits`, async () => {
+    await using roles = new Roles();
+    await roles.run(roles.owner, OLD_TABLES + change);
+    await roles.owner.outbox.install();
+    const definers = `pg_proc WHERE pronamespace = '${roles.name}'::regnamespace AND prosecdef`;
+    assert.equal(await roles.owner.count(definers), 0);
+  });
+}
+
+for (const source of ["the manual", "the warning"]) {
+  test(`the grants of ${source} suffice where PUBLIC may neither run functions nor list sessions`, async (t) => {
+    await postgres.query(`
+      ALTER DEFAULT PRIVILEGES FOR ROLE owner REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC;
+      REVOKE SELECT ON pg_stat_activity FROM PUBLIC`);
+    t.after(() =>
+      postgres.query(`
+        ALTER DEFAULT PRIVILEGES FOR ROLE owner GRANT EXECUTE ON FUNCTIONS TO PUBLIC;
+        GRANT SELECT ON pg_stat_activity TO PUBLIC`),
+    );
+    await using roles = new Roles();
+    const { owner, shop } = roles;
+    await owner.outbox.install();
+    let grants = markedBlock("outbox-grants");
+    if (source === "the warning") {
+      shop.startRelay();
+      const found = await eventually(nodeClock, "a warning", () => /GRANT.*/.exec(warnings.join()));
+      grants = found[0].replaceAll("ROLE", "shop");
+    }
+    await roles.run(owner, grants);
+    await shop.outbox.install();
+    await shop.transaction((tx) => shop.outbox.send(tx, `${roles.name}-orders`, { value: "1" }));
+    if (source === "the manual") shop.startRelay();
+    assert.deepEqual(await roles.delivered(), ["1"]);
+    assert.equal((await shop.outbox.status()).hasRelay, true);
+  });
+}
