@@ -1,5 +1,10 @@
 import type { Kafka } from "../client/kafka.ts";
-import { startStreams, type RunningInstance, type StartOptions } from "./runtime/start.ts";
+import {
+  startStreams,
+  type InstanceWithout,
+  type RunningInstance,
+  type StartOptions,
+} from "./runtime/start.ts";
 import type { Sources } from "./topology/api.ts";
 import { compile } from "./topology/compile.ts";
 import type { TopologyDescription } from "./topology/description.ts";
@@ -14,7 +19,15 @@ export interface App extends Sources {
   /** The steps as JSON. No step can be added afterwards. */
   describe(): TopologyDescription;
   /** Starts an instance. All instances with the same program name share the partitions. */
-  start(kafka: Kafka, options?: StartOptions): Promise<RunningInstance>;
+  start<Lacks extends never = never>(
+    kafka: Kafka,
+    options?: StartOptions,
+  ): Promise<InstanceWithout<Lacks>>;
+  // TypeScript ignores the type parameters of overloads when it checks a fake, which can therefore return a plain `Running`.
+  start<Lacks extends never = never>(
+    kafka: Kafka,
+    options?: StartOptions,
+  ): Promise<InstanceWithout<Lacks>>;
 }
 
 class Program extends SourceSteps {

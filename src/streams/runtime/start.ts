@@ -24,7 +24,7 @@ import { findGlobalSources } from "./tasks/global-sources.ts";
 export type { StartOptions };
 
 /** A running instance of a stream program. It waits indefinitely for unavailable brokers. */
-export interface Running extends TableQueries, AsyncDisposable {
+export interface RunningInstance extends TableQueries, AsyncDisposable {
   /** Resolves when the instance is closed. Rejects with the error that has stopped it, which also goes to the client's logger. */
   readonly ended: Promise<void>;
   /** The tasks of this instance, with their lag and state, and the counters of its steps. */
@@ -34,10 +34,6 @@ export interface Running extends TableQueries, AsyncDisposable {
    * this too.
    */
   close(): Promise<void>;
-}
-
-/** The instance that `start` returns. It can tell a deployment when an old instance may stop. */
-export interface RunningInstance extends Running {
   /**
    * Whether the instance has the state to take over from the others, for a readiness probe. The first call begins to
    * load that state. Once it is true, it stays true until the instance closes or fails.
@@ -46,6 +42,19 @@ export interface RunningInstance extends Running {
   /** Resolves when `isReady()` is true. Rejects with the instance's error, or with `CANCELLED` if it is closed. */
   ready(): Promise<void>;
 }
+
+/** A {@link RunningInstance} without `isReady` and `ready`, so that a fake needs neither. */
+// The index keeps the name `InstanceWithout`, by which TypeScript compares this type.
+export type Running = [InstanceWithout<"readiness">][0];
+
+/** `InstanceWithout<never>` is a whole {@link RunningInstance}, but a variable of this type also accepts a {@link Running}. */
+// TypeScript compares two uses of one alias by their arguments, and accepts both directions for the subject of a condition.
+export type InstanceWithout<Lacks> = Pick<
+  RunningInstance,
+  [Lacks] extends [never]
+    ? keyof RunningInstance
+    : Exclude<keyof RunningInstance, "isReady" | "ready">
+>;
 
 /** Starts an instance. Resolves when its global tables are loaded and its first tasks are restored. */
 export async function startStreams(
