@@ -13,6 +13,8 @@ export interface NodeFlags {
   readonly port?: number;
   /** The controller takes any free port, unless a setting names its address. */
   readonly anyControllerPort?: boolean;
+  /** The port of the only voter is in use, so the controller takes the port that it would have without that setting. */
+  readonly ignoresVoterPort?: boolean;
   /** Directory of the logs. */
   readonly data?: string;
   /** `host`, `host:port`, or whole listeners with names. */
@@ -125,7 +127,7 @@ function impliedLayer(
   given: readonly ConfigLayer[],
   dataDirectory: string,
   wholeNode: boolean,
-  { port: portFlag, anyControllerPort = false }: NodeFlags,
+  { port: portFlag, anyControllerPort = false, ignoresVoterPort = false }: NodeFlags,
 ): ConfigLayer {
   const said = merged(given);
   const texts = new Map([["log.dir", dataDirectory]]);
@@ -143,7 +145,8 @@ function impliedLayer(
   // No other node connects to a controller that no setting names, and two such nodes on one machine must not collide.
   const freePort = portFlag !== undefined || anyControllerPort ? 0 : freeControllerPort(listeners);
   // The only voter can leave its port to the clients.
-  const isNamed = own !== undefined && (quorum.length > 1 || own.port !== clientPort);
+  const isNamed =
+    own !== undefined && (quorum.length > 1 || (own.port !== clientPort && !ignoresVoterPort));
   const port = isNamed ? own.port : freePort;
   texts.set("process.roles", "broker,controller");
   texts.set("node.id", nodeId);

@@ -31,6 +31,8 @@ interface SettingsFile {
 export interface NodeConfiguration {
   readonly loaded: LoadedConfig;
   readonly environment: EnvironmentConfig;
+  /** The same settings, for a node that finds the port of its only voter in use. */
+  readonly withoutVoterPort: () => LoadedConfig;
 }
 
 /**
@@ -62,8 +64,8 @@ export function readNodeConfiguration(
   for (const entry of set) {
     if (!entry.includes("=")) throw usageProblem(`--set takes name=value, not "${entry}"`);
   }
-  try {
-    const loaded = loadNodeConfig({
+  const load = (ignoresVoterPort: boolean): LoadedConfig =>
+    loadNodeConfig({
       sources: valueSourcesOf(terminal),
       dataDirectory: resolve(DATA_FOLDER),
       environment,
@@ -72,13 +74,15 @@ export function readNodeConfiguration(
       flags: {
         set,
         anyControllerPort: options.development === true,
+        ignoresVoterPort,
         ...(tier === undefined ? {} : { tier }),
         ...(port === undefined ? {} : { port }),
         ...(dataFolder === undefined ? {} : { data: resolve(dataFolder) }),
         ...(advertised === undefined ? {} : { advertised }),
       },
     });
-    return { loaded, environment };
+  try {
+    return { loaded: load(false), environment, withoutVoterPort: () => load(true) };
   } catch (thrown) {
     throw thrown instanceof ConfigError ? configProblem(thrown) : thrown;
   }

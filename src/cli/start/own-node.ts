@@ -1,5 +1,7 @@
 import { exists, READ_ONLY_FILE } from "../../backup/restore/directory-marks.ts";
+import type { BrokerConfig } from "../../config/broker-config.ts";
 import { metadataLogDirOf } from "../../config/config-checks.ts";
+import { nodeListeners } from "../../config/listeners.ts";
 import { tieringConfigOf } from "../../config/tiering/tiering-config.ts";
 import { hostNode, type HostedNode } from "../../host/hosted-node.ts";
 import type { NodeMonitor } from "../../host/monitor/node-monitor.ts";
@@ -12,8 +14,11 @@ import type { NodeFacts } from "./banner.ts";
 import type { NodeConfiguration } from "./node-configuration.ts";
 import type { StartDeclaration } from "./start-declaration.ts";
 import { monitorAddress, startMonitor } from "./start-monitor.ts";
-import { startProblem } from "./start-problem.ts";
+import { portInUse, startProblem } from "./start-problem.ts";
 import { compileEarlierWhenBusy } from "./v8-options.ts";
+
+const VOTER_PORT_IN_USE =
+  "the port in controller.quorum.voters is in use, so the controller listens at another one, where other nodes do not find it";
 
 export interface OwnNodeOptions {
   readonly configuration: NodeConfiguration;
@@ -119,7 +124,6 @@ async function startWithUsers(
   }: OwnNodeOptions,
   onOpen: (node: RunningNode) => void,
 ): Promise<HostedNode | undefined> {
-  const { config } = configuration.loaded;
   const { clusterId } = configuration.environment;
   const ofCluster = clusterId === undefined ? {} : { clusterId };
   try {
@@ -129,9 +133,30 @@ async function startWithUsers(
   }
   const beforeLogins =
     secured && (await import("../secure/store-new-users.ts")).prepareUsers(platform, secured);
-  const options = { platform, config, logger, signal, onOpen, beforeLogins, protectionOverride };
-  return hostNode({ ...options, ...ofCluster, removesDisconnected }).catch((thrown: unknown) => {
-    if (signal.aborted) return undefined;
-    throw startProblem(thrown, config, platform);
-  });
+  const options = { platform, logger, signal, onOpen, beforeLogins, protectionOverride };
+  const start = (config: BrokerConfig): Promise<HostedNode | undefined> =>
+    hostNode({ ...options, ...ofCluster, config, removesDisconnected }).catch((thrown: unknown) => {
+      if (signal.aborted) return undefined;
+      const other = avoidingVoterPort(configuration, config, portInUse(thrown));
+      if (other === undefined) throw startProblem(thrown, config, platform);
+      logger.warn(VOTER_PORT_IN_USE, {
+        port: portInUse(thrown),
+        remedy: "If other nodes must join this one, choose a free port in that setting.",
+      });
+      return start(other);
+    });
+  return start(configuration.loaded.config);
+}
+
+/** Several single nodes may share a settings file. They call their own controllers directly, so these can have any port. */
+function avoidingVoterPort(
+  configuration: NodeConfiguration,
+  tried: BrokerConfig,
+  usedPort: number | undefined,
+): BrokerConfig | undefined {
+  const needsPort = (config: BrokerConfig): boolean =>
+    nodeListeners(config).controllers.some(({ port }) => port === usedPort);
+  if (!needsPort(tried)) return undefined;
+  const { config } = configuration.withoutVoterPort();
+  return needsPort(config) ? undefined : config;
 }

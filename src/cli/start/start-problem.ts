@@ -44,15 +44,27 @@ export function startProblem(thrown: unknown, config: BrokerConfig, platform: Pl
   }
 }
 
-function portProblem(thrown: MoldauError, config: BrokerConfig): Problem {
+/** The port that a node could not open because another process has it. */
+export function portInUse(thrown: unknown): number | undefined {
+  if (!(thrown instanceof MoldauError) || thrown.code !== "EADDRINUSE") return undefined;
   const known = /:(\d+)$/.exec(thrown.message)?.[1];
-  const port = Number(known ?? nodeListeners(config).brokers[0]?.port ?? 0);
+  return known === undefined ? undefined : Number(known);
+}
+
+function portProblem(thrown: MoldauError, config: BrokerConfig): Problem {
+  const port = portInUse(thrown) ?? nodeListeners(config).brokers[0]?.port ?? 0;
   const owner = ownerOfPort(port);
   const by = owner === undefined ? "" : ` by ${ownerText(owner)}`;
   const isController = nodeListeners(config).controllers.some((listener) => listener.port === port);
   const purpose = isController ? "; the node needs it for its controller" : "";
+  // `--port` does not move a controller whose port is in the settings.
+  const isSet = config.isExplicit("controller.quorum.voters") || config.isExplicit("listeners");
+  const move =
+    isController && isSet
+      ? "give the controller another port in controller.quorum.voters, and in listeners if it is there"
+      : "use --port 0 for any free port";
   return new Problem("MLD1003", `port ${port} is in use${by}${purpose}`, {
-    remedy: "use --port 0 for any free port, or stop the other process",
+    remedy: `${move}, or stop the other process`,
     cause: thrown,
   });
 }

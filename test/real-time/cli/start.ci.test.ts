@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
+import { reservePort } from "../ports.fixture.ts";
 import { moldau, moldauOnMachine, startBroker } from "./process.fixture.ts";
 
 const scratch = scratchFolder();
@@ -60,6 +61,24 @@ test("the problem of a used port or folder names the process", async () => {
   assert.match(String(folderProblem?.["error"]), /three/);
   assert.match(String(portProblem?.["error"]), new RegExp(`pid ${pid} \\(node\\)`));
   assert.match(String(folderProblem?.["error"]), new RegExp(`pid ${pid} \\(node\\)`));
+});
+
+test("single nodes that share the port of their only voter all start, unless listeners has that port", async () => {
+  const port = await reservePort();
+  const voter = ["--port", "0", "--set", `controller.quorum.voters=1@127.0.0.1:${port}`];
+  const start = (name: string): string[] => ["start", "--data", join(folder, name), ...voter];
+  await using first = await startBroker(start("voter-1"), { folder });
+  await using second = await startBroker(start("voter-2"), { folder });
+  const created = await moldau(["topic", "create", "own", "-b", second.ready.bootstrap]);
+  assert.equal(created.code, 0, created.stderr);
+  assert.doesNotMatch((await moldau(["topic", "list", "-b", first.ready.bootstrap])).stdout, /own/);
+  const listeners = `listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:${port}`;
+  const [problem] = jsonLines((await moldau([...start("voter-3"), "--set", listeners])).stderr);
+  assert.equal(problem?.["code"], "MLD1003");
+  assert.match(String(problem["remedy"]), /another port in controller\.quorum\.voters/);
+  const warning = /the port in controller\.quorum\.voters is in use/;
+  assert.match((await second.stop()).stdout, warning);
+  assert.doesNotMatch((await first.stop()).stdout, warning);
 });
 
 test("a properties file configures a node, and flags take precedence", async () => {
