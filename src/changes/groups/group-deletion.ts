@@ -1,10 +1,13 @@
+import {
+  deleteGroupsWithReruns,
+  isDeletedRerunGroup,
+} from "../../client/admin/dead-letters/delete-with-reruns.ts";
 import { withoutDeadLetterTopics } from "../../client/admin/dead-letters/letter-offsets.ts";
 import { ownerOfRerunGroup } from "../../client/admin/dead-letters/rerun-group.ts";
-import { deleteGroups } from "../../client/admin/groups.ts";
 import type { CallOptions, Cluster } from "../../client/cluster/cluster.ts";
 import { kafkaError } from "../../client/errors.ts";
 import { countText } from "../../core/quantity-text.ts";
-import { difference, openChanges, ownSubject, type Plan } from "../plan.ts";
+import { difference, openChanges, ownSubject, UNCHANGED, type Plan } from "../plan.ts";
 import { internalTopicsOfGroup, withInternalTopics } from "./internal-topics.ts";
 import {
   deletionWarnings,
@@ -44,6 +47,7 @@ export async function planGroupDeletion(
   const changes = groups.map((group): GroupChange => {
     const { name, description, positions } = group;
     const change = { kind: "group", name, group: name, action: "delete" } as const;
+    if (isDeletedRerunGroup(group)) return { ...change, differences: [], ...UNCHANGED };
     const error = refusalOf(group, validates);
     if (error !== undefined)
       return { ...change, differences: [], settled: { result: "failed", error } };
@@ -66,7 +70,7 @@ export async function planGroupDeletion(
     question: `Delete ${countText(deleted.length, "group")} with all committed offsets: ${deleted.join(", ")}?`,
     subjectsOf: ownSubject,
     apply: (open) =>
-      deleteGroups(
+      deleteGroupsWithReruns(
         cluster,
         open.map(({ name }) => name),
         call,

@@ -11,6 +11,7 @@ import type { ConfigEntry, ConfigResourceType } from "./config-values.ts";
 import * as Configs from "./configs.ts";
 import { actOnDeadLetters } from "./dead-letters/act-on-letters.ts";
 import type { RerunOptions, RerunResult } from "./dead-letters/act-on-letters.ts";
+import { deleteGroupsWithReruns } from "./dead-letters/delete-with-reruns.ts";
 import * as Letters from "./dead-letters/list-letters.ts";
 import * as Tokens from "./delegation-tokens.ts";
 import * as GroupInfo from "./describe-groups.ts";
@@ -291,22 +292,19 @@ export class Admin implements AsyncDisposable {
     return only(await GroupInfo.describeGroups(this.#cluster, [group], options));
   }
 
-  /**
-   * Removes groups of any type with their offsets; returns one outcome for each. A group that still
-   * has members has the error `NON_EMPTY_GROUP`.
-   */
+  /** Removes groups of any type with their offsets; returns one outcome for each. A group that has members fails with `NON_EMPTY_GROUP`. */
   async deleteGroups(
     groups: readonly string[],
     options: CallOptions = {},
   ): Promise<readonly Outcome[]> {
     check({ groups, options }, listOf(text()), callOptions);
-    return await Groups.deleteGroups(this.#cluster, groups, options);
+    return await deleteGroupsWithReruns(this.#cluster, groups, options);
   }
 
   /** Removes a group with its offsets. Throws `NON_EMPTY_GROUP`, `GROUP_ID_NOT_FOUND`. */
   async deleteGroup(group: string, options: CallOptions = {}): Promise<void> {
     check({ group, options }, text(), callOptions);
-    only(await Groups.deleteGroups(this.#cluster, [group], options));
+    only(await deleteGroupsWithReruns(this.#cluster, [group], options));
   }
 
   /**

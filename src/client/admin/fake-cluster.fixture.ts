@@ -74,6 +74,11 @@ export class FakeCluster {
     return new Admin(this.#cluster);
   }
 
+  /** The connection of the last admin client. */
+  get cluster(): Cluster {
+    return this.#cluster!;
+  }
+
   /** Runs the simulation until the promise settles. */
   run<T>(promise: Promise<T>): Promise<T> {
     return this.world.clock.wait(promise);

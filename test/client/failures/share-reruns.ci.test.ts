@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { checkReaders } from "../../../src/changes/groups/dead-letters.ts";
 import { planGroupDeletion } from "../../../src/changes/groups/group-deletion.ts";
+import { applyPlan } from "../../../src/changes/plan.ts";
+import { only } from "../../../src/client/admin/outcome.ts";
 import { RetryLater, Unprocessable } from "../../../src/client/failures/handler-errors.ts";
 import type { ShareOptions } from "../../../src/client/share/share-options.ts";
 import type { ShareRecord } from "../../../src/client/share/share-record.ts";
@@ -110,6 +112,40 @@ test("a group that begins at the end runs earlier requests, but no aborted one, 
   const { changes } = await planGroupDeletion(kafka.cluster, ["early.moldau-reruns"]);
   assert.match(String(changes[0]?.warnings), /repeats all its earlier reruns/);
 });
+
+for (const [way, remove] of Object.entries<(group: string) => Promise<void>>({
+  call: (group) => kafka.admin.deleteGroup(group),
+  list: async (group) => only(await kafka.admin.deleteGroups([group])),
+  plan: async (group) => {
+    const [result] = await applyPlan(await planGroupDeletion(kafka.cluster, [group]));
+    if (result?.error instanceof Error) throw result.error;
+  },
+})) {
+  test(`a ${way} deletes a rerun group with its share group, unless a request would run again`, async () => {
+    const [idle, used] = [`${way}-idle`, `${way}-used`];
+    const left = async (): Promise<string[]> =>
+      (await kafka.admin.listGroups()).flatMap(({ group }) => (group.startsWith(way) ? group : []));
+    const foreign = { group: "other", offset: 1, action: "rerun" };
+    await queue(idle, [{ offset: 1 }, foreign]);
+    const dead = await queue(used, [{ offset: 1 }]);
+    await kafka.admin.rerunDeadLetters(used, { all: true, topic: dead });
+    {
+      await using _idle = await startWorker(idle);
+      await using _used = await startWorker(used);
+      await untilListed(used, /^$/);
+      await assert.rejects(remove(idle), { code: "NON_EMPTY_GROUP" });
+      assert.equal((await left()).length, 4);
+    }
+    await remove(idle);
+    await remove(used);
+    assert.deepEqual(await left(), [`${used}.moldau-reruns`]);
+    // A program may delete each group that it has listed before.
+    await remove(`${idle}.moldau-reruns`);
+    await remove(`${used}.moldau-reruns`);
+    assert.deepEqual(await left(), []);
+    await assert.rejects(remove(idle), { code: "GROUP_ID_NOT_FOUND" });
+  });
+}
 
 test("a rerun that the member cannot decode or does not read becomes a letter again", async () => {
   const letters = [

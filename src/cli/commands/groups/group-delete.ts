@@ -49,7 +49,7 @@ export async function carryOutDeletion(
     if (error !== undefined && error.code !== "GROUP_ID_NOT_FOUND") throw error;
   const changes: GroupChange[] = [];
   for (const change of plan.changes) {
-    if (change.settled === undefined) changes.push(change);
+    if (change.settled?.result !== "failed") changes.push(change);
     else if (options["if-exists"]) changes.push({ ...change, settled: { result: "unchanged" } });
     else {
       const error = await missingGroup(cluster, change.name);

@@ -92,6 +92,17 @@ export class LetterScan {
     }
   }
 
+  /** Whether the partitions have a request of the group, be it queued or done. */
+  async hasRequest(ranges: readonly (TopicPartition & LogBounds)[]): Promise<boolean> {
+    const isRequest = (letter: DeadLetter | undefined): boolean =>
+      letter?.kind === "rerun" && letter.group === this.#options.group;
+    for (const range of ranges.filter(({ first, end }) => first < end)) {
+      for await (const records of this.#read(range))
+        if (records.some((record) => isRequest(readDeadLetter(record)))) return true;
+    }
+    return false;
+  }
+
   /** The first pass. It returns the letters without an identity at once, because no later entry can replace them. */
   async *#fill(window: Window, range: LetterRange): AsyncGenerator<readonly OpenEntry[]> {
     const { group } = this.#options;
@@ -128,7 +139,8 @@ export class LetterScan {
     }
   }
 
-  async *#read({ topic, partition, first, end }: LetterRange): AsyncGenerator<ConsumerRecord[]> {
+  async *#read(range: TopicPartition & LogBounds): AsyncGenerator<ConsumerRecord[]> {
+    const { topic, partition, first, end } = range;
     const consumer = new Consumer(this.#cluster, topic, {
       ...READ_LARGE_BATCHES,
       partitions: [partition],

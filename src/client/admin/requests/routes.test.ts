@@ -31,6 +31,7 @@ import {
 import { KafkaError } from "../../errors.ts";
 import { SimWorld } from "../../../platform/simulated/platform.ts";
 import { FakeCluster } from "../fake-cluster.fixture.ts";
+import { deleteGroups } from "../groups.ts";
 
 function deleteGroupsAt(fake: FakeCluster, id: number, errorCodeOf: (group: string) => number) {
   fake.broker(id).serve(deleteGroupsRequest, deleteGroupsResponse, ({ groupsNames }) => ({
@@ -90,10 +91,10 @@ test("an error of one group is the result of that group alone", async () => {
 test("brokers before KIP-699 get one FindCoordinator request for each group", async () => {
   const fake = await FakeCluster.start(new SimWorld({ seed: 1 }), 2);
   for (const broker of fake.brokers) broker.limit(ApiKey.FIND_COORDINATOR, [0, 3]);
-  const admin = await fake.admin();
+  await fake.admin();
   fake.coordinators.set("b", 2);
   for (const id of [1, 2]) deleteGroupsAt(fake, id, () => ErrorCode.NONE);
-  await fake.run(admin.deleteGroups(["a", "b"]));
+  await fake.run(deleteGroups(fake.cluster, ["a", "b"]));
   assert.deepEqual(fake.asked("FindCoordinator"), [2, 0]);
   assert.deepEqual(fake.asked("DeleteGroups"), [1, 1]);
 });
