@@ -1,6 +1,13 @@
 import { hasOriginalDigits, holdsRoundedNumber, originalDigits } from "./json-numbers.ts";
 import { define, type JsonObject } from "./json-text.ts";
-import { asArray, asObject, hasToJson, UnfitValue, unwrapped } from "./plain-value.ts";
+import {
+  asArray,
+  asObject,
+  hasToJson,
+  isErrorWithProperties,
+  UnfitValue,
+  unwrapped,
+} from "./plain-value.ts";
 
 /** Only deeper objects are checked for containing themselves, so that ordinary values do not pay for the check. */
 const UNCHECKED_DEPTH_MAX = 16;
@@ -23,6 +30,20 @@ const refuseBigint: BigintForm = () => {
 export function stringifyJson(value: unknown, bigintForm = refuseBigint): string | undefined {
   const isPlain = !hasOriginalDigits() && isPlainData(value, 0);
   return JSON.stringify(isPlain ? value : new JsonConverter(bigintForm).convert(value, "", 0));
+}
+
+/**
+ * The second form of a value whose JSON is `text`, for a schema that rejects the first: an `Error` that has own properties gets
+ * no `message`. Returns `undefined` if the value has no such error.
+ */
+export function withoutErrorMessages(
+  value: unknown,
+  text: string,
+  bigintForm = refuseBigint,
+): string | undefined {
+  if (!text.includes('"message":') || isPlainData(value, 0)) return undefined;
+  const other = JSON.stringify(new JsonConverter(bigintForm, false).convert(value, "", 0));
+  return other === text ? undefined : other;
 }
 
 /** A quick check for the usual values, which need no conversion. */
@@ -58,9 +79,11 @@ function hasPlainFields(object: object, depth: number): boolean {
 /** Copies only the parts of a value that change. A replacer would double the time of `JSON.stringify`. */
 class JsonConverter {
   readonly #bigintForm: BigintForm;
+  readonly #addsMessages: boolean;
   #ancestors: Set<object> | undefined;
 
-  constructor(bigintForm: BigintForm) {
+  constructor(bigintForm: BigintForm, addsMessages = true) {
+    this.#addsMessages = addsMessages;
     this.#bigintForm = bigintForm;
   }
 
@@ -95,7 +118,7 @@ class JsonConverter {
 
   #content(value: object, depth: number): unknown {
     if (Array.isArray(value)) return this.#array(value, depth);
-    const object = asObject(value);
+    const object = !this.#addsMessages && isErrorWithProperties(value) ? value : asObject(value);
     if (object !== undefined) return this.#object(object, depth);
     const items = asArray(value);
     return items === undefined ? this.#primitive(unwrapped(value)) : this.#array(items, depth);

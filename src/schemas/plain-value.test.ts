@@ -271,6 +271,90 @@ test("by default, JSON.stringify prints all digits of what JSON Schema has read,
   );
 });
 
+test("an instance without fields is empty, unless a getter returns private state", async () => {
+  const secrets = new WeakMap<object, number>();
+  let ticks = 0;
+  const withGetter = (get: (this: { name?: string }) => unknown): object =>
+    Object.create(Object.defineProperty(class {}.prototype, "shown", { get }));
+  class Private {
+    readonly #name: string | undefined;
+    constructor(name?: string) {
+      this.#name = name;
+    }
+    get shown(): string | undefined {
+      return this.#name;
+    }
+  }
+  class Lazy {
+    readonly #name = Promise.resolve("Ada");
+    get shown(): Promise<string> {
+      return (async () => await this.#name)();
+    }
+  }
+  const empty = [
+    withGetter(function () {
+      return [this.name ?? "none"];
+    }),
+    withGetter(function () {
+      return this.name!.length;
+    }),
+    withGetter(() => ticks++),
+    new Private(),
+  ];
+  const inWeakMap = withGetter(function () {
+    return secrets.get(this);
+  });
+  secrets.set(inWeakMap, 1);
+  const key = Symbol("state");
+  const inSymbol = withGetter(function () {
+    return Reflect.get(this, key);
+  });
+  Reflect.set(inSymbol, key, 1);
+  const record = { type: "record", name: "Patch", fields: [] };
+  for (const format of [
+    ...(await allFormats({ type: "map", values: "int" }, "map<string, int32>")),
+    await avroWith(record),
+    await protobufWith("M"),
+  ]) {
+    assertRead(format, empty, {});
+    assertRefused(format, [new Private("Ada"), new Lazy(), inWeakMap, inSymbol]);
+  }
+});
+
+test("a DOMException is written with its message, also where it is no native error", async () => {
+  // This is how Node 22.15 makes one.
+  const prototype = Object.create(Error.prototype, {
+    message: { get: () => "late" },
+    [Symbol.toStringTag]: { value: "DOMException" },
+  });
+  const errors = [new DOMException("late", "TimeoutError"), Object.create(prototype)];
+  for (const format of await allFormats({ type: "map", values: "string" }, "map<string, string>"))
+    assertRead(format, errors, { message: "late" });
+});
+
+test("an Error has only its own properties where the schema has no place for the message", async () => {
+  const error = Object.assign(new Error("full"), { code: 5 });
+  const jsonWith = (probe: object): Promise<RoundTrip> =>
+    through("JSON", JSON.stringify({ properties: { probe } }));
+  const numbers = { type: "map", values: "int" };
+  for (const format of [
+    await jsonWith({ properties: { code: {} }, additionalProperties: false }),
+    await jsonWith({ additionalProperties: { type: "number" } }),
+    await jsonWith({ anyOf: [{ type: "null" }, { propertyNames: { const: "code" } }] }),
+    await avroWith(numbers),
+    await avroWith(["null", { type: "map", values: ["null", "int"] }]),
+    await protobufWith("map<string, int32>"),
+  ]) {
+    assertRead(format, [error], { code: 5 });
+    assertRefused(format, [new Error("lost"), { code: 5, message: "full" }]);
+  }
+  for (const format of [
+    await avroWith({ type: "map", values: ["int", "string"] }),
+    await protobufWith("map<string, google.protobuf.Value>"),
+  ])
+    assertRead(format, [error], { code: 5, message: "full" });
+});
+
 test("an Error is written with its message, or with the fields that a record names", async () => {
   const error = Object.assign(new Error("full"), { probe: "ENOSPC" });
   for (const format of await allFormats({ type: "map", values: "string" }, "map<string, string>")) {

@@ -1,4 +1,5 @@
 /** The rule that all codecs follow for objects that are not plain data: their content is written, or they are refused. */
+import { isDeepStrictEqual } from "node:util";
 import {
   isAnyArrayBuffer,
   isBoxedPrimitive,
@@ -6,6 +7,7 @@ import {
   isDate,
   isMap,
   isNativeError,
+  isPromise,
   isSet,
   isTypedArray,
   isUint8Array,
@@ -17,6 +19,7 @@ import { pathText } from "./schema-problem.ts";
 const KEY_TYPES = new Set(["string", "number", "bigint", "boolean"]);
 /** The steps of a path that a message shows. */
 const STEPS_SHOWN_MAX = 20;
+const FAILED = Symbol("the getter has thrown");
 
 type Fields = readonly { readonly name: string; readonly jsonName?: string }[];
 
@@ -114,6 +117,12 @@ export function asObject(value: unknown, fields?: Fields): JsonObject | undefine
   );
 }
 
+/** Whether a value is an `Error` with own properties. They are written without the message if a schema has no place for it. */
+export function isErrorWithProperties(value: unknown): value is JsonObject {
+  if (!isObject(value) || value.constructor === Object || !classOf(value).isError) return false;
+  return Object.values(value).some((field) => field !== undefined && typeof field !== "function");
+}
+
 function mapEntries(map: ReadonlyMap<unknown, unknown>): JsonObject {
   const object: Record<string, unknown> = {};
   for (const [key, value] of map) {
@@ -158,8 +167,34 @@ function withJsonFields(object: JsonObject, instance: object, fields: Fields): J
 function hidesContent(value: JsonObject): boolean {
   const { getters, isError, isTagged } = classOf(value);
   if (isError) return value["message"] !== "" && !Object.keys(value).includes("message");
-  const mayHide = isTagged || getters.size > 0 || hasToJson(value);
-  return mayHide && Object.values(value).every((field) => typeof field === "function");
+  const isOpaque = isTagged || hasToJson(value);
+  if (!isOpaque && getters.size === 0) return false;
+  if (Object.values(value).some((field) => typeof field !== "function")) return false;
+  return isOpaque || [...getters].some((name) => showsPrivateState(value, name));
+}
+
+/** Whether a getter has a value that it would not have in a copy of the own properties, which is all that is written. */
+function showsPrivateState(instance: JsonObject, getter: string): boolean {
+  const shown = valueOrFailure(instance, getter);
+  if (shown === undefined || shown === FAILED) return false;
+  // The promise of the copy could reject, which would end the process.
+  if (isPromise(shown)) return true;
+  const written = Object.fromEntries(Object.entries(instance));
+  const copy: JsonObject = Object.setPrototypeOf(written, Reflect.getPrototypeOf(instance));
+  const derived = valueOrFailure(copy, getter);
+  if (derived === FAILED) return true;
+  // A getter that depends on the clock differs from itself too.
+  return (
+    !isDeepStrictEqual(shown, derived) && isDeepStrictEqual(shown, valueOrFailure(instance, getter))
+  );
+}
+
+function valueOrFailure(object: JsonObject, getter: string): unknown {
+  try {
+    return object[getter];
+  } catch {
+    return FAILED;
+  }
 }
 
 function isOrdinary(value: object): boolean {
@@ -192,8 +227,11 @@ function classOf(value: object): ClassFacts {
         if (property.get !== undefined && name !== "__proto__") getters.add(name);
       }
     }
-    const isTagged = Object.prototype.toString.call(value) !== "[object Object]";
-    factsByPrototype.set(prototype, (facts = { isTagged, isError: isNativeError(value), getters }));
+    const tag = Object.prototype.toString.call(value);
+    // In Node 22.15 a `DOMException`, such as the reason of a signal, is no native error.
+    const isError = isNativeError(value) || tag === "[object DOMException]";
+    facts = { isTagged: tag !== "[object Object]", isError, getters };
+    factsByPrototype.set(prototype, facts);
   }
   return facts;
 }

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { type } from "arktype";
 import { z } from "zod";
-import { codecOf, decodeAtOf, json } from "./codec.ts";
+import { codecOf, decodeAtOf, json, type Codec } from "./codec.ts";
 
 test("text of each length is decoded from the middle of a buffer, and malformed text is refused", () => {
   const decode = decodeAtOf(codecOf("string"));
@@ -70,4 +70,22 @@ test("json(schema) warns once if its schema would refuse what it has written", a
   await warned.promise;
   assert.equal(mock.callCount(), 1);
   assert.match(String(mock.calls[0]?.arguments[0]), /link: /);
+});
+
+test("json(schema) writes the message of an Error unless consumers with the schema would reject it", async () => {
+  const error = Object.assign(new Error("full"), { code: "X" });
+  const code = z.string();
+  const late = code.refine(async () => true);
+  for (const [schema, text] of [
+    [z.strictObject({ code }), '{"code":"X"}'],
+    [z.strictObject({ code: late }), '{"code":"X"}'],
+    [z.object({ code }).catchall(z.number()), '{"code":"X"}'],
+    [z.object({ code }), '{"code":"X","message":"full"}'],
+    [z.strictObject({ code: late, message: code }), '{"code":"X","message":"full"}'],
+  ] as const) {
+    const codec: Codec<unknown> = json(z.array(schema));
+    // More values than the codec reads back for its warning.
+    for (let count = 0; count < 101; count++)
+      assert.equal(String(await codec.encode([error])), `[${text}]`);
+  }
 });

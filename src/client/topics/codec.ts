@@ -8,7 +8,7 @@ import type { ClientPlatform } from "../cluster/cluster-options.ts";
 import { flag } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import { parseLongNumbers, shareDigitsDeeply } from "../../schemas/json-numbers.ts";
-import { bigintAsNumber, stringifyJson } from "../../schemas/json-writer.ts";
+import { bigintAsNumber, stringifyJson, withoutErrorMessages } from "../../schemas/json-writer.ts";
 import { wellFormed } from "../../schemas/plain-value.ts";
 import { validateJson } from "./json-revival.ts";
 
@@ -237,7 +237,7 @@ export function json(first?: StandardSchemaV1 | JsonOptions, second?: JsonOption
   const decode: DecodeAt = (bytes, start, end) => decodeJson(bytes, start, end, bigint);
   if (!hasSchema) return inPlaceCodec("json", encode, decode);
   const { validate } = first["~standard"];
-  const encodeValid = withReadBack(encode, first, bigint);
+  const encodeValid = encoderWithReadBack(first, bigint);
   return inPlaceCodec(
     "json",
     (value: unknown) => {
@@ -264,16 +264,33 @@ export function json(first?: StandardSchemaV1 | JsonOptions, second?: JsonOption
 /** Only the first values of a codec are read back, because that doubles the work. */
 const READ_BACK_MAX = 100;
 
-/** Warns once if a schema accepts a value but not its JSON. That is no error, because the consumers may have another schema. */
-function withReadBack(
-  encode: (value: unknown) => Buffer,
+/**
+ * Warns once if a schema accepts a value but not its JSON. That is no error, because the consumers may have another schema.
+ * The schema does not see the message of an `Error` in the value, so such a value is always read back, in both of its forms.
+ */
+function encoderWithReadBack(
   schema: StandardSchemaV1,
   bigint: boolean,
-): (value: unknown) => Buffer {
+): (value: unknown) => Buffer | Promise<Buffer> {
   let checks = 0;
   let hasWarned = false;
+  const parse = (text: string): unknown =>
+    bigint ? parseLongNumbers(text, true) : JSON.parse(text);
+  const isReadable = (text: string): boolean | Promise<boolean> => {
+    // A transformation that expects an `Error` may throw, and the value has already been accepted.
+    try {
+      const result = validateJson(schema["~standard"].validate, parse(text));
+      if (!(result instanceof Promise)) return result.issues === undefined;
+      return result.then(
+        ({ issues }) => issues === undefined,
+        () => false,
+      );
+    } catch {
+      return false;
+    }
+  };
   const check = async (value: unknown, text: string): Promise<void> => {
-    const parsed: unknown = bigint ? parseLongNumbers(text, true) : JSON.parse(text);
+    const parsed = parse(text);
     if (!isDeepStrictEqual(parsed, value))
       accepted(await validateJson(schema["~standard"].validate, parsed));
   };
@@ -286,11 +303,27 @@ function withReadBack(
       "MoldauWarning",
     );
   };
-  return (value) => {
-    const bytes = encode(value);
-    if (checks++ < READ_BACK_MAX) check(value, bytes.toString()).catch(warn);
-    return bytes;
+  const written = (value: unknown, text: string): Buffer => {
+    if (checks++ < READ_BACK_MAX) check(value, text).catch(warn);
+    return Buffer.from(text);
   };
+  const bigintForm = bigint ? bigintAsNumber : undefined;
+  return (value) => {
+    const text = jsonText(value, stringifyJson(value, bigintForm));
+    const other = withoutErrorMessages(value, text, bigintForm);
+    if (other === undefined) return written(value, text);
+    return afterward(isReadable(text), (fits) =>
+      afterward(!fits && isReadable(other), (isBetter) => written(value, isBetter ? other : text)),
+    );
+  };
+}
+
+/** Waits only if the schema is asynchronous. */
+function afterward<T, U>(
+  result: T | Promise<T>,
+  use: (value: T) => U | Promise<U>,
+): U | Promise<U> {
+  return result instanceof Promise ? result.then(use) : use(result);
 }
 
 /** Producers and stream programs recognize these codecs by their identity. */
@@ -345,16 +378,16 @@ function acceptedJson(parsed: unknown, result: StandardSchemaV1.Result<unknown>)
 }
 
 function encodeJson(value: unknown): Buffer {
-  return jsonBytes(value, stringifyJson(value));
+  return Buffer.from(jsonText(value, stringifyJson(value)));
 }
 
 function encodeJsonWithBigints(value: unknown): Buffer {
-  return jsonBytes(value, stringifyJson(value, bigintAsNumber));
+  return Buffer.from(jsonText(value, stringifyJson(value, bigintAsNumber)));
 }
 
-function jsonBytes(value: unknown, text: string | undefined): Buffer {
+function jsonText(value: unknown, text: string | undefined): string {
   if (text === undefined) throw new MalformedError(`${typeof value} has no JSON form`);
-  return Buffer.from(text);
+  return text;
 }
 
 function decodeJson(bytes: Buffer, start: number, end: number, bigint: boolean): unknown {

@@ -7,6 +7,7 @@ import {
   asBytes,
   asObject,
   exactFloating,
+  isErrorWithProperties,
   timeOf,
   UnfitValue,
   unwrapped,
@@ -222,7 +223,9 @@ class AvroWriter {
   }
 
   #map(values: AvroNode, given: unknown): void {
-    const value = asObject(given) ?? this.#wrong("an object", given);
+    const lacksMessage = isErrorWithProperties(given) && !takesText(values);
+    if (lacksMessage) this.#changes++;
+    const value = lacksMessage ? given : (asObject(given) ?? this.#wrong("an object", given));
     const all = Object.keys(value);
     const keys = all.filter((key) => value[key] !== undefined);
     this.#changes += all.length - keys.length;
@@ -390,6 +393,11 @@ function mayFitScalar(union: AvroUnion, branch: AvroNode, value: unknown): boole
     return union.branches.every((other) => looksOf(other) !== "string");
   }
   return false;
+}
+
+function takesText(type: AvroNode): boolean {
+  if (type.kind === "union") return type.branches.some(takesText);
+  return (type.kind === "string" || type.kind === "bytes") && logicalOf(type) === undefined;
 }
 
 function holdsBytes({ kind }: AvroNode): boolean {

@@ -1,7 +1,7 @@
 import type { ValidateFunction } from "ajv";
 import { parseExactJson } from "../../core/exact-json.ts";
 import { parseExactIntegers } from "../json-numbers.ts";
-import { bigintAsNumber, stringifyJson } from "../json-writer.ts";
+import { bigintAsNumber, stringifyJson, withoutErrorMessages } from "../json-writer.ts";
 import { UnfitValue } from "../plain-value.ts";
 import {
   readerIn,
@@ -43,6 +43,8 @@ export function parseJsonSchema(
       validate ??= compileValidator(document);
       if (!validate(JSON.parse(json))) {
         const [error] = validate.errors ?? [];
+        const other = withoutErrorMessages(value, json, bigintAsNumber);
+        if (other !== undefined && validate(JSON.parse(other))) return Buffer.from(other);
         const path = (error?.instancePath ?? "").slice(1).replaceAll("/", ".");
         const { additionalProperty } = (error?.params ?? {}) as { additionalProperty?: string };
         const which = additionalProperty === undefined ? "" : ` ("${additionalProperty}")`;

@@ -13,7 +13,7 @@ import {
 import { hasCustomJsonRepresentation } from "@bufbuild/protobuf/wkt";
 import { messageOf } from "../../core/errors.ts";
 import { define, isObject, type JsonObject } from "../json-text.ts";
-import { asArray, asObject, UnfitValue } from "../plain-value.ts";
+import { asArray, asObject, isErrorWithProperties, UnfitValue } from "../plain-value.ts";
 import { shortText } from "../schema-problem.ts";
 import { scalarJson, wellKnownJson } from "./proto-scalars.ts";
 
@@ -146,9 +146,8 @@ export class ProtoValues {
         return mapItems(asArray(value) ?? wrong("an array", value), (item) => convert(field, item));
       }
       if (field.fieldKind !== "map") return convert(field, value);
-      return mapValues(asObject(value) ?? wrong("an object", value), (item) =>
-        convert(field, item),
-      );
+      const entries = isErrorWithProperties(value) && !takesText(field) ? value : asObject(value);
+      return mapValues(entries ?? wrong("an object", value), (item) => convert(field, item));
     });
   }
 
@@ -167,6 +166,13 @@ export class ProtoValues {
     }
     return keys.get(key);
   }
+}
+
+function takesText({ scalar, message }: Field): boolean {
+  return (
+    scalar === ScalarType.STRING ||
+    /^google\.protobuf\.(String)?Value$/.test(message?.typeName ?? "")
+  );
 }
 
 function checkDepth(depth: number): void {
