@@ -14,7 +14,7 @@ export type HeadersInput =
  * last one.
  */
 export class Headers implements Iterable<RecordHeader> {
-  /** An empty list of headers. */
+  /** An empty list of headers. A consumed record without headers has another object, so test `headers.size === 0`. */
   static readonly none: Headers = new Headers([]);
   /**
    * `node:assert` compares only own fields, and `structuredClone` copies only those. This one holds all headers without
