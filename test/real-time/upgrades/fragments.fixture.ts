@@ -99,6 +99,36 @@ const afterOrders: Completion = (code, other) =>
   other("tutorial-orders").replace(/topic\("[\w-]+"/, 'topic("tutorial"') +
   code.replace(/^import .*orders\.m[jt]s";$/m, "").replace("randomUUID()", '"an-order"');
 
+/** Places two orders and cancels the reminder of the second. It prints the events, and what a worker has counted. */
+const withOutbox: Completion = (code, other) => `
+${other("outbox-drivers").replace('topic("orders"', 'topic("outbox-orders"')}
+${code}
+const overdue = topic("overdue", { key: "string", value: json(), partitions: 1 });
+const transaction = (work) => database.transaction(work);
+await kafka.admin.ensure([orders, overdue]);
+await database.exec("CREATE TABLE orders (id text, total int); CREATE TABLE revenue AS SELECT 0 AS total");
+await outbox.install();
+for (const order of [{ id: "a", total: 1 }, { id: "b", total: 2 }]) {
+  await placeOrder(order);
+  ${other("outbox-schedule")}
+  if (order.id === "a") continue;
+  ${other("outbox-cancel")}
+  console.log(isCancelled);
+}
+void outbox.relay();
+const arrived = [];
+for await (const { key, value } of kafka.consume(orders, { from: "earliest" }))
+  if (arrived.push(key + value.total) === 2) break;
+console.log(arrived.sort());
+const billing = ${other("outbox-once")
+  .replace(/^\/\/.*\n/, "")
+  .replace("deadLetter: false", '$&, until: "end"')
+  .replace('group: "billing"', 'group: "outbox-billing"')}
+await billing.done;
+console.log((await database.query("SELECT total FROM revenue")).rows);
+await kafka.close();
+await database.close();`;
+
 export const FRAGMENTS: Readonly<Record<string, Completion>> = {
   transaction: inShop(
     `await write("invoices");
@@ -139,6 +169,16 @@ await kafka.producer().send("orders", { value: "{" });`,
 database.exec("CREATE TABLE outbox (id, key, event, error); INSERT INTO outbox VALUES (1, 'a', '4', NULL), (2, 7, '5', NULL)");`,
     `console.log(await sendOutbox(), await sendOutbox()); await print("orders");`,
   ),
+  "other-outbox": inShop(
+    `const database = new DatabaseSync(":memory:");`,
+    `await addEvent("a", { total: 4 }); await sendOutbox(); await sendOutbox(); await print("orders");`,
+  ),
+  "outbox-with-pglite": withOutbox,
+  "select-records": (code, other) =>
+    inShop("", "")(
+      code.replace(/^(const kafka|await kafka\.close).*$/gm, "").replace("> 100", "> 1"),
+      other,
+    ),
   "schema-codecs": inShop(
     "",
     `const records = [[users, { fullName: "ada", currency: "CZK" }], [payments, { id: "a", at: "1970-01-01T00:00:01Z" }]];

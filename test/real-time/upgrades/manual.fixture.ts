@@ -54,7 +54,7 @@ export const SCRIPTS: readonly string[] = ["cli", "first-schema", "retention", "
 
 /** Blocks of JavaScript that are not run, with the reason. A block that no table names fails the test. */
 export const LEFT_OUT: readonly (readonly [names: RegExp, reason: string])[] = [
-  [/ kafkajs$|^tutorial-(gateway|.*-http)$/, "It does not use Moldau."],
+  [/ kafkajs$|^tutorial-(gateway|.*-http)$|^outbox-exporter$/, "It does not use Moldau."],
   [
     /^(login|frozen function.*)$/,
     "It needs certificates or an installed package, and prints nothing.",
@@ -63,7 +63,12 @@ export const LEFT_OUT: readonly (readonly [names: RegExp, reason: string])[] = [
     /^(shutdown moldau|tutorial-payments)$/,
     "It runs until a signal. The fragment shutdown makes the same calls.",
   ],
-  [/^(streams|worker)-service$/, "It runs until a signal, and prints nothing."],
+  [/^((streams|worker)-service|streams-probe)$/, "It runs until a signal, and prints nothing."],
+  [
+    /^outbox-(start|send|with-(?!pglite)\w+)$/,
+    "It needs a PostgreSQL server. The block outbox-with-pglite makes the same calls.",
+  ],
+  [/^outbox-(drivers|once|schedule|cancel)$/, "It runs as a part of outbox-with-pglite."],
   [
     /^(tutorial-orders|worker-rate-limit|streams-(start|today|history-import|paid-query))$/,
     "It is a few lines of another program.",

@@ -6,24 +6,32 @@ import fc from "fast-check";
 import { root, run, runNpm, type Outcome } from "../../../scripts/lib.ts";
 import type * as client from "../../../src/index.ts";
 import type * as kafkajs from "../../../src/kafkajs/index.ts";
+import type * as postgres from "../../../src/postgres/index.ts";
 import type * as streams from "../../../src/streams/index.ts";
 import type * as testing from "../../../src/testing/index.ts";
 
 export interface Release {
   readonly commit: string;
   /** The features that came later. */
-  readonly lacks: readonly ("compaction" | "transactions" | "share groups" | "streams")[];
+  readonly lacks: readonly (
+    | "compaction"
+    | "transactions"
+    | "share groups"
+    | "streams"
+    | "outbox"
+  )[];
 }
 
 /** Each release adds a row. */
 export const RELEASES: readonly Release[] = [
-  { commit: "c611673", lacks: ["compaction", "transactions", "share groups", "streams"] },
-  { commit: "7b35b513", lacks: ["streams"] },
-  { commit: "b1bedb6b", lacks: [] },
-  { commit: "24059469", lacks: [] },
-  { commit: "fdd3a4c1", lacks: [] },
-  { commit: "d3a2dba6", lacks: [] },
-  { commit: "b492e8fc", lacks: [] },
+  { commit: "c611673", lacks: ["compaction", "transactions", "share groups", "streams", "outbox"] },
+  { commit: "7b35b513", lacks: ["streams", "outbox"] },
+  { commit: "b1bedb6b", lacks: ["outbox"] },
+  { commit: "24059469", lacks: ["outbox"] },
+  { commit: "fdd3a4c1", lacks: ["outbox"] },
+  { commit: "d3a2dba6", lacks: ["outbox"] },
+  { commit: "b492e8fc", lacks: ["outbox"] },
+  { commit: "200187ea", lacks: [] },
 ];
 
 const INSTALLED = join(root, ".cache", "releases");
@@ -59,6 +67,7 @@ export async function install({ commit }: Release): Promise<string> {
 export interface Entries {
   readonly "index.ts": typeof client;
   readonly "kafkajs/index.ts": typeof kafkajs;
+  readonly "postgres/index.ts": typeof postgres;
   readonly "streams/index.ts": typeof streams;
   readonly "testing/index.ts": typeof testing;
 }
