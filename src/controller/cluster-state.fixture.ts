@@ -206,7 +206,7 @@ export async function answerIn<Request, Response>(
     describeQuorum: () => assert.fail("there is no quorum"),
     heardFrom: ({ brokerId, brokerEpoch }) => void heardFrom.push(`${brokerId}@${brokerEpoch}`),
     wantsLogsOf: () => false,
-    describeRecovery: () => ({ awaited: [], failedTrials: [] }),
+    describeRecovery: () => ({ awaited: [], failedTrials: [], unacceptedAddresses: [] }),
     askReplicas: () => Promise.resolve(() => () => ({ logs: new Map(), waitedMs: 0 })),
     submit(decide, submitted) {
       const decision = inOneStep(decide(state));

@@ -29,6 +29,7 @@ import type { QuorumListener } from "./quorum-member.ts";
 import { MutationQuotas } from "./mutation-quotas.ts";
 import { PartitionRecoveries, type AskBroker, type OwnBroker } from "./partition-recoveries.ts";
 import { PeriodicDecisions } from "./periodic-decisions.ts";
+import { unacceptedAddresses } from "./unaccepted-addresses.ts";
 import type { ControllerApi, DecidingController, SubmitOptions } from "./rules/controller-api.ts";
 import type { ClientConnection, Heartbeat, RequestingClient } from "./rules/controller-api.ts";
 import {
@@ -223,6 +224,10 @@ export class Controller implements DecidingController, QuorumListener {
     return {
       awaited: this.#recoveries?.awaited(head) ?? [],
       failedTrials: this.#trials.failures(head),
+      unacceptedAddresses:
+        this.voterChanges.kraftVersion === 0
+          ? []
+          : unacceptedAddresses(this.describeQuorum().nodes, head.controllers),
     };
   }
 

@@ -66,11 +66,20 @@ const awaitedBroker = struct("AwaitedBroker", {
 
 const failedTrial = struct("FailedTrial", { brokerId: int32("0+"), message: string("0+") });
 
+const unacceptedAddress = struct("UnacceptedAddress", {
+  voterId: int32("0+"),
+  advertised: string("0+"),
+  stored: string("0+"),
+});
+export type UnacceptedAddress = ValueOf<typeof unacceptedAddress>;
+
 const recoveryReport = struct("RecoveryReport", {
   /** The brokers for which partitions without a leader wait. */
   awaited: array("0+", awaitedBroker),
   /** The running brokers that the controller cannot ask where their logs end. */
   failedTrials: array("0+", failedTrial),
+  /** The voters that advertise another address than the quorum has stored. Earlier versions do not send them. */
+  unacceptedAddresses: array("0+", unacceptedAddress, { tag: 0, taggedVersions: "0+" }),
 });
 export type RecoveryReport = ValueOf<typeof recoveryReport>;
 

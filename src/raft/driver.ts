@@ -188,7 +188,10 @@ export class RaftDriver<T> implements AnsweringReplica {
         this.#appender.appendControl(records, this.#raft.epoch, this.#clock.nowMs());
         this.#pump();
       },
-      rangeOf: (voter) => peers?.voters.rangeOf(voter) ?? Promise.resolve(undefined),
+      rangeOf: async (voter) => {
+        const range = await peers?.voters.rangeOf(voter);
+        return this.#isOver ? undefined : range;
+      },
     });
   }
 
@@ -247,6 +250,14 @@ export class RaftDriver<T> implements AnsweringReplica {
     this.#ownEntry = new OwnVoterEntry({
       raft: this.#raft,
       requests: peers.voters,
+      updateAsLeader: async () => {
+        try {
+          return this.isLeader && (await this.voterChanges.update(this.asVoter)).error === "NONE";
+        } catch (thrown) {
+          this.#fail(thrown);
+          return false;
+        }
+      },
       clock: this.#clock,
       logger,
       self: this.asVoter,

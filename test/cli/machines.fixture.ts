@@ -41,6 +41,7 @@ export class Machines implements Disposable {
   clusterId: string | undefined = CLUSTER_ID;
   /** Stands for `--unprotected` or `--reset-protection` of nodes that start. */
   protectionOverride: NodeOptions["protectionOverride"];
+  /** The warnings of all nodes, with their remedies. */
   readonly warnings: string[] = [];
   beforeLogins: NodeOptions["beforeLogins"];
   replaceRoute: NodeOptions["replaceRoute"];
@@ -73,7 +74,11 @@ export class Machines implements Disposable {
     const node = await startNode({
       platform: this.platformOf(id),
       config,
-      logger: { ...silentLogger, warn: (message) => void this.warnings.push(message) },
+      logger: {
+        ...silentLogger,
+        warn: (message, { remedy } = {}) =>
+          void this.warnings.push(typeof remedy === "string" ? `${message}. ${remedy}` : message),
+      },
       ...(this.replaceRoute && { replaceRoute: this.replaceRoute }),
       beforeLogins: this.beforeLogins,
       protectionOverride: this.protectionOverride,

@@ -37,6 +37,7 @@ import type { Raft } from "../raft.ts";
 import type { Voter } from "./voter-set.ts";
 
 const INTERVAL_MS = 2000;
+const OWN_UPDATE = { by: "the leader itself" };
 const following = nodes["follower that has fetched"];
 
 /** Node 2 leads, and answers each change of the voters with `errorCode`. */
@@ -60,7 +61,8 @@ async function withLeader(errorCode: ErrorCode = ErrorCode.NONE) {
   const lines: string[] = [];
   const keep = (raft: Raft, self: Voter, autoJoin = true) => {
     const options = { clock: platform.clock, logger: loggerInto(lines), intervalMs: INTERVAL_MS };
-    return new OwnVoterEntry({ ...options, raft, requests, self, autoJoin });
+    const updateAsLeader = () => Promise.resolve(received.push(OWN_UPDATE) > 0);
+    return new OwnVoterEntry({ ...options, raft, requests, updateAsLeader, self, autoJoin });
   };
   const checks = (count: number) => world.clock.advance(count * (INTERVAL_MS + 200));
   return { clock: world.clock, leader, received, requests, lines, keep, checks };
@@ -85,6 +87,8 @@ const LOST = `info removes voter 1 with the directory ${key(1).directoryId}, whi
 const cases: [string, () => Raft, Voter, autoJoin: boolean, requests: object[], lines: string[]][] = [
   ["a voter whose entry is right asks for nothing", following, voter(1), true, [], []],
   ["a voter with a new address asks for an update", following, moved, false, [update(endpointsOf(7))], []],
+  ["a leader with a new address updates its entry", () => nodes.leader(), moved, false, [OWN_UPDATE], []],
+  ["a leader whose entry is right leaves it", () => nodes.leader(), voter(1), false, [], []],
   ["a follower that has not fetched waits", nodes.follower, moved, true, [], []],
   ["a node that does not follow waits", nodes["prospective with a leader"], moved, true, [], []],
   ["an observer joins by itself", observing, voter(1), true, [addition], ["info joins the voters of the quorum"]],
@@ -125,6 +129,16 @@ for (const [what, raftOf] of [
     assert.deepEqual([received.length, lines], [2, []]);
   });
 }
+
+test("a voter warns once of an address that is refused twice, and keeps asking", async () => {
+  const { received, lines, keep, checks } = await withLeader(ErrorCode.REQUEST_TIMED_OUT);
+  keep(following(), moved);
+  await checks(1);
+  assert.equal(lines.length, 0);
+  await checks(3);
+  assert.deepEqual([received.length, lines.length], [4, 1]);
+  assert.match(lines[0]!, /^warn .* address controller-7:9093 .* still uses controller-1:9093/);
+});
 
 test("a node that stops while it asks does not ask again", async () => {
   const { clock, received, keep, checks } = await withLeader();
@@ -185,6 +199,9 @@ for (const [what, supportedFeatures, range] of [
         : "close",
     );
     assert.deepEqual(await clock.wait(requests.rangeOf(voter(2))), range);
-    assert.equal(await clock.wait(requests.rangeOf({ endpoints: [otherListener] })), undefined);
+    assert.equal(
+      await clock.wait(requests.rangeOf({ id: 2, endpoints: [otherListener] })),
+      undefined,
+    );
   });
 }

@@ -2,13 +2,18 @@ import type { Clock, Timer } from "../../platform/clock.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Raft } from "../raft.ts";
-import { sameEntry } from "./voter-changes.ts";
+import { addressOf, sameAddresses, sameEntry } from "./voter-changes.ts";
 import type { VoterRequests } from "./voter-requests.ts";
 import { sameReplica, type Voter } from "./voter-set.ts";
+
+/** One refusal is usual after an election, and while a new DNS record spreads. */
+const REFUSALS_BEFORE_WARNING = 2;
 
 export interface OwnVoterEntryOptions {
   readonly raft: Raft;
   readonly requests: VoterRequests;
+  /** Changes the entry while this controller leads. Never rejects. */
+  readonly updateAsLeader: () => Promise<boolean>;
   readonly clock: Clock;
   readonly logger: Logger;
   /** This controller as a voter. */
@@ -28,6 +33,8 @@ export class OwnVoterEntry {
   #timer: Timer | undefined;
   /** The static voters describe themselves once to each leader, which can then raise kraft.version. */
   #describedEpoch = -1;
+  /** The updates of the address that have failed in a row. */
+  #refusals = 0;
   #isClosed = false;
 
   constructor(options: OwnVoterEntryOptions) {
@@ -49,14 +56,18 @@ export class OwnVoterEntry {
   async #check(): Promise<void> {
     const { raft, requests, self, autoJoin, logger } = this.#options;
     const { state } = raft;
-    if (state.kind !== "follower" || !state.hasFetched) return;
-    const { epoch, leaderEndpoints: leader } = state;
     const { voters, kraftVersion } = raft.voters;
     const known = voters.voter(self.id);
-    if (raft.isVoter) {
-      const isUpToDate =
-        kraftVersion === 0 ? this.#describedEpoch === epoch : sameEntry(known!, self);
-      if (isUpToDate) return;
+    const isStored = raft.isVoter && kraftVersion > 0;
+    if (isStored && state.kind === "leader")
+      return this.#update(known!, this.#options.updateAsLeader);
+    if (state.kind !== "follower" || !state.hasFetched) return;
+    const { epoch, leaderEndpoints: leader } = state;
+    if (isStored) {
+      const send = async () => (await requests.update(leader, epoch, self)) === ErrorCode.NONE;
+      await this.#update(known!, send);
+    } else if (raft.isVoter) {
+      if (this.#describedEpoch === epoch) return;
       const error = await requests.update(leader, epoch, self);
       if (error === ErrorCode.NONE) this.#describedEpoch = epoch;
     } else if (autoJoin && kraftVersion > 0) {
@@ -70,5 +81,20 @@ export class OwnVoterEntry {
         if (error === ErrorCode.NONE) logger.info("joins the voters of the quorum");
       }
     }
+  }
+
+  async #update(stored: Voter, send: () => Promise<boolean>): Promise<void> {
+    const { self, logger } = this.#options;
+    const isAccepted = sameEntry(stored, self) || (await send());
+    this.#refusals = isAccepted || sameAddresses(stored, self) ? 0 : this.#refusals + 1;
+    if (this.#refusals !== REFUSALS_BEFORE_WARNING || this.#isClosed) return;
+    logger.warn(
+      `the active controller has not accepted the address ${addressOf(self)} of this voter, so the quorum still uses ${addressOf(stored)}`,
+      {
+        remedy:
+          "The active controller must reach this node at its new address. If the address is wrong, correct advertised.listeners " +
+          "and restart this node. Otherwise check DNS, firewalls and certificates; this node keeps trying.",
+      },
+    );
   }
 }

@@ -216,7 +216,7 @@ test("a failed question to a new voter does not block the next change", async ()
   const node = leading();
   node.range = Promise.reject(new Error("broken"));
   await assert.rejects(node.changes.add(voter(4)), /broken/);
-  assert.deepEqual(await node.changes.update(moved), DONE);
+  assert.deepEqual(await node.changes.update(voter(2, { kraftVersionMax: 2 })), DONE);
 });
 
 // ---- removing and updating
@@ -256,6 +256,44 @@ for (const [what, described, expected, isAppended] of [
   });
 }
 
+const silent = timedOut(`controller ${nameOf(2)} does not answer at controller-7:9093`);
+
+test("an address at which the voter does not answer is not stored", async () => {
+  const node = leading();
+  node.range = Promise.resolve(undefined);
+  assert.deepEqual([await node.after(0, node.changes.update(moved)), node.appended], [silent, []]);
+  assert.equal(node.clock.nextAtMs, undefined);
+});
+
+test("the address of an only voter is stored unchecked", async () => {
+  const node = leading(dynamicVoters(1));
+  node.range = Promise.resolve(undefined);
+  const self = voter(1, { endpoints: endpointsOf(7) });
+  assert.deepEqual(await node.after(0, node.changes.update(self)), DONE);
+  assert.deepEqual(node.raft.voters.voters.voter(1), self);
+});
+
+test("a slow check holds up neither the voter nor other changes, and its late result counts", async () => {
+  const node = leading();
+  const answer = Promise.withResolvers<KraftVersionRange>();
+  node.range = answer.promise;
+  assert.deepEqual(await node.after(250, node.changes.update(moved)), silent);
+  const removal = node.changes.remove(key(3));
+  assert.deepEqual(await node.replicate().after(0, removal), DONE);
+  answer.resolve({ min: 0, max: 1 });
+  await node.clock.advance(0);
+  assert.deepEqual(node.raft.voters.voters, voterSet(1).with(moved));
+});
+
+test("a voter that is removed during the check of its address stays removed", async () => {
+  const node = leading();
+  const result = node.changes.update(moved);
+  void node.changes.remove(key(2));
+  node.replicate();
+  assert.partialDeepStrictEqual(await node.after(0, result), { error: "VOTER_NOT_FOUND" });
+  assert.deepEqual(node.raft.voters.voters, voterSet(1, 3));
+});
+
 const [first, second] = twoListeners as [Voter["endpoints"][0], Voter["endpoints"][0]];
 const entries: [string, Partial<Voter>, boolean][] = [
   ["the order of its listeners", { endpoints: [second, first] }, true],
@@ -290,6 +328,23 @@ test("an upgrade writes the level and the voters as they have described themselv
   const voters = { kind: "voters", voters: voterSet(1, 3).with(moved) };
   assert.deepEqual(node.appended, [[{ kind: "kraft-version", kraftVersion: 1 }, voters]]);
   assert.deepEqual([await node.replicate().after(0, result), node.changes.kraftVersion], [DONE, 1]);
+});
+
+test("an upgrade is refused if a voter does not answer at its advertised address", async () => {
+  const node = leading(staticVoters(1, 2));
+  node.range = Promise.resolve(undefined);
+  await node.changes.update(moved);
+  const { error, message } = await upgrade(node.changes);
+  assert.deepEqual([error, node.appended], ["INVALID_UPDATE_VERSION", []]);
+  assert.match(message!, /^voter 2 does not answer at controller-7:9093, /);
+});
+
+test("a leader looks again after the check of an upgrade", async () => {
+  const node = leading(staticVoters(1, 2));
+  await node.changes.update(moved);
+  const result = upgrade(node.changes);
+  node.raft.resign(0, "it stops");
+  assert.deepEqual([await node.after(0, result), node.appended], [notLeader, []]);
 });
 
 test("an upgrade is refused if a voter does not support it", async () => {

@@ -35,9 +35,11 @@ export interface VoterChangesOptions {
   readonly self: () => Voter;
   /** Appends one control batch to the log of the leader; from then on its voters count. */
   readonly append: (records: readonly ControlRecord[]) => void;
-  /** Asks a controller at its own address, so that no voter is added which the others can't reach. */
-  readonly rangeOf: (voter: Pick<Voter, "endpoints">) => Promise<KraftVersionRange | undefined>;
+  /** Asks a controller at its own address, so that no address is stored at which the others can't reach it. */
+  readonly rangeOf: (voter: VoterAddress) => Promise<KraftVersionRange | undefined>;
 }
+
+export type VoterAddress = Pick<Voter, "id" | "endpoints">;
 
 interface WaitingChange {
   readonly endOffset: number;
@@ -48,6 +50,8 @@ interface WaitingChange {
 /** A new voter must have had the whole log within this time. */
 const CAUGHT_UP_MS_MAX = 3_600_000;
 const COMMIT_MS_MAX = 30_000;
+/** A voter's next fetch waits behind its update on the same connection, so the answer must come well before the fetch timeout. */
+const UPDATE_MS_MAX = 250;
 const done: VoterChangeResult = { error: "NONE", message: null };
 
 /**
@@ -77,7 +81,6 @@ export class VoterChanges {
     voter: Pick<Voter, "id" | "directoryId" | "endpoints">,
     timeoutMs = COMMIT_MS_MAX,
   ): Promise<VoterChangeResult> {
-    const name = nameOf(voter);
     // Such an entry would match every directory of the node, so it could vote again after it has lost its disk.
     if (voter.directoryId === ZERO_UUID) {
       return { error: "INVALID_REQUEST", message: `controller ${voter.id} has no directory id` };
@@ -85,16 +88,14 @@ export class VoterChanges {
     const refusal = this.#withoutListener(voter) ?? this.#refusal() ?? this.#duplicate(voter);
     if (refusal !== undefined) return refusal;
     const range = await this.#ask(voter);
-    if (range === undefined) {
-      return timedOut(`controller ${name} does not answer at ${addressOf(voter)}`);
-    }
+    if (range === undefined) return noAnswer(voter);
     const later = this.#refusal() ?? this.#duplicate(voter);
     if (later !== undefined) return later;
     const { raft } = this.#options;
     const { kraftVersion } = raft.voters;
     if (!supports(range, kraftVersion)) return unsupported(voter, kraftVersion);
     if (!this.#isCaughtUp(voter)) {
-      return timedOut(`controller ${name} does not have the whole metadata log yet`);
+      return timedOut(`controller ${nameOf(voter)} does not have the whole metadata log yet`);
     }
     const { id, directoryId, endpoints } = voter;
     const kraftVersions = { kraftVersionMin: range.min, kraftVersionMax: range.max };
@@ -119,10 +120,29 @@ export class VoterChanges {
     return this.#change(voters.without(key.id), COMMIT_MS_MAX);
   }
 
-  /** A voter describes itself: its addresses, and the levels of kraft.version that it supports. */
-  async update(voter: Voter): Promise<VoterChangeResult> {
-    const { raft } = this.#options;
-    const { voters, kraftVersion } = raft.voters;
+  /**
+   * A voter describes itself: its addresses, and the levels of kraft.version that it supports. A changed address is stored
+   * only if the voter answers there (KAFKA-20661). Votes are requested at the stored addresses, so wrong ones can prevent
+   * every election, and only a leader could correct them.
+   */
+  update(voter: Voter): Promise<VoterChangeResult> {
+    const settled = this.#describe(voter);
+    if (settled !== undefined) return Promise.resolve(settled);
+    if (!this.#needsCheck(voter)) return this.#store(voter);
+    // A late answer still counts. The check does not block other changes, because a voter repeats it as long as it fails.
+    const checked = this.#options
+      .rangeOf(voter)
+      .then((range) =>
+        range === undefined ? noAnswer(voter) : (this.#describe(voter) ?? this.#store(voter)),
+      );
+    const late = Promise.withResolvers<VoterChangeResult>();
+    const timer = this.#options.clock.setTimer(UPDATE_MS_MAX, () => late.resolve(noAnswer(voter)));
+    return Promise.race([checked, late.promise]).finally(() => timer.cancel());
+  }
+
+  /** Returns the result of an update, or `undefined` if the entry of the voter can and must change now. */
+  #describe(voter: Voter): VoterChangeResult | undefined {
+    const { voters, kraftVersion } = this.#options.raft.voters;
     const known = voters.voter(voter.id);
     const isStatic = kraftVersion === 0;
     if (known === undefined || !(isStatic || sameReplica(known, voter))) {
@@ -136,33 +156,51 @@ export class VoterChanges {
       this.#describedNow().set(voter.id, voter);
       return done;
     }
-    if (sameEntry(known, voter)) return done;
-    return this.#refusal() ?? this.#change(voters.with(voter), 0);
+    return sameEntry(known, voter) ? done : this.#refusal();
+  }
+
+  async #store(voter: Voter): Promise<VoterChangeResult> {
+    return this.#change(this.#options.raft.voters.voters.with(voter), 0);
+  }
+
+  /** An only voter is elected without its address, so it can always correct it. */
+  #needsCheck(voter: Voter): boolean {
+    const { voters } = this.#options.raft.voters;
+    return voters.size > 1 && !sameAddresses(voters.voter(voter.id)!, voter);
   }
 
   /**
    * Raises kraft.version from 0 to 1: the static voters go into the log, with the directory ids that they have sent in
-   * this epoch. There is no way back.
+   * this epoch. There is no way back. Their advertised addresses replace the static ones, so those that differ are checked.
    */
-  upgrade({ validateOnly }: { readonly validateOnly: boolean }): Promise<VoterChangeResult> {
-    const { raft, append } = this.#options;
+  async upgrade({ validateOnly }: { readonly validateOnly: boolean }): Promise<VoterChangeResult> {
+    const { raft, append, rangeOf } = this.#options;
     const self = this.#options.self();
     const refusal = this.#notReady();
-    if (refusal !== undefined) return Promise.resolve(refusal);
+    if (refusal !== undefined) return refusal;
     const described = this.#describedNow().set(self.id, self);
     const { voters } = raft.voters.voters;
     const missing = voters.filter(({ id }) => !described.has(id));
     if (missing.length > 0) {
       const message = `these voters have not described themselves yet: ${missing.map(({ id }) => id).join(", ")}`;
-      return Promise.resolve({ error: "INVALID_UPDATE_VERSION", message });
+      return { error: "INVALID_UPDATE_VERSION", message };
     }
     const entries = voters.map(({ id }) => described.get(id)!);
     const old = entries.find(({ kraftVersionMax }) => kraftVersionMax < 1);
     if (old !== undefined) {
       const message = `voter ${old.id} does not support kraft.version 1`;
-      return Promise.resolve({ error: "INVALID_UPDATE_VERSION", message });
+      return { error: "INVALID_UPDATE_VERSION", message };
     }
-    if (validateOnly) return Promise.resolve(done);
+    const moved = entries.filter((entry) => this.#needsCheck(entry));
+    const ranges = moved.length === 0 ? [] : await Promise.all(moved.map(rangeOf));
+    const silent = moved.find((_entry, index) => ranges[index] === undefined);
+    if (silent !== undefined) {
+      const message = `voter ${silent.id} does not answer at ${addressOf(silent)}, which would replace its address in controller.quorum.voters; correct its advertised.listeners, and restart it`;
+      return { error: "INVALID_UPDATE_VERSION", message };
+    }
+    const later = this.#notReady();
+    if (later !== undefined) return later;
+    if (validateOnly || this.kraftVersion > 0) return done;
     append([
       { kind: "kraft-version", kraftVersion: 1 },
       { kind: "voters", voters: new VoterSet(entries) },
@@ -234,10 +272,7 @@ export class VoterChanges {
   }
 
   /** Controllers of Apache Kafka reach a voter only on the listener that they use themselves. */
-  #withoutListener({
-    id,
-    endpoints,
-  }: Pick<Voter, "id" | "endpoints">): VoterChangeResult | undefined {
+  #withoutListener({ id, endpoints }: VoterAddress): VoterChangeResult | undefined {
     const used = this.#options.self().endpoints[0]?.name;
     if (used === undefined || endpoints.some(({ name }) => name.toUpperCase() === used))
       return undefined;
@@ -253,7 +288,7 @@ export class VoterChanges {
     return { error: "DUPLICATE_VOTER", message: `${nameOf(known)} is already a voter` };
   }
 
-  async #ask(voter: Pick<Voter, "endpoints">): Promise<KraftVersionRange | undefined> {
+  async #ask(voter: VoterAddress): Promise<KraftVersionRange | undefined> {
     this.#isAsking = true;
     try {
       return await this.#options.rangeOf(voter);
@@ -288,6 +323,10 @@ function timedOut(message: string): VoterChangeResult {
   return { error: "REQUEST_TIMED_OUT", message };
 }
 
+function noAnswer(voter: ReplicaKey & VoterAddress): VoterChangeResult {
+  return timedOut(`controller ${nameOf(voter)} does not answer at ${addressOf(voter)}`);
+}
+
 function supports({ min, max }: KraftVersionRange, kraftVersion: number): boolean {
   return min <= kraftVersion && kraftVersion <= max;
 }
@@ -299,9 +338,13 @@ function unsupported(key: ReplicaKey, kraftVersion: number): VoterChangeResult {
 
 /** Whether a voter's entry in the voter set is as it describes itself. */
 export function sameEntry(a: Voter, b: Voter): boolean {
-  if (!sameReplica(a, b) || a.endpoints.length !== b.endpoints.length) return false;
   if (a.kraftVersionMin !== b.kraftVersionMin || a.kraftVersionMax !== b.kraftVersionMax)
     return false;
+  return sameReplica(a, b) && sameAddresses(a, b);
+}
+
+export function sameAddresses(a: VoterAddress, b: VoterAddress): boolean {
+  if (a.endpoints.length !== b.endpoints.length) return false;
   return a.endpoints.every(({ name, host, port }) =>
     b.endpoints.some((other) => other.name === name && other.host === host && other.port === port),
   );
@@ -311,6 +354,6 @@ function nameOf({ id, directoryId }: ReplicaKey): string {
   return `${id} (directory ${directoryId})`;
 }
 
-function addressOf({ endpoints }: Pick<Voter, "endpoints">): string {
+export function addressOf({ endpoints }: Pick<Voter, "endpoints">): string {
   return endpoints.map(({ host, port }) => `${host}:${port}`).join(", ");
 }

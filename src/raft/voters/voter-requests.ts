@@ -12,11 +12,12 @@ import {
   updateRaftVoterRequest,
   updateRaftVoterResponse,
 } from "../../protocol/messages/update-raft-voter.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 import { ProtocolError } from "../../protocol/protocol-error.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import { WireError } from "../../wire/wire-error.ts";
 import type { PeerConnections } from "../peers/peer-connections.ts";
-import type { KraftVersionRange } from "./voter-changes.ts";
+import type { KraftVersionRange, VoterAddress } from "./voter-changes.ts";
 import type { ReplicaKey, Voter, VoterEndpoint } from "./voter-set.ts";
 
 const apiVersions = apiCall(ApiKey.API_VERSIONS, apiVersionsRequest, apiVersionsResponse);
@@ -48,12 +49,16 @@ export class VoterRequests {
     this.#listenerName = listenerName;
   }
 
-  /** The levels of kraft.version that a controller supports; `undefined` if it does not answer. */
-  async rangeOf({ endpoints }: Pick<Voter, "endpoints">): Promise<KraftVersionRange | undefined> {
+  /**
+   * The levels of kraft.version that a controller supports; `undefined` if it does not answer. The request names the node
+   * (KIP-1242), because another controller may answer at a copied address or at `localhost`.
+   */
+  async rangeOf({ id, endpoints }: VoterAddress): Promise<KraftVersionRange | undefined> {
+    const body = { ...SOFTWARE, clusterId: this.#clusterId, nodeId: id };
     const response = await this.#send(endpoints, (to) =>
-      this.#connections.request(to, apiVersions, SOFTWARE),
+      this.#connections.request(to, apiVersions, body),
     );
-    if (response === undefined) return undefined;
+    if (response?.errorCode !== ErrorCode.NONE) return undefined;
     const range = response.supportedFeatures.find(({ name }) => name === KRAFT_VERSION);
     return { min: range?.minVersion ?? 0, max: range?.maxVersion ?? 0 };
   }

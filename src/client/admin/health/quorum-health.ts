@@ -1,4 +1,5 @@
 import { countText } from "../../../core/quantity-text.ts";
+import type { UnacceptedAddress } from "../../../protocol/recovery-report.ts";
 import { addressText } from "../../../wire/address.ts";
 import { successorOf, type QuorumDescription, type QuorumReplica } from "../quorum.ts";
 import { failureText, isDown } from "./broker-health.ts";
@@ -39,19 +40,27 @@ export function quorumHealth(facts: ClusterFacts, needsAllVoters: boolean): Heal
   const behind = quorum.voters.filter(
     (voter) => voterStateOf(quorum, voter) !== "in-sync" || unanswered.includes(voter.replicaId),
   );
-  if (behind.length === 0)
+  const moved = facts.recovery?.unacceptedAddresses ?? [];
+  if (behind.length === 0 && moved.length === 0)
     return plainCheck("quorum", "ok", `${voters}, led by ${quorum.leaderId}`);
-  const problems = behind.map((voter) =>
-    voterProblem(quorum, voter, unanswered.includes(voter.replicaId)),
-  );
-  const check = checkWith(
-    "quorum",
-    problems,
-    behind.map(({ replicaId }) => String(replicaId)),
-  );
+  const problems = [
+    ...behind.map((voter) => voterProblem(quorum, voter, unanswered.includes(voter.replicaId))),
+    ...moved.map(addressProblem),
+  ];
+  const ids = [...behind.map(({ replicaId }) => replicaId), ...moved.map(({ voterId }) => voterId)];
+  const check = checkWith("quorum", problems, Array.from(new Set(ids), String));
   const isFailed = needsAllVoters || behind.length * 2 >= quorum.voters.length;
-  const detail = `${behind.length} of ${voters} behind; ${check.detail}`;
-  return { ...check, status: isFailed ? "failed" : check.status, detail };
+  const count = behind.length === 0 ? "" : `${behind.length} of ${voters} behind; `;
+  return { ...check, status: isFailed ? "failed" : check.status, detail: count + check.detail };
+}
+
+function addressProblem({ voterId, advertised, stored }: UnacceptedAddress): HealthProblem {
+  return {
+    severity: "warning",
+    title: `The new address of controller ${voterId} is not accepted`,
+    why: `It advertises ${advertised}, but the active controller has not reached it there, so the quorum still uses ${stored}. The next election may fail.`,
+    remedy: `A correct address is accepted within seconds. Otherwise correct advertised.listeners of node ${voterId} and restart it, or check DNS, firewalls and certificates. Do not stop another controller until then.`,
+  };
 }
 
 function voterProblem(
