@@ -18,6 +18,7 @@ import type { Logger } from "../logging/logger.ts";
 import type { BrokerBackup } from "./backup/broker-backup.ts";
 import type { ControllerChannel } from "./controller/controller-channel.ts";
 import { DirectoryAssignments } from "./controller/directory-assignments.ts";
+import { HiddenSettingLines } from "./controller/hidden-setting-lines.ts";
 import { SettingsWithoutEffect } from "./controller/settings-without-effect.ts";
 import { ProducerIds, type ProducerIdBlock } from "./controller/producer-ids.ts";
 import { TopicCreator } from "./controller/topic-creator.ts";
@@ -158,6 +159,7 @@ export class Broker implements BrokerParts {
   };
   readonly #replication: BrokerReplication;
   readonly #directories: DirectoryAssignments;
+  readonly #hiddenSettings = new HiddenSettingLines();
   #observerSweep: Timer | undefined;
   #observer: Observer | undefined;
 
@@ -334,6 +336,7 @@ export class Broker implements BrokerParts {
     this.config.applyDynamic("", new Map(defaults));
     const own = String(this.nodeId);
     this.config.applyDynamic(own, image.configsOf(BROKER, own));
+    this.#hiddenSettings.update(this.config, this.logger);
   }
 
   /** Passes changes of replicas on to the parts that follow their directories. */

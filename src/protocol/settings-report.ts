@@ -1,4 +1,4 @@
-/** The settings of a broker that must be equal on all nodes. They travel in a tagged field of DescribeLogDirs. */
+/** The settings of a broker that the health check examines. They travel in a tagged field of DescribeLogDirs. */
 import { array, int32, string, struct, type ValueOf } from "./schema.ts";
 
 const sharedSetting = struct("SharedSetting", {
@@ -12,5 +12,12 @@ export const settingsReport = struct("SettingsReport", {
   shared: array("0+", sharedSetting),
   /** Replicas of tiered topics that the broker cannot open, because it has no bucket. */
   replicasWithoutBucket: int32("0+"),
+  /** The stored settings that hide values which the operator gave this node. Null from Apache Kafka and earlier versions. */
+  hiding: array("0+", "string", {
+    tag: 0,
+    taggedVersions: "0+",
+    nullableVersions: "0+",
+    default: null,
+  }),
 });
 export type SettingsReport = ValueOf<typeof settingsReport>;

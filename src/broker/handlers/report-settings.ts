@@ -1,3 +1,4 @@
+import { hiddenByStored } from "../../config/hidden-by-stored.ts";
 import { isTiered } from "../../config/log-config.ts";
 import { sharedSettingsOf } from "../../config/shared-settings.ts";
 import { ConfigResourceType, type MetadataImage } from "../../metadata/image.ts";
@@ -11,7 +12,7 @@ const UNLOGGED = { logIfAllowed: false, logIfDenied: false } as const;
 /** Protocol strings have a length limit, and `super.users` has none. */
 const VALUE_LENGTH_MAX = 8000;
 
-/** The settings that `moldau cluster health` compares between the nodes. */
+/** The settings that `moldau cluster health` compares between the nodes, and those that hide this node's own. */
 export function reportSettings(
   access: Access | undefined,
   broker: Uses<"clusterId" | "config" | "metadata" | "nodeId" | "tiering">,
@@ -24,6 +25,7 @@ export function reportSettings(
       value: value.slice(0, VALUE_LENGTH_MAX),
     })),
     replicasWithoutBucket: tiering === undefined ? countTieredReplicas(metadata.image, nodeId) : 0,
+    hiding: maySee ? hiddenByStored(config).map(({ name }) => name) : [],
   };
 }
 

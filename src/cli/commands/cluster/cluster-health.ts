@@ -94,9 +94,10 @@ export const clusterHealth = queryCommand({
         ...(await strayHealth(cluster, findings.nodes)).map(itemOf),
       ];
       const listing = {
-        // A script that expects only "ok" must keep passing with a broker that cannot report stray folders.
+        // A script that expects only "ok" must keep passing with a broker that does not report these.
         items: items.filter(
-          ({ check, status }) => options.strict || check !== "strays" || status !== "unknown",
+          ({ check, status }) =>
+            options.strict || (check !== "strays" && check !== "settings") || status !== "unknown",
         ),
         id: ({ check }: HealthItem) => check,
         empty: "",

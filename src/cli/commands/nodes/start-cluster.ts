@@ -239,8 +239,8 @@ function defaultsOf(config: BrokerConfig, brokers: number, index: number): strin
   const defaults: [BrokerSettingName, string | number][] = [
     ["broker.rack", `rack-${(index % RACKS) + 1}`],
     ["default.replication.factor", Math.min(brokers, 3)],
-    ["min.insync.replicas", brokers < 3 ? 1 : 2],
   ];
+  if (brokers >= 3) defaults.push(["min.insync.replicas", 2]);
   return defaults.flatMap(([name, value]) => (config.isExplicit(name) ? [] : [`${name}=${value}`]));
 }
 

@@ -1,13 +1,15 @@
 /** Asks every node for its state, so that neither a node that hangs nor a missing controller hides the rest. */
+import { hiddenSettingsIn, type HiddenSetting } from "../../../core/settings/hidden-settings.ts";
 import type { BucketReport } from "../../../protocol/bucket-report.ts";
 import type { DamageReport } from "../../../protocol/damage-report.ts";
+import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { RecoveryReport } from "../../../protocol/recovery-report.ts";
 import type { BrokerConnection, RequestOptions } from "../../../wire/connection.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { AuthorizationError, KafkaError, UnsupportedError } from "../../errors.ts";
 import { describeBrokersAt, type BrokerDescription } from "../brokers.ts";
-import { ConfigResourceType } from "../config-values.ts";
-import { describeConfigs } from "../configs.ts";
+import { configEntryOf, ConfigResourceType, resourceTypes } from "../config-values.ts";
+import { describeConfigs, describeConfigsCall } from "../configs.ts";
 import { describeControllerAt } from "../damage.ts";
 import { listTopicsAt, type TopicDescription } from "../describe-topics.ts";
 import { describeLogDirsAt, type LogDir } from "../log-dirs.ts";
@@ -42,6 +44,8 @@ export interface NodeFacts extends BrokerDescription {
   readonly damage?: DamageReport | undefined;
   readonly stalls?: StallReport | undefined;
   readonly settings?: SettingsReport | undefined;
+  /** The node's own settings that stored values hide; `undefined` if it was not asked, or has not answered. */
+  readonly hiddenSettings?: readonly HiddenSetting[] | undefined;
   /** The node has only just joined, or has not sent its reports in time. */
   readonly isReportLate?: boolean | undefined;
 }
@@ -105,7 +109,10 @@ export async function clusterFacts(
     isLimited || quorum === "no controller" || !listed.some(isBehind)
       ? { topics: listed, moves: [] }
       : await withMoves(cluster, source, listed);
-  const [minInSyncReplicas, configuredControllers] = await Promise.all([
+  // Brokers log each denial, and report a client that is denied again and again.
+  const seesSettings = !isLimited && authorizedOperations?.includes("describeConfigs") !== false;
+  const [hidden, minInSyncReplicas, configuredControllers] = await Promise.all([
+    seesSettings ? hiddenSettingsOf(cluster, probes) : undefined,
     minInSyncReplicasOf(cluster, topics),
     quorum === "no controller" && !isOfControllers && sourceId !== undefined
       ? controllersInSettingsOf(cluster, sourceId)
@@ -116,7 +123,8 @@ export async function clusterFacts(
     const { failure, logDirs, lastSeenMs } = found;
     const earlierMs = before?.nodes.find(({ id }) => id === broker.id)?.lastSeenMs;
     const seenMs = lastSeenMs ?? lastFetchMs(quorum, broker.id) ?? earlierMs;
-    return { ...broker, ...found, failure, logDirs, lastSeenMs: seenMs };
+    const hiddenSettings = hidden?.get(broker.id);
+    return { ...broker, ...found, failure, logDirs, lastSeenMs: seenMs, hiddenSettings };
   });
   return {
     isOfControllers,
@@ -268,6 +276,29 @@ async function minInSyncReplicasOf(
     const value = configs[index]?.value?.[0]?.value;
     if (typeof value === "string") found.set(name, Number(value));
   }
+  return found;
+}
+
+/** A broker of Moldau names its hidden settings, which are usually none. Other nodes have to describe all settings. */
+async function hiddenSettingsOf(
+  cluster: Cluster,
+  probes: ReadonlyMap<number, Probe>,
+): Promise<ReadonlyMap<number, readonly HiddenSetting[]>> {
+  const found = new Map<number, readonly HiddenSetting[]>();
+  const ask = async ([id, { failure, isReportLate, settings }]: [number, Probe]): Promise<void> => {
+    if (failure !== undefined || isReportLate === true) return;
+    const configurationKeys = settings?.hiding ?? null;
+    if (configurationKeys?.length === 0) return void found.set(id, []);
+    const resource = { resourceType: resourceTypes.codeOf("broker"), resourceName: String(id) };
+    const body = { resources: [{ ...resource, configurationKeys }], includeSynonyms: true };
+    const response = await askBroker(cluster, id, (connection, bounds) =>
+      connection.request(describeConfigsCall, body, bounds),
+    );
+    const result = response?.results[0];
+    if (result?.errorCode === ErrorCode.NONE)
+      found.set(id, hiddenSettingsIn(result.configs.map(configEntryOf)));
+  };
+  await Promise.all(Array.from(probes, ask));
   return found;
 }
 

@@ -11,13 +11,19 @@ import { settingsHealth } from "./settings-health.ts";
 import { stallHealth } from "./stall-health.ts";
 
 /**
- * The rules of `moldau cluster health` and of the console's warnings. With `needsAllVoters` one voter that is behind is a
- * failure, because a rolling restart that went on could take the majority.
+ * The rules of `moldau cluster health` and of the console's warnings. With `needsAllVoters` one voter that is behind, or
+ * whose address is not accepted, is a failure, because a rolling restart that went on could take the majority.
  */
 export function healthOf(facts: ClusterFacts, { needsAllVoters = false } = {}): HealthCheck[] {
   const quorum = quorumHealth(facts, needsAllVoters);
   if (facts.isOfControllers)
-    return [quorum, ...recoveryHealth(facts), ...damageHealth(facts), ...stallHealth(facts)];
+    return [
+      quorum,
+      ...settingsHealth(facts),
+      ...recoveryHealth(facts),
+      ...damageHealth(facts),
+      ...stallHealth(facts),
+    ];
   return [
     brokersHealth(facts),
     ...partitionsHealth(withoutRestores(facts)),

@@ -53,3 +53,8 @@ export function brokersText(ids: readonly number[]): string {
   const sorted = [...new Set(ids)].sort((a, b) => a - b);
   return `${sorted.length === 1 ? "broker" : "brokers"} ${named(sorted.map(String))}`;
 }
+
+/** `node 3` or `nodes 2, 3`. */
+export function nodesText(nodes: readonly { readonly id: number }[]): string {
+  return `${nodes.length === 1 ? "node" : "nodes"} ${named(nodes.map(({ id }) => String(id)))}`;
+}

@@ -4,7 +4,7 @@ import { CLIENTS, type StallGroup } from "../../../protocol/stall-report.ts";
 import type { ClusterFacts, NodeFacts } from "./cluster-facts.ts";
 import {
   checkWith,
-  named,
+  nodesText,
   plainCheck,
   type HealthCheck,
   type HealthProblem,
@@ -93,8 +93,4 @@ function spaceHealth(nodes: readonly NodeFacts[]): HealthCheck[] {
   }));
   const items = disks.map(({ id, path }) => `${id}:${path}`);
   return disks.length === 0 ? [] : [checkWith("space", problems, items)];
-}
-
-function nodesText(nodes: readonly { readonly id: number }[]): string {
-  return `${nodes.length === 1 ? "node" : "nodes"} ${named(nodes.map(({ id }) => String(id)))}`;
 }
