@@ -63,8 +63,6 @@ export interface RecordCount {
 }
 
 /**
- * A range of times refers to the timestamp of each record.
- *
  * @throws MoldauError if a field is hidden, or has a value that is too long
  */
 export async function countRecords(
@@ -73,7 +71,7 @@ export async function countRecords(
   { decoder, signal, onProgress }: QuestionOptions,
 ): Promise<RecordCount> {
   const { clock } = cluster.platform;
-  const scan = new SelectionScan(cluster, request, { decoder, signal, isByTimestamp: true });
+  const scan = new SelectionScan(cluster, request, { decoder, signal });
   const tally = new Tally(request, decoder, clock.nowMs());
   const parts = partsOf([request.by, request.sum]);
   const turns = new Turns(clock);

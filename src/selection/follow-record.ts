@@ -84,11 +84,7 @@ export async function marksOf(
   };
 }
 
-/**
- * A range of times refers to the timestamp of each record.
- *
- * @throws MoldauError if the trail has too many records
- */
+/** @throws MoldauError if the trail has too many records */
 export async function followRecord<Shown>(
   cluster: Cluster,
   request: TrailRequest,
@@ -96,7 +92,7 @@ export async function followRecord<Shown>(
 ): Promise<Trail<Shown>> {
   const { topics, notes } = await chooseTopics(cluster, request.topics);
   const selection = { topics, from: request.from, until: request.until };
-  const scan = new SelectionScan(cluster, selection, { decoder, signal, isByTimestamp: true });
+  const scan = new SelectionScan(cluster, selection, { decoder, signal });
   const finder = new MarkFinder(request, decoder);
   const turns = new Turns(cluster.platform.clock);
   const found = [];

@@ -1,4 +1,6 @@
 import type { LogPosition } from "../client/admin/log-positions.ts";
+import { PartitionIndex } from "../client/admin/requests/partition-index.ts";
+import { startsOf } from "../client/consumer/read-ranges.ts";
 import type { Kafka } from "../client/kafka.ts";
 import type { TypeOf } from "../client/options/kind.ts";
 import {
@@ -19,10 +21,11 @@ import type { Headers } from "../client/topics/headers.ts";
 import { registryOptions, serdeForClient } from "../client/topics/schema-codecs.ts";
 import { parseComparisons } from "./comparison.ts";
 import { valueText } from "./field.ts";
+import { resolveRanges } from "./partition-ranges.ts";
 import { RecordDecoder, type Part } from "./record-decoder.ts";
 import { RecordFilter } from "./record-filter.ts";
 import { SelectionScan } from "./selection-scan.ts";
-import type { SelectableRecord } from "./selection.ts";
+import type { SelectableRecord, Selection } from "./selection.ts";
 
 const position = anyOf(
   oneOf("earliest", "latest"),
@@ -32,7 +35,7 @@ const position = anyOf(
 export const selectOptions = declareOptions({
   /** Reads only these partitions of each topic. Default: all. */
   partitions: listOf(whole()),
-  /** Where to begin in each partition, as for a consumer. Default `earliest`. */
+  /** Where to begin in each partition. `time` takes the records with this timestamp or a later one, and `last` counts records. Default `earliest`. */
   from: position.or("earliest"),
   /** Stops before this position. The end is that at the start of the loop. `never` waits for new records. Default `latest`. */
   until: anyOf(oneOf("never"), position).or("latest"),
@@ -89,42 +92,64 @@ export async function* selectRecords(
     text: given.text,
     where: parseComparisons(where),
   };
-  if (until === "never") {
-    const filter = new RecordFilter(conditions, decoder);
-    const warned = new Set<string>();
-    const consumer = kafka.consume(topics, {
-      from,
-      isolation,
-      onOutOfRange: "earliest",
-      ...(partitions && { partitions }),
-      ...(signal && { signal }),
-    });
-    try {
-      for await (const records of consumer.batches()) {
-        for (const record of records)
-          if (await filter.matches(record)) yield await selected(record, decoder);
-        for (const note of filter.notes({ isCounted: false })) {
-          if (!warned.has(note)) cluster.logger.warn(note);
-          warned.add(note);
-        }
-      }
-    } finally {
-      await consumer.close();
-    }
-    return;
-  }
   const selection = {
     ...conditions,
     topics: typeof topics === "string" ? [topics] : topics,
     partitions,
     withUncommitted: isolation === "read_uncommitted",
     from: logPositionOf(from),
-    until: logPositionOf(until),
+    until: logPositionOf(until === "never" ? "latest" : until),
   };
+  if (until === "never") {
+    const filter = new RecordFilter(conditions, decoder);
+    const warned = new Set<string>();
+    for await (const records of awaitRecords(kafka, selection, from, signal)) {
+      for (const record of records)
+        if (await filter.matches(record)) yield await selected(record, decoder);
+      for (const note of filter.notes({ isCounted: false })) {
+        if (!warned.has(note)) cluster.logger.warn(note);
+        warned.add(note);
+      }
+    }
+    return;
+  }
   const scan = new SelectionScan(cluster, selection, { decoder, signal });
   for await (const records of scan.batches())
     for (const record of records) yield await selected(record, decoder);
   if (signal?.aborted !== true) for (const note of scan.notes()) cluster.logger.warn(note);
+}
+
+/** Yields the records of a selection and all later ones, until the signal or the end of the client. */
+async function* awaitRecords(
+  kafka: Kafka,
+  selection: Selection,
+  from: NonNullable<SelectOptions["from"]>,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<readonly ConsumerRecord[], void, undefined> {
+  const { topics, partitions, withUncommitted } = selection;
+  // Only these positions mean something else than they do for a consumer.
+  const isOwn = selection.from.kind === "last" || selection.from.kind === "time";
+  const found = isOwn
+    ? await resolveRanges(kafka.cluster, selection, { mustBeComplete: true })
+    : undefined;
+  const ranges = new PartitionIndex(found?.ranges ?? []);
+  const consumer = kafka.consume(topics, {
+    from: found === undefined ? from : startsOf(found.ranges),
+    isolation: withUncommitted === true ? "read_uncommitted" : "read_committed",
+    onOutOfRange: "earliest",
+    ...(partitions && { partitions }),
+    ...(signal && { signal }),
+  });
+  try {
+    for await (const records of consumer.batches()) {
+      yield records.filter((record) => {
+        const range = ranges.get(record.topic, record.partition);
+        return range === undefined || (found?.accepts?.(record, range) ?? true);
+      });
+    }
+  } finally {
+    await consumer.close();
+  }
 }
 
 async function selected(record: ConsumerRecord, decoder: RecordDecoder): Promise<SelectedRecord> {

@@ -1,3 +1,4 @@
+import { readRanges } from "../client/consumer/read-ranges.ts";
 import { READ_LARGE_BATCHES, WRITE_LARGE_RECORDS } from "../client/options/topic-limits.ts";
 import type { RecordOf } from "../client/reading/topic-selection.ts";
 import type { Kafka } from "../client/kafka.ts";
@@ -68,14 +69,9 @@ export class TopicView<T extends TopicLike> {
   /** All committed records, ordered by partition and offset, and decoded if the topic has codecs. */
   records(): Promise<readonly RecordOf<T>[]> {
     return this.#observe(async (kafka) => {
-      const consumer = kafka.consume(this.#topic, {
-        ...READ_LARGE_BATCHES,
-        from: "earliest",
-        until: "end",
-      });
       const found: RecordOf<T>[] = [];
-      for await (const batch of consumer.batches()) pushAll(found, batch);
-      await consumer.close();
+      for await (const records of readRanges(kafka.cluster, this.#topic, {}, READ_LARGE_BATCHES))
+        pushAll<unknown>(found, records);
       return found.sort(byPlace);
     });
   }

@@ -21,7 +21,7 @@ import {
   type TrailMarks,
 } from "../../src/selection/follow-record.ts";
 import { RecordDecoder } from "../../src/selection/record-decoder.ts";
-import { LATE_OFFSETS_MAX } from "../../src/selection/selection-scan.ts";
+import { LATE_OFFSETS_MAX } from "../../src/selection/partition-ranges.ts";
 import { KitScene, numbers } from "../client/kit-scene.fixture.ts";
 
 const ALL = { from: { kind: "earliest" }, until: { kind: "latest" } } as const;

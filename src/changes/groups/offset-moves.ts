@@ -2,11 +2,11 @@ import { topicPartitionName, type TopicPartition } from "../../core/topic-partit
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import {
   logBounds,
-  resolvePositions,
   type LogPosition,
   type PartitionOffset,
 } from "../../client/admin/log-positions.ts";
 import type { ListOffsetsOptions } from "../../client/admin/offsets.ts";
+import { resolvePositions } from "../../selection/log-offsets.ts";
 
 /** The new position of a group in a partition: a position in the log, or relative to the committed offset. */
 export type OffsetTarget =

@@ -1,8 +1,8 @@
 /** Notices a restore that was too late, so that the topic still has records which the selection treats as wrong. */
-import { resolvePositions } from "../../client/admin/log-positions.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { countText } from "../../core/quantity-text.ts";
 import { commandFor } from "../../core/shell-word.ts";
+import { resolvePositions } from "../../selection/log-offsets.ts";
 import { isCutOff, timeText, type NewerSelection } from "./newer-selection.ts";
 import { presentRecords } from "./present-topic.ts";
 

@@ -11,13 +11,11 @@ import { only } from "../../client/admin/outcome.ts";
 import { describeRestored, type RestoredTopic } from "../../client/admin/restored-topics.ts";
 import { listShareGroupOffsets } from "../../client/admin/share-offsets.ts";
 import type { CallOptions, Cluster } from "../../client/cluster/cluster.ts";
-import { Consumer } from "../../client/consumer/consumer.ts";
+import { readRanges } from "../../client/consumer/read-ranges.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import type { Progress } from "./consequences.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
-
-const FETCH_WAIT_MS = 20;
 
 export interface PresentTopic extends RestoredTopic {
   readonly name: string;
@@ -54,26 +52,10 @@ export async function* presentRecords(
   ends: readonly number[],
   isolation: "read_committed" | "read_uncommitted",
 ): AsyncGenerator<ConsumerRecord> {
-  const offsets = starts.filter(({ partition, offset }) => offset < ends[partition]!);
-  if (offsets.length === 0) return;
-  const consumer = new Consumer(cluster, offsets[0]!.topic, {
-    ...READ_LARGE_BATCHES,
-    partitions: offsets.map(({ partition }) => partition),
-    from: { offsets },
-    until: "end",
-    isolation,
-    fetchWaitMs: FETCH_WAIT_MS,
-  });
-  try {
-    const batches = consumer.batches();
-    for (;;) {
-      const next = await cluster.deadline().within(batches.next());
-      if (next.done === true) return;
-      yield* next.value.filter(({ partition, offset }) => offset < ends[partition]!);
-    }
-  } finally {
-    await consumer.close();
-  }
+  const ranges = starts.map((one) => ({ ...one, next: one.offset, until: ends[one.partition]! }));
+  const consume = { ...READ_LARGE_BATCHES, isolation };
+  for await (const records of readRanges(cluster, starts[0]?.topic ?? "", { ranges }, consume))
+    yield* records;
 }
 
 export async function readProgress(

@@ -14,7 +14,7 @@ import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { withStop } from "../terminal/stop-signal.ts";
 import { write } from "../terminal/terminal.ts";
-import { commitPositions } from "../commands/records/consume.ts";
+import { commitPositions } from "../records/group-commits.ts";
 import {
   commitsOffsets,
   connectionOptions,

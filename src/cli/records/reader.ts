@@ -1,155 +1,245 @@
+/** Runs the consumer of `consume`, `tail` and `replay`, with their limits and commits. */
+import type { LogPosition } from "../../client/admin/log-positions.ts";
+import { isInternalTopic } from "../../client/admin/names/internal-topics.ts";
+import { findTopicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import type { ConsumeOptions } from "../../client/consumer/consumer-options.ts";
+import { Consumer, insideOf } from "../../client/consumer/consumer.ts";
+import { FETCH_WAIT_NEAR_END_MS, pollRanges, startsOf } from "../../client/consumer/read-ranges.ts";
 import { KafkaError } from "../../client/errors.ts";
-import type { TopicPartition } from "../../core/topic-partition.ts";
-import type { PrintableRecord } from "./printable.ts";
-import type { RecordChoice } from "./record-choice.ts";
-import type { Clock } from "../../platform/clock.ts";
+import { topicPartitionName } from "../../core/topic-partition.ts";
+import {
+  earlyRecordNotes,
+  heldRanges,
+  openTransactionNotes,
+  rangeNotes,
+  resolveRanges,
+  unavailableNotes,
+  type RangeRequest,
+  type SelectedRanges,
+} from "../../selection/partition-ranges.ts";
+import { wholeName } from "../parsing/name-patterns.ts";
+import { allTopicNames } from "../resources/topics.ts";
 import { Problem } from "../terminal/problem.ts";
+import type { Terminal } from "../terminal/terminal.ts";
+import { printWarnings } from "../terminal/warnings.ts";
+import { fetchingOf } from "./client-properties.ts";
+import { commitPositions, GroupCommits } from "./group-commits.ts";
+import type { PrintableRecord } from "./printable.ts";
+import { isEndless, outOfRange, rangeRequestOf, rangesToRead, type Reading } from "./reading.ts";
+import { bothOf, type RecordChoice } from "./record-choice.ts";
 
-/** How long one poll waits; limits are checked between polls. */
-const POLL_MS = 1_000;
-/** A shorter wait if the reader stops at the end, so that it notices the end soon. */
-const POLL_NEAR_END_MS = 50;
-const POLL_RECORDS_MAX = 2_000;
-
-/** When to stop reading. */
-export interface ReadLimits {
-  readonly count: number;
-  readonly untilEnd: boolean;
-  /** Decides where `untilEnd` stops. By default, that is the end of the assigned partitions. */
-  readonly isFinished?: (() => boolean) | undefined;
-  readonly idleMs: number;
-  /** After this time without a record, the reader gives up an end that lies beyond lost records. */
-  readonly lossWaitMs?: number;
-  /** For each partition, the offset to stop before. */
-  readonly until: ReadonlyMap<string, number> | undefined;
-}
-
-/** The next offset to read in a partition. */
-export interface ReadPosition extends TopicPartition {
-  readonly offset: number;
-}
-
-/** The part of a consumer that a reader needs. */
-export interface RecordSource {
-  readonly atEnd: boolean;
-  readonly losses?: readonly (ReadPosition & { readonly remedy: string })[];
-  readonly assignment: readonly TopicPartition[];
-  position(partition: TopicPartition): number | undefined;
-  poll(
-    maxWaitMs: number,
-    options: { readonly max: number; readonly signal: AbortSignal },
-  ): Promise<readonly PrintableRecord[]>;
-}
-
-/** Reads records until a limit is reached, and passes on those that match. */
-export class RecordReader {
-  taken = 0;
-  /** Set if the reader has stopped before its end, because records are lost. */
-  failure: Problem | undefined;
-  readonly #consumer: RecordSource;
-  readonly #limits: ReadLimits;
-  readonly #matches: RecordChoice["matches"] | undefined;
-  readonly #signal: AbortSignal;
-  readonly #positions = new Map<string, ReadPosition>();
-
-  constructor(
-    consumer: RecordSource,
-    limits: ReadLimits,
-    matches: RecordChoice["matches"] | undefined,
-    signal: AbortSignal,
-  ) {
-    this.#consumer = consumer;
-    this.#limits = limits;
-    this.#matches = matches;
-    this.#signal = signal;
-  }
-
-  /** The offsets for a group to commit: after the last record that was passed on or skipped. */
-  get positions(): readonly ReadPosition[] {
-    return [...this.#positions.values()];
-  }
-
-  /** Calls `take` with matching records, and `afterPoll` after each poll, until a limit or the signal. */
-  async run(
-    clock: Pick<Clock, "monotonicMs">,
-    take: (records: readonly PrintableRecord[]) => Promise<void>,
-    afterPoll?: () => Promise<void>,
-  ): Promise<void> {
-    const { count, idleMs, untilEnd, until, lossWaitMs = Infinity } = this.#limits;
-    const waitMs = Math.min(untilEnd || until !== undefined ? POLL_NEAR_END_MS : POLL_MS, idleMs);
-    let lastMs = clock.monotonicMs();
-    while (!this.#signal.aborted && this.taken < count && !this.#isPast()) {
-      const records = await this.#poll(waitMs);
-      const wanted = await this.#select(records);
-      if (wanted.length > 0) await take(wanted);
-      this.taken += wanted.length;
-      await afterPoll?.();
-      if (untilEnd && (this.#limits.isFinished?.() ?? this.#consumer.atEnd)) return;
-      if (records.length > 0) lastMs = clock.monotonicMs();
-      if (clock.monotonicMs() - lastMs >= idleMs) return;
-      if (clock.monotonicMs() - lastMs >= lossWaitMs) this.failure = this.#findLoss();
-      if (this.failure !== undefined) return;
-    }
-  }
-
-  #findLoss(): Problem | undefined {
-    const { idleMs, untilEnd, until } = this.#limits;
-    if (idleMs < Infinity || (!untilEnd && until === undefined)) return undefined;
-    for (const { topic, partition, offset, remedy } of this.#consumer.losses ?? []) {
-      const name = `${topic}-${partition}`;
-      if (offset >= (until?.get(name) ?? Infinity)) continue;
-      return new Problem(
-        "MLD1044",
-        `partition ${name} is damaged at offset ${offset}, so it cannot be read to its end`,
-        { remedy },
-      );
-    }
-    return undefined;
-  }
-
-  /** Polls once; returns nothing if the signal stops it, which can also happen while it joins a group. */
-  async #poll(maxWaitMs: number): Promise<readonly PrintableRecord[]> {
-    const left = this.#matches === undefined ? this.#limits.count - this.taken : POLL_RECORDS_MAX;
-    try {
-      const options = { max: Math.min(left, POLL_RECORDS_MAX), signal: this.#signal };
-      return await this.#consumer.poll(maxWaitMs, options);
-    } catch (thrown) {
-      const isStop = thrown instanceof KafkaError && STOP_CODES.has(thrown.code);
-      if (this.#signal.aborted && isStop) return [];
-      throw thrown;
-    }
-  }
-
-  async #select(records: readonly PrintableRecord[]): Promise<PrintableRecord[]> {
-    const { count, until } = this.#limits;
-    const wanted: PrintableRecord[] = [];
-    for (const record of records) {
-      const { topic, partition, offset } = record;
-      const name = `${topic}-${partition}`;
-      const end = until?.get(name);
-      if (end !== undefined && offset >= end) continue;
-      if (this.taken + wanted.length >= count) break;
-      this.#positions.set(name, { topic, partition, offset: offset + 1 });
-      const match = this.#matches?.(record) ?? true;
-      if (typeof match === "boolean" ? match : await match) wanted.push(record);
-    }
-    return wanted;
-  }
-
-  /** Whether all partitions have been read up to their limits. */
-  #isPast(): boolean {
-    const { until } = this.#limits;
-    if (until === undefined) return false;
-    const { assignment } = this.#consumer;
-    const seen = new Map(assignment.map((one) => [`${one.topic}-${one.partition}`, one]));
-    for (const [name, end] of until) {
-      const partition = seen.get(name);
-      if (partition === undefined) return false;
-      const position = this.#consumer.position(partition);
-      if (position === undefined || position < end) return false;
-    }
-    return true;
-  }
-}
-
+/** How long a command that waits for new records polls; limits are checked between polls. */
+const ENDLESS_POLL_MS = 1_000;
 const STOP_CODES: ReadonlySet<string> = new Set(["CANCELLED", "CLOSED"]);
+
+/** Receives the records of a reading. */
+export interface RecordSink {
+  take(records: readonly PrintableRecord[]): Promise<void>;
+  /** Called after every poll. */
+  afterPoll?(atEnd: boolean): Promise<void>;
+  /** Called after the last record. */
+  end?(): Promise<void>;
+}
+
+/** The cluster to read from. */
+export interface ReadingFrom {
+  readonly terminal: Terminal;
+  readonly cluster: Cluster;
+  /** More properties for the consumer. */
+  readonly properties: ReadonlyMap<string, string>;
+  readonly reading: Reading;
+  readonly signal: AbortSignal;
+}
+
+interface Source extends ReadingFrom {
+  readonly consumer: Consumer;
+  readonly selected: SelectedRanges | undefined;
+}
+
+/** Opens a consumer as the reading says, and reads until a limit or the signal. Resolves with the warnings for its end. */
+export async function read(from: ReadingFrom, sink: RecordSink): Promise<string[]> {
+  const { terminal, cluster, properties, signal } = from;
+  const fetching = fetchingOf(properties, from.reading.group !== undefined);
+  const uncommitted = from.reading.uncommitted || fetching.isolation === "read_uncommitted";
+  const reading = { ...from.reading, uncommitted };
+  const request = await rangeRequestOf(cluster, reading);
+  const ofTopics = reading.regex ? await withoutInternal(cluster, reading) : undefined;
+  const choice = bothOf(ofTopics, reading.choice);
+  let consumer: Consumer | undefined;
+  try {
+    const selected = await rangesToRead(cluster, reading, request, signal);
+    const unavailable = selected?.unavailable ?? [];
+    const isPattern =
+      reading.regex &&
+      (selected === undefined || isEndless(reading) || request.topics.length === 0);
+    consumer = new Consumer(
+      cluster,
+      isPattern ? wholeName(reading.topics.join("|")) : request.topics,
+      {
+        ...(!isEndless(reading) && { until: "end", fetchWaitMs: FETCH_WAIT_NEAR_END_MS }),
+        ...fetching,
+        ...consumeOptions(reading, selected),
+      },
+    );
+    if (unavailable.length === 0) await begun(consumer, signal);
+    else insideOf(consumer).core.add(unavailable, startOf(reading.from));
+    await printWarnings(terminal, unavailableNotes(unavailable));
+    const source = { ...from, reading: { ...reading, choice }, consumer, selected };
+    const { notes, isCutShort } = await passRecords(source, sink);
+    return isCutShort ? notes : [...notes, ...(await endNotes(source, request))];
+  } catch (thrown) {
+    if (isStop(thrown, signal)) return [];
+    const isOutOfRange = thrown instanceof KafkaError && thrown.code === "OFFSET_OUT_OF_RANGE";
+    throw isOutOfRange ? outOfRange(thrown, reading.from) : thrown;
+  } finally {
+    await consumer?.close();
+  }
+}
+
+/** Passes on the records that match. Resolves with the notes of the choice that were not printed yet. */
+async function passRecords(
+  source: Source,
+  sink: RecordSink,
+): Promise<{ readonly notes: string[]; readonly isCutShort: boolean }> {
+  const { terminal, cluster, consumer, selected, reading, signal } = source;
+  const { choice, limits } = reading;
+  const { clock } = cluster.platform;
+  const mode = reading.group === undefined ? "none" : reading.commits;
+  if (mode === "all" && !signal.aborted) await commitPositions(consumer);
+  const commits = mode === "none" ? undefined : new GroupCommits(consumer, clock);
+  const pollMs = isEndless(reading) ? Math.min(ENDLESS_POLL_MS, limits.idleMs) : undefined;
+  let left = limits.count;
+  let warned: readonly string[] = [];
+  let failure: Problem | undefined;
+  let lastMs = clock.monotonicMs();
+  let lastOffsets = 0;
+  try {
+    for await (const records of pollRanges(consumer, {
+      ...selected,
+      pollMs,
+      timeoutMs: Infinity,
+      signal,
+    })) {
+      const wanted: PrintableRecord[] = [];
+      for (const record of records) {
+        if (wanted.length === left) break;
+        commits?.pass(record);
+        const match = choice?.matches(record) ?? true;
+        if (typeof match === "boolean" ? match : await match) wanted.push(record);
+      }
+      if (wanted.length > 0) await sink.take(wanted);
+      left -= wanted.length;
+      const atEnd =
+        selected?.ranges.every(({ next, stableEnd }) => next >= stableEnd) ?? consumer.atEnd;
+      await sink.afterPoll?.(atEnd && isEndless(reading));
+      await commits?.commitIfDue();
+      // Someone who waits for records should learn now that a field is misspelled.
+      if (isEndless(reading) && atEnd && warned.length === 0) {
+        warned = choice?.notes?.() ?? [];
+        await printWarnings(terminal, warned);
+      }
+      // Records outside a range of times are not passed on, but show that the reading advances.
+      const offsets = selected?.accepts && selected.ranges.reduce((sum, { next }) => sum + next, 0);
+      if (records.length > 0 || (offsets ?? 0) > lastOffsets) lastMs = clock.monotonicMs();
+      lastOffsets = offsets ?? 0;
+      const silentMs = clock.monotonicMs() - lastMs;
+      if (silentMs >= cluster.requestTimeoutMs) failure = lossOf(source);
+      if (left === 0 || silentMs >= limits.idleMs || failure !== undefined) break;
+    }
+  } catch (thrown) {
+    if (!isStop(thrown, signal)) throw thrown;
+  }
+  await sink.end?.();
+  await commits?.commit();
+  if (failure !== undefined) throw failure;
+  const notes = (choice?.notes?.() ?? []).filter((note) => !warned.includes(note));
+  return { notes, isCutShort: isEndless(reading) || signal.aborted || left === 0 };
+}
+
+/** A reading that must reach an end gives it up if that end lies beyond lost records. */
+function lossOf({ consumer, selected, reading }: Source): Problem | undefined {
+  if (reading.limits.idleMs < Infinity || isEndless(reading)) return undefined;
+  for (const { topic, partition, offset, remedy } of consumer.losses) {
+    const range = selected?.ranges.find(
+      (one) => one.topic === topic && one.partition === partition,
+    );
+    if (offset >= (range?.until ?? Infinity)) continue;
+    const name = topicPartitionName(topic, partition);
+    const message = `partition ${name} is damaged at offset ${offset}, so it cannot be read to its end`;
+    return new Problem("MLD1044", message, { remedy });
+  }
+  return undefined;
+}
+
+/** Says what a reading lacks that has reached its end. */
+async function endNotes(
+  { cluster, consumer, selected, reading }: Source,
+  request: RangeRequest,
+): Promise<string[]> {
+  if (selected !== undefined && (reading.group ?? reading.previewedGroup) === undefined)
+    return [
+      ...rangeNotes(request, selected),
+      ...(reading.isCopy === true ? earlyRecordNotes(selected) : []),
+    ];
+  const { ranges } = selected ?? (await resolveRanges(cluster, request));
+  const { core } = insideOf(consumer);
+  return openTransactionNotes(
+    heldRanges(ranges).filter(({ topic, partition }) => core.find(topic, partition) !== undefined),
+  );
+}
+
+/** A signal can also stop a consumer while it joins its group. */
+function isStop(thrown: unknown, signal: AbortSignal): boolean {
+  const isOfSignal =
+    thrown === signal.reason || (thrown instanceof KafkaError && STOP_CODES.has(thrown.code));
+  return signal.aborted && isOfSignal;
+}
+
+/** The pattern of a consumer leaves out only the brokers' own topics. */
+async function withoutInternal(cluster: Cluster, { topics }: Reading): Promise<RecordChoice> {
+  const owners = await findTopicOwners(cluster, { all: await allTopicNames(cluster) });
+  return {
+    matches: ({ topic }) =>
+      !isInternalTopic({ name: topic }, owners.get(topic)) || topics.includes(topic),
+  };
+}
+
+/** Waits for the consumer's partitions and positions: before that, it would look as if it were at the end. */
+async function begun(consumer: Consumer, signal: AbortSignal): Promise<void> {
+  const leave = (): void => void consumer.close();
+  signal.addEventListener("abort", leave);
+  try {
+    await consumer.ready();
+  } catch (thrown) {
+    if (!signal.aborted) throw thrown;
+  } finally {
+    signal.removeEventListener("abort", leave);
+  }
+}
+
+function consumeOptions(
+  { group, partitions, from, uncommitted }: Reading,
+  selected: SelectedRanges | undefined,
+): ConsumeOptions {
+  const isolation = uncommitted ? "read_uncommitted" : "read_committed";
+  if (group !== undefined || selected === undefined)
+    return { group, commit: "manual", from: startOf(from), isolation };
+  const onOutOfRange =
+    from.kind === "offset" ? "fail" : from.kind === "latest" ? "latest" : "earliest";
+  return { partitions, from: startsOf(selected.ranges), onOutOfRange, isolation };
+}
+
+function startOf(position: LogPosition): NonNullable<ConsumeOptions["from"]> {
+  switch (position.kind) {
+    case "earliest":
+    case "latest":
+      return position.kind;
+    case "offset":
+      return { offset: position.offset };
+    case "last":
+      return { last: position.count };
+    case "time":
+      return { time: position.timestampMs };
+  }
+}

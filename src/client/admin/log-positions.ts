@@ -1,14 +1,14 @@
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { listOffsets, type ListOffsetsOptions, type OffsetQuery } from "./offsets.ts";
-import { partitionOutcome, valueOf, valuesOf, type PartitionOutcome } from "./outcome.ts";
+import { partitionOutcome, valueOf, type PartitionOutcome } from "./outcome.ts";
 
 /** A position in the log of any partition. */
 export type LogPosition =
   | { readonly kind: "earliest" }
   | { readonly kind: "latest" }
   | { readonly kind: "offset"; readonly offset: number }
-  /** This many records before the end. */
+  /** The first of the last `count` records that a reader gets. Markers, aborted records and gaps do not count. */
   | { readonly kind: "last"; readonly count: number }
   /** The first record with this timestamp (milliseconds since 1970) or a later one. */
   | { readonly kind: "time"; readonly timestampMs: number };
@@ -64,65 +64,4 @@ export async function logBounds(
     partition: one.partition,
     ...valueOf(one),
   }));
-}
-
-/**
- * Finds the offsets of positions, in the order of `queries`. The result is always within the log: an offset before the first
- * record becomes the first offset, and an offset or a time after the last record becomes the end offset.
- */
-export async function resolvePositions(
-  cluster: Cluster,
-  queries: readonly PositionQuery[],
-  options: ListOffsetsOptions = {},
-): Promise<PartitionOffset[]> {
-  const [bounds, times] = await Promise.all([
-    logBounds(cluster, queries, options),
-    offsetsOfTimes(cluster, queries, options),
-  ]);
-  return queries.map((query, index) => {
-    const { topic, partition, at } = query;
-    const { first, end } = bounds[index] ?? { first: 0, end: 0 };
-    return { topic, partition, offset: offsetOf(at, { first, end, ofTime: times.get(query) }) };
-  });
-}
-
-function offsetOf(
-  at: LogPosition,
-  { first, end, ofTime = end }: { first: number; end: number; ofTime: number | undefined },
-): number {
-  const withinLog = (offset: number): number => Math.min(end, Math.max(first, offset));
-  switch (at.kind) {
-    case "earliest":
-      return first;
-    case "latest":
-      return end;
-    case "offset":
-      return withinLog(at.offset);
-    case "last":
-      return withinLog(end - at.count);
-    case "time":
-      return withinLog(ofTime);
-  }
-}
-
-/** The offsets of queries by time. A query is missing if all records are older. */
-async function offsetsOfTimes(
-  cluster: Cluster,
-  queries: readonly PositionQuery[],
-  options: ListOffsetsOptions,
-): Promise<ReadonlyMap<PositionQuery, number>> {
-  const lookups = queries.flatMap((query) => {
-    const { topic, partition, at } = query;
-    return at.kind === "time"
-      ? [{ query, topic, partition, at: { timestamp: at.timestampMs } }]
-      : [];
-  });
-  const offsets = new Map<PositionQuery, number>();
-  if (lookups.length === 0) return offsets;
-  const found = valuesOf(await listOffsets(cluster, lookups, options));
-  for (const [index, { query }] of lookups.entries()) {
-    const offset = found[index]?.offset;
-    if (typeof offset === "number") offsets.set(query, offset);
-  }
-  return offsets;
 }

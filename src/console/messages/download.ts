@@ -7,7 +7,6 @@ import { decoded } from "./decoded-rows.ts";
 import { incompleteRead } from "./incomplete-read.ts";
 import { inTimeOrder } from "./message-order.ts";
 import type { PageRequest } from "./message-reader.ts";
-import { topicBounds } from "./topic-bounds.ts";
 import { Turns } from "../../platform/turns.ts";
 
 /** Messages in a download of the newest ones without a search. */
@@ -19,7 +18,11 @@ const SLICE_MESSAGES = 250;
 const SLICE_BYTES = 4 * 1024 * 1024;
 const WHOLE = 2 ** 31;
 
-type Download = PageRequest & { readonly until: Cursor; readonly notes: PageNotes };
+type Download = PageRequest & {
+  readonly partitions: readonly number[];
+  readonly until: Cursor;
+  readonly notes: PageNotes;
+};
 
 /** Yields the whole messages of a request. It throws rather than leave one out, and adds to `notes` what its search could not decide. */
 export async function* downloadMessages(
@@ -77,13 +80,14 @@ async function* newestPage(
   request: Download,
 ): AsyncGenerator<readonly MessageRow[]> {
   let newest: readonly MessageRow[] = [];
-  for (const partition of (await topicBounds(state.kafka, request)).bounds.keys()) {
-    let before: Cursor | undefined = request.before ?? request.until;
-    for (let limit = NEWEST_MESSAGES; limit > 0 && before !== undefined;) {
+  for (const partition of request.partitions) {
+    let { before } = request;
+    for (let limit = NEWEST_MESSAGES; limit > 0;) {
       const page = await readPage(state, { ...request, partition, before, limit });
       newest = inTimeOrder([...page.messages, ...newest]).slice(-NEWEST_MESSAGES);
       limit -= page.messages.length;
-      before = page.older === undefined ? undefined : readCursor(page.older);
+      if (page.older === undefined) break;
+      before = readCursor(page.older);
     }
   }
   yield newest;

@@ -1,44 +1,44 @@
+import type { OffsetRange } from "../../client/consumer/read-ranges.ts";
 import type { Kafka } from "../../client/kafka.ts";
-import { largest, pushAll } from "../../core/lists.ts";
 import type { SchemaSerde } from "../../schemas/schema-serde.ts";
-import { openTransactionNotes, unavailableNotes } from "../../selection/partition-ranges.ts";
+import {
+  emptyRangeNotes,
+  heldRanges,
+  lateRecordNotes,
+  openTransactionNotes,
+  readOnFrom,
+  unavailableNotes,
+  type SelectedRanges,
+} from "../../selection/partition-ranges.ts";
 import { RecordDecoder } from "../../selection/record-decoder.ts";
 import { RecordFilter } from "../../selection/record-filter.ts";
 import { hasConditions } from "../../selection/selection.ts";
 import type { MessagePage, MessageRow } from "../shared/message-api.ts";
-import { writeCursor, type Beginning, type Cursor } from "../shared/message-cursor.ts";
+import { writeCursor, type Cursor } from "../shared/message-cursor.ts";
 import type { Masks } from "./masks.ts";
 import { rowOf, shownBytes, type RawRecord } from "./message-row.ts";
 import { PageRows, type FinishRows } from "./page-rows.ts";
+import { between, cursorOf, endingAt, hasMore, startsOf } from "./range-cursors.ts";
 import { Budget, SCAN_BOUNDS, type ScanBounds } from "./scan-budget.ts";
-import { Turns } from "../../platform/turns.ts";
 import { incompleteRead } from "./incomplete-read.ts";
 import { byTime, inTimeOrder } from "./message-order.ts";
-import type { RecordChoice } from "./selection-query.ts";
-import { topicBounds, type Bounds, type BoundsRequest } from "./topic-bounds.ts";
+import { rangeOf, type RecordChoice } from "./selection-query.ts";
+import { takeBackwards, takeRecords } from "./take-records.ts";
+import { boundsOf, rangesOf, type Bounds } from "./topic-bounds.ts";
 
-/** Reading backwards, each step covers this many times the offsets of the previous one. */
-const STEP_GROWTH = 4;
-/** The same while nothing is found. Each step opens a connection, and fetches beyond its end. */
-const EMPTY_STEP_GROWTH = 32;
-/** The share of the remaining time that the next step may take. */
-const STEP_SHARE = 0.5;
 /** A backward step that runs out of time is read again, which only delays a download. */
 const COMPLETE_STEP_MS_MAX = 10 * 60_000;
-const CALL_MAX_MS = 10_000;
-/** Records in a batch from the consumer. */
-const BATCH_MAX = 500;
-const BATCH_BYTES_MAX = 1024 * 1024;
-/** Up to this many records of a partition are fetched in small responses, to read few that are not needed. */
-const FEW_RECORDS = 1000;
-const FEW_FETCH_BYTES = 128 * 1024;
-const PREFETCH_BYTES_MAX = 8 * 1024 * 1024;
+/** Offsets in the first step of a search for the record before another one. */
+const PREVIOUS_STEP = 500;
 
 /** A request for a page of messages. */
-export interface PageRequest extends RecordChoice, BoundsRequest {
+export interface PageRequest extends RecordChoice {
+  readonly topic: string;
+  /** Fails if a partition is unavailable, or if records are deleted before they are read. */
+  readonly mustBeComplete?: boolean;
   readonly before: Cursor | undefined;
   readonly after: Cursor | undefined;
-  /** Reading forwards, the page ends before these offsets. Default: the end of the topic. */
+  /** The page ends before these offsets. Default: the end of the topic. */
   readonly until?: Cursor;
   readonly limit: number;
   /** Reading backwards, the first step covers so many records instead of only a page. */
@@ -55,54 +55,10 @@ export interface PageRequest extends RecordChoice, BoundsRequest {
   readonly signal: AbortSignal;
 }
 
-interface Range {
-  readonly from: number;
-  readonly to: number;
-}
+type Place = Pick<MessageRow, "partition" | "offset">;
 
-interface Scan {
-  readonly topic: string;
-  readonly ranges: ReadonlyMap<number, Range>;
-  /** Reading stops when it is spent. */
-  readonly budget?: Budget | undefined;
-  /** Selects the records for `take`. */
-  readonly filter?: RecordFilter | undefined;
-  readonly withUncommitted?: boolean | undefined;
-  /** If it returns false, the rest of that partition is skipped. */
-  readonly take: (record: RawRecord) => boolean | void;
-  /** The rows that `take` makes. */
-  readonly rows?: PageRows | undefined;
-  readonly signal?: AbortSignal | undefined;
-  readonly mustBeComplete?: boolean | undefined;
-  /** Estimated number of records needed from each partition. */
-  readonly needed?: number;
-}
-
-interface ScanResult {
-  /** The next offset to read in each partition. */
-  readonly reached: Map<number, number>;
-  /** Number of records read. */
-  readonly scanned: number;
-  /** Whether all records of the ranges were read. */
-  readonly isComplete: boolean;
-}
-
-interface Backwards<T> {
-  readonly topic: string;
-  readonly bounds: ReadonlyMap<number, Bounds>;
-  /** The offset in each partition before which reading starts. */
-  readonly uppers: ReadonlyMap<number, number>;
-  /** Records of each partition in the first step. */
-  readonly step: number;
-  readonly msMax?: number | undefined;
-  readonly take: (record: RawRecord) => T | undefined;
-  readonly filter?: RecordFilter;
-  readonly withUncommitted?: boolean | undefined;
-  readonly rows?: PageRows;
-  readonly bytesOf: (kept: T) => number;
-  readonly isEnough: (found: readonly T[]) => boolean;
-  readonly signal?: AbortSignal;
-}
+/** The records of a page. */
+type PageSource = SelectedRanges & { readonly filter: RecordFilter };
 
 /** Reads pages of messages in both directions, and single records. */
 export class MessageReader {
@@ -119,13 +75,24 @@ export class MessageReader {
   }
 
   async page(request: PageRequest): Promise<MessagePage> {
-    const { bounds, unavailable, held } = await topicBounds(this.#kafka, request);
+    const { topic, beginning, before, after, until, withUncommitted, signal } = request;
+    const range = rangeOf(topic, request);
+    const selected = await rangesOf(this.#kafka, range, request.mustBeComplete);
+    const ranges = selected.ranges.map((one) => endingAt(one, until?.get(one.partition)));
     const filter = new RecordFilter(request, this.decoder());
-    const page = await this.#page(request, bounds, filter);
-    const { topic, withUncommitted, signal } = request;
-    const notes = [...unavailableNotes(unavailable), ...filter.notes({ isCounted: false })];
+    const source = { ...selected, ranges, filter };
+    const isBackward = before !== undefined || (after === undefined && beginning.kind === "newest");
+    const page = await (isBackward
+      ? this.#backward(request, source)
+      : this.#forward(request, source));
+    const notes = [
+      ...emptyRangeNotes(range),
+      ...unavailableNotes(selected.unavailable),
+      ...lateRecordNotes(range, ranges),
+      ...filter.notes({ isCounted: false }),
+    ];
     const refutedNotes = filter.refutedNotes();
-    const [heldBack] = openTransactionNotes(held);
+    const [heldBack] = openTransactionNotes(heldRanges(ranges));
     return {
       ...page,
       ...(withUncommitted ? { messages: await this.marked(topic, page.messages, signal) } : {}),
@@ -142,7 +109,9 @@ export class MessageReader {
 
   /** First and end offsets of one partition or of all, including open transactions. */
   async bounds(topic: string, partition: number | undefined): Promise<Map<number, Bounds>> {
-    return (await topicBounds(this.#kafka, { topic, partition, withUncommitted: true })).bounds;
+    return boundsOf(
+      await rangesOf(this.#kafka, rangeOf(topic, { partition, withUncommitted: true })),
+    );
   }
 
   /** Marks the rows that a reader of committed records does not get. A record does not tell that, so they are read again. */
@@ -153,7 +122,7 @@ export class MessageReader {
   ): Promise<readonly MessageRow[]> {
     if (rows.length === 0) return rows;
     const only = rows.length === 1 ? rows[0]?.partition : undefined;
-    const { bounds } = await topicBounds(this.#kafka, { topic, partition: only });
+    const bounds = boundsOf(await rangesOf(this.#kafka, rangeOf(topic, { partition: only })));
     const decided = rows.filter(({ partition, offset }) => {
       const end = bounds.get(partition)?.end;
       if (end === undefined) throw incompleteRead(`partition ${partition} has lost its leader`);
@@ -161,7 +130,12 @@ export class MessageReader {
     });
     const aborted = new Set(decided.map(placeOf));
     const take = (record: RawRecord): void => void aborted.delete(placeOf(record));
-    const { isComplete } = await this.#scan({ topic, ranges: rangesOf(decided), take, signal });
+    const isComplete = await takeRecords(this.#kafka.cluster, {
+      topic,
+      ranges: rangesAround(topic, decided),
+      take,
+      signal,
+    });
     if (!isComplete) throw incompleteRead("the request has ended");
     return rows.map((row) => {
       if (aborted.has(placeOf(row))) return { ...row, transaction: "aborted" };
@@ -183,9 +157,9 @@ export class MessageReader {
       const row = byPlace.get(placeOf(record));
       if (row !== undefined) found.set(row, rows.add(rowOf(record, this.#masks, bytesMax), record));
     };
-    await this.#scan({
+    await takeRecords(this.#kafka.cluster, {
       topic,
-      ranges: rangesOf(wanted),
+      ranges: rangesAround(topic, wanted),
       take,
       rows,
       signal,
@@ -197,12 +171,10 @@ export class MessageReader {
 
   /** The record at an offset, even if it is not committed, or `undefined` if the offset has none or it was deleted. */
   async record(topic: string, partition: number, offset: number): Promise<RawRecord | undefined> {
-    const ranges = new Map([[partition, { from: offset, to: offset + 1 }]]);
+    const ranges = rangesAround(topic, [{ partition, offset }]);
     let found: RawRecord | undefined;
-    const take = (record: RawRecord): void => {
-      if (record.offset === offset) found = record;
-    };
-    await this.#scan({ topic, ranges, take, withUncommitted: true });
+    const take = (record: RawRecord): void => void (found = record);
+    await takeRecords(this.#kafka.cluster, { topic, ranges, take, withUncommitted: true });
     return found;
   }
 
@@ -213,12 +185,13 @@ export class MessageReader {
     offset: number,
     key: Buffer,
   ): Promise<{ readonly record: RawRecord | undefined; readonly scanned: number }> {
-    const { bounds } = await topicBounds(this.#kafka, { topic, partition });
-    const outcome = await this.#backwards<number>({
+    const { ranges } = await rangesOf(this.#kafka, rangeOf(topic, { partition }));
+    const outcome = await takeBackwards<number>(this.#kafka.cluster, {
       topic,
-      bounds,
-      uppers: new Map([[partition, Math.min(offset, bounds.get(partition)?.end ?? 0)]]),
-      step: BATCH_MAX,
+      ranges,
+      uppers: cursorOf(ranges, ({ until }) => Math.min(offset, until)),
+      step: PREVIOUS_STEP,
+      budget: this.#budget(),
       take: (record) => (record.key?.equals(key) === true ? record.offset : undefined),
       bytesOf: () => 0,
       isEnough: (found) => found.length > 0,
@@ -229,65 +202,24 @@ export class MessageReader {
     return { record, scanned: outcome.scanned };
   }
 
-  async #page(
-    request: PageRequest,
-    bounds: Map<number, Bounds>,
-    filter: RecordFilter,
-  ): Promise<MessagePage> {
-    const { beginning, before, after, until } = request;
-    if (before !== undefined || (after === undefined && beginning.kind === "newest"))
-      return this.#backward(request, bounds, before ?? endsOf(bounds), filter);
-    const start = after ?? (await this.#startOf(request.topic, beginning, bounds));
-    const within = until === undefined ? bounds : endingAt(until, bounds);
-    return this.#forward(request, within, start, filter);
-  }
-
-  /** The offsets at which a page begins. */
-  async #startOf(
-    topic: string,
-    beginning: Beginning,
-    bounds: Map<number, Bounds>,
-  ): Promise<Cursor> {
-    if (beginning.kind === "time") {
-      const queries = [...bounds.keys()].map((partition) => ({
-        topic,
-        partition,
-        at: { timestamp: beginning.timeMs },
-      }));
-      const found = await this.#kafka.admin.listOffsets(queries, { timeoutMs: CALL_MAX_MS });
-      for (const { error } of found) if (error !== undefined) throw error;
-      return new Map(
-        found.map(({ partition, value }) => [
-          partition,
-          value?.offset ?? bounds.get(partition)?.end ?? 0,
-        ]),
-      );
-    }
-    const offset = beginning.kind === "offset" ? beginning.offset : 0;
-    return new Map(
-      [...bounds].map(([partition, { start }]) => [partition, Math.max(start, offset)]),
-    );
-  }
-
-  /** The oldest messages from `begin` on. */
-  async #forward(
-    request: PageRequest,
-    bounds: Map<number, Bounds>,
-    begin: Cursor,
-    filter: RecordFilter,
-  ): Promise<MessagePage> {
-    const { limit, bytesMax, mustBeComplete } = request;
-    const budget = new Budget(this.#bounds, () => this.#nowMs());
-    const ranges = new Map<number, Range>();
-    for (const [partition, { start, end }] of bounds) {
-      if (mustBeComplete === true && (begin.get(partition) ?? start) < Math.min(start, end)) {
+  /** The oldest messages from the cursor `after` on, or else from the beginning of the request. */
+  async #forward(request: PageRequest, source: PageSource): Promise<MessagePage> {
+    const { limit, bytesMax, mustBeComplete, after, to } = request;
+    const { ranges } = source;
+    const budget = this.#budget();
+    for (const range of ranges) {
+      const { partition, first, from, until } = range;
+      const begin = after?.get(partition) ?? from;
+      if (mustBeComplete === true && begin < Math.min(first, until))
         throw incompleteRead(`records of partition ${partition} were deleted meanwhile`);
-      }
-      const from = Math.max(start, begin.get(partition) ?? start);
-      if (from < end) ranges.set(partition, { from, to: end });
+      // An earlier page has found late records.
+      if (to?.kind === "time" && after?.has(partition) === true && begin > until)
+        readOnFrom(range, begin);
+      range.next = Math.max(first, Math.min(range.until, begin));
     }
+    const begins = cursorOf(ranges, ({ next }) => next);
     const found = new Map<number, MessageRow[]>();
-    const { perPartition, inPage } = shareOf(request, ranges.size);
+    const { perPartition, inPage } = shareOf(request, ranges.filter(hasMore).length);
     const rows = new PageRows(request.finish);
     const take = (record: RawRecord): boolean => {
       const row = rows.add(rowOf(record, this.#masks, bytesMax), record);
@@ -298,13 +230,20 @@ export class MessageReader {
       return (found.get(record.partition)?.length ?? 0) < perPartition;
     };
     const needed = hasConditions(request) ? Infinity : perPartition;
-    const scan = { ...request, ranges, budget, filter, take, rows, needed };
-    const { reached } = await this.#scan(scan);
+    await takeRecords(this.#kafka.cluster, {
+      ...request,
+      ...source,
+      budget,
+      mayStop: true,
+      take,
+      rows,
+      needed,
+    });
     const kept = inTimeOrder([...found.values()].flat())
       .slice(0, inPage)
       .sort(byTime);
     await rows.finish(kept);
-    const next = new Map(reached);
+    const next = cursorOf(ranges, (range) => range.next);
     const left = new Set([...found.values()].flat());
     for (const record of kept) left.delete(record);
     for (const record of left) {
@@ -313,57 +252,62 @@ export class MessageReader {
         Math.min(next.get(record.partition) ?? record.offset, record.offset),
       );
     }
-    const hasMore = [...next].some(
-      ([partition, offset]) => offset < (bounds.get(partition)?.end ?? 0),
+    const remaining = between(
+      next,
+      cursorOf(ranges, ({ until }) => until),
     );
-    const first = new Map(
-      [...bounds].map(([partition, { start, end }]) => [
-        partition,
-        Math.max(start, Math.min(end, begin.get(partition) ?? start)),
-      ]),
-    );
-    const hasOlder = [...first].some(
-      ([partition, offset]) => offset > (bounds.get(partition)?.start ?? 0),
-    );
+    const hasOlder = between(startsOf(ranges), begins) > 0;
     return {
       messages: kept,
-      ...(hasOlder ? { older: writeCursor(first) } : {}),
-      ...(hasMore ? { newer: writeCursor(new Map([...first, ...next])) } : {}),
-      scanned: Math.min(budget.scanned, between(first, next)),
-      remaining: between(next, endsOf(bounds)),
-      ...(budget.isSpent && kept.length < limit && hasMore ? { partial: true as const } : {}),
+      ...(hasOlder ? { older: writeCursor(begins) } : {}),
+      ...(remaining > 0 ? { newer: writeCursor(next) } : {}),
+      scanned: Math.min(budget.scanned, between(begins, next)),
+      remaining,
+      ...(budget.isSpent && kept.length < limit && remaining > 0 ? { partial: true as const } : {}),
     };
   }
 
-  /** The newest messages before `end`. */
-  async #backward(
-    request: PageRequest,
-    bounds: Map<number, Bounds>,
-    before: Cursor,
-    filter: RecordFilter,
-  ): Promise<MessagePage> {
-    const { limit, topic, bytesMax, signal } = request;
-    const uppers = new Map<number, number>();
-    for (const [partition, { start, end }] of bounds) {
-      uppers.set(partition, Math.max(start, Math.min(end, before.get(partition) ?? end)));
+  /** The offsets before which a backward page begins. */
+  async #uppersOf(request: PageRequest, { ranges, accepts }: PageSource): Promise<Cursor> {
+    const { before, to } = request;
+    if (before !== undefined || to?.kind !== "time") {
+      return cursorOf(ranges, ({ partition, first, until, stableEnd }) => {
+        const end = to?.kind === "time" ? stableEnd : until;
+        return Math.max(first, Math.min(end, before?.get(partition) ?? until));
+      });
     }
-    const { perPartition, inPage } = shareOf(request, bounds.size);
+    // The newest record of a range of times may follow records that are later than the range.
+    for (const range of ranges) range.next = Math.min(range.to, range.until);
+    const uppers = cursorOf(ranges, ({ next }) => next);
+    const take = ({ partition, offset }: RawRecord): void => void uppers.set(partition, offset + 1);
+    await takeRecords(this.#kafka.cluster, { ...request, ranges, accepts, take });
+    return uppers;
+  }
+
+  /** The newest messages before the cursor `before`, or else before the end of the request. */
+  async #backward(request: PageRequest, source: PageSource): Promise<MessagePage> {
+    const { limit, topic, bytesMax, signal } = request;
+    const { ranges } = source;
+    const uppers = await this.#uppersOf(request, source);
+    const { perPartition, inPage } = shareOf(request, ranges.length);
     const rows = new PageRows(request.finish);
     const span = Math.min(request.span ?? 0, this.#bounds.recordsMax);
-    const { found, lowers, scanned, isSpent } = await this.#backwards<MessageRow>({
-      topic,
-      bounds,
-      uppers,
-      step: Math.max(perPartition, Math.floor(span / Math.max(1, bounds.size))),
-      msMax: request.mustBeComplete === true ? COMPLETE_STEP_MS_MAX : undefined,
-      take: (record) => rows.add(rowOf(record, this.#masks, bytesMax), record),
-      rows,
-      filter,
-      withUncommitted: request.withUncommitted,
-      bytesOf: shownBytes,
-      isEnough: ({ length }) => length >= perPartition,
-      signal,
-    });
+    const { found, lowers, scanned, isSpent } = await takeBackwards<MessageRow>(
+      this.#kafka.cluster,
+      {
+        ...source,
+        topic,
+        uppers,
+        step: Math.max(perPartition, Math.floor(span / Math.max(1, ranges.length))),
+        budget: this.#budget(request.mustBeComplete === true ? COMPLETE_STEP_MS_MAX : undefined),
+        take: (record) => rows.add(rowOf(record, this.#masks, bytesMax), record),
+        rows,
+        withUncommitted: request.withUncommitted,
+        bytesOf: shownBytes,
+        isEnough: ({ length }) => length >= perPartition,
+        signal,
+      },
+    );
     const sorted = inTimeOrder(found);
     const kept = sorted.slice(-inPage).sort(byTime);
     await rows.finish(kept);
@@ -371,166 +315,23 @@ export class MessageReader {
     for (const record of sorted.slice(0, -inPage)) {
       next.set(record.partition, Math.max(next.get(record.partition) ?? 0, record.offset + 1));
     }
-    const hasMore = [...next].some(
-      ([partition, offset]) => offset > (bounds.get(partition)?.start ?? 0),
-    );
-    const hasNewer = [...uppers].some(
-      ([partition, offset]) => offset < (bounds.get(partition)?.end ?? 0),
-    );
+    const remaining = between(startsOf(ranges), next);
+    const hasNewer =
+      request.before !== undefined &&
+      ranges.some(({ partition, until }) => (uppers.get(partition) ?? until) < until);
     return {
       messages: kept,
-      ...(hasMore ? { older: writeCursor(next) } : {}),
+      ...(remaining > 0 ? { older: writeCursor(next) } : {}),
       ...(hasNewer ? { newer: writeCursor(uppers) } : {}),
       scanned: Math.min(scanned, between(next, uppers)),
-      remaining: between(startsOf(bounds), next),
-      ...(isSpent && kept.length < limit && hasMore ? { partial: true as const } : {}),
+      remaining,
+      ...(isSpent && kept.length < limit && remaining > 0 ? { partial: true as const } : {}),
     };
   }
 
-  /**
-   * Reads backwards from `uppers` in steps, until `isEnough` or the limits are reached. The records of a step count only
-   * if the step is complete, because the offsets below an incomplete one were not read.
-   */
-  async #backwards<T>({
-    topic,
-    bounds,
-    uppers,
-    step: firstStep,
-    msMax = this.#bounds.msMax,
-    take,
-    filter,
-    withUncommitted,
-    rows,
-    bytesOf,
-    isEnough,
-    signal,
-  }: Backwards<T>): Promise<{
-    readonly found: T[];
-    readonly lowers: Map<number, number>;
-    readonly scanned: number;
-    readonly isSpent: boolean;
-  }> {
-    const budget = new Budget({ ...this.#bounds, msMax }, () => this.#nowMs());
-    const lowers = new Map(uppers);
-    const found: T[] = [];
-    let scanned = 0;
-    let step = firstStep;
-    const isAborted = (): boolean => signal?.aborted === true;
-    while (!isEnough(found) && !budget.isSpent && !isAborted()) {
-      const ranges = new Map<number, Range>();
-      for (const [partition, to] of lowers) {
-        const from = Math.max(bounds.get(partition)?.start ?? 0, to - step);
-        if (from < to) ranges.set(partition, { from, to });
-      }
-      if (ranges.size === 0) break;
-      const kept: T[] = [];
-      const leftMs = budget.msLeft;
-      const keep = (record: RawRecord): void => {
-        const one = take(record);
-        if (one === undefined) return;
-        budget.heldBytes += bytesOf(one);
-        kept.push(one);
-      };
-      // The smallest step has no limits, so that every request makes progress.
-      const scan = { topic, ranges, filter, withUncommitted, take: keep, rows, signal };
-      const outcome = await this.#scan(step === 1 ? scan : { ...scan, budget });
-      if (!outcome.isComplete) {
-        if (scanned > 0 || isAborted()) break;
-        await rows?.finish([]);
-        budget.reset();
-        step = Math.max(1, Math.floor(step / STEP_GROWTH));
-        continue;
-      }
-      scanned += outcome.scanned;
-      pushAll(found, kept);
-      for (const [partition, { from }] of ranges) lowers.set(partition, from);
-      const tookMs = Math.max(1, leftMs - budget.msLeft);
-      const affordable = Math.min(
-        Math.floor(budget.recordsLeft / ranges.size),
-        Math.floor((step * budget.msLeft * STEP_SHARE) / tookMs),
-      );
-      // A much smaller step is not worth its connection, and the next request covers it.
-      if (affordable < step / STEP_GROWTH) break;
-      step = Math.min(affordable, step * (found.length === 0 ? EMPTY_STEP_GROWTH : STEP_GROWTH));
-    }
-    const hasMore = [...lowers].some(
-      ([partition, offset]) => offset > (bounds.get(partition)?.start ?? 0),
-    );
-    return { found, lowers, scanned, isSpent: hasMore && !isEnough(found) };
-  }
-
-  /** Reads the records of the ranges. */
-  async #scan({
-    topic,
-    ranges,
-    budget,
-    filter,
-    withUncommitted,
-    take,
-    rows,
-    signal,
-    mustBeComplete,
-    needed = largest(
-      [...ranges.values()].map(({ from, to }) => to - from),
-      0,
-    ),
-  }: Scan): Promise<ScanResult> {
-    const reached = new Map([...ranges].map(([partition, { from }]) => [partition, from]));
-    if (ranges.size === 0) return { reached, scanned: 0, isComplete: true };
-    const open = new Map(ranges);
-    let scanned = 0;
-    const turns = new Turns(this.#kafka.cluster.platform.clock);
-    const consumer = this.#kafka.consume(topic, {
-      partitions: [...ranges.keys()],
-      from: {
-        offsets: [...ranges].map(([partition, { from }]) => ({ topic, partition, offset: from })),
-      },
-      until: "end",
-      isolation: withUncommitted === true ? "read_uncommitted" : "read_committed",
-      onOutOfRange: mustBeComplete === true ? "fail" : "earliest",
-      prefetchMaxBytes: PREFETCH_BYTES_MAX,
-      ...(needed > FEW_RECORDS ? {} : { fetchPartitionMaxBytes: FEW_FETCH_BYTES }),
-      ...(signal === undefined ? {} : { signal }),
-    });
-    const leave = (partition: number): void => {
-      open.delete(partition);
-      consumer.pause([{ topic, partition }]);
-    };
-    try {
-      for await (const batch of consumer.batches({ max: BATCH_MAX, maxBytes: BATCH_BYTES_MAX })) {
-        for (const record of batch) {
-          const range = open.get(record.partition);
-          if (range === undefined) continue;
-          if (record.offset >= range.to) {
-            reached.set(record.partition, range.to);
-            leave(record.partition);
-            continue;
-          }
-          scanned++;
-          if (budget !== undefined) budget.scanned++;
-          reached.set(record.partition, record.offset + 1);
-          const match = filter?.matches(record) ?? true;
-          const isMatch = typeof match === "boolean" ? match : await match;
-          if (turns.isOverAfter(record.sizeBytes)) await turns.next();
-          const isEnough = isMatch && take(record) === false;
-          if (isEnough || record.offset + 1 >= range.to) leave(record.partition);
-          const grownBytes = rows?.isFull === true ? await rows.finish() : 0;
-          if (budget !== undefined) budget.heldBytes += grownBytes;
-        }
-        if (open.size === 0) return { reached, scanned, isComplete: true };
-        if (budget?.isSpent === true) return { reached, scanned, isComplete: false };
-      }
-      if (signal?.aborted === true) return { reached, scanned, isComplete: false };
-      // The consumer reached the end: the remaining offsets are markers, aborted records or gaps after compaction.
-      for (const [partition, { to }] of open) reached.set(partition, to);
-      return { reached, scanned, isComplete: true };
-    } finally {
-      await consumer.close();
-    }
-  }
-
-  #nowMs(): number {
-    return this.#kafka.cluster.platform.clock.monotonicMs();
+  #budget(msMax = this.#bounds.msMax): Budget {
+    const { clock } = this.#kafka.cluster.platform;
+    return new Budget({ ...this.#bounds, msMax }, () => clock.monotonicMs());
   }
 }
 
@@ -544,39 +345,16 @@ function shareOf(
   return { perPartition: Math.ceil(limit / Math.max(1, partitions)), inPage: Infinity };
 }
 
-/** A cursor at the end of each partition. */
-export function endsOf(bounds: ReadonlyMap<number, Bounds>): Cursor {
-  return new Map([...bounds].map(([partition, { end }]) => [partition, end]));
-}
-
-function startsOf(bounds: ReadonlyMap<number, Bounds>): Cursor {
-  return new Map([...bounds].map(([partition, { start }]) => [partition, start]));
-}
-
-function placeOf({ partition, offset }: Pick<MessageRow, "partition" | "offset">): string {
+function placeOf({ partition, offset }: Place): string {
   return `${partition} ${offset}`;
 }
 
 /** The smallest ranges that contain these rows. */
-function rangesOf(rows: readonly MessageRow[]): Map<number, Range> {
-  const ranges = new Map<number, Range>();
-  for (const { partition, offset } of rows.toSorted((a, b) => a.offset - b.offset))
-    ranges.set(partition, { from: ranges.get(partition)?.from ?? offset, to: offset + 1 });
-  return ranges;
-}
-
-function endingAt(until: Cursor, bounds: ReadonlyMap<number, Bounds>): Map<number, Bounds> {
-  return new Map(
-    [...bounds].map(([partition, { start, end }]) => [
-      partition,
-      { start, end: Math.min(end, until.get(partition) ?? end) },
-    ]),
-  );
-}
-
-/** Number of offsets between two cursors. */
-function between(from: Cursor, to: Cursor): number {
-  let count = 0;
-  for (const [partition, offset] of from) count += (to.get(partition) ?? offset) - offset;
-  return count;
+function rangesAround(topic: string, rows: readonly Place[]): OffsetRange[] {
+  const ranges = new Map<number, OffsetRange>();
+  for (const { partition, offset } of rows.toSorted((a, b) => a.offset - b.offset)) {
+    const next = ranges.get(partition)?.next ?? offset;
+    ranges.set(partition, { topic, partition, next, until: offset + 1 });
+  }
+  return [...ranges.values()];
 }

@@ -1,5 +1,5 @@
 import { createTopicLike } from "../../client/admin/create-topic-like.ts";
-import { resolvePositions, type LogPosition } from "../../client/admin/log-positions.ts";
+import type { LogPosition } from "../../client/admin/log-positions.ts";
 import { KafkaError } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
@@ -7,25 +7,27 @@ import { readDeadLetter } from "../../client/failures/letter-formats.ts";
 import { isActionFor, returnDeadLetter } from "../../client/producer/copying/dead-letter-return.ts";
 import { copyOfRecord } from "../../client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../client/producer/copying/topic-writer.ts";
+import {
+  earlyRecordNotes,
+  rangeNotes,
+  type RangeRequest,
+  type SelectedRanges,
+} from "../../selection/partition-ranges.ts";
+import { scanRanges } from "../../selection/selection-scan.ts";
 import { BadRequest, wholeIn } from "../shared/checks.ts";
 import { afterChanges } from "../audit/change-outcome.ts";
 import type { ReplayProgress, ReplayRequest } from "../shared/message-api.ts";
 import { ExpiringRecords } from "../../changes/risks/copy-risks.ts";
 import { warned } from "../shared/warned.ts";
 import { copyReaderWarnings } from "../../changes/risks/copy-readers.ts";
+import { rangesOf } from "./topic-bounds.ts";
 
 const CALL_MAX_MS = 15_000;
 const PROGRESS_EVERY_MS = 250;
-const BATCH_MAX = 500;
-const BATCH_BYTES_MAX = 1024 * 1024;
+/** The page asks for a dry run after each change of its form, so it counts the records of short ranges only. */
+const COUNTED_OFFSETS_MAX = 20_000;
 const OFFSET_MAX = Number.MAX_SAFE_INTEGER;
 const PARTITION_MAX = 2 ** 31 - 1;
-
-/** Offsets of one partition, the last one not included. */
-interface OffsetRange {
-  readonly from: number;
-  readonly to: number;
-}
 
 /**
  * Copies a range of records to the end of another topic: key, value, headers and timestamp stay as they are, and so
@@ -40,10 +42,10 @@ export async function replay(
 ): Promise<void> {
   const { clock } = kafka.cluster.platform;
   const { target, perSecond } = request;
-  const ranges = await rangesOf(kafka, topic, request);
-  const total = countOffsets(ranges);
+  const range = rangeOf(topic, request);
+  const selected = await rangesOf(kafka, range, true);
+  const total = countOffsets(selected);
   const partitions = await prepareTarget(kafka, topic, target);
-  if (total === 0) return onProgress({ copied: 0, total: 0, done: true });
   const expiring = await ExpiringRecords.of(kafka.cluster, target);
   const writer = new TopicWriter({
     producer: kafka.producer(WRITE_LARGE_RECORDS),
@@ -52,22 +54,17 @@ export async function replay(
     perSecond,
     signal,
   });
-  const consumer = kafka.consume(topic, {
-    partitions: [...ranges.keys()],
-    from: {
-      offsets: [...ranges].map(([partition, { from }]) => ({ topic, partition, offset: from })),
-    },
-    until: "end",
-    signal,
-  });
-  const open = new Set(ranges.keys());
+  const batches = scanRanges(
+    kafka.cluster,
+    topic,
+    { ...selected, signal },
+    { onOutOfRange: "fail" },
+  );
   let progressMs = clock.monotonicMs();
   try {
-    for await (const batch of consumer.batches({ max: BATCH_MAX, maxBytes: BATCH_BYTES_MAX })) {
+    for await (const batch of batches) {
       for (const record of batch) {
-        const end = ranges.get(record.partition)?.to ?? 0;
-        if (record.offset + 1 >= end) open.delete(record.partition);
-        if (record.offset >= end || isActionFor(readDeadLetter(record), target)) continue;
+        if (isActionFor(readDeadLetter(record), target)) continue;
         const keepPartition = record.partition < partitions;
         const copy = copyOfRecord(record, { keepPartition });
         if (!(await writer.write(returnDeadLetter(copy, { topic: target, partitions })))) return;
@@ -75,18 +72,23 @@ export async function replay(
         const nowMs = clock.monotonicMs();
         if (nowMs - progressMs < PROGRESS_EVERY_MS) continue;
         progressMs = nowMs;
-        await onProgress({ copied: writer.sent, total, done: false });
+        await onProgress({
+          copied: writer.sent,
+          total: Math.max(total, writer.sent),
+          isEstimate: true,
+          done: false,
+        });
       }
-      if (open.size === 0) break;
     }
   } catch (thrown) {
-    throw afterChanges(writer.sent, thrown);
+    if (!signal.aborted) throw afterChanges(writer.sent, thrown);
   } finally {
-    await Promise.all([consumer.close(), writer.close()]);
+    await writer.close();
   }
   if (writer.error !== undefined) throw afterChanges(writer.written, writer.error);
-  if (!signal.aborted)
-    await onProgress({ copied: writer.written, total, done: true, ...warned(expiring.warnings()) });
+  if (signal.aborted) return;
+  const warnings = warned([...notesOf(range, selected), ...expiring.warnings()]);
+  await onProgress({ copied: writer.written, total: writer.written, done: true, ...warnings });
 }
 
 /** The dry run of {@link replay}: counts the records in the range, and names the groups that get the copies. */
@@ -94,51 +96,55 @@ export async function planReplay(
   kafka: Kafka,
   topic: string,
   request: ReplayRequest,
-): Promise<Pick<ReplayProgress, "total" | "warnings">> {
-  const total = countOffsets(await rangesOf(kafka, topic, request));
-  return {
-    total,
-    ...warned(await copyReaderWarnings(kafka.cluster, { source: topic, target: request.target })),
-  };
+): Promise<Pick<ReplayProgress, "total" | "isEstimate" | "warnings">> {
+  const range = rangeOf(topic, request);
+  const selected = await rangesOf(kafka, range, true);
+  const readers = await copyReaderWarnings(kafka.cluster, {
+    source: topic,
+    target: request.target,
+  });
+  const offsets = selected.ranges.reduce((sum, { next, until }) => sum + until - next, 0);
+  const count =
+    offsets > COUNTED_OFFSETS_MAX
+      ? { total: countOffsets(selected), isEstimate: true }
+      : { total: await countCopies(kafka, topic, request.target, selected) };
+  return { ...count, ...warned([...notesOf(range, selected), ...readers]) };
 }
 
-function countOffsets(ranges: ReadonlyMap<number, OffsetRange>): number {
-  return [...ranges.values()].reduce((sum, { from, to }) => sum + to - from, 0);
-}
-
-/** The offsets to copy, by partition; partitions without a record in the range are left out. */
-async function rangesOf(
-  kafka: Kafka,
+async function countCopies(
+  { cluster }: Kafka,
   topic: string,
-  { target, partition, from, to }: ReplayRequest,
-): Promise<Map<number, OffsetRange>> {
+  target: string,
+  selected: SelectedRanges,
+): Promise<number> {
+  let count = 0;
+  for await (const records of scanRanges(cluster, topic, selected))
+    count += records.filter((record) => !isActionFor(readDeadLetter(record), target)).length;
+  return count;
+}
+
+function notesOf(range: RangeRequest, selected: SelectedRanges): string[] {
+  return [...rangeNotes(range, selected), ...earlyRecordNotes(selected)];
+}
+
+/** Markers, aborted records and gaps count too. */
+function countOffsets({ ranges }: SelectedRanges): number {
+  return ranges.reduce(
+    (sum, { from, to, until }) => sum + Math.max(0, Math.min(to, until) - from),
+    0,
+  );
+}
+
+function rangeOf(topic: string, { target, partition, from, to }: ReplayRequest): RangeRequest {
   if (target === topic) {
     throw new BadRequest(
       "A topic cannot be replayed into itself, because the replay would never end.",
       "Choose another target topic.",
     );
   }
-  const wanted =
-    partition === undefined ? undefined : wholeIn(partition, 0, PARTITION_MAX, "The partition");
-  const [begin, end] = [positionOf(from), positionOf(to)];
-  const bounds = { timeoutMs: CALL_MAX_MS };
-  const { partitions } = await kafka.admin.describeTopic(topic, bounds);
-  const chosen = partitions.filter(
-    (one) => one.leader !== null && (wanted === undefined || one.partition === wanted),
-  );
-  const offsetsAt = (at: LogPosition) =>
-    resolvePositions(
-      kafka.cluster,
-      chosen.map((one) => ({ topic, partition: one.partition, at })),
-      bounds,
-    );
-  const [begins, ends] = await Promise.all([offsetsAt(begin), offsetsAt(end)]);
-  const ranges = new Map<number, OffsetRange>();
-  for (const [index, { partition: number, offset }] of begins.entries()) {
-    const last = ends[index]?.offset ?? 0;
-    if (offset < last) ranges.set(number, { from: offset, to: last });
-  }
-  return ranges;
+  const partitions =
+    partition === undefined ? undefined : [wholeIn(partition, 0, PARTITION_MAX, "The partition")];
+  return { topics: [topic], partitions, from: positionOf(from), until: positionOf(to) };
 }
 
 /** Throws {@link BadRequest} if the value is not a position. */

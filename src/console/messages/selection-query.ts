@@ -1,6 +1,7 @@
 /** Reads the query parameters with which all routes choose records. */
 import type { LogPosition } from "../../client/admin/log-positions.ts";
 import { parseComparisons } from "../../selection/comparison.ts";
+import type { RangeRequest } from "../../selection/partition-ranges.ts";
 import type { Conditions, Selection } from "../../selection/selection.ts";
 import { wholeNumber } from "../http/request.ts";
 import { BadRequest } from "../shared/checks.ts";
@@ -39,11 +40,22 @@ export function readRecordChoice(query: Query): RecordChoice {
   };
 }
 
-/** All committed records of a choice. A list that begins with the newest records can go back to the first one. */
+/** All committed records of a choice. */
 export function selectionOf(topic: string, choice: RecordChoice): Selection {
-  const { partition, beginning, to = { kind: "latest" }, key, text, where } = choice;
-  const partitions = partition === undefined ? undefined : [partition];
-  return { topics: [topic], partitions, from: positionOf(beginning), until: to, key, text, where };
+  const { key, text, where } = choice;
+  return { ...rangeOf(topic, choice), withUncommitted: false, key, text, where };
+}
+
+/** A list that begins with the newest records can go back to the first one. */
+export function rangeOf(topic: string, choice: Partial<RecordChoice>): RangeRequest {
+  const { partition, beginning = { kind: "oldest" }, to = { kind: "latest" } } = choice;
+  return {
+    topics: [topic],
+    partitions: partition === undefined ? undefined : [partition],
+    withUncommitted: choice.withUncommitted === true,
+    from: positionOf(beginning),
+    until: to,
+  };
 }
 
 function positionOf(beginning: Beginning): LogPosition {

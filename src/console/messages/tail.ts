@@ -1,20 +1,27 @@
+import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { messageOf } from "../../core/errors.ts";
 import { Turns } from "../../platform/turns.ts";
 import { newUuid } from "../../platform/uuid-v4.ts";
 import { sleep } from "../../platform/waiting.ts";
-import { openTransactionNotes, unavailableNotes } from "../../selection/partition-ranges.ts";
+import {
+  heldRanges,
+  openTransactionNotes,
+  unavailableNotes,
+  type RangeRequest,
+} from "../../selection/partition-ranges.ts";
 import { RecordFilter } from "../../selection/record-filter.ts";
+import { matchesOf } from "../../selection/selection-scan.ts";
 import type { EventStream } from "../http/event-stream.ts";
 import { wholeNumber } from "../http/request.ts";
 import type { TailEvents } from "../shared/message-api.ts";
 import { readColumns } from "../shared/message-fields.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { decoded } from "./decoded-rows.ts";
-import { rowOf, type RawRecord } from "./message-row.ts";
+import { rowOf } from "./message-row.ts";
 import { LINE_BYTES_MAX } from "./payload.ts";
-import { readRecordChoice, type Query } from "./selection-query.ts";
+import { rangeOf, readRecordChoice, type Query } from "./selection-query.ts";
 import type { TailPosition } from "./tail-position.ts";
-import { topicBounds, type Bounds, type BoundsRequest } from "./topic-bounds.ts";
+import { boundsOf, rangesOf, type Bounds } from "./topic-bounds.ts";
 import { withFields } from "./with-fields.ts";
 
 const EVERY_MS = 250;
@@ -35,7 +42,8 @@ const CALL_MAX_MS = 10_000;
 /** The new messages of a topic. After a failure, or in a new stream, it continues after the last message that it sent. */
 export class Tail {
   readonly #state: ConsoleState;
-  readonly #source: BoundsRequest;
+  readonly #topic: string;
+  readonly #range: RangeRequest;
   readonly #filter: RecordFilter;
   readonly #columns: readonly string[];
   readonly #bytesMax: number;
@@ -49,7 +57,12 @@ export class Tail {
     const { bytes, columns = "" } = query;
     const choice = readRecordChoice(query);
     this.#state = state;
-    this.#source = { ...choice, topic, to: undefined };
+    this.#topic = topic;
+    this.#range = {
+      ...rangeOf(topic, choice),
+      from: { kind: "latest" },
+      until: { kind: "latest" },
+    };
     this.#filter = new RecordFilter(choice, state.reader.decoder());
     this.#columns = readColumns(columns);
     this.#bytesMax =
@@ -65,9 +78,10 @@ export class Tail {
   /** Finds the offsets of the topic. The returned function sends events until its signal is aborted. */
   async open(): Promise<(out: EventStream, signal: AbortSignal) => Promise<void>> {
     const { kafka } = this.#state;
-    const { topic, partition: only, withUncommitted } = this.#source;
+    const topic = this.#topic;
+    const { partitions, withUncommitted } = this.#range;
     const described = await kafka.admin.describeTopic(topic, { timeoutMs: CALL_MAX_MS });
-    const { bounds } = await topicBounds(kafka, this.#source);
+    const bounds = boundsOf(await rangesOf(kafka, this.#range));
     const now = { topicId: described.topicId ?? "", partitions: described.partitions.length };
     const { offsets, skipped } = resumed(this.#position, now, bounds);
     return async (out, signal) => {
@@ -77,7 +91,7 @@ export class Tail {
       const first = { records: skipped, shown: 0, left: 0, ...(skipped > 0 ? { skipped } : {}) };
       await out.send("rate", { ...first, ...lost } satisfies TailEvents["rate"], this.#id());
       const consumer = kafka.consume(topic, {
-        ...(only === undefined ? {} : { partitions: [only] }),
+        ...(partitions && { partitions }),
         from: {
           offsets: [...offsets].map(([partition, offset]) => ({ topic, partition, offset })),
         },
@@ -114,13 +128,18 @@ export class Tail {
       if (signal.aborted) return;
       let notes = this.#filter.notes();
       try {
-        const { bounds, held, unavailable } = await topicBounds(kafka, this.#source);
+        const selected = await rangesOf(kafka, this.#range);
+        const bounds = boundsOf(selected);
         // A busy topic always has an open transaction, but not the same one.
-        const stalled = held.filter(
+        const stalled = heldRanges(selected.ranges).filter(
           ({ partition }) => before.get(partition)?.end === bounds.get(partition)?.end,
         );
         before = bounds;
-        notes = [...openTransactionNotes(stalled), ...unavailableNotes(unavailable), ...notes];
+        notes = [
+          ...openTransactionNotes(stalled),
+          ...unavailableNotes(selected.unavailable),
+          ...notes,
+        ];
       } catch (thrown) {
         notes.unshift(`The list may lack records: ${messageOf(thrown)}.`);
       }
@@ -130,24 +149,17 @@ export class Tail {
     }
   }
 
-  async #matching(batch: readonly RawRecord[]): Promise<readonly RawRecord[]> {
-    const turns = new Turns(this.#state.kafka.cluster.platform.clock);
-    const found: RawRecord[] = [];
-    for (const record of batch) {
-      const match = this.#filter.matches(record);
-      if (typeof match === "boolean" ? match : await match) found.push(record);
-      if (turns.isOverAfter(record.sizeBytes)) await turns.next();
-    }
-    return found;
-  }
-
   async #send(
     out: EventStream,
-    batch: readonly RawRecord[],
+    batch: readonly ConsumerRecord[],
     { bounds, offsets }: { bounds: ReadonlyMap<number, Bounds>; offsets: Map<number, number> },
   ): Promise<void> {
     const state = this.#state;
-    const found = await this.#matching(batch);
+    const found = await matchesOf(
+      batch,
+      this.#filter,
+      new Turns(state.kafka.cluster.platform.clock),
+    );
     const missed = found.filter(
       ({ partition, offset }) => offset < (bounds.get(partition)?.end ?? 0),
     );
@@ -158,8 +170,8 @@ export class Tail {
       missed.length === 0 ? found : found.toSorted((a, b) => a.timestamp - b.timestamp);
     const raw = inOrder.slice(-rowsMax).map((record) => rowOf(record, state.masks, readMax));
     const read = withFields(await decoded(state, raw, readMax), this.#columns, this.#bytesMax);
-    const { topic, withUncommitted } = this.#source;
-    const rows = withUncommitted === true ? await state.reader.marked(topic, read) : read;
+    const rows =
+      this.#range.withUncommitted === true ? await state.reader.marked(this.#topic, read) : read;
     for (const { partition, offset } of batch) offsets.set(partition, offset + 1);
     const id = this.#id();
     if (rows.length > 0) await out.send("message", rows, id);

@@ -1,4 +1,5 @@
 import { NOTES_TOPIC } from "../../client/admin/names/internal-topics.ts";
+import { readRanges } from "../../client/consumer/read-ranges.ts";
 import { KafkaError } from "../../client/errors.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
@@ -137,20 +138,14 @@ export class TopicNotes {
   }
 
   async #read(): Promise<void> {
-    const abort = new AbortController();
-    const { clock } = this.#kafka.cluster.platform;
-    // A consumer would wait for a topic that was deleted.
-    const timer = clock.setTimer(CALL_MAX_MS, () => abort.abort());
-    const consumer = this.#kafka.consume(NOTES_TOPIC, {
-      signal: abort.signal,
-      partitions: [0],
-      from: { offsets: [{ topic: NOTES_TOPIC, partition: 0, offset: this.#position }] },
-      until: "end",
-      onOutOfRange: "earliest",
-    });
+    const { cluster } = this.#kafka;
+    const deadline = cluster.deadline({ timeoutMs: CALL_MAX_MS });
+    const from = { offset: this.#position };
+    const consume = { partitions: [0], from, onOutOfRange: "earliest" } as const;
+    const batches = readRanges(cluster, NOTES_TOPIC, { deadline }, consume);
     let hasNews = false;
     try {
-      for await (const batch of consumer.batches()) {
+      for await (const batch of batches) {
         for (const { key, value, offset } of batch) {
           this.#position = offset + 1;
           if (key === null) continue;
@@ -160,11 +155,8 @@ export class TopicNotes {
           else this.#notes.set(topic, { labels: noteIn(value).labels, noteOffset: offset });
         }
       }
-    } finally {
-      timer.cancel();
-      await consumer.close();
-    }
-    if (abort.signal.aborted) {
+    } catch (thrown) {
+      if (!(thrown instanceof KafkaError) || thrown.code !== "TIMED_OUT") throw thrown;
       throw new MoldauError(`The topic ${NOTES_TOPIC} cannot be read to its end.`, {
         code: "NOTES_UNAVAILABLE",
         retriable: true,

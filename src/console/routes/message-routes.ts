@@ -12,13 +12,13 @@ import type { ConsoleState } from "../state/console-state.ts";
 import { TextStream } from "../http/event-stream.ts";
 import { readCursor, type Cursor } from "../shared/message-cursor.ts";
 import { messageLine } from "../shared/message-line.ts";
-import { endsOf, type PageRequest } from "../messages/message-reader.ts";
+import type { PageRequest } from "../messages/message-reader.ts";
 import { decoded, decodedRow } from "../messages/decoded-rows.ts";
 import type { RawRecord } from "../messages/message-row.ts";
 import type { FinishRows } from "../messages/page-rows.ts";
-import { readRecordChoice } from "../messages/selection-query.ts";
-import { topicBounds } from "../messages/topic-bounds.ts";
-import { openTransactionNotes } from "../../selection/partition-ranges.ts";
+import { rangeOf, readRecordChoice } from "../messages/selection-query.ts";
+import { rangesOf } from "../messages/topic-bounds.ts";
+import { heldRanges, openTransactionNotes } from "../../selection/partition-ranges.ts";
 import { Tail } from "../messages/tail.ts";
 import { withFields } from "../messages/with-fields.ts";
 import { csvField } from "../../core/csv.ts";
@@ -93,11 +93,13 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
   app.get(`/api/topics/:name/messages.${format}`, async (context) => {
     const asked = pageRequestOf(context, context.req.param("name"));
     // Fetching the offsets first fails for a missing topic while the response can still have an error status.
-    const { bounds, held } = await topicBounds(state.kafka, { ...asked, mustBeComplete: true });
+    const { ranges } = await rangesOf(state.kafka, rangeOf(asked.topic, asked), true);
+    const held = heldRanges(ranges);
     // The same goes for a comparison of a hidden field.
     if ((asked.where ?? []).length > 0) await state.reader.page({ ...asked, limit: 1 });
-    const until = cursorOf(context.req.query("until")) ?? endsOf(bounds);
-    const request = { ...asked, until, notes: new PageNotes() };
+    const ends = new Map(ranges.map(({ partition, stableEnd }) => [partition, stableEnd]));
+    const until = cursorOf(context.req.query("until")) ?? ends;
+    const request = { ...asked, partitions: [...ends.keys()], until, notes: new PageNotes() };
     const withNotes = context.req.query("notes") ?? "";
     if (!["", "last", "only"].includes(withNotes))
       throw new BadRequest(`"${withNotes}" is not a valid place for notes.`, "Use last or only.");

@@ -161,6 +161,8 @@ export interface ReplayRequest {
 export interface ReplayProgress extends Warned {
   readonly copied: number;
   readonly total: number;
+  /** Set if `total` counts offsets, of which some may have no record to copy. */
+  readonly isEstimate?: boolean;
   readonly done: boolean;
   readonly error?: string;
 }

@@ -5,7 +5,8 @@ import { describeRestored } from "../../client/admin/restored-topics.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
 import type { PartitionOffset } from "../../client/admin/log-positions.ts";
 import type { CallOptions, Cluster } from "../../client/cluster/cluster.ts";
-import { Consumer } from "../../client/consumer/consumer.ts";
+import { readRanges } from "../../client/consumer/read-ranges.ts";
+import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import { AuthorizationError } from "../../client/errors.ts";
 import type { TopicSource } from "../../core/restored-topic.ts";
 import { overtaken, readManifest, writeManifest } from "./manifest-topic.ts";
@@ -33,21 +34,15 @@ export async function findSources(
 /** Whether a partition has a committed record at this offset or later. */
 export async function hasRecordsFrom(
   cluster: Cluster,
-  { topic, partition, offset }: PartitionOffset,
+  topic: string,
+  starts: readonly Omit<PartitionOffset, "topic">[],
   call: CallOptions,
 ): Promise<boolean> {
-  const consumer = new Consumer(cluster, topic, {
-    partitions: [partition],
-    from: { offset },
-    until: "end",
-  });
-  try {
-    return (
-      (await cluster.deadline(call).within(consumer[Symbol.asyncIterator]().next())).done !== true
-    );
-  } finally {
-    await consumer.close();
-  }
+  const ranges = starts.map((one) => ({ ...one, topic, next: one.offset, until: Infinity }));
+  const deadline = cluster.deadline(call);
+  for await (const records of readRanges(cluster, topic, { ranges, deadline }, READ_LARGE_BATCHES))
+    if (records.length > 0) return true;
+  return false;
 }
 
 /**
@@ -120,7 +115,7 @@ async function checkRepartition(
   const offset = (await findSources(cluster, [topic], call)).get(topic)?.[0]?.endOffsets[0];
   if (
     offset !== undefined &&
-    !(await hasRecordsFrom(cluster, { topic, partition: 0, offset }, call))
+    !(await hasRecordsFrom(cluster, topic, [{ partition: 0, offset }], call))
   )
     return;
   if ((await readManifest(preparation))?.revision !== stored.revision) throw overtaken(plan.name);

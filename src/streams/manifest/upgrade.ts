@@ -1,10 +1,10 @@
 import { callOptions } from "../../client/admin/requests/routes.ts";
 import { findProgram } from "../../client/admin/stream-programs/find-programs.ts";
 import { brokerError } from "../../client/errors.ts";
-import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { InternalTopic, Manifest, ManifestChange } from "./manifest.ts";
 import type { Preparation } from "./preparation.ts";
+import { hasRecordsFrom } from "./restored-topics.ts";
 import { findTopics } from "./program-topics.ts";
 import { refusal, resetRemedy, startFromLine, startOverRemedy } from "./refusal.ts";
 import { findMovedStores } from "./moved-state.ts";
@@ -254,11 +254,5 @@ async function isDrained(preparation: Preparation, { topic }: InternalTopic): Pr
     const offset = committed.find((position) => position.partition === partition)?.offset ?? 0;
     return { topic, partition, offset: Math.max(offset, earliest ?? 0) };
   });
-  const consumer = kafka.consume(topic, { ...READ_LARGE_BATCHES, from: { offsets }, until: "end" });
-  try {
-    const first = await deadline.within(consumer[Symbol.asyncIterator]().next());
-    return first.done === true;
-  } finally {
-    await consumer.close();
-  }
+  return !(await hasRecordsFrom(kafka.cluster, topic, offsets, callOptions(deadline)));
 }

@@ -1,6 +1,6 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Deadline } from "../../client/cluster/deadline.ts";
-import { Consumer } from "../../client/consumer/consumer.ts";
+import { readRanges } from "../../client/consumer/read-ranges.ts";
 import { MIB } from "../../client/options/kinds.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
@@ -45,28 +45,22 @@ export async function samplePartitioner(
     from: "earliest" | { last: number };
     partitions?: number[];
   }): Promise<void> => {
-    const consumer = new Consumer(cluster, topic, {
+    const consume = {
       ...READ_LARGE_BATCHES,
       ...start,
-      until: "end",
       // An open transaction must not hide the records after it.
       isolation: "read_uncommitted",
       fetchMaxBytes: MIB,
       prefetchMaxBytes: BYTES_MAX,
-    });
-    const collect = async (): Promise<void> => {
-      let [records, bytes] = [0, 0];
-      for await (const { key, value, partition, offset, timestamp } of consumer) {
+    } as const;
+    let [count, bytes] = [0, 0];
+    for await (const records of readRanges(cluster, topic, { deadline }, consume)) {
+      for (const { key, value, partition, offset, timestamp } of records) {
         if (key !== null)
           sample.set(`${partition}@${offset}`, { key: byteString(key), partition, timestamp });
         bytes += value?.length ?? 0;
-        if (++records === RECORDS_MAX || bytes >= BYTES_MAX) return;
+        if (++count === RECORDS_MAX || bytes >= BYTES_MAX) return;
       }
-    };
-    try {
-      await deadline.within(collect());
-    } finally {
-      await consumer.close();
     }
   };
   await read({ from: { last: NEWEST_PER_PARTITION } });

@@ -1,5 +1,5 @@
 /** Finds the latest event time among the records of a partition that a new step does not get. */
-import { Consumer } from "../../client/consumer/consumer.ts";
+import { readRanges } from "../../client/consumer/read-ranges.ts";
 import { MIB } from "../../client/options/kinds.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
@@ -78,28 +78,24 @@ export class MissedTimes {
     if (known !== undefined) return known;
     const { kafka, deadline } = this.#preparation;
     const timeOf = this.#timeReader(topic);
-    const consumer = new Consumer(kafka.cluster, topic, {
+    const ranges = [{ topic, partition, next: offset, until: end }];
+    const consume = {
       ...READ_LARGE_BATCHES,
-      partitions: [partition],
-      from: { offsets: [{ topic, partition, offset }] },
       onOutOfRange: "earliest",
-      until: "end",
       fetchMaxBytes: MIB,
       prefetchMaxBytes: MIB,
-    });
+    } as const;
     const sample: RecordTimes[] = [];
-    const collect = async (): Promise<void> => {
-      for await (const record of consumer) {
-        if (record.offset >= end || sample.length === countMax) return;
+    const collect = async (records: readonly ConsumerRecord[]): Promise<void> => {
+      for (const record of records.slice(0, countMax - sample.length)) {
         const time = await timeOf(record);
         const isValid = time >= 0 && time <= this.nowMs + STEP_MS_MAX;
         sample.push({ time: isValid ? Math.floor(time) : -1, timestamp: record.timestamp });
       }
     };
-    try {
-      await deadline.within(collect());
-    } finally {
-      await consumer.close();
+    for await (const records of readRanges(kafka.cluster, topic, { ranges, deadline }, consume)) {
+      await deadline.within(collect(records));
+      if (sample.length === countMax) break;
     }
     this.#samples.set(key, sample);
     return sample;

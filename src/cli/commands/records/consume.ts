@@ -1,20 +1,5 @@
-import {
-  resolvePositions,
-  type LogPosition,
-  type PartitionOffset,
-  type PositionQuery,
-} from "../../../client/admin/log-positions.ts";
-import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
-import { findTopicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
-import type { Cluster } from "../../../client/cluster/cluster.ts";
-import type { ConsumeOptions } from "../../../client/consumer/consumer-options.ts";
-import { Consumer, insideOf } from "../../../client/consumer/consumer.ts";
-import { KafkaError } from "../../../client/errors.ts";
 import { pushAll } from "../../../core/lists.ts";
-import { topicPartitionName } from "../../../core/topic-partition.ts";
-import type { Clock } from "../../../platform/clock.ts";
 import type { SchemaSerde } from "../../../schemas/schema-serde.ts";
-import { openTransactionNotes } from "../../../selection/partition-ranges.ts";
 import { RecordDecoder } from "../../../selection/record-decoder.ts";
 import { hasConditions } from "../../../selection/selection.ts";
 import { command, alias, type Options } from "../../command-line/command.ts";
@@ -28,36 +13,26 @@ import { choice, flag, givenOf, text, texts } from "../../command-line/option.ts
 import { withCluster } from "../../connection/with-cluster.ts";
 import { isCsvFormat, RECORD_FORMATS } from "../../parsing/choices.ts";
 import { parsePosition } from "../../parsing/log-position.ts";
-import { parseNumbers, wholeName } from "../../parsing/name-patterns.ts";
-import { fetchingOf } from "../../records/client-properties.ts";
+import { parseNumbers } from "../../parsing/name-patterns.ts";
 import { conditionsOf, serdeOf } from "../../records/conditions.ts";
 import { readerGone } from "../../records/pipe-reader.ts";
 import type { PrintableRecord } from "../../records/printable.ts";
-import { RecordReader, type ReadLimits, type ReadPosition } from "../../records/reader.ts";
-import { bothOf, choiceOf, type RecordChoice } from "../../records/record-choice.ts";
+import { read, type RecordSink } from "../../records/reader.ts";
+import type { Reading } from "../../records/reading.ts";
+import { choiceOf, type RecordChoice } from "../../records/record-choice.ts";
 import { makePrinter, type RecordPrinter } from "../../records/record-printer.ts";
 import type { SchemaDecoder } from "../../records/schema-decoder.ts";
 import { decoderOf, typesOf } from "../../records/types.ts";
-import {
-  allTopicNames,
-  matchingTopics,
-  partitionNumbersOf,
-  partitionsOf,
-} from "../../resources/topics.ts";
 import { recordShape, type Decoders } from "../../records/record-json.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { Problem, usageProblem } from "../../terminal/problem.ts";
+import { usageProblem } from "../../terminal/problem.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { paintFor, write, writeUnescaped, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
-import { CONSUMER_NEEDS } from "../../../client/missing-permission.ts";
 
 /** Output is written in chunks of this size. */
 const WRITE_BYTES = 64 * 1024;
-/** Time between two commits of a group. */
-const COMMIT_INTERVAL_MS = 1_000;
-const FETCH_WAIT_NEAR_END_MS = 20;
 
 /** The options that select records. Each command that reads has some of them. */
 type ReadingOptions = Partial<
@@ -75,24 +50,6 @@ type ReadingOptions = Partial<
     | "uncommitted"
   >
 >;
-
-/** The records to read, as options describe them. */
-export interface Reading {
-  readonly topics: readonly string[];
-  /** Topics are patterns. */
-  readonly regex: boolean;
-  readonly group: string | undefined;
-  /** In a dry run: the group at whose offsets the reading starts, without joining it. */
-  readonly previewedGroup: string | undefined;
-  /** The partitions in which a member commits: those of which it has `read` records (default), `all` that it has, or `none`. */
-  readonly commits?: "read" | "all" | "none";
-  readonly partitions: readonly number[] | undefined;
-  readonly from: LogPosition;
-  readonly until: LogPosition | undefined;
-  readonly limits: Omit<ReadLimits, "until">;
-  readonly uncommitted: boolean;
-  readonly choice?: RecordChoice | undefined;
-}
 
 const recordOutput = {
   output: choice({
@@ -330,298 +287,10 @@ async function reportNoRecords(terminal: Terminal): Promise<void> {
   await write(terminal.stderr, paintFor(terminal, terminal.stderr).dim("There were no records.\n"));
 }
 
-/** Receives the records of a reading. */
-export interface RecordSink {
-  take(records: readonly PrintableRecord[]): Promise<void>;
-  /** Called after every poll. */
-  afterPoll?(atEnd: boolean): Promise<void>;
-  /** Called after the last record. */
-  end?(): Promise<void>;
-}
-
 function sinkOf(output: RecordOutput, newest: number | undefined): RecordSink {
   if (newest !== undefined) return new NewestFirst(output, newest);
   return { take: (records) => output.print(records) };
 }
-
-/** The cluster to read from. */
-export interface ReadingFrom {
-  readonly terminal: Terminal;
-  readonly cluster: Cluster;
-  /** More properties for the consumer. */
-  readonly properties: ReadonlyMap<string, string>;
-  readonly reading: Reading;
-  readonly signal: AbortSignal;
-}
-
-/** Opens a consumer as the reading says, and reads until a limit or the signal. Resolves with the warnings for its end. */
-export async function read(
-  { terminal, cluster, properties, reading: asked, signal }: ReadingFrom,
-  sink: RecordSink,
-): Promise<string[]> {
-  const { clock } = cluster.platform;
-  const fetching = fetchingOf(properties, asked.group !== undefined);
-  const uncommitted = asked.uncommitted || fetching.isolation === "read_uncommitted";
-  const reading = { ...asked, uncommitted };
-  const topics = await topicsToRead(cluster, reading);
-  const ofTopics = reading.regex ? await withoutInternal(cluster, reading) : undefined;
-  const { until, held } = await endsOf(cluster, reading, topics);
-  const consumer = new Consumer(
-    cluster,
-    reading.regex ? wholeName(reading.topics.join("|")) : topics,
-    {
-      ...groupEndOptions(reading),
-      ...fetching,
-      ...consumeOptions(reading),
-      ...(await previewStart(cluster, reading, topics)),
-    },
-  );
-  try {
-    const { core } = insideOf(consumer);
-    const isFinished = core.options.untilEnd ? () => core.isFinished : undefined;
-    const reader = new RecordReader(
-      consumer,
-      { ...reading.limits, until, isFinished, lossWaitMs: cluster.requestTimeoutMs },
-      bothOf(ofTopics, reading.choice)?.matches,
-      signal,
-    );
-    await begun(consumer, signal);
-    const commits = reading.group === undefined ? "none" : reading.commits;
-    if (commits === "all" && !signal.aborted) await commitPositions(consumer);
-    const commit = commits === "none" ? undefined : committerOf(consumer, reader, clock);
-    const isEndless = until === undefined && !reading.limits.untilEnd;
-    let warned: readonly string[] = [];
-    await reader.run(
-      clock,
-      (records) => sink.take(records),
-      async () => {
-        await sink.afterPoll?.(consumer.atEnd);
-        await commit?.(COMMIT_INTERVAL_MS);
-        // Someone who waits for records should learn now that a field is misspelled.
-        if (!isEndless || !consumer.atEnd || warned.length > 0) return;
-        warned = reading.choice?.notes?.() ?? [];
-        await printWarnings(terminal, warned);
-      },
-    );
-    await sink.end?.();
-    await commit?.(0);
-    if (reader.failure !== undefined) throw reader.failure;
-    const notes = (reading.choice?.notes?.() ?? []).filter((note) => !warned.includes(note));
-    if (isEndless || signal.aborted || reader.taken >= reading.limits.count) return notes;
-    return [
-      ...notes,
-      ...openTransactionNotes(held ?? (await heldOfMember(cluster, reading, consumer))),
-    ];
-  } catch (thrown) {
-    throw isOutOfRange(thrown) ? outOfRange(thrown, reading.from) : thrown;
-  } finally {
-    await consumer.close();
-  }
-}
-
-/** Returns a function that commits what the reader has passed, if the last commit is at least `afterMs` ago. */
-function committerOf(
-  consumer: Consumer,
-  reader: RecordReader,
-  clock: Clock,
-): (afterMs: number) => Promise<void> {
-  let committedMs = clock.monotonicMs();
-  // A partition may return after another member has read more, and a repeated commit would move its offset back.
-  const committed = new WeakSet<ReadPosition>();
-  return async (afterMs) => {
-    if (clock.monotonicMs() - committedMs < afterMs) return;
-    const positions = reader.positions.filter((position) => !committed.has(position));
-    if (positions.length === 0) return;
-    committedMs = clock.monotonicMs();
-    await consumer.commit(positions);
-    for (const position of positions) committed.add(position);
-  };
-}
-
-/** Commits where a member is in each partition, so that a group that begins at the end gets all later records. */
-export async function commitPositions(consumer: Consumer): Promise<void> {
-  const positions = consumer.assignment.flatMap(({ topic, partition }) => {
-    const offset = consumer.position({ topic, partition });
-    return offset === undefined ? [] : { topic, partition, offset };
-  });
-  try {
-    if (positions.length > 0) await consumer.commit(positions);
-  } catch (thrown) {
-    // As with an automatic commit in Java, a rebalance at this moment must not end the program.
-    if (!(thrown instanceof KafkaError)) throw thrown;
-  }
-}
-
-/** The pattern of a consumer leaves out only the brokers' own topics. */
-async function withoutInternal(cluster: Cluster, { topics }: Reading): Promise<RecordChoice> {
-  const owners = await findTopicOwners(cluster, { all: await allTopicNames(cluster) });
-  return {
-    matches: ({ topic }) =>
-      !isInternalTopic({ name: topic }, owners.get(topic)) || topics.includes(topic),
-  };
-}
-
-function isOutOfRange(thrown: unknown): thrown is KafkaError {
-  return thrown instanceof KafkaError && thrown.code === "OFFSET_OUT_OF_RANGE";
-}
-
-/** An offset of this size is most likely a timestamp. */
-const TIMESTAMP_MIN = 1e11;
-
-function outOfRange(
-  { code, message }: Pick<KafkaError, "code" | "message">,
-  from: LogPosition,
-): Problem {
-  const isTime = from.kind === "offset" && from.offset >= TIMESTAMP_MIN;
-  return new Problem(code, message, {
-    remedy: isTime
-      ? `for a timestamp use s@${from.offset}`
-      : "start at an existing record: --from earliest, or --from -10 for the last ten",
-  });
-}
-
-/** Waits for the consumer's partitions and positions: before that, it would look as if it were at the end. */
-async function begun(consumer: Consumer, signal: AbortSignal): Promise<void> {
-  const leave = (): void => void consumer.close();
-  signal.addEventListener("abort", leave);
-  try {
-    await consumer.ready();
-  } catch (thrown) {
-    if (!signal.aborted) throw thrown;
-  } finally {
-    signal.removeEventListener("abort", leave);
-  }
-}
-
-/** A member that stops at the end waits for the partitions of killed members. A short fetch wait lets it notice the end at once. */
-function groupEndOptions({ limits, group }: Reading): ConsumeOptions {
-  return limits.untilEnd && group !== undefined
-    ? { until: "end", fetchWaitMs: FETCH_WAIT_NEAR_END_MS }
-    : {};
-}
-
-function consumeOptions({ group, partitions, from, uncommitted }: Reading): ConsumeOptions {
-  return {
-    group,
-    ...(group === undefined ? {} : { commit: "manual" as const }),
-    partitions,
-    from: startOf(from),
-    isolation: uncommitted ? "read_uncommitted" : "read_committed",
-  };
-}
-
-/** Starts a dry run where a member of the group would start. */
-async function previewStart(
-  cluster: Cluster,
-  { previewedGroup, from }: Reading,
-  topics: readonly string[],
-): Promise<ConsumeOptions> {
-  if (previewedGroup === undefined) return {};
-  const { committedOf } = await import("../../resources/groups.ts");
-  const partitions = await partitionsOf(cluster, topics);
-  const defaults = await resolvePositions(
-    cluster,
-    partitions.map((partition) => ({ ...partition, at: from })),
-  );
-  const committed = new Map(
-    (await committedOf(cluster, previewedGroup)).map(({ topic, partition, offset }) => [
-      topicPartitionName(topic, partition),
-      offset,
-    ]),
-  );
-  const offsets = defaults.map(({ topic, partition, offset }) => ({
-    topic,
-    partition,
-    offset: committed.get(topicPartitionName(topic, partition)) ?? offset,
-  }));
-  return { from: { offsets }, onOutOfRange: from.kind === "latest" ? "latest" : "earliest" };
-}
-
-function startOf(position: LogPosition): NonNullable<ConsumeOptions["from"]> {
-  switch (position.kind) {
-    case "earliest":
-    case "latest":
-      return position.kind;
-    case "offset":
-      return { offset: position.offset };
-    case "last":
-      return { last: position.count };
-    case "time":
-      return { time: position.timestampMs };
-  }
-}
-
-/** The names of the topics; throws a problem for a topic or partition that does not exist. */
-async function topicsToRead(
-  cluster: Cluster,
-  { topics, regex, partitions }: Reading,
-): Promise<readonly string[]> {
-  if (regex) return matchingTopics(cluster, topics, { internal: false });
-  for (const topic of topics) {
-    const there = await partitionNumbersOf(cluster, topic, CONSUMER_NEEDS);
-    const missing = partitions?.find((number) => !there.includes(number));
-    if (missing !== undefined) {
-      throw usageProblem(`${topic} has no partition ${missing}; it has 0 to ${there.length - 1}`);
-    }
-  }
-  return topics;
-}
-
-/** The end offset of each partition: that of `--until`, or the current end. In the `held` ones, an open transaction has lowered it. */
-async function endsOf(
-  cluster: Cluster,
-  { from, until, partitions, limits, group, uncommitted }: Reading,
-  topics: readonly string[],
-): Promise<{ readonly until?: ReadonlyMap<string, number>; readonly held?: PartitionOffset[] }> {
-  const stop = until ?? (limits.untilEnd && group === undefined ? LATEST : undefined);
-  if (stop === undefined) return {};
-  const queries = [];
-  for (const topic of topics) {
-    for (const partition of partitions ?? (await partitionNumbersOf(cluster, topic))) {
-      queries.push({ topic, partition, at: stop });
-    }
-  }
-  const { ends, held } = await resolveEnds(cluster, queries, uncommitted);
-  const [beyond] = from.kind === "offset" ? ends.filter(({ offset }) => from.offset > offset) : [];
-  if (beyond !== undefined && until === undefined) {
-    const name = topicPartitionName(beyond.topic, beyond.partition);
-    const message = `partition ${name} ends at ${beyond.offset}`;
-    throw outOfRange({ code: "OFFSET_OUT_OF_RANGE", message }, from);
-  }
-  const byName = ends.map(
-    ({ topic, partition, offset }) => [`${topic}-${partition}`, offset] as const,
-  );
-  return { until: new Map(byName), held };
-}
-
-/** A member of a group learns its partitions and their ends only while it reads, so it looks afterwards. */
-async function heldOfMember(
-  cluster: Cluster,
-  { uncommitted }: Reading,
-  consumer: Consumer,
-): Promise<PartitionOffset[]> {
-  const queries = consumer.assignment.map(({ topic, partition }) => ({
-    topic,
-    partition,
-    at: LATEST,
-  }));
-  return (await resolveEnds(cluster, queries, uncommitted)).held;
-}
-
-async function resolveEnds(
-  cluster: Cluster,
-  queries: readonly PositionQuery[],
-  uncommitted: boolean,
-): Promise<Record<"ends" | "held", PartitionOffset[]>> {
-  // In this order, records that arrive between the two lookups do not look as if they were held back.
-  const written = await resolvePositions(cluster, queries, { readCommitted: false });
-  const ends = uncommitted
-    ? written
-    : await resolvePositions(cluster, queries, { readCommitted: true });
-  return { ends, held: ends.filter(({ offset }, index) => offset < written[index]!.offset) };
-}
-
-const LATEST: LogPosition = { kind: "latest" };
 
 /** Writes records in batches. */
 class RecordOutput {

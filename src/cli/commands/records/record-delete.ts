@@ -1,6 +1,7 @@
 import { planRecordDeletion } from "../../../changes/topics/record-deletion.ts";
-import { resolvePositions, type PositionQuery } from "../../../client/admin/log-positions.ts";
+import type { PositionQuery } from "../../../client/admin/log-positions.ts";
 import { deleteRecords } from "../../../client/admin/offsets.ts";
+import { resolvePositions } from "../../../selection/log-offsets.ts";
 import { text } from "../../command-line/option.ts";
 import { partitionsIn } from "../../files/partitions-json.ts";
 import { readInput } from "../../files/read-file.ts";

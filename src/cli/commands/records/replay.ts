@@ -22,6 +22,8 @@ import { stringifyJson } from "../../output/listing.ts";
 import { COMPRESSIONS } from "../../parsing/choices.ts";
 import { conditionsOf, recordDecoderOf } from "../../records/conditions.ts";
 import { letterChoice } from "../../records/letter-filter.ts";
+import { read, type RecordSink } from "../../records/reader.ts";
+import type { Reading } from "../../records/reading.ts";
 import { bothOf, choiceOf } from "../../records/record-choice.ts";
 import { recordToJson } from "../../records/record-json.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
@@ -31,7 +33,7 @@ import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
-import { read, readingOf, type Reading, type RecordSink } from "./consume.ts";
+import { readingOf } from "./consume.ts";
 import { producerOptions } from "./produce.ts";
 import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
 import { changeOf, fromFile, printPlan } from "./replay-file.ts";
@@ -116,7 +118,7 @@ export const replay = changeCommand({
           ? choiceOf(conditions, await recordDecoderOf(terminal, options))
           : undefined;
         const choice = bothOf(letterChoice({ cause: options.cause, target }), byContent);
-        const reading = { ...boundedReading(terminal, source, options), choice };
+        const reading = { ...boundedReading(terminal, source, options), choice, isCopy: true };
         const perSecond = options.rate;
         const replay = {
           terminal,

@@ -1,4 +1,5 @@
-import { logBounds, resolvePositions } from "../../../client/admin/log-positions.ts";
+import { logBounds } from "../../../client/admin/log-positions.ts";
+import { resolvePositions } from "../../../selection/log-offsets.ts";
 import { flag, text } from "../../command-line/option.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";

@@ -1,7 +1,7 @@
 /** Finds the dead letters that nobody has dealt with. The last entry for a group and an origin gives the state of a letter. */
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
-import { Consumer } from "../../consumer/consumer.ts";
+import { readRanges } from "../../consumer/read-ranges.ts";
 import { isAnonymous, readDeadLetter, type DeadLetter } from "../../failures/letter-formats.ts";
 import { MIB } from "../../options/kinds.ts";
 import { READ_LARGE_BATCHES } from "../../options/topic-limits.ts";
@@ -12,8 +12,6 @@ import type { LogBounds } from "../log-positions.ts";
 const WINDOW_BYTES_MAX = 64 * MIB;
 /** The memory of a map entry besides the characters of its key. */
 const ENTRY_BYTES = 64;
-/** The fetch that waits at the end of one partition must not delay the next partition. */
-const FETCH_WAIT_MS = 20;
 
 /** The offsets to read in a partition of a dead letter topic. */
 export interface LetterRange extends TopicPartition, LogBounds {
@@ -141,27 +139,14 @@ export class LetterScan {
 
   async *#read(range: TopicPartition & LogBounds): AsyncGenerator<ConsumerRecord[]> {
     const { topic, partition, first, end } = range;
-    const consumer = new Consumer(this.#cluster, topic, {
-      ...READ_LARGE_BATCHES,
-      partitions: [partition],
-      from: { offset: first },
-      // Retention may delete letters meanwhile.
-      onOutOfRange: "earliest",
-      until: "end",
-      fetchWaitMs: FETCH_WAIT_MS,
-    });
-    try {
-      const batches = consumer.batches();
-      for (;;) {
-        const next = await this.#cluster.deadline(this.#options.call).within(batches.next());
-        if (next.done === true) return;
-        const records = next.value.filter(({ offset }) => offset >= first && offset < end);
-        if (records.length > 0) yield records;
-        if (next.value.some(({ offset }) => offset >= end - 1)) return;
-      }
-    } finally {
-      await consumer.close();
-    }
+    const options = {
+      ...this.#options.call,
+      ranges: [{ topic, partition, next: first, until: end }],
+    };
+    // Retention may delete letters meanwhile.
+    const consume = { ...READ_LARGE_BATCHES, onOutOfRange: "earliest" } as const;
+    for await (const records of readRanges(this.#cluster, topic, options, consume))
+      if (records.length > 0) yield records;
   }
 
   #report(offsetsOfWindow: number): void {

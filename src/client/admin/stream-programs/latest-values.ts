@@ -1,5 +1,5 @@
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
-import { Consumer } from "../../consumer/consumer.ts";
+import { readRanges } from "../../consumer/read-ranges.ts";
 import type { Fields, Options, ResolvedOf } from "../../options/options.ts";
 import { describeTopics } from "../describe-topics.ts";
 import { only } from "../outcome.ts";
@@ -25,19 +25,14 @@ export async function latestValues(
   only(described);
   const from = last === Infinity ? "earliest" : { last };
   let patience = FOREIGN_RECORDS_MAX;
-  const consumer = new Consumer(cluster, topic, { partitions: [0], from, until: "end" });
-  const read = async (): Promise<void> => {
-    for await (const { key, value } of consumer) {
+  const deadline = cluster.deadline(call);
+  for await (const records of readRanges(cluster, topic, { deadline }, { partitions: [0], from })) {
+    for (const { key, value } of records) {
       if (ownKeys.test(String(key))) patience = Infinity;
-      else if (--patience === 0) return;
+      else if (--patience === 0) return values;
       values.delete(String(key));
       if (value !== null) values.set(String(key), value);
     }
-  };
-  try {
-    await cluster.deadline(call).within(read());
-  } finally {
-    await consumer.close();
   }
   return values;
 }

@@ -1,5 +1,5 @@
 import type { Named, TypeOf } from "../../options/kind.ts";
-import { count, duration, abortSignal } from "../../options/kinds.ts";
+import { bytes, count, duration, abortSignal } from "../../options/kinds.ts";
 import { checkArgument, declareOptions } from "../../options/options.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
@@ -13,6 +13,8 @@ import type {
 export const pollOptions = declareOptions({
   /** The maximum number of records to return. Default 500. */
   max: count().or(500),
+  /** Adds no more records after their keys and values have this many bytes. Default: no limit. */
+  maxBytes: bytes(),
   /** A signal that cancels the wait. */
   signal: abortSignal(),
 });
@@ -67,7 +69,7 @@ export class Poller implements ConsumerLoop {
 
   async #poll(
     maxWaitMs: number,
-    { max, signal }: ReturnType<typeof pollOptions.read>,
+    { max, maxBytes = Infinity, signal }: ReturnType<typeof pollOptions.read>,
   ): Promise<ConsumerRecord[]> {
     const { core } = this.#owner;
     this.#undone.clear();
@@ -78,15 +80,16 @@ export class Poller implements ConsumerLoop {
     if (signal?.aborted === true) onAbort();
     try {
       await this.#taker.begin(this);
-      return await this.#take(maxWaitMs, max);
+      return await this.#take(maxWaitMs, max, maxBytes);
     } finally {
       signal?.removeEventListener("abort", onAbort);
       this.#taker.endInterruption();
     }
   }
 
-  async #take(maxWaitMs: number, max: number): Promise<ConsumerRecord[]> {
+  async #take(maxWaitMs: number, max: number, maxBytes: number): Promise<ConsumerRecord[]> {
     const records: ConsumerRecord[] = [];
+    let sizeBytes = 0;
     let record = this.#taker.takeNow() ?? (await this.#taker.take(maxWaitMs));
     if (record === undefined && this.#taker.isOver) await this.#owner.finish();
     while (record !== undefined) {
@@ -96,7 +99,8 @@ export class Poller implements ConsumerLoop {
       if (partition !== undefined && !this.#undone.has(partition)) {
         this.#undone.set(partition, record.offset);
       }
-      record = records.length < max ? this.#takeMore() : undefined;
+      sizeBytes += record.sizeBytes;
+      record = records.length < max && sizeBytes < maxBytes ? this.#takeMore() : undefined;
     }
     return records;
   }

@@ -90,7 +90,7 @@ async function checkChangelog(
   const [offset = 0] = ends.values();
   if (
     named.length === 0 &&
-    (await hasRecordsFrom(cluster, { topic, partition, offset }, { signal }))
+    (await hasRecordsFrom(cluster, topic, [{ partition, offset }], { signal }))
   )
     return;
   throw refusal(
@@ -123,7 +123,7 @@ async function isStateAt(
     const offset = ends[shortKey(topicId)];
     if (
       offset === undefined ||
-      (await hasRecordsFrom(cluster, { topic, partition: spec.partition, offset }, { signal }))
+      (await hasRecordsFrom(cluster, topic, [{ partition: spec.partition, offset }], { signal }))
     )
       return false;
   }

@@ -1,4 +1,4 @@
-import { Consumer } from "../../../client/consumer/consumer.ts";
+import { readRanges } from "../../../client/consumer/read-ranges.ts";
 import { READ_LARGE_BATCHES } from "../../../client/options/topic-limits.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import { resetRemedy } from "../../manifest/refusal.ts";
@@ -218,21 +218,14 @@ export class SourceTombstones {
     let offset: number | undefined;
     for (let scans = 0; scans < SCANS_MAX && unseen.count > 0; scans++) {
       const from = offset === undefined ? "earliest" : { offsets: [{ topic, partition, offset }] };
-      const consumer = new Consumer(cluster, topic, {
-        ...READ_LARGE_BATCHES,
-        partitions: [partition],
-        from,
-        until: "end",
-        signal,
-      });
-      try {
-        for await (const record of consumer) {
+      const consume = { ...READ_LARGE_BATCHES, partitions: [partition], from } as const;
+      const call = { timeoutMs: Infinity, signal };
+      for await (const records of readRanges(cluster, topic, call, consume)) {
+        for (const record of records) {
           if (record.keyBytes !== null) unseen.see(record.keyBytes);
-          if (unseen.count === 0) break;
           offset = record.offset + 1;
         }
-      } finally {
-        await consumer.close();
+        if (unseen.count === 0) break;
       }
     }
     return unseen.count;
