@@ -194,6 +194,13 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       tests: ["test/real-time/stream-store"],
       debian: CLIENT_PROGRAMS,
     },
+    "bad-network": {
+      runsAlone: true,
+      about:
+        "a service with an outbox, workers and a stream program under faults of the network; needs root",
+      tests: ["test/real-time/bad-network"],
+      debian: { ip: "iproute2", nft: "nftables", kcat: "kcat", pg_ctlcluster: "postgresql" },
+    },
     image: {
       about:
         "the image, built from its Dockerfile: read-only, with TLS, under Testcontainers; needs root",
