@@ -35,7 +35,12 @@ export async function openDatabase(url: string | undefined): Promise<Database> {
 }
 
 function connectToServer(connectionString: string): Database {
-  const pool = new Pool({ connectionString });
+  const pool = new Pool({
+    connectionString,
+    connectionTimeoutMillis: 10_000,
+    query_timeout: 20_000,
+    idle_in_transaction_session_timeout: 30_000,
+  });
   // Without these listeners, pg ends the process when a connection breaks.
   const warn = (error: Error): void =>
     console.warn(`A connection to PostgreSQL broke: ${error.message}`);
@@ -49,12 +54,12 @@ function connectToServer(connectionString: string): Database {
         await tx.query("BEGIN");
         const result = await work(tx);
         await tx.query("COMMIT");
+        tx.release();
         return result;
       } catch (error) {
-        await tx.query("ROLLBACK");
+        // Closing the connection rolls back, also after a timeout.
+        tx.release(true);
         throw error;
-      } finally {
-        tx.release();
       }
     },
   };

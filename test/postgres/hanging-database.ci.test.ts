@@ -83,3 +83,23 @@ test("the status reports events that wait without a relay, until one runs", asyn
   await scene.delivered();
   assert.equal((await outbox.status()).lastError, undefined);
 });
+
+test("an idle relay runs 11 statements a second, and none after its stop", async () => {
+  await using scene = await OutboxScene.open();
+  let statements = 0;
+  const { outbox } = await scene.service({ query: (...call) => (statements++, query(...call)) });
+  const perSecond = async (): Promise<number> => {
+    statements = 0;
+    await scene.kit.pause(5_000);
+    return Math.round(statements / 5);
+  };
+  await outbox.install();
+  const stop = new AbortController();
+  const relay = outbox.relay({ signal: stop.signal });
+  await commit(outbox, ["1"]);
+  await scene.delivered();
+  assert.equal(await perSecond(), 11);
+  stop.abort();
+  await relay;
+  assert.equal(await perSecond(), 0);
+});

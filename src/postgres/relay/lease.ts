@@ -26,7 +26,7 @@ const IS_FREE = `(lease_token = $1::text OR lease_until NOT BETWEEN now() AND cl
 const FIND_FREE = `
   SELECT '' AS nothing FROM moldau_outbox.relay WHERE ${IS_FREE} OR current_setting('transaction_read_only')::boolean`;
 
-/** Waiting for a locked row would take a connection from the service. */
+/** This and the release skip a locked row, because waiting for it would take a connection from the service. */
 const TAKE = `
   WITH taken AS (
     UPDATE moldau_outbox.relay SET lease_token = $2::text, lease_until = now() + ${LEASE}
@@ -44,7 +44,8 @@ const RENEW = `
 
 const RELEASE = `
   WITH released AS (
-    UPDATE moldau_outbox.relay SET lease_token = NULL, lease_until = '-infinity', last_error = $2::text WHERE lease_token = $1::text
+    UPDATE moldau_outbox.relay SET lease_token = NULL, lease_until = '-infinity', last_error = $2::text
+    WHERE name = (SELECT name FROM moldau_outbox.relay WHERE lease_token = $1::text FOR UPDATE SKIP LOCKED)
   )
   SELECT '' AS nothing`;
 

@@ -144,7 +144,7 @@ async function relayingPair(shop: Shop, pool: pg.PoolConfig): Promise<WatchedIns
   return instances;
 }
 
-describe("a blocked relay", { concurrency: true, timeout: 300_000 }, () => {
+describe("a blocked outbox", { concurrency: true, timeout: 300_000 }, () => {
   for (const [poolName, pool] of Object.entries(POOLS)) {
     for (const level of ["local", "on"]) {
       test(`waits for a missing standby, with synchronous_commit=${level} and ${poolName}`, async () => {
@@ -198,6 +198,25 @@ describe("a blocked relay", { concurrency: true, timeout: 300_000 }, () => {
     });
   }
 
+  test("resumes with the guide's pool after a long outage from which no connection returns", async () => {
+    await using shop = await Shop.open();
+    const proxy = shop.use(await StallingProxy.open(shop.postgres.port));
+    const pool = { ...POOLS["the guide's pool"], connectionString: proxy.url };
+    const instance = await shop.instance(pool);
+    instance.startRelay();
+    void instance.probe();
+    await shop.add("1");
+    await shop.delivered();
+    proxy.stallAt("next_batch($", "request");
+    await until("a stall", 60_000, () => proxy.isStalled);
+    await shop.add("2");
+    await sleep(nodeClock, FAULT_MS);
+    proxy.forget();
+    proxy.heal();
+    assert.deepEqual(await shop.delivered(BOUNDS.forgottenMs), ["1", "2"]);
+    assert.ok(instance.connectionsMax <= 2, `${instance.connectionsMax} connections`);
+  });
+
   test("names a session that had locked its row before the start", async () => {
     await using shop = await Shop.open();
     const instance = await shop.instance({});
@@ -207,6 +226,60 @@ describe("a blocked relay", { concurrency: true, timeout: 300_000 }, () => {
     const remedy = /SELECT pg_terminate_backend\(\d+\)/;
     await shop.admin.query(remedy.exec(await checkBlocked(shop, [instance], remedy))![0]);
     await checkResumed(shop, instance);
+  });
+
+  test("waits for a missing standby with one connection if the list of sessions is hidden", async () => {
+    await using shop = await Shop.open();
+    await shop.admin.query("CREATE ROLE clerk LOGIN; GRANT CREATE ON DATABASE postgres TO clerk");
+    await shop.admin.query("REVOKE SELECT ON pg_stat_activity FROM PUBLIC");
+    const instance = await shop.instance({
+      connectionString: shop.postgres.url.replace("postgres@", "clerk@"),
+    });
+    instance.startRelay();
+    await shop.add("1");
+    await shop.delivered();
+    await shop.configure("SET synchronous_standby_names = '*'");
+    await until("the relay waits", 60_000, async () => (await shop.waiting()) > 0);
+    await shop.add("2");
+    await sleep(nodeClock, FAULT_MS);
+    assert.equal(await shop.waiting(), 1);
+    assert.match(await reportOf(instance), /events are waiting/);
+    await shop.configure("RESET synchronous_standby_names");
+    await checkResumed(shop, instance);
+  });
+
+  test("ends no session of the service, even one that has lost its client", async () => {
+    await using shop = await Shop.open();
+    const instance = await shop.instance({});
+    const proxy = shop.use(await StallingProxy.open(shop.postgres.port));
+    const service = await shop.instance({ connectionString: proxy.url });
+    const idle = await shop.session();
+    await idle.query('BEGIN; /* "shop" */ SELECT');
+    proxy.stallAt("INSERT INTO", "commit");
+    const inserting = service.pool.query(
+      `INSERT INTO "shop".events (topic, value) VALUES ('shop-orders', $1)`,
+      ["2"],
+    );
+    const lost = `SELECT FROM pg_stat_activity WHERE state = 'active' AND query_start < now() - interval '6 seconds'`;
+    await until("it is lost", 60_000, async () => (await shop.admin.query(lost)).rowCount === 1);
+    await shop.add("1");
+    instance.startRelay();
+    await shop.delivered();
+    proxy.heal();
+    await Promise.all([inserting, idle.query("COMMIT")]);
+    await checkResumed(shop, instance);
+  });
+
+  test("isNew gets past a frozen instance with the guide's pool", async () => {
+    await using shop = await Shop.open();
+    const { pool, outbox } = await shop.instance(POOLS["the guide's pool"]!);
+    const isNew = async (): Promise<boolean> => {
+      const tx = await pool.connect();
+      await tx.query("BEGIN");
+      return await outbox.isNew(tx, "billing", "1").catch(() => (tx.release(true), false));
+    };
+    assert.equal(await isNew(), true);
+    await until("the frozen transaction has ended", BOUNDS.warningMs, isNew);
   });
 
   for (const remedy of ["a restart", "a limited lifetime", "pg's own pool"]) {

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
+import pg from "pg";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { topic } from "../../../src/client/index.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
@@ -11,12 +12,17 @@ import type * as postgresEntry from "../../../src/postgres/index.ts";
 import { outboxSql } from "../../../src/postgres/index.ts";
 import { testBroker } from "../../../src/testing/index.ts";
 import { install, load } from "../upgrades/releases.fixture.ts";
+import { BOUNDS } from "./bounds.fixture.ts";
 import { createDatabase, postgresForFile } from "./server.fixture.ts";
 import { Service } from "./service.fixture.ts";
+import { StallingProxy } from "./stalling-proxy.fixture.ts";
 
 const orders = topic("orders", { key: "string", value: "string", partitions: 1 });
 const postgres = await postgresForFile();
 const folder = await install({ commit: "200187ea", lacks: [] });
+const { connect } = await load(folder, "index.ts");
+const entry = pathToFileURL(join(folder, "src/postgres/index.ts")).href;
+const { postgresOutbox } = (await import(entry)) as typeof postgresEntry;
 
 for (const way of ["install", "migration"]) {
   test(`relays of 0.5.0 and of today take turns before and after the ${way} of today's tables`, async () => {
@@ -24,9 +30,6 @@ for (const way of ["install", "migration"]) {
     const url = await createDatabase(postgres, way);
     const kafka = await broker.connect();
     await using service = new Service(kafka, { url, name: "shop.outbox", topics: [orders] });
-    const { connect } = await load(folder, "index.ts");
-    const entry = pathToFileURL(join(folder, "src/postgres/index.ts")).href;
-    const { postgresOutbox } = (await import(entry)) as typeof postgresEntry;
     await using oldKafka = await connect(broker.bootstrap, { lazy: true });
     const old = postgresOutbox(oldKafka, {
       name: "shop.outbox",
@@ -77,6 +80,30 @@ for (const way of ["install", "migration"]) {
     );
   });
 }
+
+test("a relay takes over from one of 0.5.0 that has vanished with the lease's row locked", async () => {
+  await using broker = await testBroker({ network: "tcp" });
+  const options = { name: "shop.outbox", topics: [orders] };
+  await using service = new Service(await broker.connect(), { ...options, url: postgres.url });
+  await using proxy = await StallingProxy.open(postgres.port);
+  await using oldKafka = await connect(broker.bootstrap, { lazy: true, logger: "error" });
+  const old = postgresOutbox(oldKafka, {
+    name: options.name,
+    database: new pg.Pool({ connectionString: proxy.url }).on("error", () => undefined),
+    query: async (db, text, values) => (await db.query<object>(text, values)).rows,
+  });
+  await old.install();
+  await service.pool.query(`INSERT INTO moldau_outbox.events (topic, value)
+    SELECT 'orders', repeat('x', 500000)::bytea FROM generate_series(1, 9)`);
+  proxy.stallAt("encode(key", "answer");
+  void old.relay();
+  const locking = "pg_stat_activity WHERE wait_event = 'ClientWrite' AND backend_xid IS NOT NULL";
+  await eventually(nodeClock, "the row is locked", async () => (await service.count(locking)) > 0);
+  service.startRelay();
+  const isSent = async (): Promise<boolean> => (await service.count("moldau_outbox.events")) === 0;
+  await eventually(nodeClock, "the takeover", isSent, { withinMs: BOUNDS.takeoverMs });
+  assert.equal((await broker.topic(orders).records()).length, 9);
+});
 
 test("after a move by logical replication, the manual's statements keep the order", async () => {
   await using broker = await testBroker();

@@ -13,6 +13,8 @@ import { WatchedInstance } from "./watched-instance.fixture.ts";
 
 /** More than two deadlines of a statement. */
 const STALL_MS = 70_000;
+/** Less than the time after which a session counts as lost. */
+const COMMIT_MS = 4_000;
 const START_EVERY_MS = 1_500;
 /** A batch of these events is larger than the buffers of the sockets. */
 const LARGE_BYTES = 500_000;
@@ -84,6 +86,12 @@ async function checkStall(
   void first.probe();
   const faults: string[] = [];
   await add("during");
+  if (stall.moment !== "commit") {
+    // This must hold before the second relay ends the session, which it cannot do for another role.
+    const writing = `SELECT FROM pg_stat_activity WHERE application_name = '${name}' AND backend_xid IS NOT NULL`;
+    await sleep(nodeClock, COMMIT_MS);
+    if ((await admin.query(writing)).rowCount !== 0) faults.push("no commit without the client");
+  }
   await until("the takeover", () => isEmpty(name)).catch(() => undefined);
   const takeoverMs = Math.round(nodeClock.monotonicMs() - stalledMs);
   if (takeoverMs > BOUNDS.takeoverMs) faults.push(`no takeover for ${takeoverMs} ms`);

@@ -45,7 +45,8 @@ export class WatchedInstance implements AsyncDisposable {
       schema: name,
       topics: [topic(`${name}-orders`, { partitions: 1 })],
       database: pool,
-      query: async (_, text, values) => {
+      query: async (db, text, values) => {
+        if (db !== pool) return (await db.query<object>(text, values)).rows;
         this.connectionsMax = Math.max(this.connectionsMax, ++running);
         const answer = keepsConnections ? keeping(text, values) : pool.query(text, values);
         const rows: object[] = (await answer.finally(() => running--)).rows;
