@@ -1,9 +1,11 @@
 import type { HostPlatform } from "../platform/host-platform.ts";
 import type { Parsed } from "./command-line/parse.ts";
+import { unusedSettings } from "./connection/unused-settings.ts";
 import { CLUSTER_NODE } from "./start/cluster-messages.ts";
 import { ExitCode } from "./terminal/exit-code.ts";
 import { logProblem, printProblem, problemOf } from "./terminal/problem.ts";
 import { write, type Streams, type Terminal } from "./terminal/terminal.ts";
+import { printWarnings } from "./terminal/warnings.ts";
 
 /** Runs a command line; resolves with the exit code. */
 export async function main(
@@ -72,9 +74,13 @@ async function runParsed(
       return ExitCode.ok;
     }
     case "run": {
-      const { spec, args, given } = parsed;
-      if (!given.has("schema") || spec.shape === undefined)
-        return spec.run({ terminal, args, options: given });
+      const { spec, args, given, warnings } = parsed;
+      await printWarnings(terminal, warnings);
+      if (!given.has("schema") || spec.shape === undefined) {
+        const exitCode = await spec.run({ terminal, args, options: given });
+        await printWarnings(terminal, unusedSettings(terminal, exitCode === ExitCode.ok));
+        return exitCode;
+      }
       const { printShape } = await import("./output/shape-text.ts");
       const { outputOptions } = await import("./command-line/common-options.ts");
       const format = outputOptions.output.read(given.get("output"), "output");

@@ -75,7 +75,12 @@ test("mistaken arguments and empty places are refused", async () => {
     await assertRun(machines, `verify ${LIVE} --read-data=${share}`, 2, /takes a percentage/);
   await assertRun(machines, `verify ${LIVE}`, 3, /has no recovery point/);
   await assertRun(machines, `copy ${LIVE} ${VAULT} --prune`, 2, /pass --yes/);
-  await assertRun(machines, `copy ${LIVE} ${VAULT} --prune --repair`, 2, /takes neither/);
+  await assertRun(
+    machines,
+    `copy ${LIVE} ${VAULT} --prune --repair`,
+    2,
+    /cannot be used with --prune/,
+  );
 });
 
 test("the target of a copy may have its own keys", () => {

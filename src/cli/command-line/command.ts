@@ -1,6 +1,7 @@
 import type { ExitCode } from "../terminal/exit-code.ts";
 import type { Shape } from "../output/shape.ts";
 import type { Terminal } from "../terminal/terminal.ts";
+import type { FlagRule } from "./flag-rules.ts";
 import {
   readOptions,
   type Completes,
@@ -49,6 +50,8 @@ export interface Command<O extends Declarations = Declarations, C = Call<Values<
   readonly details?: string;
   readonly args?: readonly ArgumentSpec[];
   readonly options: O;
+  /** The combinations in which a flag has no effect. The parser applies them, and `test/arguments` finds missing ones. */
+  readonly rules?: readonly FlagRule[];
   readonly examples?: readonly Example[];
   /** The usual command for this job, which the help teaches instead. */
   readonly prefer?: string;

@@ -1,4 +1,5 @@
 import { DEFAULT_BOOTSTRAP, OUTPUT_FORMATS, SASL_MECHANISMS } from "../parsing/choices.ts";
+import { warnWith } from "./flag-rules.ts";
 import { allRare, choice, duration, flag, pairs, text, type Values } from "./option.ts";
 
 export const PORT_MAX = 65_535;
@@ -44,6 +45,7 @@ export const moreConnectionOptions = {
   ca: text({
     takes: "file",
     about: "PEM file of the CA that signed the broker's certificate (default: the system's)",
+    rules: [warnWith("--ca", "--insecure")],
     completes: "files",
     section,
   }),
@@ -121,6 +123,7 @@ export const outputOptions = {
   template: text({
     takes: "text",
     about: "print each item like this: '%{topic} %{partitions}'",
+    rules: [warnWith("--output", "--template")],
     section: "output",
   }),
   schema: flag({ about: "print the fields of the output, and exit", section: "output" }),

@@ -1,6 +1,7 @@
 /** Declarations of options. The type of an option's value, and the check of it, follow from its declaration. */
 import { parseDuration } from "../../core/duration.ts";
 import { usageProblem } from "../terminal/problem.ts";
+import type { FlagRule } from "./flag-rules.ts";
 
 /** What the shell completes a value with: fixed words, files, or names from the cluster. */
 export type Completes =
@@ -32,6 +33,12 @@ export interface Described {
   readonly sameAs?: string;
   /** The value that a switch gives to the option of `sameAs`. */
   readonly implies?: string;
+  /** It selects what the command works on, so a second value is refused. Otherwise the last value counts, with a warning. */
+  readonly selects?: boolean;
+  /** It is accepted, with a warning, only because Kafka's tool has it. */
+  readonly hasNoEffect?: boolean;
+  /** The rules of an option that several commands share. */
+  readonly rules?: readonly FlagRule[];
 }
 
 interface Switch extends Described {
@@ -71,6 +78,11 @@ export function flag(described: Switch): Option<boolean> {
 
 export function text(described: WithValue): Option<string | undefined> {
   return single(described, (given) => given);
+}
+
+/** A text that selects what the command works on. */
+export function selector(described: WithValue): Option<string | undefined> {
+  return text({ ...described, selects: true });
 }
 
 /** A text that may be left out; the value is `true` then. */

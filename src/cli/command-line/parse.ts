@@ -7,6 +7,7 @@ import {
   type Flags,
   type OptionSpec,
 } from "./command.ts";
+import { applyRules } from "./flag-rules.ts";
 import type { Given } from "./option.ts";
 import { elsewhere, withoutRunClass } from "../kafka/names.ts";
 import { adviceFor, adviceForCount, everywhere, foreignFlagsOf } from "./foreign-flags.ts";
@@ -21,6 +22,8 @@ export type Parsed =
       readonly args: readonly string[];
       /** The options by their long names, before their values are checked. */
       readonly given: ReadonlyMap<string, Given>;
+      /** About the flags that have no effect. */
+      readonly warnings: readonly string[];
     }
   | { readonly kind: "help"; readonly topic: HelpTopic }
   | { readonly kind: "version" };
@@ -212,7 +215,10 @@ export function parseFor(spec: CommandSpec, argv: readonly string[]): Parsed {
   if (reading.wants === "version") return { kind: "version" };
   const { args, values: given } = reading;
   if (!given.has("schema")) checkArguments(spec, args);
-  return { kind: "run", spec, args, given };
+  const rules = [spec, ...spec.options].flatMap((declared) => declared.rules ?? []);
+  const named = (spec.args ?? []).map(({ name }, at) => [name, args[at]] as const);
+  const warnings = [...reading.warnings, ...applyRules(rules, new Map([...named, ...given]))];
+  return { kind: "run", spec, args, given, warnings };
 }
 
 /** An option as the parser knows it. */
@@ -229,6 +235,7 @@ interface KnownOption {
 class Reading {
   readonly values = new Map<string, Given>();
   readonly args: string[] = [];
+  readonly warnings: string[] = [];
   wants: "help" | "version" | undefined;
   readonly #spec: CommandSpec;
   readonly #argv: readonly string[];
@@ -342,6 +349,7 @@ class Reading {
     if (advice !== undefined) {
       throw usageProblem(`--${option.flags.name} does not take "${String(given)}"`, advice);
     }
+    if (spec?.hasNoEffect) this.warnings.push(`--${option.flags.name} has no effect`);
     if (means === "nothing") return;
     if (means === "argument") {
       this.args.unshift(String(given));
@@ -349,13 +357,21 @@ class Reading {
     }
     const name = means ?? spec?.sameAs ?? option.flags.name;
     const value = option.value ?? spec?.implies ?? given;
-    const { repeatable } = this.#byFlag.get(`--${name}`) ?? option;
-    if (!repeatable || value === true) {
-      this.values.set(name, value);
+    const target = this.#byFlag.get(`--${name}`) ?? option;
+    const before = this.values.get(name);
+    if (target.repeatable && value !== true) {
+      this.values.set(name, typeof before === "object" ? [...before, value] : [value]);
       return;
     }
-    const before = this.values.get(name);
-    this.values.set(name, typeof before === "object" ? [...before, value] : [value]);
+    if (typeof before === "string" && before !== value) this.#replace(target);
+    this.values.set(name, value);
+  }
+
+  /** A later value may replace an earlier one, as after a shell alias, but a selection would lose a part. */
+  #replace({ flags: { name, value }, spec }: KnownOption): void {
+    const advice = value?.label.endsWith(",…") ? "separate the values with commas" : undefined;
+    if (spec?.selects) throw usageProblem(`--${name} can be given only once`, advice);
+    this.warnings.push(`--${name} is given twice, and its first value has no effect`);
   }
 
   #unknown(flag: string): Problem {

@@ -8,6 +8,7 @@ import { nearest } from "../../core/nearest-name.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { canonicalName, flagFor, knownNames } from "./properties.ts";
 import { readClientProperties } from "./property-file.ts";
+import { KAFKA_PROPERTY, watchSettings } from "./unused-settings.ts";
 
 /** The properties of a connection and their sources. */
 export interface ConnectionSettings {
@@ -43,7 +44,8 @@ export function connectionSettings(
   layers.addSwitches(options);
   const login = loginOfJaasFile(terminal, properties);
   if (login !== undefined) layers.add("$KAFKA_OPTS", [["sasl.jaas.config", login]]);
-  return { properties, sources, profile };
+  const watched = watchSettings(terminal, options, layers, layers.overridden);
+  return { properties: watched, sources, profile };
 }
 
 /** Whether options, environment or profile name a schema registry. */
@@ -80,10 +82,16 @@ const FLAGS = [
 class Layers {
   readonly properties = new Map<string, string>();
   readonly sources = new Map<string, string>();
+  /** Warnings about the properties of `-X` that a flag has replaced. */
+  readonly overridden: string[] = [];
 
   add(source: string, entries: Iterable<readonly [string, string]>): void {
     for (const [name, value] of entries) {
       const canonical = canonicalName(name);
+      // Flags add to the protocol.
+      const isTyped = this.sources.get(canonical) === "-X" && canonical !== "security.protocol";
+      if (isTyped && this.properties.get(canonical) !== value)
+        this.overridden.push(`-X ${canonical} has no effect with ${source}`);
       this.properties.set(canonical, value);
       this.sources.set(canonical, source);
     }
@@ -97,7 +105,7 @@ class Layers {
       this.add(file, readClientProperties(file));
     }
     // Properties of Kafka's tools; those that are not about the connection are used elsewhere.
-    this.add("the command line", options.properties ?? []);
+    this.add(KAFKA_PROPERTY, options.properties ?? []);
     this.add("-X", overridesOf(options));
     for (const [flag, name] of FLAGS) {
       const value = options[flag];

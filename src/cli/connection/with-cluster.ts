@@ -14,6 +14,8 @@ import { wantsColors, type Terminal } from "../terminal/terminal.ts";
 import { connectionSettings, type ConnectionSettings } from "./settings.ts";
 import { loginIn } from "../../client/cluster/own-login.ts";
 import { rememberUser } from "../terminal/logged-in-user.ts";
+import { printWarnings } from "../terminal/warnings.ts";
+import { unusedSettings } from "./unused-settings.ts";
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 /** Without `--timeout`, how long to retry an address where no broker listens: the user is waiting. */
@@ -95,6 +97,7 @@ export async function clusterOptions(
   if (options["bootstrap-controller"] !== undefined) {
     throw usageProblem("this command needs brokers", "use -b in place of --bootstrap-controller");
   }
+  await printWarnings(terminal, unusedSettings(terminal, false));
   const bootstrap = bootstrapOf(properties);
   const secured =
     properties.has("security.protocol") &&

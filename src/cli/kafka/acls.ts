@@ -17,6 +17,7 @@ import { pushAll } from "../../core/lists.ts";
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption } from "../command-line/common-options.ts";
 import { flag, text, texts } from "../command-line/option.ts";
+import { warnWith, warnWithout } from "../command-line/flag-rules.ts";
 import { noteDryRun } from "../terminal/dry-run.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -67,6 +68,18 @@ export const kafkaAcls = kafkaCommand({
     force: flag({ about: "do not ask for confirmation" }),
     ...dryRunOption,
   },
+  rules: [
+    warnWith("--allow-principal --deny-principal", "--list", "use --principal"),
+    warnWith("--allow-host --deny-host --operation --producer --consumer --idempotent", "--list"),
+    warnWithout("--allow-host", "--allow-principal"),
+    warnWithout("--deny-host", "--deny-principal"),
+    warnWithout("--operation --producer --consumer", "--allow-principal --deny-principal"),
+    warnWithout("--idempotent", "--producer"),
+    warnWithout(
+      "--resource-pattern-type",
+      "--topic --group --cluster --transactional-id --delegation-token --user-principal",
+    ),
+  ],
   async run({ terminal, options, connect }): Promise<ExitCode> {
     const action = oneAction(options, ["add", "remove", "list"]);
     // --principal filters only the printed list, so alone it would remove the ACLs of all principals.

@@ -28,11 +28,13 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption } from "../command-line/common-options.ts";
 import { flag, text, texts } from "../command-line/option.ts";
+import { warnWith, warnWithout } from "../command-line/flag-rules.ts";
 import { readProperties } from "../files/read-file.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
+import { printWarnings } from "../terminal/warnings.ts";
 import { kafkaCommand, kafkaOptions, oneAction } from "./options.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
 
@@ -125,11 +127,22 @@ export const kafkaConfigs = kafkaCommand({
     "delete-config": texts({ takes: "name,…", about: "reset settings to their defaults" }),
     ...dryRunOption,
   },
+  rules: [
+    warnWithout("--add-config --add-config-file --delete-config", "--alter"),
+    warnWithout("--all", "--describe"),
+    warnWithout("--entity-name", "--entity-type"),
+    warnWith("--client-defaults", "--client"),
+    warnWith("--user-defaults", "--user"),
+  ],
   async run({ terminal, options, connect }): Promise<ExitCode> {
     const action = oneAction(options, ["describe", "alter"]);
     const entities = entitiesOf(options);
     const [first] = entities;
     if (first === undefined) throw usageProblem("--entity-type is missing");
+    if (options["entity-name"].length > Math.max(1, options["entity-type"].length))
+      await printWarnings(terminal, ["--entity-name has no effect without its own --entity-type"]);
+    if (options.all && action === "describe" && QUOTA_TYPES[first.type] !== undefined)
+      await printWarnings(terminal, [`--all has no effect on ${first.type}`]);
     const cluster = await connect();
     const call = { terminal, cluster, options };
     const type = RESOURCE_TYPES[first.type];

@@ -1,6 +1,7 @@
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption, groupDryRunOption } from "../command-line/common-options.ts";
 import { flag, oneOf, optionalText, pairs, text, texts, whole } from "../command-line/option.ts";
+import { refuseWith, refuseWithout, warnWith } from "../command-line/flag-rules.ts";
 import { nearestProperty } from "../connection/property-file.ts";
 import { readProperties } from "../files/read-file.ts";
 import { COMPRESSIONS } from "../parsing/choices.ts";
@@ -21,6 +22,7 @@ import {
   kafkaCommand,
   kafkaOptions,
   needed,
+  withoutEffect,
 } from "./options.ts";
 
 /** Properties from a file, overridden by those of the command line. */
@@ -68,10 +70,6 @@ const readerProperties = {
     hidden: true,
   }),
 };
-
-function withoutEffect(takes: string) {
-  return text({ takes, about: "accepted without effect", hidden: true });
-}
 
 /** Flags of Kafka's producer that have no effect here: this client tunes batches, waits and retries by itself. */
 const unneeded = {
@@ -128,6 +126,7 @@ export const kafkaConsoleProducer = kafkaCommand({
     ...unneeded,
     ...dryRunOption,
   },
+  rules: [warnWith("--timeout", "--sync")],
   async run({ terminal, options }): Promise<ExitCode> {
     const topic = needed(options, "topic");
     const lineReader = options["line-reader"];
@@ -244,22 +243,23 @@ export const kafkaConsoleConsumer = kafkaCommand({
       hidden: true,
       completes: "files",
     }),
-    "skip-message-on-error": flag({ about: "accepted without effect", hidden: true }),
-    "enable-systest-events": flag({ about: "accepted without effect", hidden: true }),
+    "skip-message-on-error": withoutEffect(),
+    "enable-systest-events": withoutEffect(),
     ...groupDryRunOption,
   },
+  rules: [
+    refuseWith("--topic", "--include"),
+    refuseWithout("--offset", "--partition"),
+    warnWith("--group", "--partition"),
+    warnWith("--from-beginning", "--offset"),
+  ],
   async run({ terminal, options }): Promise<ExitCode> {
     const include = options.include;
     const topic = include ?? needed(options, "topic");
-    if (include !== undefined && options.topic !== undefined) {
-      throw usageProblem("only one of --topic and --include");
-    }
     const single = [options["consumer-property"], options["command-property"]];
     const client = clientProperties(terminal, options, ...single);
     const connection = connectionOptions(options, ...single);
     const { partition } = options;
-    if (options.offset !== undefined && partition === undefined)
-      throw usageProblem("--offset takes --partition");
     const isolation = options["isolation-level"] ?? client.get("isolation.level");
     const { consume, readingOf } = await import("../commands/records/consume.ts");
     const reading = readingOf(

@@ -9,12 +9,20 @@ import { messageOf } from "../../core/errors.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Options } from "../command-line/command.ts";
 import { flag, optionalText, text, texts, whole } from "../command-line/option.ts";
+import { warnWith, warnWithout } from "../command-line/flag-rules.ts";
 import { groupFilter } from "../resources/group-filter.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
+import { printWarnings } from "../terminal/warnings.ts";
 import { deleteAll } from "./group-deletion.ts";
-import { deleteOffsets, offsetResets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
+import {
+  deleteOffsets,
+  groupRules,
+  offsetResets,
+  resetOffsets,
+  type NamedTopics,
+} from "./group-offsets.ts";
 import {
   column,
   kafkaCommand,
@@ -75,11 +83,16 @@ export const kafkaConsumerGroups = kafkaCommand({
     ...offsetResets,
     timeout: whole({ takes: "ms", min: 1, about: "time to wait, in milliseconds" }),
   },
+  rules: [
+    ...groupRules("--topic", "--all-topics"),
+    warnWithout("--type", "--list --all-groups"),
+    warnWith("--type", "--describe"),
+    warnWith("--timeout", "--validate-regex"),
+  ],
   async run({ terminal, options, connect }): Promise<ExitCode> {
     const action = oneAction(options, ACTIONS);
     if (action === "validate-regex")
       return validateRegex(terminal, options["validate-regex"] ?? "");
-    refuseFlags(options, "delete", ["topic"]);
     if (action !== "list" && action !== "describe") refuseFlags(options, "all-groups", ["group"]);
     const cluster = await connect();
     if (action === "list") {
@@ -101,6 +114,8 @@ export const kafkaConsumerGroups = kafkaCommand({
       case "delete":
         return deleteAll(terminal, cluster, { type: "consumer", groups }, options);
       case "delete-offsets":
+        if (options["all-topics"] && options.topic.length > 0)
+          await printWarnings(terminal, ["--all-topics has no effect with --topic"]);
         return deleteOffsets(terminal, cluster, onlyOne(groups), options, topicsOf(options));
       case "reset-offsets":
         return resetOffsets(terminal, cluster, groups, options, topicsOf(options));

@@ -15,13 +15,21 @@ import {
 } from "../../metadata/features.ts";
 import { command, type Options } from "../command-line/command.ts";
 import { flag, pairs, text, texts, whole } from "../command-line/option.ts";
+import { warnAlways, warnWithout } from "../command-line/flag-rules.ts";
 import { stringifyJson } from "../output/listing.ts";
 import { parseNumbers } from "../parsing/name-patterns.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write } from "../terminal/terminal.ts";
 import { quorumItem, type QuorumReplicaRow } from "../commands/cluster/quorum.ts";
-import { kafkaCommand, kafkaOptions, needed, tabTable, validationFlag } from "./options.ts";
+import {
+  kafkaCommand,
+  kafkaOptions,
+  needed,
+  tabTable,
+  validationFlag,
+  withoutEffect,
+} from "./options.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
 import type { ClusterCall } from "../connection/with-cluster.ts";
 
@@ -89,7 +97,7 @@ export const kafkaFeaturesDescribe = kafkaCommand({
   about: "Show features and their levels",
   options: {
     ...kafkaOptions,
-    "node-id": text({ takes: "id", about: "accepted without effect", hidden: true }),
+    "node-id": withoutEffect("id"),
   },
   async run({ terminal, connect }): Promise<ExitCode> {
     const cluster = await connect();
@@ -236,6 +244,7 @@ export const kafkaFeaturesVersionMapping = command({
   name: "kafka-features version-mapping",
   about: "Show the feature levels of a release",
   options: { ...kafkaOptions, "release-version": release },
+  rules: [warnAlways("--bootstrap-server --bootstrap-controller --command-config")],
   async run({ terminal, options }): Promise<ExitCode> {
     const release = options["release-version"] ?? String(METADATA_VERSION_LATEST);
     const lines = levelsOf(release).map(([name, level]) =>
@@ -257,6 +266,7 @@ export const kafkaMetadataQuorumDescribe = kafkaCommand({
     replication: flag({ about: "show the lag of each replica" }),
     "human-readable": flag({ about: "print times as ages" }),
   },
+  rules: [warnWithout("--human-readable", "--replication")],
   async run({ terminal, options, connect }): Promise<ExitCode> {
     if (options.status === options.replication) {
       throw usageProblem("choose one of --status and --replication");

@@ -1,7 +1,7 @@
 import { flag, givenOf, text } from "../command-line/option.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
 import { logDump } from "../commands/nodes/log-dump.ts";
-import { kafkaCommand, needed } from "./options.ts";
+import { kafkaCommand, needed, withoutEffect } from "./options.ts";
 
 const WITH_RECORDS = [
   "print-data-log",
@@ -27,10 +27,10 @@ export const kafkaDumpLog = kafkaCommand({
     "offsets-decoder": flag({ about: "include the records, decoded" }),
     "transaction-log-decoder": flag({ about: "include the records, decoded" }),
     "share-group-state-decoder": flag({ about: "include the records, decoded" }),
-    "index-sanity-check": flag({ about: "accepted without effect", hidden: true }),
-    "verify-index-only": flag({ about: "accepted without effect", hidden: true }),
-    "skip-record-metadata": flag({ about: "accepted without effect", hidden: true }),
-    "max-message-size": text({ takes: "bytes", about: "accepted without effect", hidden: true }),
+    "index-sanity-check": withoutEffect(),
+    "verify-index-only": withoutEffect(),
+    "skip-record-metadata": withoutEffect(),
+    "max-message-size": withoutEffect("bytes"),
   },
   run({ terminal, options }): Promise<ExitCode> {
     const files = needed(options, "files").split(",");

@@ -9,9 +9,11 @@ import { readText } from "../files/read-file.ts";
 import { parseIsoDuration } from "../parsing/duration.ts";
 import { parseTime } from "../parsing/log-position.ts";
 import { flag, whole, text, type Values } from "../command-line/option.ts";
+import { refuseWith, warnWith, warnWithout, type FlagRule } from "../command-line/flag-rules.ts";
 import { partitionsOf } from "../resources/topics.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
+import { printWarnings } from "../terminal/warnings.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { needed, column, kafkaTable, oneAction, warn } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
@@ -58,7 +60,7 @@ export const offsetResets = {
   "shift-by": whole({
     takes: "count",
     min: -Number.MAX_SAFE_INTEGER,
-    about: "move by this many records; negative is back",
+    about: "move by this many offsets; negative is back",
   }),
   "to-datetime": text({
     takes: "time",
@@ -77,6 +79,22 @@ export const offsetResets = {
   "dry-run": flag({ about: "only show the new offsets, or what would be deleted" }),
   export: flag({ about: "print the new offsets as lines for --from-file" }),
 };
+
+/** The rules that both tools have. `topics` are their flags for some topics and for all topics. */
+export function groupRules(topics: string, allTopics: string): FlagRule[] {
+  return [
+    refuseWith(topics, "--delete", "remove one of them"),
+    warnWith("--group --all-groups", "--list --validate-regex"),
+    warnWith("--group", "--all-groups"),
+    warnWithout("--members --offsets --verbose", "--describe"),
+    warnWith("--offsets --members", "--state --members"),
+    warnWithout("--state", "--list --describe --all-groups"),
+    warnWithout(`${topics} ${allTopics}`, "--reset-offsets --delete-offsets"),
+    warnWithout(`--${SPECIFICATIONS.join(" --")} --export`, "--reset-offsets"),
+    warnWith(`${topics} ${allTopics}`, "--from-file"),
+    warnWith("--execute", "--list --describe --validate-regex"),
+  ];
+}
 
 /** Deletes committed offsets of topics. */
 export async function deleteOffsets(
@@ -163,6 +181,8 @@ export async function resetOffsets(
     throw usageProblem("only one of --execute and --dry-run");
   if (!options.execute && !options["dry-run"]) await warn(terminal, DRY_RUN_WARNING);
   const target = targetOf(options, terminal.platform.clock.nowMs());
+  if (target !== undefined && named.all !== undefined && named.topics.length > 0)
+    await printWarnings(terminal, [named.flags.replace(" or ", " has no effect with ")]);
   const groups = await readGroups(cluster, [...new Set(names)]);
   const { idle = [], active = [] } = Object.groupBy(groups, ({ description }) =>
     options.execute && (description?.members.length ?? 0) > 0 ? "active" : "idle",

@@ -2,6 +2,7 @@ import { listGroups } from "../../client/admin/groups.ts";
 import type { GroupType } from "../../client/admin/names/group-types.ts";
 import type { Options } from "../command-line/command.ts";
 import { flag, text } from "../command-line/option.ts";
+import { warnWith } from "../command-line/flag-rules.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write } from "../terminal/terminal.ts";
@@ -29,6 +30,10 @@ export const kafkaGroups = kafkaCommand({
     share: flag({ about: "only share groups" }),
     streams: flag({ about: "only streams groups" }),
   },
+  rules: [
+    warnWith("--group-type", "--share --streams --consumer"),
+    warnWith("--streams", "--share"),
+  ],
   async run({ terminal, options, connect }): Promise<ExitCode> {
     if (!options.list) throw usageProblem("the action is missing: --list");
     const types = typesOf(options);

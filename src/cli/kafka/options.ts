@@ -1,7 +1,14 @@
 import { largest } from "../../core/lists.ts";
 import type { Command } from "../command-line/command.ts";
 import type { ConnectionOptions } from "../command-line/common-options.ts";
-import { givenOf, text, flag, type Declarations, type Values } from "../command-line/option.ts";
+import {
+  givenOf,
+  text,
+  flag,
+  type Declarations,
+  type Option,
+  type Values,
+} from "../command-line/option.ts";
 import { withReferredValues } from "../connection/external-values.ts";
 import { readClientProperties } from "../connection/property-file.ts";
 import { runWithCluster, type ClusterCall } from "../connection/with-cluster.ts";
@@ -21,6 +28,12 @@ export const kafkaOptions = {
     about: "addresses of controllers, in place of brokers",
   }),
 };
+
+/** An option of Kafka's tool that has no effect here. Without a label of its value it is a switch. */
+export function withoutEffect(takes?: string): Option<unknown> {
+  const described = { about: "accepted without effect", hidden: true, hasNoEffect: true };
+  return takes === undefined ? flag(described) : text({ ...described, takes });
+}
 
 export const validationFlag = flag({ about: "check the change without making it" });
 
@@ -77,7 +90,7 @@ export function oneAction<O, const T extends keyof O & string>(
   return first;
 }
 
-/** Refuses flags that would be ignored. Otherwise `--delete --group a --topic b` would delete more than it says. */
+/** Refuses flags that would be ignored, where that depends on more than the command line. */
 export function refuseFlags<O, const T extends keyof O & string>(
   options: O,
   beside: T,

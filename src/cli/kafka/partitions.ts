@@ -20,6 +20,7 @@ import { topicPartitionName, type TopicPartition } from "../../core/topic-partit
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption } from "../command-line/common-options.ts";
 import { flag, text, whole } from "../command-line/option.ts";
+import { refuseWith, warnWith, warnWithout } from "../command-line/flag-rules.ts";
 import { entriesIn, partitionsIn } from "../files/partitions-json.ts";
 import { readText } from "../files/read-file.ts";
 import { parseNumbers } from "../parsing/name-patterns.ts";
@@ -65,6 +66,14 @@ export const kafkaLeaderElection = kafkaCommand({
     }),
     ...dryRunOption,
   },
+  rules: [
+    refuseWith(
+      "--topic --partition --path-to-json-file",
+      "--all-topic-partitions",
+      "remove one of them",
+    ),
+    warnWith("--topic --partition", "--path-to-json-file"),
+  ],
   async run({ terminal, options, connect }): Promise<ExitCode> {
     const asked = needed(options, "election-type").toLowerCase();
     if (asked !== "preferred" && asked !== "unclean") {
@@ -108,7 +117,6 @@ export const kafkaLeaderElection = kafkaCommand({
 function electionPartitions(options: Options<typeof kafkaLeaderElection>): TopicPartition[] | null {
   const file = options["path-to-json-file"];
   const topic = options.topic;
-  refuseFlags(options, "all-topic-partitions", ["topic", "partition", "path-to-json-file"]);
   if (options["all-topic-partitions"]) return null;
   if (file !== undefined) {
     const example = '{"partitions":[{"topic":"orders","partition":0}]}';
@@ -167,6 +175,15 @@ export const kafkaReassignPartitions = kafkaCommand({
     timeout: whole({ takes: "ms", min: 1, about: "time to wait, in milliseconds" }),
     ...dryRunOption,
   },
+  rules: [
+    warnWith("--reassignment-json-file", "--generate --list"),
+    warnWithout("--topics-to-move-json-file --broker-list --disable-rack-aware", "--generate"),
+    warnWithout(
+      "--additional --disallow-replication-factor-change --throttle --replica-alter-log-dirs-throttle",
+      "--execute",
+    ),
+    warnWithout("--preserve-throttles", "--verify --cancel"),
+  ],
   async run({ terminal, options, connect }): Promise<ExitCode> {
     const action = oneAction(options, ["generate", "execute", "verify", "cancel", "list"]);
     const cluster = await connect();

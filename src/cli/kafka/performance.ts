@@ -5,6 +5,7 @@ import type { Random } from "../../platform/random.ts";
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption, type ConnectionOptions } from "../command-line/common-options.ts";
 import { flag, pairs, pairsOf, text, whole } from "../command-line/option.ts";
+import { refuseWith, warnWith, warnWithout } from "../command-line/flag-rules.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { readText } from "../files/read-file.ts";
 import { wholeName } from "../parsing/name-patterns.ts";
@@ -21,8 +22,8 @@ import {
   kafkaCommand,
   kafkaOptions,
   needed,
-  refuseFlags,
   warn,
+  withoutEffect,
 } from "./options.ts";
 
 const MB = 1024 * 1024;
@@ -75,7 +76,7 @@ const RECORD_BYTES_MAX = 100 * 1024 * 1024;
 
 const propertyOptions = {
   "command-property": pairs({ takes: "name=value", about: "a property of the client" }),
-  "print-metrics": flag({ about: "accepted without effect", hidden: true }),
+  "print-metrics": withoutEffect(),
   "reporting-interval": whole({
     takes: "ms",
     min: 1,
@@ -118,6 +119,7 @@ export const kafkaProducerPerfTest = kafkaCommand({
     }),
     ...dryRunOption,
   },
+  rules: [warnWithout("--payload-delimiter", "--payload-file")],
   async run({ terminal, args, options }): Promise<ExitCode> {
     const { clock, random } = terminal.platform;
     const topic = needed(options, "topic");
@@ -224,8 +226,8 @@ export const kafkaConsumerPerfTest = kafkaCommand({
     }),
     "show-detailed-stats": flag({ about: "print a line per interval" }),
     "hide-header": flag({ about: "leave out the names of the columns" }),
-    "fetch-size": text({ takes: "bytes", about: "accepted without effect", hidden: true }),
-    "socket-buffer-size": text({ takes: "bytes", about: "accepted without effect", hidden: true }),
+    "fetch-size": withoutEffect("bytes"),
+    "socket-buffer-size": withoutEffect("bytes"),
     "consumer.config": text({
       takes: "file",
       about: "the old name of --command-config",
@@ -234,9 +236,13 @@ export const kafkaConsumerPerfTest = kafkaCommand({
     }),
     ...dryRunOption,
   },
+  rules: [
+    refuseWith("--topic", "--include", "remove one of them"),
+    warnWith("--messages", "--num-records"),
+    warnWithout("--reporting-interval", "--show-detailed-stats"),
+  ],
   async run({ terminal, args, options }): Promise<ExitCode> {
     const { clock, random } = terminal.platform;
-    refuseFlags(options, "include", ["topic"]);
     const topic = options.include ?? needed(options, "topic");
     const count = options["num-records"] ?? needed(options, "messages");
     if (options["dry-run"])

@@ -13,12 +13,19 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Options } from "../command-line/command.ts";
 import { flag, optionalText, texts, whole } from "../command-line/option.ts";
+import { refuseWith, warnWith } from "../command-line/flag-rules.ts";
 import { groupFilter } from "../resources/group-filter.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { deleteAll } from "./group-deletion.ts";
-import { deleteOffsets, offsetResets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
+import {
+  deleteOffsets,
+  groupRules,
+  offsetResets,
+  resetOffsets,
+  type NamedTopics,
+} from "./group-offsets.ts";
 import {
   column,
   kafkaCommand,
@@ -68,10 +75,15 @@ export const kafkaStreamsGroups = kafkaCommand({
     verbose: flag({ about: "also describe epochs and target assignments" }),
     timeout: whole({ takes: "ms", min: 1, about: "time to wait, in milliseconds" }),
   },
+  rules: [
+    ...groupRules("--input-topic", "--all-input-topics"),
+    refuseWith("--delete-internal-topic", "--delete --delete-offsets", "remove one of them"),
+    refuseWith("--delete-all-internal-topics", "--delete-offsets", "remove one of them"),
+    warnWith("--delete-all-internal-topics --delete-internal-topic", "--list --describe"),
+    warnWith("--delete-internal-topic", "--delete-all-internal-topics"),
+  ],
   async run({ terminal, options, connect }): Promise<ExitCode> {
     const action = oneAction(options, ACTIONS);
-    refuseFlags(options, "delete", ["input-topic", "delete-internal-topic"]);
-    refuseFlags(options, "delete-offsets", ["delete-all-internal-topics", "delete-internal-topic"]);
     if (action !== "list" && action !== "describe") refuseFlags(options, "all-groups", ["group"]);
     const cluster = await connect();
     if (action === "list") {

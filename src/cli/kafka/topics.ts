@@ -19,12 +19,19 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption } from "../command-line/common-options.ts";
 import { flag, givenOf, pairs, text, texts, whole } from "../command-line/option.ts";
+import {
+  refuseWith,
+  refuseWithout,
+  warnAlways,
+  warnWith,
+  warnWithout,
+} from "../command-line/flag-rules.ts";
 import { wholeName } from "../parsing/name-patterns.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
-import { write, type Terminal } from "../terminal/terminal.ts";
 import { printWarnings } from "../terminal/warnings.ts";
+import { write, type Terminal } from "../terminal/terminal.ts";
 import { kafkaCommand, kafkaOptions, needed, oneAction, refuseFlags, warn } from "./options.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
 
@@ -36,6 +43,7 @@ const FILTERS = [
   "at-min-isr-partitions",
   "topics-with-overrides",
 ] as const;
+const FILTER_FLAGS = FILTERS.map((name) => `--${name}`).join(" ");
 
 /** Prints the same text as Kafka's tool, because scripts parse it. */
 export const kafkaTopics = kafkaCommand({
@@ -83,12 +91,21 @@ export const kafkaTopics = kafkaCommand({
     }),
     ...dryRunOption,
   },
+  rules: [
+    refuseWithout("--config", "--create", "use kafka-configs --alter --add-config"),
+    refuseWithout(FILTER_FLAGS, "--describe"),
+    refuseWith(FILTER_FLAGS, FILTER_FLAGS),
+    warnAlways("--delete-config", "use kafka-configs instead"),
+    warnWithout("--topic-id --partition-size-limit-per-response", "--describe"),
+    warnWith("--exclude-internal", "--create"),
+    warnWith("--partitions --replica-assignment", "--list --describe --delete"),
+    warnWithout("--replication-factor --if-not-exists", "--create"),
+    warnWith("--if-exists", "--list --create"),
+  ],
   async run({ terminal, options, connect }): Promise<ExitCode> {
     const action = oneAction(options, ["list", "describe", "create", "delete", "alter"]);
     check(options, action);
     const cluster = await connect();
-    if (options["delete-config"] !== undefined)
-      await printWarnings(terminal, ["--delete-config has no effect. Use kafka-configs instead."]);
     switch (action) {
       case "list":
         await list(terminal, cluster, options);
@@ -118,17 +135,6 @@ function check(options: Options<typeof kafkaTopics>, action: string): void {
       "use kafka-configs --alter --delete-config",
     );
   }
-  if (options.config.size > 0 && action !== "create") {
-    throw usageProblem(
-      "--config can only be used with --create",
-      "use kafka-configs --alter --add-config",
-    );
-  }
-  const filters = givenOf(options, FILTERS);
-  if (filters.length > 0 && action !== "describe") {
-    throw usageProblem(`--${filters[0]} can only be used with --describe`);
-  }
-  if (filters.length > 1) throw usageProblem(`use only one of --${filters.join(", --")}`);
 }
 
 /** The topics whose whole name matches the regular expression of `--topic`; all topics without it. */
@@ -174,6 +180,8 @@ async function describe(
   options: Options<typeof kafkaTopics>,
 ): Promise<void> {
   const id = options["topic-id"];
+  if (id !== undefined && options.topic.length > 0)
+    await printWarnings(terminal, ["--topic has no effect with --topic-id"]);
   const names =
     id === undefined
       ? (await matching(cluster, options)).map(({ name }) => name)

@@ -10,6 +10,7 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import { dryRunOption } from "../command-line/common-options.ts";
 import { text, whole } from "../command-line/option.ts";
+import { warnWith } from "../command-line/flag-rules.ts";
 import { findHanging } from "../resources/hanging-transactions.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -212,6 +213,7 @@ export const kafkaTransactionsAbort = kafkaCommand({
     "coordinator-epoch": whole({ takes: "epoch", min: -1, about: "epoch of its coordinator" }),
     ...dryRunOption,
   },
+  rules: [warnWith("--producer-id --producer-epoch --coordinator-epoch", "--start-offset")],
   async run({ terminal, options, connect }): Promise<ExitCode> {
     const place = { topic: needed(options, "topic"), partition: needed(options, "partition") };
     const startOffset = options["start-offset"];

@@ -33,11 +33,11 @@ export function sendingOf(properties: Properties): ProducerOptions & Transaction
 
 /** Options of consumers from the properties of a client; some only apply to members of a group. */
 export function fetchingOf(properties: Properties, inGroup: boolean): ConsumeOptions {
-  const member = {
+  const member = () => ({
     groupProtocol: oneOf(properties, "group.protocol", ["classic", "consumer"]),
     instanceId: properties.get("group.instance.id"),
     sessionTimeoutMs: numberOf(properties, "session.timeout.ms"),
-  };
+  });
   return defined({
     ...READ_LARGE_BATCHES,
     isolation: oneOf(properties, "isolation.level", ["read_committed", "read_uncommitted"]),
@@ -46,7 +46,7 @@ export function fetchingOf(properties: Properties, inGroup: boolean): ConsumeOpt
     fetchMaxBytes: numberOf(properties, "fetch.max.bytes"),
     fetchPartitionMaxBytes: numberOf(properties, "max.partition.fetch.bytes"),
     checkCrcs: switchOf(properties, "check.crcs"),
-    ...(inGroup ? member : {}),
+    ...(inGroup ? member() : {}),
   });
 }
 

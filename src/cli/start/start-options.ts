@@ -1,11 +1,15 @@
 import { PORT_MAX } from "../command-line/common-options.ts";
 import { allRare, choice, flag, text, texts, whole, type Values } from "../command-line/option.ts";
+import { warnWith } from "../command-line/flag-rules.ts";
 import { maskOptions } from "../console/mask-options.ts";
 
 export const BROKERS_MAX = 99;
 
 /** With less, the console and the schema registry could not do their ordinary work. */
 export const CONSOLE_MEMORY_MB_MIN = 256;
+
+const OF_THE_CONSOLE = `--console-url --console-login --console-allow-http --console-read-only --console-connect
+  --console-mask --console-mask-file --console-unmask-for --console-oidc --console-lag-limit`;
 
 const masks = maskOptions("the console hides");
 
@@ -41,6 +45,7 @@ const nodeOptions = {
   console: text({
     takes: "address",
     about: "on (default: 127.0.0.1:8080, or a free port), off, a port, or host:port",
+    rules: [warnWith(OF_THE_CONSOLE, "--console=off")],
   }),
   "schema-registry": text({
     takes: "address",
@@ -72,6 +77,7 @@ const protectionOptions = {
   }),
   unprotected: flag({
     about: "open secured data without its TLS, logins or ACLs, for this start only",
+    rules: [warnWith("--unprotected", "--reset-protection")],
   }),
   "reset-protection": flag({
     about: "accept settings with less protection than the data had, from now on",

@@ -6,6 +6,7 @@ import { bytesText, countText } from "../../../core/quantity-text.ts";
 import { command, type Options } from "../../command-line/command.ts";
 import { changeOptions, outputOptions } from "../../command-line/common-options.ts";
 import { flag } from "../../command-line/option.ts";
+import { refuseWith } from "../../command-line/flag-rules.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, shape, type ItemOf } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
@@ -57,10 +58,9 @@ export const backupCopy = command({
   ],
   changes: true,
   shape: copyShape,
+  rules: [refuseWith("--repair", "--prune --skip-damaged")],
   run({ terminal, args: [source = "", target = ""], options }): Promise<ExitCode> {
     const { repair, prune: prunes, "skip-damaged": skipsDamaged, "dry-run": isDryRun } = options;
-    if (repair && (prunes || skipsDamaged))
-      throw usageProblem("--repair takes neither --prune nor --skip-damaged");
     const location = targetLocation(target, terminal.env);
     return withBucket(terminal, parseBucketLocation(source), (from) =>
       withBucket(terminal, location, async (to) => {

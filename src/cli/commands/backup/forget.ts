@@ -3,7 +3,7 @@ import { requestBackup } from "../../../client/admin/backup.ts";
 import { countText } from "../../../core/quantity-text.ts";
 import { BackupAction, type DescribedPoint } from "../../../protocol/backup-request.ts";
 import type { Options } from "../../command-line/command.ts";
-import { flag, text } from "../../command-line/option.ts";
+import { selector, flag, text } from "../../command-line/option.ts";
 import { readPastTime } from "../../parsing/past-time.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
@@ -19,7 +19,7 @@ export const backupForget = changeCommand({
   about: "Erase the past of topics, or whole recovery points, from the bucket",
   args: [{ name: "[point...]", about: "such as 1.42" }],
   options: {
-    topic: text({ takes: "name,…", about: "erase these topics from all earlier points" }),
+    topic: selector({ takes: "name,…", about: "erase these topics from all earlier points" }),
     before: text({ takes: "time", about: "all points before 2026-01-31T12:00, or 2d (ago)" }),
     unused: flag({ about: "erase only leftover bytes that no point uses" }),
     damaged: flag({ about: "accept a loss: the topics or points that cannot be restored in full" }),

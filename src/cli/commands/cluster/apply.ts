@@ -17,6 +17,7 @@ import {
   shownRegistry,
 } from "../../command-line/common-options.ts";
 import { flag } from "../../command-line/option.ts";
+import { refuseWith } from "../../command-line/flag-rules.ts";
 import { identityOf } from "../../connection/identity.ts";
 import { registryOf } from "../../connection/registry.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -55,16 +56,14 @@ export const apply = command({
   ],
   changes: true,
   shape: changeShape,
+  rules: [refuseWith("--export", "--check --prune-acls")],
   async run({ terminal, args: [file = ""], options }): Promise<ExitCode> {
     const { check, "prune-acls": pruneAcls } = options;
     if (options["bootstrap-controller"] !== undefined) {
       throw usageProblem("this command needs brokers", "use -b in place of --bootstrap-controller");
     }
-    if (options.export) {
-      if (check || pruneAcls)
-        throw usageProblem("--export cannot be used with --check or --prune-acls");
+    if (options.export)
       return (await import("./apply-export.ts")).runExport(terminal, file, options);
-    }
     const declaration = await readInLittleMemory(file);
     await printWarnings(
       terminal,

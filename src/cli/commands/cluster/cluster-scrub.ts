@@ -7,6 +7,7 @@ import { bytesText, durationText } from "../../../core/quantity-text.ts";
 import type { DamageReport } from "../../../protocol/damage-report.ts";
 import { dryRunOption } from "../../command-line/common-options.ts";
 import { flag, whole } from "../../command-line/option.ts";
+import { warnWith } from "../../command-line/flag-rules.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
@@ -39,7 +40,13 @@ export const clusterScrub = queryCommand({
   name: "cluster scrub",
   about: "Verify all stored records now, so that damaged files are found and repaired",
   options: {
-    broker: whole({ takes: "id", min: 0, about: "only this node", completes: "brokers" }),
+    broker: whole({
+      selects: true,
+      takes: "id",
+      min: 0,
+      about: "only this node",
+      completes: "brokers",
+    }),
     status: flag({ about: "show the running or last scrub without starting one" }),
     "no-wait": flag({ about: "do not wait for the end of the scrub" }),
     ...dryRunOption,
@@ -49,6 +56,7 @@ export const clusterScrub = queryCommand({
     ["moldau cluster scrub --status", "progress, and the age of the last complete scrub"],
   ],
   shape: scrubShape,
+  rules: [warnWith("--no-wait", "--status")],
   async run({ terminal, options, connect }): Promise<ExitCode> {
     const cluster = await connect();
     const nodes = await chosenNodes(cluster, options.broker);

@@ -213,7 +213,13 @@ export const clusterApiVersions = queryCommand({
   name: "cluster api-versions",
   about: "Show the APIs that each broker serves, with their versions",
   options: {
-    broker: whole({ takes: "id", min: 0, about: "only this broker", completes: "brokers" }),
+    broker: whole({
+      selects: true,
+      takes: "id",
+      min: 0,
+      about: "only this broker",
+      completes: "brokers",
+    }),
   },
   examples: [
     ["moldau cluster api-versions --broker 1 -o spreadsheet", "one broker, for a spreadsheet"],

@@ -1,7 +1,7 @@
 import { describeLogDirs, type BrokerLogDirs } from "../../../client/admin/log-dirs.ts";
 import { valueOf } from "../../../client/admin/outcome.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
-import { choice, text } from "../../command-line/option.ts";
+import { selector, choice } from "../../command-line/option.ts";
 import { freeText, printItems } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
@@ -36,7 +36,7 @@ export const logDirs = queryCommand({
     },
   ],
   options: {
-    broker: text({ takes: "id,…", about: "only these brokers", completes: "brokers" }),
+    broker: selector({ takes: "id,…", about: "only these brokers", completes: "brokers" }),
     by: choice({
       takes: "what",
       of: ["directory", "topic", "replica"],

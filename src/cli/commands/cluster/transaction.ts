@@ -13,7 +13,7 @@ import {
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { Options } from "../../command-line/command.ts";
-import { duration, text } from "../../command-line/option.ts";
+import { selector, duration } from "../../command-line/option.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
@@ -65,7 +65,7 @@ export const txnList = queryCommand({
     },
   ],
   options: {
-    state: text({
+    state: selector({
       takes: "state,…",
       about: "only in these states: Ongoing, Empty, CompleteCommit, …",
     }),

@@ -9,6 +9,7 @@ import { shellWord } from "../../../core/shell-word.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { Options } from "../../command-line/command.ts";
 import { flag } from "../../command-line/option.ts";
+import { warnWith } from "../../command-line/flag-rules.ts";
 import type { ClusterCall } from "../../connection/with-cluster.ts";
 import { printItems, readByPeople, type Listing } from "../../output/listing.ts";
 import { nestedListing } from "../../output/nested-listing.ts";
@@ -38,7 +39,10 @@ export const groupDescribe = queryCommand({
   args: [groupsArgument],
   options: {
     regex,
-    members: flag({ about: "show members with their partitions instead of offsets" }),
+    members: flag({
+      about: "show members with their partitions instead of offsets",
+      rules: [warnWith("--members", "--state")],
+    }),
     state: flag({ about: "show only state, coordinator and assignor" }),
     topic: topicOption,
   },

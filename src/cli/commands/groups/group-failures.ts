@@ -10,7 +10,7 @@ import { errorText } from "../../../client/failures/failure-text.ts";
 import { countText, durationText } from "../../../core/quantity-text.ts";
 import { shellWord } from "../../../core/shell-word.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
-import { text } from "../../command-line/option.ts";
+import { selector } from "../../command-line/option.ts";
 import { printItems, readByPeople } from "../../output/listing.ts";
 import { field, nullable, optional, shape, type ItemOf } from "../../output/shape.ts";
 import { renderTable, type Column } from "../../output/table.ts";
@@ -71,7 +71,7 @@ export const groupFailures = queryCommand({
     "command also reads the letters of brokers, stream programs, Kafka Connect, Kafka Streams and Spring.",
   args: [{ ...groupArgument, name: "[group]" }],
   options: {
-    topic: text({
+    topic: selector({
       short: "t",
       takes: "topic",
       about: "read this dead letter topic",

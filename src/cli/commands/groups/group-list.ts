@@ -1,7 +1,7 @@
 import { listGroups, type ListGroupsOptions } from "../../../client/admin/groups.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { Options } from "../../command-line/command.ts";
-import { text } from "../../command-line/option.ts";
+import { selector } from "../../command-line/option.ts";
 import type { ClusterCall } from "../../connection/with-cluster.ts";
 import { outputFormat, printItems, readByPeople, type Listing } from "../../output/listing.ts";
 import { field, nullable, optional, shape, type ItemOf } from "../../output/shape.ts";
@@ -43,12 +43,16 @@ export const groupList = queryCommand({
     },
   ],
   options: {
-    state: text({
+    state: selector({
       takes: "state,…",
       about: "only groups in these states",
       completes: GROUP_STATES,
     }),
-    type: text({ takes: "type,…", about: "only groups of these types", completes: GROUP_TYPES }),
+    type: selector({
+      takes: "type,…",
+      about: "only groups of these types",
+      completes: GROUP_TYPES,
+    }),
   },
   examples: [
     ["moldau group list", "all groups"],

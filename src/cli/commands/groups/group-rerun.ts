@@ -20,7 +20,7 @@ import { failureText, remedyFor } from "../../../client/failures/failure-text.ts
 import { countText } from "../../../core/quantity-text.ts";
 import { shellWord } from "../../../core/shell-word.ts";
 import type { Options } from "../../command-line/command.ts";
-import { flag, givenOf, text } from "../../command-line/option.ts";
+import { selector, flag, givenOf } from "../../command-line/option.ts";
 import type { ClusterCall } from "../../connection/with-cluster.ts";
 import { parseCauseId, parseRecordPosition } from "../../parsing/dead-letter-choice.ts";
 import { messageLines } from "../../resources/dead-letters.ts";
@@ -49,10 +49,10 @@ const NO_LETTERS: RerunCounts = { letters: 0, shortened: 0, tooLarge: 0 };
 const DONE = { rerun: "queued", discard: "discarded" } as const;
 
 const letterOptions = {
-  cause: text({ takes: "id", about: "the letters with this cause, from group failures" }),
-  record: text({ takes: "topic-partition@offset", about: "the letter of this record" }),
+  cause: selector({ takes: "id", about: "the letters with this cause, from group failures" }),
+  record: selector({ takes: "topic-partition@offset", about: "the letter of this record" }),
   all: flag({ about: "all dead letters of the group" }),
-  topic: text({
+  topic: selector({
     short: "t",
     takes: "topic",
     about: "only in this dead letter topic, if the group has several or names none",

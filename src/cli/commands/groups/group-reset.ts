@@ -14,6 +14,7 @@ import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { Options } from "../../command-line/command.ts";
 import type { ChangeOptions } from "../../command-line/common-options.ts";
 import { flag, text, whole } from "../../command-line/option.ts";
+import { refuseWith } from "../../command-line/flag-rules.ts";
 import { noOffsets, offsetsCsv, parseOffsetsCsv } from "../../files/offsets-csv.ts";
 import { readInput } from "../../files/read-file.ts";
 import { mayWriteTo, writeText } from "../../files/write-file.ts";
@@ -39,7 +40,8 @@ export const resetOptions = {
   shift: whole({
     takes: "count",
     min: -Number.MAX_SAFE_INTEGER,
-    about: "move by this many records; negative is back",
+    about: "move by this many offsets; negative is back",
+    rules: [refuseWith("--shift", "--to")],
   }),
   "from-file": text({
     takes: "file",
@@ -109,12 +111,27 @@ export async function resetGroup(
   const wanted =
     file === undefined
       ? await targetsFor(cluster, group, sources, options.topic, target)
-      : wantedIn(await readInput(terminal, file), file, group);
+      : await wantedInFile(terminal, cluster, group, file, options.topic);
   if (wanted.length === 0 && file !== undefined) throw noOffsets(file, group);
   const plan = await planOffsetReset(cluster, [{ group: found, wanted, deletedTopics }], {
     clearsFailures: options["clear-failures"] === true,
   });
   return carryOutReset(terminal, options, cluster, plan, { group });
+}
+
+/** The offsets of `--from-file`. With `--topic`, only those of its partitions. */
+export async function wantedInFile(
+  terminal: Terminal,
+  cluster: Cluster,
+  group: string,
+  file: string,
+  topics: readonly string[],
+): Promise<WantedOffset[]> {
+  const all = wantedIn(await readInput(terminal, file), file, group);
+  if (topics.length === 0) return all;
+  const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`;
+  const named = new Set((await partitionsOf(cluster, topics)).map(nameOf));
+  return all.filter((offset) => named.has(nameOf(offset)));
 }
 
 /** The offsets in a file of `topic,partition,offset` lines. */
@@ -166,8 +183,6 @@ export const groupSeek = changeCommand({
 export function targetOf(options: ResetOptions, nowMs: number): OffsetTarget | undefined {
   const to = options.to;
   const shift = options.shift;
-  if (to !== undefined && shift !== undefined)
-    throw usageProblem("use only one of --to and --shift");
   if (((to ?? shift) === undefined) === (options["from-file"] === undefined)) {
     throw usageProblem("use one of --to, --shift and --from-file");
   }

@@ -6,6 +6,7 @@ import { countText } from "../../../core/quantity-text.ts";
 import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
 import { sleep } from "../../../platform/waiting.ts";
 import { choice, duration, flag } from "../../command-line/option.ts";
+import { warnWith } from "../../command-line/flag-rules.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { printItems, readByPeople, type Listing } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
@@ -24,6 +25,7 @@ import { escapeMessage } from "../../terminal/control-characters.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { printWarnings } from "../../terminal/warnings.ts";
 import { queryCommand } from "../query-command.ts";
 import { lagIsUpperBound } from "./group-shape.ts";
 
@@ -76,11 +78,14 @@ export const lag = queryCommand({
     ["moldau lag --once -o json", "once, for programs"],
   ],
   shape: lagShape,
+  rules: [warnWith("--once", "--watch")],
   async run({ terminal, args: patterns, options }): Promise<ExitCode> {
     const by = options.by ?? "topic";
     const everyMs = options.every ?? DEFAULT_EVERY_MS;
     const isLive = readByPeople(terminal, options) && terminal.stdout.isTTY === true;
     const watches = options.watch || (isLive && !options.once);
+    if (!watches && options.every !== undefined)
+      await printWarnings(terminal, ["--every has no effect without --watch"]);
     const screen = watches && isLive ? new Screen(terminal) : undefined;
     const show = async (cluster: Cluster, stop: AbortSignal): Promise<ExitCode> => {
       const watch = new LagWatch(cluster, patterns, by, options.behind);

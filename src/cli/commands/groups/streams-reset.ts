@@ -5,7 +5,6 @@ import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { Options } from "../../command-line/command.ts";
 import { texts } from "../../command-line/option.ts";
 import { noOffsets } from "../../files/offsets-csv.ts";
-import { readInput } from "../../files/read-file.ts";
 import { programsAmong } from "../../resources/stream-programs.ts";
 import { partitionsOf } from "../../resources/topics.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
@@ -17,7 +16,7 @@ import {
   resetGroup,
   resetOptions,
   targetOf,
-  wantedIn,
+  wantedInFile,
 } from "./group-reset.ts";
 import { changeCommand } from "../change-command.ts";
 
@@ -67,7 +66,8 @@ async function moveProgram(
 ): Promise<ExitCode> {
   const { name, sources } = program;
   const file = options["from-file"];
-  const named = file === undefined ? [] : wantedIn(await readInput(terminal, file), file, name);
+  const named =
+    file === undefined ? [] : await wantedInFile(terminal, cluster, name, file, options.topic);
   if (file !== undefined && named.length === 0) throw noOffsets(file, name);
   if (target !== undefined && options.topic.length > 0) {
     for (const place of await partitionsOf(cluster, options.topic))

@@ -18,7 +18,7 @@ import type { ObjectStore } from "../../../platform/object-store.ts";
 import type { Platform } from "../../../platform/platform.ts";
 import { readMetaProperties } from "../../../storage/directories/meta-properties.ts";
 import { command, type Options } from "../../command-line/command.ts";
-import { flag, text, whole } from "../../command-line/option.ts";
+import { selector, flag, text, whole } from "../../command-line/option.ts";
 import { loggerFor } from "../../connection/with-cluster.ts";
 import { outputFormat } from "../../output/listing.ts";
 import { readPastTime } from "../../parsing/past-time.ts";
@@ -53,7 +53,7 @@ export const restoreCommand = command({
       max: BROKERS_MAX,
       about: "restore this many brokers on this machine",
     }),
-    "broker-ids": text({
+    "broker-ids": selector({
       takes: "id,…",
       about: "all brokers on several machines (default: as before)",
     }),

@@ -6,7 +6,8 @@ import { shellWord } from "../../../core/shell-word.ts";
 import { addressText } from "../../../wire/address.ts";
 import { command, type Options } from "../../command-line/command.ts";
 import { dryRunOption, PORT_MAX } from "../../command-line/common-options.ts";
-import { flag, text, texts, whole } from "../../command-line/option.ts";
+import { selector, flag, text, texts, whole } from "../../command-line/option.ts";
+import { refuseWithout } from "../../command-line/flag-rules.ts";
 import { planAddressChange, planRenewal, type AddressChange } from "../../secure/address-change.ts";
 import { renewAuthority, renewNode } from "../../secure/authority.ts";
 import {
@@ -52,7 +53,7 @@ export const secure = command({
       takes: "name",
       about: "name of this machine for clients on others (default: only this machine)",
     }),
-    nodes: text({
+    nodes: selector({
       takes: "host,…",
       about: "machines of a cluster: makes a folder for each new one, to be copied there",
     }),
@@ -83,15 +84,12 @@ export const secure = command({
       "later: a new address for the node",
     ],
   ],
+  rules: [refuseWithout("--change-address", "--host --port --rename")],
   async run({ terminal, args: users, options }): Promise<ExitCode> {
     const wrong = users.find((user) => !/^[\w.-]{1,100}$/.test(user));
     if (wrong !== undefined) {
       throw usageProblem(`"${wrong}" is not a user name`, "use letters, digits, dots and dashes");
     }
-    const hasAddress =
-      options.host.length + options.rename.length > 0 || options.port !== undefined;
-    if (options["change-address"] && !hasAddress)
-      throw usageProblem("--change-address needs --host or --port");
     const folder = SecureFolder.of(options.data ?? DATA_FOLDER);
     if (folder.isUnreadable) {
       const remedy =

@@ -12,7 +12,8 @@ import { aclName, resourceText } from "../../../client/admin/names/acl-text.ts";
 import { listAcls } from "../../../client/admin/requests/list-acls.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { Options } from "../../command-line/command.ts";
-import { flag, text } from "../../command-line/option.ts";
+import { selector, flag } from "../../command-line/option.ts";
+import { refuseWith, warnWithout } from "../../command-line/flag-rules.ts";
 import { printItems } from "../../output/listing.ts";
 import { aclRow, aclShape, filterFor, type AclRow } from "../../resources/acls.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
@@ -22,12 +23,19 @@ import { carryOut } from "../change-plan.ts";
 import { queryCommand } from "../query-command.ts";
 
 const aclFilters = {
-  principal: text({ takes: "name", about: "only for this principal, such as ada or User:ada" }),
-  host: text({ takes: "address", about: "only for connections from this address" }),
-  operation: text({ takes: "name", about: "only for this operation", completes: ACL_OPERATIONS }),
+  principal: selector({ takes: "name", about: "only for this principal, such as ada or User:ada" }),
+  host: selector({ takes: "address", about: "only for connections from this address" }),
+  operation: selector({
+    takes: "name",
+    about: "only for this operation",
+    completes: ACL_OPERATIONS,
+  }),
   deny: flag({ about: "only ACLs that deny" }),
-  allow: flag({ about: "only ACLs that allow" }),
-  match: flag({ about: "take resources as names, and find every pattern that matches them" }),
+  allow: flag({ about: "only ACLs that allow", rules: [refuseWith("--allow", "--deny")] }),
+  match: flag({
+    about: "take resources as names, and find every pattern that matches them",
+    rules: [warnWithout("--match", "[resource...]")],
+  }),
 };
 
 const resources =
@@ -81,7 +89,6 @@ function filtersOf(
 ): AclFilter[] {
   const principal = options.principal;
   const operation = options.operation;
-  if (options.deny && options.allow) throw usageProblem("only one of --allow and --deny");
   const permission = options.deny ? "deny" : options.allow ? "allow" : undefined;
   const narrow = {
     principal: principal === undefined ? undefined : principalOf(principal),
@@ -121,7 +128,7 @@ export const aclCreate = changeCommand({
   ],
   options: {
     deny: flag({ about: "deny instead of allow; takes precedence over any ACL that allows" }),
-    host: text({
+    host: selector({
       takes: "address",
       about: "only for connections from this address (default: any)",
     }),

@@ -1,6 +1,7 @@
 import { planLossAcceptance } from "../../../changes/topics/loss-acceptance.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { flag, whole } from "../../command-line/option.ts";
+import { refuseWith } from "../../command-line/flag-rules.ts";
 import { partitionsOf } from "../../resources/topics.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
@@ -14,6 +15,7 @@ export const topicAcceptLoss = changeCommand({
   args: [{ name: "[topic]", about: "name of the topic", completes: "topics" }],
   options: {
     partition: whole({
+      selects: true,
       takes: "number",
       min: 0,
       max: PARTITIONS_MAX,
@@ -29,10 +31,9 @@ export const topicAcceptLoss = changeCommand({
     ["moldau topic accept-loss orders", "all its damaged partitions; asks for confirmation"],
     ["moldau topic accept-loss --all", "after starting a file copy of a running node"],
   ],
+  rules: [refuseWith("--all", "[topic] --partition")],
   async run({ terminal, args: [topic], options, connect }): Promise<ExitCode> {
     const { partition, all } = options;
-    if (all && (topic !== undefined || partition !== undefined))
-      throw usageProblem("--all cannot be combined with a topic or --partition");
     if (!all && topic === undefined)
       throw usageProblem(
         "name a topic, or pass --all",

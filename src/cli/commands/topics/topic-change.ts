@@ -10,7 +10,8 @@ import type { NewTopic } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { Options } from "../../command-line/command.ts";
 import { waitOptions } from "../../command-line/common-options.ts";
-import { flag, pairs, text, texts, whole } from "../../command-line/option.ts";
+import { selector, flag, pairs, text, texts, whole } from "../../command-line/option.ts";
+import { refuseWith, refuseWithout } from "../../command-line/flag-rules.ts";
 import { parseNumbers } from "../../parsing/name-patterns.ts";
 import { withSettingHints } from "../../resources/configs.ts";
 import { missingTopic, topicNames } from "../../resources/topics.ts";
@@ -63,6 +64,7 @@ export const topicCreate = changeCommand({
     ["moldau topic create users -c cleanup.policy=compact", "keep the last value of each key"],
     ["moldau topic create orders -p 6 --dry-run", "only check"],
   ],
+  rules: [refuseWith("--assign", "--partitions --replicas")],
   async run({ terminal, args, options, connect }): Promise<ExitCode> {
     const configs = Object.fromEntries(options.config);
     const assign = options.assign;
@@ -70,9 +72,6 @@ export const topicCreate = changeCommand({
       partitions: options.partitions,
       replicationFactor: options.replicas,
     };
-    if (assign !== undefined && (wanted.partitions ?? wanted.replicationFactor) !== undefined) {
-      throw usageProblem("--assign cannot be used with --partitions or --replicas");
-    }
     const assignments = assign?.split("/").map((brokers) => parseNumbers(brokers, assign));
     const topics = args.map((name): NewTopic => ({ name, ...wanted, configs, assignments }));
     const cluster = await connect();
@@ -148,6 +147,10 @@ export const topicAlter = changeCommand({
     ["moldau topic alter orders -c retention.ms=86400000", "keep records for a day"],
     ["moldau topic alter -r 'tmp-.*' --unset retention.ms", "reset several topics to the default"],
   ],
+  rules: [
+    refuseWith("--replicas", "--partitions --config --unset", "run the command twice"),
+    refuseWithout("--throttle --no-wait", "--replicas"),
+  ],
   async run({ terminal, args, options, connect }): Promise<ExitCode> {
     const partitions = options.partitions;
     const replicas = options.replicas;
@@ -156,15 +159,9 @@ export const topicAlter = changeCommand({
       ...options.unset.map((name) => ({ name, value: null })),
     ];
     if (replicas !== undefined) {
-      if (partitions !== undefined || configs.length > 0) {
-        throw usageProblem("--replicas cannot be used with other changes", "run the command twice");
-      }
       const { moveTopics } = await import("./topic-move.ts");
       const call = { terminal, args, options, connect };
       return moveTopics(call, (topics) => ({ kind: "resize", topics, replicas }));
-    }
-    if (options.throttle !== undefined || options["no-wait"]) {
-      throw usageProblem("--throttle and --no-wait need --replicas");
     }
     if (partitions === undefined && configs.length === 0) {
       throw usageProblem(
@@ -212,7 +209,7 @@ export const topicEmpty = changeCommand({
   options: {
     regex,
     internal,
-    partition: text({ takes: "number,…", about: "only these partitions" }),
+    partition: selector({ takes: "number,…", about: "only these partitions" }),
     "if-exists": flag({ about: "ignore topics that do not exist" }),
   },
   examples: [["moldau topic empty orders --dry-run", "count the records to be deleted"]],

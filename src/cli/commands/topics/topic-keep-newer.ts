@@ -3,6 +3,7 @@ import type { LogPosition } from "../../../client/admin/log-positions.ts";
 import { hasConditions } from "../../../selection/selection.ts";
 import { shownRegistry } from "../../command-line/common-options.ts";
 import { choice, flag, text, texts } from "../../command-line/option.ts";
+import { refuseWith } from "../../command-line/flag-rules.ts";
 import { parsePosition } from "../../parsing/log-position.ts";
 import { parseNumbers } from "../../parsing/name-patterns.ts";
 import { readPastTime } from "../../parsing/past-time.ts";
@@ -53,9 +54,9 @@ export const topicKeepNewer = changeCommand({
     ["moldau topic keep-newer orders", "all newer records are valid"],
     ["moldau topic keep-newer orders --all --dry-run", "count all newer records"],
   ],
+  rules: [refuseWith("--all", "--group")],
   async run({ terminal, args: [topic = ""], options, connect }): Promise<ExitCode> {
     const { all, group: groups, point = "" } = options;
-    if (all && groups.length > 0) throw usageProblem("--all cannot be used with --group");
     if (options.text === "" || options.grep === "")
       throw usageProblem(
         `--${options.text === "" ? "text" : "grep"} is empty, so it would select all records`,

@@ -1,7 +1,7 @@
 import type { MoveRequest } from "../../../changes/placement/partition-moves.ts";
 import type { Options } from "../../command-line/command.ts";
 import { waitOptions } from "../../command-line/common-options.ts";
-import { text } from "../../command-line/option.ts";
+import { selector } from "../../command-line/option.ts";
 import type { ClusterCall } from "../../connection/with-cluster.ts";
 import { parseNumbers } from "../../parsing/name-patterns.ts";
 import { allTopicNames, missingTopic, topicNames } from "../../resources/topics.ts";
@@ -18,7 +18,7 @@ export const topicMove = changeCommand({
   options: {
     regex,
     internal,
-    to: text({ takes: "id,…", about: "the brokers to use", completes: "brokers" }),
+    to: selector({ takes: "id,…", about: "the brokers to use", completes: "brokers" }),
     ...waitOptions,
   },
   examples: [["moldau topic move orders --to 2,3,4", "with its progress"]],

@@ -1,6 +1,7 @@
 import type { ArgumentSpec } from "../../command-line/command.ts";
 import { regexOption } from "../../command-line/common-options.ts";
 import { flag } from "../../command-line/option.ts";
+import { warnWithout } from "../../command-line/flag-rules.ts";
 
 export const PARTITIONS_MAX = 1_000_000;
 
@@ -11,4 +12,7 @@ export const topicsArgument: ArgumentSpec = {
 };
 
 export const regex = regexOption("topic");
-export const internal = flag({ about: "let --regex match internal topics too" });
+export const internal = flag({
+  about: "let --regex match internal topics too",
+  rules: [warnWithout("--internal", "--regex")],
+});

@@ -5,12 +5,12 @@ import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
 import type { TopicRestorePlan } from "../../../protocol/topic-restore.ts";
 import { flag, text } from "../../command-line/option.ts";
+import { refuseWith } from "../../command-line/flag-rules.ts";
 import { readByPeople } from "../../output/listing.ts";
 import { field, optional, shape } from "../../output/shape.ts";
 import { readPastTime } from "../../parsing/past-time.ts";
 import { escapeMessage } from "../../terminal/control-characters.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { usageProblem } from "../../terminal/problem.ts";
 import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { changeCommand } from "../change-command.ts";
@@ -66,9 +66,9 @@ export const topicRestore = changeCommand({
     ],
   ],
   shape: restoreChangeShape,
+  rules: [refuseWith("--at", "--point")],
   async run({ terminal, args: [topic = ""], options, connect }): Promise<ExitCode> {
     const { at, point = "", as: target = topic } = options;
-    if (at !== undefined && point !== "") throw usageProblem("--at cannot be used with --point");
     const timeMs = at === undefined ? -1 : readPastTime(terminal, at, "at");
     const choice = {
       topic,
