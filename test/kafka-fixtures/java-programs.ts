@@ -6,6 +6,7 @@ import { QUICK_JVM } from "../interop/jvm.ts";
 const programs = {
   AdminAnswers: { pom: "broker", uses: [] },
   Assignments: { pom: "broker", uses: [] },
+  AwkwardTopics: { pom: "broker", uses: [] },
   ConfigDefinitions: { pom: "broker", uses: [] },
   Corpus: { pom: "broker", uses: ["Batches", "Filler"] },
   DirectoryContents: { pom: "broker", uses: [] },

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { must, root } from "../interop/cache.ts";
+import { recordAwkwardTopics } from "./awkward-topics.ts";
 import { makeDataDirectory } from "./data-directory.ts";
 import { recordDynamicConfigs } from "./dynamic-configs.ts";
 import { runJava, type JavaProgram } from "./java-programs.ts";
@@ -45,6 +46,10 @@ export const kafkaFixtures: Readonly<Record<string, KafkaFixture>> = {
   "data-directory": {
     files: "test/fixtures/data-directory/data-directory.{json,tar.gz}",
     make: (scratch) => makeDataDirectory(join(fixtures, "data-directory"), scratch),
+  },
+  "awkward-topics": {
+    files: "test/awkward-topics/recording.json.gz",
+    make: recordAwkwardTopics,
   },
   "batch-readers": recordedBy("batch-readers", "test/records/java-verdicts.txt"),
   "key-stores": recordedBy("key-stores", "test/fixtures/key-stores/{kafka,java-names}.txt"),
