@@ -21,6 +21,7 @@ const HOURS_AFTER_RECORDING = 3;
 const BATCH_LENGTH_AT = 8;
 const SETTINGS = {
   "log.initial.task.delay.ms": 0,
+  "rsm.config.backup.enable": false,
   "default.replication.factor": 1,
   "offsets.topic.replication.factor": 1,
   "transaction.state.log.replication.factor": 1,

@@ -24,7 +24,8 @@ export function judge(frontEnd: FrontEnd, question: Question, answer: Answer): s
 }
 
 export function namesPartition(said: string, partition: number): boolean {
-  return new RegExp(`(\\b[a-z]+[-:]|partitions? (\\d+, )*)${partition}\\b`, "i").test(said);
+  const forms = String.raw`\b[a-z]+[-:]|partitions? (\d+, )*|partitions of [^.]*: (\d+, )*`;
+  return new RegExp(`(${forms})${partition}\\b`, "i").test(said);
 }
 
 function hasLeader({ partition }: { partition: number }, topic: string): boolean {

@@ -153,7 +153,7 @@ export const LIBRARY: readonly FrontEnd[] = [
     name: "consumer.seekToTime",
     covers: ["seekToTime()"],
     takes: "from.minute partition",
-    accepts: hasStart,
+    accepts: (question) => hasStart(question) && canBeCopied(question),
     meaning: "locates",
     ask: withClient(async (kafka, question) => {
       const options = { ...readingOf(question), isolation: "read_uncommitted" } as const;

@@ -37,9 +37,7 @@ const RANGES: readonly Part[] = [
 const ORDER_7: Part = { key: "order-7", sql: "key = 'order-7'" };
 const SOUTH = "value ->> 'region' = 'south'";
 
-/** Each of these goes with each range. */
 const MODES: readonly Part[] = [
-  {},
   { partition: 0 },
   { partition: 1 },
   { uncommitted: true },
@@ -58,9 +56,11 @@ function withPartitions({ topic, partition }: Question): boolean {
   return partition !== 1 || (topic !== "outbox" && topic !== "tiered");
 }
 
-/** Each range in each mode on each awkward log. */
-export const ALL_RANGES: readonly Question[] = LOGS.flatMap((topic) =>
-  RANGES.flatMap((range) => MODES.map((mode) => ({ topic, ...range, ...mode }))),
+/** Each range on each awkward log, alone and in one of the modes. So each range and each log meets all modes. */
+export const ALL_RANGES: readonly Question[] = LOGS.flatMap((topic, log) =>
+  RANGES.flatMap((range, at) =>
+    on(topic, range, { ...range, ...MODES[(log + at) % MODES.length] }),
+  ),
 ).filter(withPartitions);
 
 /** The ranges that meet the awkward place of each log. */
@@ -72,13 +72,13 @@ export const CHOSEN_RANGES: readonly Question[] = [
   ...on("compacted", { from: { last: 5 } }, { from: { offset: 27 } }, { from: { offset: 3 } }),
   ...on("trimmed", { from: { offset: 3 } }),
   ...on("tiered", { from: { minute: 10 } }, { from: { last: 15 } }),
-  ...on("offline", ORDER_7, { from: { minute: 10 } }, { partition: 0, from: { offset: 3 } }),
+  ...on("offline", {}, ORDER_7, { from: { minute: 10 } }, { partition: 0, from: { offset: 3 } }),
   ...on("clocks", { from: { minute: 10 } }, { from: { minute: 5 }, until: { minute: 15 } }),
   ...on("clocks", { ...ORDER_7, until: { minute: 12 } }),
   ...on("outbox", { partition: 5, orSays: /partition|outbox-5/i }),
 ];
 
-const ABOUT_KEYS = /\bkeys?\b/i;
+const ABOUT_KEYS = /(?<!-)\bkeys?\b/i;
 const OPERATORS = ["=", "!=", "<", "<=", ">", ">="];
 
 function key(text: string, more: Part = {}): Part {

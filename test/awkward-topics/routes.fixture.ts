@@ -254,7 +254,8 @@ const ALL: readonly FrontEnd[] = [
     name: "the live tail",
     covers: ["GET /api/topics/:name/tail"],
     takes: "partition key text where uncommitted",
-    accepts: ({ topic }) => !["offline", "trimmed", "tiered"].includes(topic),
+    // Their copies cannot be filled while the tail runs, and `uneven` has more records than a tail shows in a second.
+    accepts: ({ topic }) => !["offline", "trimmed", "tiered", "uneven"].includes(topic),
     meaning: "selects",
     waits: true,
     async ask(cluster, question) {
