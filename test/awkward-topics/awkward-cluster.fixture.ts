@@ -21,7 +21,7 @@ const HOURS_AFTER_RECORDING = 3;
 const BATCH_LENGTH_AT = 8;
 const SETTINGS = {
   "log.initial.task.delay.ms": 0,
-  "rsm.config.backup.enable": false,
+  "rlmm.config.remote.log.metadata.topic.min.isr": 1,
   "default.replication.factor": 1,
   "offsets.topic.replication.factor": 1,
   "transaction.state.log.replication.factor": 1,
@@ -57,17 +57,19 @@ export class AwkwardCluster implements AsyncDisposable {
     return this.usesRegistry ? this.#registry : undefined;
   }
 
-  static async start(): Promise<AwkwardCluster> {
+  /** With a backup no broker is stopped, because a complete recovery point needs all leaders. */
+  static async start({ hasBackup = false } = {}): Promise<AwkwardCluster> {
     const { firstMs, schemas, partitions } = readRecording();
     const startMs = firstMs + HOURS_AFTER_RECORDING * 3_600_000;
-    const kit = await ConsoleCluster.start({ brokers: 2, tier: true, startMs, settings: SETTINGS });
+    const settings = { ...SETTINGS, "rsm.config.backup.enable": hasBackup };
+    const kit = await ConsoleCluster.start({ brokers: 2, tier: true, startMs, settings });
     for (const { topic, partition } of partitions) {
       if (partition > 0) continue;
       await createTopic(kit, topic, topic);
       await fill(kit, topic, topic);
     }
     // The topics of groups and of the registry are made later, so they are on the broker that stays.
-    await kit.broker.faults.stop({ broker: 2 });
+    if (!hasBackup) await kit.broker.faults.stop({ broker: 2 });
     const registry = await startRegistry(kit);
     for (const { subject, id, schema } of schemas.toSorted((a, b) => a.id - b.id)) {
       const answer = await registry.call("POST", `/subjects/${subject}/versions`, { schema });

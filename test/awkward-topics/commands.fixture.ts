@@ -131,14 +131,15 @@ const READERS: readonly FrontEnd[] = [
     name: "tail -e",
     covers: ["tail", "record tail"],
     takes: `${READING} decode`,
-    meaning: "selects",
+    accepts: ({ from, first }) => first === undefined || from === undefined || !("last" in from),
+    meaning: "newest",
     ask: (cluster, question) => reader("tail", "-e")(cluster, fromEarliest(question)),
   },
   {
     name: "tail -n",
     covers: ["tail"],
     takes: "from.last partition uncommitted",
-    accepts: (question) => hasStart(question) && question.topic !== "clocks",
+    accepts: hasStart,
     meaning: "newest",
     ask: (cluster, { from, ...rest }) =>
       reader("tail", `--count=${written(from!).slice(1)}`)(cluster, rest),

@@ -79,10 +79,9 @@ function actions(action: "rerun" | "discard"): Rows[] {
   const command: Ask = (cluster, { cause, record }) => {
     const flag = record ? `--record=outbox-0@${record.offset}` : cause ? `--cause=${cause}` : "--all";
     const args = ["group", action, GROUP, flag, "--dry-run", "-o", "ndjson"];
-    return answerOf(cluster.moldau(args), (stdout) => {
-      const [, before, after] = /"dead letters","before":"(\d+)","after":"(\d+)/.exec(stdout) ?? [];
-      return { count: Number(before ?? 0) - Number(after ?? 0) };
-    });
+    return answerOf(cluster.moldau(args), (stdout) => ({
+      count: Number(/"letters","before":null,"after":"(\d+)/.exec(stdout)?.[1] ?? 0),
+    }));
   };
   const request: Ask = async (cluster, choice) => {
     const path = `/api/groups/${GROUP}/dead-letters/${action}`;

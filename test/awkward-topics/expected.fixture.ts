@@ -103,7 +103,7 @@ export function recordsOf(question: Question, meaning: FrontEnd["meaning"]): Sto
   return logsOf(question).flatMap((log) => {
     const bound = (position: Position | undefined, operator: string): string => {
       if (position === undefined) return "true";
-      return "minute" in position && meaning === "selects"
+      return "minute" in position && (meaning === "selects" || meaning === "newest")
         ? `timestamp ${operator} ${timeOf(position)}`
         : `offset ${operator} ${offsetIn(log, position, uncommitted)}`;
     };

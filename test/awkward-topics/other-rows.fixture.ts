@@ -1,7 +1,9 @@
 /** Front ends and flags whose arguments are no range. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { allCommands } from "../../src/cli/command-line/catalog.ts";
 import { jsonLines } from "../cli/moldau.fixture.ts";
-import type { AwkwardCluster } from "./awkward-cluster.fixture.ts";
+import { partitionsOf, type AwkwardCluster } from "./awkward-cluster.fixture.ts";
 import { answerOf, recordsShown } from "./commands.fixture.ts";
 import { logsOf, query, recordsIn, recordsOf, type Stored } from "./expected.fixture.ts";
 import { countDifference, differences, namesPartition } from "./judge.fixture.ts";
@@ -114,7 +116,31 @@ async function emptied(cluster: AwkwardCluster, topic: string): Promise<Answer> 
   return { count: Number(plan["deleted"]), said: saidIn(plan) };
 }
 
+/** In these logs each batch has one record, so the dump must begin with the record at the offset. */
+function dump(topic: string, offset: number): Row {
+  return {
+    name: `${topic} from ${offset}`,
+    async check(cluster) {
+      const file = join(cluster.kit.folder, "00000000000000000000.log");
+      writeFileSync(file, partitionsOf(topic)[0]!.batches, "base64");
+      const args = ["log", "dump", file, "--records", `--from=${offset}`, "-o", "ndjson"];
+      const { stdout } = await cluster.moldau(args);
+      const found = [...stdout.matchAll(/"offset":(\d+),[^{]*"key":"order/g)];
+      const right = recordsOf({ topic, partition: 0, from: { offset } }, "starts");
+      return differences(
+        found.map(([, at]) => `0@${at}`),
+        right.map(placeOf),
+      );
+    },
+  };
+}
+
 export const OTHER_ROWS: readonly Rows[] = [
+  {
+    name: "log dump",
+    covers: ["log dump"],
+    rows: [dump("outbox", 14), dump("outbox", 15), dump("outbox", 49)],
+  },
   {
     name: "the flag --key",
     covers: [],

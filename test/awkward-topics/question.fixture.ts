@@ -57,7 +57,7 @@ export interface FrontEnd {
    * - `starts`: it reads on from the offset of the first record that has reached a time, as Kafka's consumer does.
    * - `locates`: it answers with that offset.
    * - `deletes`: the same, and its count is that of the records before the offset.
-   * - `newest`: it answers with the newest N records of all partitions together.
+   * - `newest`: as `selects`, but the last N records are the newest N of all partitions together.
    */
   readonly meaning: "selects" | "starts" | "locates" | "deletes" | "newest";
   /** It has no end, so an open transaction only delays its answer. */

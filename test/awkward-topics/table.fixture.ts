@@ -15,7 +15,7 @@ import { ROUTES } from "./routes.fixture.ts";
 const HANGS_AFTER_MS = 120_000;
 const SHOWN_CHARACTERS_MAX = 300;
 
-export const FRONT_ENDS: readonly FrontEnd[] = [...COMMANDS, ...ROUTES, ...LIBRARY];
+const FRONT_ENDS: readonly FrontEnd[] = [...COMMANDS, ...ROUTES, ...LIBRARY];
 
 /** The rows that are no question about a range. */
 export const SINGLE_ROWS: readonly Rows[] = [...NUMBERS, ...DEAD_LETTERS, ...OTHER_ROWS];
@@ -29,8 +29,8 @@ function nameOf({ topic, sql: _sql, orSays: _orSays, ...parts }: Question): stri
   return `${topic} ${JSON.stringify(parts).replaceAll(/\\?"/g, "")}`;
 }
 
-export function rowsOf(questions: readonly Question[]): Rows[] {
-  return FRONT_ENDS.map((frontEnd) => ({
+export function rowsOf(questions: readonly Question[], frontEnds = FRONT_ENDS): Rows[] {
+  return frontEnds.map((frontEnd) => ({
     ...frontEnd,
     rows: questions
       .filter((question) => canAsk(frontEnd, question))
@@ -61,13 +61,13 @@ async function run(cluster: AwkwardCluster, { check }: Row): Promise<string | un
 }
 
 /** One test for each front end, which lists all its wrong rows. The tests share a cluster. */
-export function testTable(title: string, table: readonly Rows[]): void {
+export function testTable(title: string, table: readonly Rows[], options = { hasBackup: false }): void {
   describe(title, () => {
     let starting: Promise<AwkwardCluster> | undefined;
     after(async () => (await starting)?.[Symbol.asyncDispose]());
     for (const { name, rows } of table.filter((one) => one.rows.length > 0)) {
       test(`${name} gives the true answer, or says what it lacks`, async () => {
-        const cluster = await (starting ??= AwkwardCluster.start());
+        const cluster = await (starting ??= AwkwardCluster.start(options));
         const faults: string[] = [];
         for (const row of rows) {
           const fault = (await run(cluster, row))?.replaceAll("\n", " ");
