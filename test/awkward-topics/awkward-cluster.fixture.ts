@@ -9,7 +9,6 @@ import { commandPlatform, moldauHere, type CommandOutcome } from "../cli/moldau.
 import type { ConsoleClient } from "../console/console-client.fixture.ts";
 import { ConsoleCluster } from "../console/console.fixture.ts";
 import { startRegistry } from "../console/registry.fixture.ts";
-import { originOf } from "./expected.fixture.ts";
 import { readRecording, type RecordedPartition } from "./recording.fixture.ts";
 
 /** This partition is on a broker that has stopped. */
@@ -121,7 +120,19 @@ export class AwkwardCluster implements AsyncDisposable {
   async copiesIn(target: string, recorded: string): Promise<string[]> {
     const copies = await this.kit.broker.topic(target).records();
     await this.kit.kafka.admin.deleteTopic(target);
-    return copies.map((copy) => originOf(recorded, copy));
+    const places = new Map(
+      partitionsOf(recorded).flatMap(({ partition, records }) =>
+        records.map((one) => [
+          `${one.timestamp} ${one.key} ${one.value}`,
+          `${partition}@${one.offset}`,
+        ]),
+      ),
+    );
+    return copies.map(
+      ({ timestamp, key, value }) =>
+        places.get(`${timestamp} ${key?.toString("hex")} ${value?.toString("hex")}`) ??
+        `a changed copy of ${String(value)}`,
+    );
   }
 
   /** The first offset of each partition. */
@@ -189,12 +200,16 @@ async function fill(kit: ConsoleCluster, recorded: string, name: string): Promis
     assert.equal(log.logEndOffset, end);
     if (first > 0) await kit.kafka.admin.deleteRecords([{ topic: name, partition, before: first }]);
     if (recorded === "tiered")
-      await eventually(kit.clock, "the start is tiered", () => log.localStartOffset === LOCAL_START);
+      await eventually(
+        kit.clock,
+        "the start is tiered",
+        () => log.localStartOffset === LOCAL_START,
+      );
   }
 }
 
 function* batchesIn(segments: Buffer): Generator<Buffer> {
-  for (let rest = segments; rest.length > 0; ) {
+  for (let rest = segments; rest.length > 0;) {
     const size = BATCH_LENGTH_AT + 4 + rest.readInt32BE(BATCH_LENGTH_AT);
     yield rest.subarray(0, size);
     rest = rest.subarray(size);

@@ -51,7 +51,8 @@ function rows(
         ...(record && { record }),
       });
       const countOf = (state: string): number =>
-        query(`SELECT * FROM records WHERE topic = ? AND state = ? AND ${sql}`, TOPIC, state).length;
+        query(`SELECT * FROM records WHERE topic = ? AND state = ? AND ${sql}`, TOPIC, state)
+          .length;
       if (countOf("held") > 0 && !namesPartition(said, 1))
         return `does not say that it lacks letters of partition 1, but: ${said}`;
       if (isRefused !== true) return countDifference(count ?? NaN, countOf("committed"));
@@ -77,7 +78,11 @@ function actions(action: "rerun" | "discard"): Rows[] {
   const route = `POST /api/groups/:name/dead-letters/${action}`;
   const orAll = (choice: Choice) => (Object.keys(choice).length > 0 ? choice : { all: true });
   const command: Ask = (cluster, { cause, record }) => {
-    const flag = record ? `--record=outbox-0@${record.offset}` : cause ? `--cause=${cause}` : "--all";
+    const flag = record
+      ? `--record=outbox-0@${record.offset}`
+      : cause
+        ? `--cause=${cause}`
+        : "--all";
     const args = ["group", action, GROUP, flag, "--dry-run", "-o", "ndjson"];
     return answerOf(cluster.moldau(args), (stdout) => ({
       count: Number(/"letters","before":null,"after":"(\d+)/.exec(stdout)?.[1] ?? 0),

@@ -1,7 +1,7 @@
 /** The right answers: kcat's output in SQLite. Nothing here comes from the product. */
 import assert from "node:assert/strict";
 import { DatabaseSync, type SQLInputValue } from "node:sqlite";
-import { placeOf, timeOf, type FrontEnd, type Position, type Question } from "./question.fixture.ts";
+import { timeOf, type FrontEnd, type Position, type Question } from "./question.fixture.ts";
 import { readRecording } from "./recording.fixture.ts";
 
 const FRACTION_DIGITS = 30;
@@ -28,21 +28,20 @@ function load(): DatabaseSync {
   database.function("exact", exact);
   database.aggregate("exact_sum", {
     start: "0",
-    step: (sum, text) => String(BigInt(sum) + scaled(text)),
-    result: (sum) => sortable(BigInt(sum)),
+    step: (sum, text) => String(BigInt(String(sum)) + scaled(text)),
+    result: (sum) => sortable(BigInt(String(sum))),
   });
   database.exec(`
     CREATE TABLE logs (topic, partition INTEGER, first INTEGER, stable INTEGER, "end" INTEGER);
     CREATE TABLE records (topic, partition INTEGER, offset INTEGER, timestamp INTEGER,
-                          key TEXT, value TEXT, headers TEXT, bytes TEXT, state TEXT)`);
+                          key TEXT, value TEXT, headers TEXT, state TEXT)`);
   const addLog = database.prepare("INSERT INTO logs VALUES (?, ?, ?, ?, ?)");
-  const add = database.prepare("INSERT INTO records VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)");
+  const add = database.prepare("INSERT INTO records VALUES (?, ?, ?, ?, ?, ?, ?, ?)");
   for (const { topic, partition, first, stable, end, records } of readRecording().partitions) {
     addLog.run(topic, partition, first, stable, end);
-    for (const { offset, timestamp, keyText, valueText, headers, ...more } of records) {
-      const state = more.isCommitted ? "committed" : offset < stable ? "aborted" : "held";
-      const bytes = `${more.key} ${more.value}`;
-      add.run(topic, partition, offset, timestamp, keyText, valueText, headers, bytes, state);
+    for (const { offset, timestamp, keyText, valueText, headers, isCommitted } of records) {
+      const state = isCommitted ? "committed" : offset < stable ? "aborted" : "held";
+      add.run(topic, partition, offset, timestamp, keyText, valueText, headers, state);
     }
   }
   return database;
@@ -109,15 +108,4 @@ export function recordsOf(question: Question, meaning: FrontEnd["meaning"]): Sto
     };
     return recordsIn(log, `(${sql}) AND ${bound(from, ">=")} AND ${bound(until, "<")}`);
   });
-}
-
-/** The place of the recorded record that has these bytes and this timestamp. */
-export function originOf(
-  topic: string,
-  copy: { key: Buffer | null; value: Buffer | null; timestamp: number },
-): string {
-  const bytes = `${copy.key?.toString("hex")} ${copy.value?.toString("hex")}`;
-  const sql = "SELECT * FROM records WHERE topic = ? AND bytes = ? AND timestamp = ?";
-  const [origin] = query<Stored>(sql, topic, bytes, copy.timestamp);
-  return origin === undefined ? `a changed copy ${String(copy.value)}` : placeOf(origin);
 }

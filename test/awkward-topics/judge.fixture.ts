@@ -82,10 +82,15 @@ function judgeOffsets(question: Question, { offsets, count }: Answer): string | 
 }
 
 export function countDifference(count: number | undefined, right: number): string | undefined {
-  return count === undefined || count === right ? undefined : `counts ${count} records, not ${right}`;
+  return count === undefined || count === right
+    ? undefined
+    : `counts ${count} records, not ${right}`;
 }
 
-export function differences(given: readonly string[], right: readonly string[]): string | undefined {
+export function differences(
+  given: readonly string[],
+  right: readonly string[],
+): string | undefined {
   const lacking = right.filter((one) => !given.includes(one));
   const extra = given.filter((one, at) => !right.includes(one) || given.indexOf(one) < at);
   const listed = (verb: string, list: readonly string[]): string[] =>

@@ -9,18 +9,20 @@ export const KEEP_NEWER: FrontEnd = {
   takes: "from.offset from.minute until.offset until.minute partition key text grep where",
   accepts: (question) =>
     canBeCopied(question) &&
+    // `--late` has one answer for both times.
+    !(question.topic === "clocks" && question.from && question.until) &&
     (hasPartition(question) || !partsOf(question).some((part) => part.endsWith(".offset"))),
   meaning: "selects",
   async ask(cluster, question) {
-    const succeed = async (...args: string[]): Promise<string> => {
-      const { code, stdout, stderr } = await cluster.moldau(args);
-      assert.equal(code, 0, `${args.join(" ")}: ${stdout}${stderr}`);
-      return stdout;
-    };
     const topic = await cluster.emptyLike(question.topic);
-    const point = (await succeed("backup", "now", "-o", "id")).trim();
+    assert.equal((await cluster.moldau(["backup", "now"])).code, 0);
+    await cluster.kit.broker.clock.advance(1000);
+    const emptyAt = new Date(cluster.kit.clock.nowMs()).toISOString();
+    await cluster.kit.broker.clock.advance(1000);
     await cluster.fill(question.topic, topic);
-    await succeed("topic", "restore", topic, "--point", point, "--replace", "-y");
+    const restore = ["topic", "restore", topic, "--at", emptyAt, "--replace", "-y"];
+    const restored = await answerOf(cluster.moldau(restore), () => ({}));
+    if (restored.isRefused === true) return restored;
     // The command refuses to guess whether a late record belongs to the range, so the row decides by its timestamp.
     const late = question.from ? "--late=skip" : "--late=keep";
     const isTimed = partsOf(question).some((part) => part.endsWith(".minute"));

@@ -30,7 +30,8 @@ type Call = (
 export function withClient(call: Call): FrontEnd["ask"] {
   return async (cluster, question) => {
     const said: string[] = [];
-    const say = (message: string, fields?: object) => void said.push(message, inspect(fields ?? ""));
+    const say = (message: string, fields?: object) =>
+      void said.push(message, inspect(fields ?? ""));
     const logger = { error: say, warn: say, info() {}, debug() {} };
     const { broker, serving } = cluster.kit;
     const platform = { ...broker.platform("library"), registryHttp: serving.platform.http };
@@ -67,7 +68,9 @@ function choiceOf(question: Question, { registry }: AwkwardCluster) {
 }
 
 async function placesIn(records: AsyncIterable<object>): Promise<{ records: string[] }> {
-  return { records: await Array.fromAsync(records, placeOf) };
+  const places: string[] = [];
+  for await (const record of records) places.push(placeOf(record));
+  return { records: places };
 }
 
 function partitionsIn(question: Question) {
@@ -93,7 +96,9 @@ export const LIBRARY: readonly FrontEnd[] = [
     meaning: "selects",
     ask: withClient((kafka, question, cluster) => {
       const until = question.until ? written(question.until) : "latest";
-      return placesIn(selectRecords(kafka, question.topic, { ...choiceOf(question, cluster), until }));
+      return placesIn(
+        selectRecords(kafka, question.topic, { ...choiceOf(question, cluster), until }),
+      );
     }),
   },
   {
@@ -143,7 +148,11 @@ export const LIBRARY: readonly FrontEnd[] = [
     ask: withClient(async (kafka, question, cluster) => {
       const records: string[] = [];
       const options = { group: cluster.newName(), from: readingOf(question).from };
-      const worker = kafka.worker(question.topic, options, (one) => void records.push(placeOf(one)));
+      const worker = kafka.worker(
+        question.topic,
+        options,
+        (one) => void records.push(placeOf(one)),
+      );
       await cluster.kit.broker.clock.advance(WAIT_MS);
       await worker.close();
       return { records };

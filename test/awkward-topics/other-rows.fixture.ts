@@ -20,10 +20,15 @@ function keyFlag(...args: string[]): Row {
       const running = cluster.moldau([...args, "--key", "order-70", "-o", "ndjson"]);
       const { count, said, isRefused } = await answerOf(running, (stdout) => {
         const lines = jsonLines(stdout);
-        return { count: recordsShown(stdout, "after") ?? Number(lines[0]?.["count"] ?? lines.length) };
+        return {
+          count: recordsShown(stdout, "after") ?? Number(lines[0]?.["count"] ?? lines.length),
+        };
       });
       if (isRefused === true) return said.includes("--key-is") ? undefined : `refuses: ${said}`;
-      return countDifference(count, recordsOf({ topic: "outbox", sql: ORDER_70 }, "selects").length);
+      return countDifference(
+        count,
+        recordsOf({ topic: "outbox", sql: ORDER_70 }, "selects").length,
+      );
     },
   };
 }
@@ -91,7 +96,8 @@ function atPlaces(
     async check(cluster) {
       const { records = [], said, isRefused } = await ask(cluster, topic, offset);
       const [record] = recordsIn(logsOf({ topic })[0]!, `offset = ${offset}`);
-      if (record === undefined) return isRefused === true ? undefined : `finds ${records.join(" ")}`;
+      if (record === undefined)
+        return isRefused === true ? undefined : `finds ${records.join(" ")}`;
       if (isRefused === true) return `refuses: ${said}`;
       return differences(records, rightOf(topic, record).map(placeOf));
     },
@@ -175,9 +181,12 @@ export const OTHER_ROWS: readonly Rows[] = [
     name: "topic empty",
     covers: ["topic empty"],
     rows: emptying((cluster, topic) =>
-      answerOf(cluster.moldau(["topic", "empty", topic, "--dry-run", "-o", "ndjson"]), (stdout) => ({
-        count: recordsShown(stdout, "before"),
-      })),
+      answerOf(
+        cluster.moldau(["topic", "empty", topic, "--dry-run", "-o", "ndjson"]),
+        (stdout) => ({
+          count: recordsShown(stdout, "before"),
+        }),
+      ),
     ),
   },
   {

@@ -69,7 +69,7 @@ export const CHOSEN_RANGES: readonly Question[] = [
   ...on("outbox", { from: { last: 2 }, uncommitted: true }, { partition: 0, first: 3 }),
   ...on("uneven", { where: "value.region = south", sql: SOUTH }, { until: { offset: 28 } }),
   ...on("pending", {}, ORDER_7, { from: { last: 3 } }, { from: { minute: 10 } }),
-  ...on("compacted", { from: { last: 5 } }, { from: { offset: 27 } }, { from: { offset: 3 } }),
+  ...on("compacted", {}, { from: { last: 5 } }, { from: { offset: 27 } }, { from: { offset: 3 } }),
   ...on("trimmed", { from: { offset: 3 } }),
   ...on("tiered", { from: { minute: 10 } }, { from: { last: 15 } }),
   ...on("offline", {}, ORDER_7, { from: { minute: 10 } }, { partition: 0, from: { offset: 3 } }),
@@ -193,15 +193,20 @@ export const CONDITIONS: readonly Question[] = [
 ];
 
 /** One condition of each kind. */
-export const CHOSEN_CONDITIONS: readonly Question[] = CONDITIONS.filter((question) => question.registry === undefined && question.decode !== "int32" &&
-  [
-    "long-keys 17",
-    'avro {"id": 17, "shop": "main"}',
-    "avro value.day != 2026-01-30",
-    "amounts value.text > 1,000",
-    "amounts value.amount < 100000000",
-    "words ΚΩΣ",
-    "words diyarbakır",
-    "words ^dot.*-upper$",
-  ].includes(`${question.topic} ${question.key ?? question.where ?? question.text ?? question.grep}`),
+export const CHOSEN_CONDITIONS: readonly Question[] = CONDITIONS.filter(
+  (question) =>
+    question.registry === undefined &&
+    question.decode !== "int32" &&
+    [
+      "long-keys 17",
+      'avro {"id": 17, "shop": "main"}',
+      "avro value.day != 2026-01-30",
+      "amounts value.text > 1,000",
+      "amounts value.amount < 100000000",
+      "words ΚΩΣ",
+      "words diyarbakır",
+      "words ^dot.*-upper$",
+    ].includes(
+      `${question.topic} ${question.key ?? question.where ?? question.text ?? question.grep}`,
+    ),
 );

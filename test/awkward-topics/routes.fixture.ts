@@ -83,7 +83,9 @@ export async function orRefusal(asking: Promise<Answer>): Promise<Answer> {
 
 export function eventsIn(text: string, kind: string): Json[] {
   const events = text.split("\n\n").filter((event) => event.includes(`event: ${kind}\n`));
-  return events.flatMap((event) => JSON.parse(/^data: ?(.*)$/m.exec(event)![1]!) as Json | Json[]);
+  return events.flatMap<Json>(
+    (event) => JSON.parse(/^data: ?(.*)$/m.exec(event)![1]!) as Json | Json[],
+  );
 }
 
 /** Small pages end at many awkward places. */
@@ -141,12 +143,18 @@ function download(from: "oldest" | "newest"): FrontEnd["ask"] {
     const lines = jsonLines(await send(cluster, path));
     const error = lines.find((line) => "error" in line);
     if (error !== undefined) throw new Refusal(JSON.stringify(error));
-    return { records: lines.filter((line) => "offset" in line).map(placeOf), said: saidIn(...lines) };
+    return {
+      records: lines.filter((line) => "offset" in line).map(placeOf),
+      said: saidIn(...lines),
+    };
   };
 }
 
 function replayOf({ from, until, partition }: Question, target: string): Json {
-  const as = { offset: (offset: number): Json => ({ offset }), time: (timeMs: number) => ({ timeMs }) };
+  const as = {
+    offset: (offset: number): Json => ({ offset }),
+    time: (timeMs: number) => ({ timeMs }),
+  };
   return {
     target,
     partition,
@@ -287,7 +295,9 @@ const ALL: readonly FrontEnd[] = [
     async ask(cluster, question) {
       const target = await cluster.emptyLike("outbox");
       const path = `/api/topics/${question.topic}/replay`;
-      const last = eventsIn(await send(cluster, path, replayOf(question, target)), "progress").at(-1)!;
+      const last = eventsIn(await send(cluster, path, replayOf(question, target)), "progress").at(
+        -1,
+      )!;
       if ("error" in last) throw new Refusal(JSON.stringify(last));
       const records = await cluster.copiesIn(target, question.topic);
       // Both figures must be right, so a wrong one is reported.
@@ -310,7 +320,8 @@ const ALL: readonly FrontEnd[] = [
     name: "the console's deletion of records",
     covers: ["POST /api/topics/:name/delete-records"],
     takes: "from.offset partition",
-    accepts: (question) => [hasStart, hasPartition, isInLog, canBeCopied].every((is) => is(question)),
+    accepts: (question) =>
+      [hasStart, hasPartition, isInLog, canBeCopied].every((is) => is(question)),
     meaning: "deletes",
     ask: (cluster, { topic, partition, from }) =>
       cluster.withCopy(topic, async (copy) => {
@@ -327,7 +338,9 @@ const ALL: readonly FrontEnd[] = [
     accepts: hasStart,
     meaning: "deletes",
     async ask(cluster, { topic, from }) {
-      const ms = Math.ceil(cluster.kit.clock.nowMs() - spell(from!, { offset: Number, time: Number }));
+      const ms = Math.ceil(
+        cluster.kit.clock.nowMs() - spell(from!, { offset: Number, time: Number }),
+      );
       const answer = await json(cluster, `/api/topics/${topic}/older?ms=${ms}`);
       return { count: Number(answer["older"]), said: saidIn(answer) };
     },
@@ -346,7 +359,10 @@ const ALL: readonly FrontEnd[] = [
       const answer = await json(cluster, `/api/groups/${group}/offsets`, {
         topics: [{ topic, partitions: partition === undefined ? undefined : [partition] }],
         to: from
-          ? spell<Json>(from, { offset: (at) => ({ offsets: each(at) }), time: (timeMs) => ({ timeMs }) })
+          ? spell<Json>(from, {
+              offset: (at) => ({ offsets: each(at) }),
+              time: (timeMs) => ({ timeMs }),
+            })
           : "earliest",
         dryRun: false,
       });

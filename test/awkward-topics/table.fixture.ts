@@ -13,7 +13,7 @@ import { ROUTES } from "./routes.fixture.ts";
 
 /** Virtual time after which a front end hangs. It is twice the longest timeout of the product. */
 const HANGS_AFTER_MS = 120_000;
-const SHOWN_CHARACTERS_MAX = 300;
+const SHOWN_CHARACTERS_MAX = 500;
 
 const FRONT_ENDS: readonly FrontEnd[] = [...COMMANDS, ...ROUTES, ...LIBRARY];
 
@@ -61,7 +61,11 @@ async function run(cluster: AwkwardCluster, { check }: Row): Promise<string | un
 }
 
 /** One test for each front end, which lists all its wrong rows. The tests share a cluster. */
-export function testTable(title: string, table: readonly Rows[], options = { hasBackup: false }): void {
+export function testTable(
+  title: string,
+  table: readonly Rows[],
+  options = { hasBackup: false },
+): void {
   describe(title, () => {
     let starting: Promise<AwkwardCluster> | undefined;
     after(async () => (await starting)?.[Symbol.asyncDispose]());

@@ -11,7 +11,11 @@ import { QUICK_JVM } from "../interop/jvm.ts";
 import { startKafka } from "../interop/kafka.ts";
 import { runJava } from "./java-programs.ts";
 import { reservePorts } from "../real-time/ports.fixture.ts";
-import { RECORDING_FILE, type RecordedPartition, type Recording } from "../awkward-topics/recording.fixture.ts";
+import {
+  RECORDING_FILE,
+  type RecordedPartition,
+  type Recording,
+} from "../awkward-topics/recording.fixture.ts";
 
 const HOUR_MS = 3_600_000;
 const SETTINGS = {
@@ -104,7 +108,13 @@ function readPartition(kafka: Broker, folder: string, { decoded }: Avro): Record
     return lines.slice(0, -1).map((line) => line.split("<next>"));
   };
   const offsetAt = (time: number, isolation: string): number => {
-    const args = ["-Q", "-t", `${topic}:${partition}:${time}`, "-X", `isolation.level=${isolation}`];
+    const args = [
+      "-Q",
+      "-t",
+      `${topic}:${partition}:${time}`,
+      "-X",
+      `isolation.level=${isolation}`,
+    ];
     return Number(runKcat(kafka, args).trim().split(" ").at(-1));
   };
   const committed = read("read_committed", "%o").flat();
