@@ -53,9 +53,11 @@ export class KeyTest {
   #isMatch(record: SelectableRecord, key: Buffer): boolean {
     const [pattern, decoder] = [this.#pattern, this.#decoder];
     if (pattern.isText(key)) return this.#isShown(record, key);
-    if (this.#type !== undefined) return this.#isOfType(key, this.#type);
-    if (pattern.isBinaryForm(key) && this.#isShown(record, key) && this.#isNotText(record, key))
-      return true;
+    if (this.#type !== undefined) {
+      if (this.#isOfType(key, this.#type)) return true;
+    } else if (pattern.isBinaryForm(key) && this.#isShown(record, key)) {
+      if (this.#isNotText(record, key)) return true;
+    }
     const decoded = decoder.decoded(record, "key");
     if (decoded !== undefined) {
       const isTyped = decoder.schemaOf(record, "key")?.schemaType !== "JSON";
@@ -64,9 +66,10 @@ export class KeyTest {
       return false;
     }
     if (pattern.isJsonForm(key)) return this.#isShown(record, key);
+    if (this.#type !== undefined) return false;
     if (decoder.lacksSchema(record, "key")) {
       (key.length === 8 ? this.#perhapsUndecoded : this.#undecoded).add(record.topic);
-    } else if (this.#isInDoubt && isBinary(key) && !decoder.isMasked(record)) {
+    } else if (this.#isInDoubt && looksBinary(key) && !decoder.isMasked(record)) {
       this.#hasOtherForm = !pattern.hasShapeOfBinary(key);
     }
     return false;
@@ -98,4 +101,13 @@ export class KeyTest {
   #isShown(record: SelectableRecord, key: Buffer): boolean {
     return this.#decoder.shown(record).key?.equals(key) === true;
   }
+}
+
+/** Nearly all binary keys have an unprintable byte at one end, and reading every key whole would slow a search down. */
+function looksBinary(key: Buffer): boolean {
+  return !(isPrintable(key[0]) && isPrintable(key[key.length - 1])) && isBinary(key);
+}
+
+function isPrintable(byte = 0): boolean {
+  return byte >= 0x20 && byte < 0x7f;
 }

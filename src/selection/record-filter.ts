@@ -12,7 +12,7 @@ import {
 } from "./selection.ts";
 import { TextPattern } from "./text-pattern.ts";
 
-type IsIn = (text: string) => boolean;
+type IsIn = (text: string, isAscii?: boolean) => boolean;
 
 /** Decides which records meet the conditions of a selection. It never finds what a mask hides. */
 export class RecordFilter {
@@ -37,7 +37,7 @@ export class RecordFilter {
     this.#decoder = decoder;
     this.#key = key && new KeyTest(key, keyType, decoder);
     this.#text = text === "" ? undefined : new TextPattern(text);
-    this.#isText = (content) => this.#text?.isIn(content) === true;
+    this.#isText = (content, isAscii) => this.#text?.isIn(content, isAscii) === true;
     this.#isPattern = pattern && ((content) => pattern.test(content));
     this.#tests = where.map((comparison) => new FieldTest(comparison, decoder));
     const parts = partsOf(where.map(({ field }) => field));
@@ -137,7 +137,9 @@ export class RecordFilter {
   /** Masking is slow, so only a record that has the text is masked and searched again. */
   #isInBytes(record: SelectableRecord, part: Part, isIn: IsIn): boolean {
     const bytes = record[part];
-    if (bytes === null || !isIn(bytes.toString("utf8"))) return false;
+    if (bytes === null) return false;
+    const text = bytes.toString("utf8");
+    if (!isIn(text, text.length === bytes.length)) return false;
     const shown = this.#decoder.shown(record)[part];
     return shown === bytes || (shown !== null && isIn(shown.toString("utf8")));
   }

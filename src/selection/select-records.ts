@@ -41,7 +41,7 @@ export const selectOptions = declareOptions({
   until: anyOf(oneOf("never"), position).or("latest"),
   /** `read_uncommitted` includes the records of open and aborted transactions. Default `read_committed`. */
   isolation: oneOf("read_committed", "read_uncommitted").or("read_committed"),
-  /** The exact key. A key with a schema is compared as its decoded text. */
+  /** The key as text. It also finds the same JSON with or without a schema, and a number that Java's serializers have written. */
   key: text(),
   /** A text in the key, the value or a header, ignoring case. */
   text: text(),

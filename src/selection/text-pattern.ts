@@ -39,10 +39,11 @@ export class TextPattern {
     );
   }
 
-  isIn(text: string): boolean {
-    if (this.#isIn(text)) return true;
+  /** A text that is known to be ASCII is searched faster. */
+  isIn(text: string, isAscii = false): boolean {
+    if (this.#isIn(isAscii ? text.toLowerCase() : this.fold(text))) return true;
     // Producers differ in what they escape: Python writes "ü" as "\u00fc", and PHP "/" as "\/".
-    return text.includes("\\") && this.#isIn(text.replaceAll(JSON_ESCAPE, characterOf));
+    return text.includes("\\") && this.#isIn(this.fold(text.replaceAll(JSON_ESCAPE, characterOf)));
   }
 
   /** The text in the case in which it is compared. */
@@ -50,8 +51,7 @@ export class TextPattern {
     return foldCase(text, this.#folded);
   }
 
-  #isIn(text: string): boolean {
-    const folded = this.fold(text);
+  #isIn(folded: string): boolean {
     if (folded.includes(this.#text)) return true;
     if (this.#anySpacing?.test(folded) !== true) return false;
     return this.#compact === undefined || withoutSpacing(folded).includes(this.#compact);

@@ -98,6 +98,11 @@ test("--where and --text see what --decode prints", async () => {
   assert.equal(await keys("-d value=int64 --where value=9007199254740993"), "2\n");
   assert.equal(await keys("-d value=hex --text 00FF"), "3\n");
   assert.equal(await keys("--where key=1"), "1\n");
+  assert.equal(
+    await ok("consume orders -e -t %o -d key=int64le --key-is 144115188075855872"),
+    "1\n",
+  );
+  assert.equal(await ok("consume orders -e -t %o -d key=int64le --key-is 2"), "");
   const wrongType = await run("consume orders -e -d value=int32 --where value>0");
   assert.equal(wrongType.stdout, "");
   assert.match(wrongType.stderr, /leaves out 3 records in which value cannot be read/);

@@ -19,8 +19,8 @@ export interface RecordChoice {
 }
 
 /**
- * Returns `undefined` without conditions. `types` are those of `--decode`: a text and comparisons see what it prints, while a key
- * and a pattern see the stored record.
+ * Returns `undefined` without conditions. `types` are those of `--decode`: a text and comparisons see what it prints, a pattern
+ * sees the stored record, and a key may be written in either way.
  */
 export function choiceOf(
   { key, pattern, text, where }: Conditions,
@@ -34,7 +34,7 @@ export function choiceOf(
   });
   const hasTypes = (types.key ?? types.value) !== undefined;
   return bothOf(
-    filterOf({ key, pattern }, decoder),
+    filterOf({ key, keyType: types.key, pattern }, decoder),
     filterOf({ text, where }, decoder, hasTypes ? asPrinted : undefined),
   );
 }
