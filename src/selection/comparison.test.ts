@@ -123,6 +123,15 @@ test("a text is found in any case, and a part of JSON with any spaces and escape
     assert.equal(filterOf({ text }).matches(recordOf(value)), isMatch, `${text} in ${value}`);
 });
 
+test("a short key whose schema is named in a header is not read as a number", async () => {
+  const headers = [{ key: "__key_schema_id", value: Buffer.from("0000000007", "hex") }];
+  for (const conditions of [{ key: Buffer.from("a") }, { where: parseComparisons("key = 609") }]) {
+    const filter = filterOf(conditions);
+    await filter.matches({ ...recordOf("{}"), key: Buffer.from("0261", "hex"), headers });
+    assert.match(filter.notes().join(" "), /schema|fits none/);
+  }
+});
+
 test("a search says that it could not decode records with a schema, but not binary numbers", async () => {
   const [framed, int64] = [
     Buffer.from("000000000702", "hex"),

@@ -168,7 +168,7 @@ class Tally {
       "record",
     );
     const values = droppedMax === undefined ? size : `more than ${size}`;
-    yield `${this.#request.by?.text} has ${values} different values. The answer has the ${rows.length} largest, without a chart for each, and no row for the other ${others}.`;
+    yield `${this.#request.by?.text} has ${values} different values. The answer has the ${rows.length} largest, without a chart for each. Its rows leave out ${others}.`;
     if (droppedMax === undefined) return;
     const most = Math.ceil(droppedMax);
     const amount = this.#sum

@@ -8,7 +8,7 @@ import type { SchemaSerde } from "../schemas/schema-serde.ts";
 import { subjectName } from "../schemas/subject-names.ts";
 import { schemaHeaderOf, schemaNameOf } from "../schemas/wire-format.ts";
 import type { FieldType } from "../schemas/value-outline.ts";
-import { binaryKeyOf } from "./binary-key.ts";
+import { binaryKeyOf, type BinaryKey } from "./binary-key.ts";
 import type { Field } from "./field.ts";
 import { isBinary } from "./key-pattern.ts";
 import type { RecordContent, SelectableRecord } from "./selection.ts";
@@ -92,7 +92,7 @@ export class RecordDecoder {
     if (name === undefined || ("id" in name && name.id <= 0)) return false;
     if (this.schemaOf(record, part) !== undefined) return false;
     // A larger `long` begins like any schema id, so only the registry can tell that it has none.
-    const type = part === "key" && bytes !== null ? binaryKeyOf(bytes)?.type : undefined;
+    const type = part === "key" ? binaryKeyIn(record)?.type : undefined;
     return type === undefined || (type === "int64" && this.#serde === undefined);
   }
 
@@ -150,9 +150,8 @@ export class RecordDecoder {
   #whole(record: SelectableRecord, part: Part): unknown {
     const decoded = this.decoded(record, part);
     if (decoded !== undefined) return decoded;
-    const bytes = this.shown(record)[part];
-    const binary = part === "key" && bytes !== null && isBinary(bytes) && binaryKeyOf(bytes);
-    return binary ? binary.text : textIn(bytes);
+    const shown = this.shown(record);
+    return (part === "key" ? binaryKeyIn(shown)?.text : undefined) ?? textIn(shown[part]);
   }
 
   #content(record: SelectableRecord, part: Part): unknown {
@@ -208,6 +207,14 @@ function schemaHeaderIn({ headers }: RecordContent, part: Part): Buffer | null |
   let found: Buffer | null | undefined;
   for (const { key, value } of headers) if (key === SCHEMA_HEADERS[part]) found = value;
   return found;
+}
+
+/** A key whose schema is named in a header has no prefix, so it can have any size. */
+function binaryKeyIn(record: RecordContent): BinaryKey | undefined {
+  const { key } = record;
+  return key !== null && isBinary(key) && !schemaHeaderIn(record, "key")
+    ? binaryKeyOf(key)
+    : undefined;
 }
 
 /** A zero byte at the start belongs to a schema id or to a binary number. */

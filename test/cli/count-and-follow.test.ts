@@ -223,7 +223,7 @@ test("count finds the largest groups among many values, and says how many it lea
   const lines = stdout.trimEnd().split("\n");
   assert.equal(lines.length, 1001);
   assert.match(lines[1] ?? "", /^hot,3,1\.5,/);
-  assert.match(stderr, /key has 1501 different values.* the other 501 records\.\n$/);
+  assert.match(stderr, /key has 1501 different values.* leave out 501 records\.\n$/);
 });
 
 test("a binary key is found, counted and followed, and only tables show it as a number", async () => {

@@ -58,7 +58,8 @@ export function PayloadLine({
 function BinaryKeyLine({ payload }: { payload: Payload }): JSX.Element {
   const hex = `0x${hexOf(bytesOf(payload), "")}`;
   const key = binaryKeyOf(bytesOf(payload));
-  const title = key === undefined ? (payload.undecodable ?? hex) : `${hex}, read as ${key.type}`;
+  const title =
+    key === undefined ? (payload.undecodable ?? hex) : `${key.text} (${hex}, read as ${key.type})`;
   return (
     <span class={`message-value${key === undefined ? " muted" : ""}`} title={title.slice(0, 600)}>
       {key === undefined ? hex.slice(0, LINE_MAX) : <span data-type={key.type}>{key.text}</span>}
