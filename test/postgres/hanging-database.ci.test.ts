@@ -54,21 +54,21 @@ test("the relay, the status, the metric and send together hold two connections, 
   assert.ok(clock.nowMs() - returnedMs < 5_000);
 });
 
-test("if two statements never return, a third follows after five minutes, and further ones ever later", async () => {
+test("two statements that never return stay the only ones for hours, and a restart helps", async () => {
   await using scene = await OutboxScene.open();
   const pool = new HangingPool();
-  const { outbox } = await scene.service({ query: pool.query });
+  const { kafka, outbox } = await scene.service({ query: pool.query });
   await outbox.install();
   await commit(outbox, ["1"]);
   pool.hangs = true;
   void outbox.relay();
-  const held: number[] = [];
-  for (const minutes of [5, 1, 19]) {
-    await scene.kit.pause(minutes * MINUTE_MS);
-    held.push(pool.hanging.length);
-  }
-  assert.deepEqual(held, [2, 3, 3]);
-  pool.hangs = false;
+  await scene.kit.pause(120 * MINUTE_MS);
+  assert.equal(pool.hanging.length, 2);
+  const [message, remedy] = [/both connections of the outbox hang/, /restart.*query_timeout/];
+  await assert.rejects(outbox.status(), { code: "TIMED_OUT", message, remedy });
+  scene.assertWarned(new RegExp(`${message.source}.*${remedy.source}`));
+  await kafka.close();
+  await scene.relaying();
   assert.deepEqual(await scene.delivered(), ["1"]);
 });
 

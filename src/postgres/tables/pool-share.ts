@@ -9,10 +9,6 @@ import { MARK } from "./sessions.ts";
 const CONNECTIONS_MAX = 2;
 /** Pools such as pg's close their idle connections after ten seconds. If those are dead too, the second turn gets a new one. */
 const SECOND_TURN_AFTER_MS = 11_000;
-/** Without a timeout in the driver, a statement on a dead connection never returns, and two of them would stop the relay for ever. */
-const THIRD_TURN_AFTER_MS = 300_000;
-/** Each further turn waits this many times as long, so that a lasting fault cannot drain the pool. */
-const WAIT_FACTOR = 4;
 
 export interface Limit {
   readonly timeoutMs: number;
@@ -60,7 +56,8 @@ export class PoolShare {
       return await deadline.within(starting.then(({ working }) => working));
     } catch (error) {
       // The client's error would blame the brokers.
-      throw isKafkaError(error) && error.code === "TIMED_OUT" ? noAnswer(limit.timeoutMs) : error;
+      if (!isKafkaError(error) || error.code !== "TIMED_OUT") throw error;
+      throw noAnswer(limit.timeoutMs, this.#open.length >= CONNECTIONS_MAX);
     }
   }
 
@@ -73,9 +70,8 @@ export class PoolShare {
   #waitMs(): number {
     const newest = this.#open.at(-1);
     if (newest === undefined) return 0;
-    const excess = this.#open.length - CONNECTIONS_MAX;
-    const afterMs = excess < 0 ? SECOND_TURN_AFTER_MS : THIRD_TURN_AFTER_MS * WAIT_FACTOR ** excess;
-    return newest.beganMs + afterMs - this.#cluster.platform.clock.monotonicMs();
+    if (this.#open.length >= CONNECTIONS_MAX) return Infinity;
+    return newest.beganMs + SECOND_TURN_AFTER_MS - this.#cluster.platform.clock.monotonicMs();
   }
 
   async #waitForChange(deadline: Deadline): Promise<void> {
