@@ -1,8 +1,9 @@
 import { commandFor, shellWord } from "../../core/shell-word.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 import { describeConfigs } from "../admin/configs.ts";
 import { createTopics } from "../admin/topics.ts";
 import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
-import { isKafkaError, kafkaError } from "../errors.ts";
+import { brokerError, isKafkaError, kafkaError } from "../errors.ts";
 import { MIB } from "../options/kinds.ts";
 import { RECORD_BYTES_MAX } from "../options/topic-limits.ts";
 import type { AnyTopic } from "../topics/topic.ts";
@@ -32,7 +33,8 @@ export async function createDeadLetterTopic(
     signal,
   });
   const cause = outcome?.error;
-  if (!isKafkaError(cause) || cause.code === "TOPIC_ALREADY_EXISTS") return;
+  if (!isKafkaError(cause) || cause.code === "TOPIC_ALREADY_EXISTS")
+    return await untilListed(core, name);
   const flags = Object.entries(config).map(([key, value]) => `-c ${shellWord(`${key}=${value}`)}`);
   const create = commandFor("topic create", name, [`--partitions ${partitions}`, ...flags]);
   const allow = `moldau acl create USER read,write,describe-configs topic:${name}`;
@@ -49,6 +51,18 @@ export async function createDeadLetterTopic(
       remedy: `Create it with \`${create}\`. With ACLs, also run \`${allow}\`.`,
     },
   );
+}
+
+/** If another instance has just created the topic, the broker of this one may not know it yet. */
+async function untilListed(
+  { cluster, closing: signal }: ConsumerCore,
+  topic: string,
+): Promise<void> {
+  await cluster.deadline({ signal }).retry(async () => {
+    const [found] = await cluster.metadataOf([topic], { signal });
+    if (found?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+      throw brokerError(found.errorCode, { topic });
+  });
 }
 
 /** Twice the limit of the source topics, as far as the user may see their settings. */
