@@ -237,6 +237,19 @@ test("a retired connection ends with its last answer", async () => {
   assert.equal(idle.isOpen, false);
 });
 
+test("a retired connection waits for a broker that hangs only for the given time", async () => {
+  const { world, open } = await scene();
+  const connection = await open();
+  world.network.block("broker", "client");
+  const failure = failureOf(connection.request(heartbeatCall, beat, patient));
+  connection.retire(5_000);
+  await world.clock.advance(4_999);
+  assert.equal(connection.isOpen, true);
+  await world.clock.advance(1);
+  const { code, retriable } = await failure;
+  assert.deepEqual([connection.isOpen, code, retriable], [false, "CONNECTION_CLOSED", true]);
+});
+
 test("posts have no responses, and posted() waits until they have left", async () => {
   const { world, broker, open } = await scene();
   broker.serve(produceRequest, produceResponse, () => "none");

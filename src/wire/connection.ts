@@ -43,6 +43,7 @@ import {
 import { refused, WireError } from "./wire-error.ts";
 
 const apiVersionsCall = apiCall(ApiKey.API_VERSIONS, apiVersionsRequest, apiVersionsResponse);
+const SOFTWARE = { clientSoftwareName: "moldau", clientSoftwareVersion: moldauVersion };
 
 /** Requests of one connection that wait for their responses at a time; more are refused. */
 export const IN_FLIGHT_REQUESTS_MAX = 1000;
@@ -96,6 +97,8 @@ export interface ConnectionEnd {
   readonly isLost: boolean;
   /** Whether the connection ended because a request got no response in time. */
   readonly isTimeout: boolean;
+  /** When the oldest request without a response was sent, by the monotonic clock. */
+  readonly waitedSinceMs?: number | undefined;
 }
 
 /** A request that was sent. */
@@ -176,6 +179,7 @@ export class BrokerConnection {
   /** Whether the broker has answered a request since then. */
   #isAccepted = false;
   #isRetired = false;
+  #retireTimer: Timer | undefined;
   /** Until when the broker reads no requests from this connection, because a quota is exceeded. */
   #throttledUntilMs = 0;
   #timer: Timer | undefined;
@@ -312,10 +316,27 @@ export class BrokerConnection {
     this.#end(new WireError("CLOSED", `the connection to ${this.where} was closed`), "client");
   }
 
-  /** Closes once all requests are answered; later requests are rejected with `CONNECTION_CLOSED`. */
-  retire(): void {
+  /**
+   * Closes once all requests are answered, at the latest after the time. Other and later requests are rejected with
+   * `CONNECTION_CLOSED`.
+   */
+  retire(withinMs = Infinity): void {
     this.#isRetired = true;
     if (this.#waiting.size === 0) this.#endUnused();
+    if (withinMs === Infinity || !this.isOpen) return;
+    this.#retireTimer ??= this.#clock.setTimer(withinMs, () => {
+      const message = `${this.where} has left the cluster and does not answer`;
+      this.#end(new WireError("CONNECTION_CLOSED", message), "timeout");
+    });
+  }
+
+  /**
+   * If the connection has been unused for this time, sends a request that must be answered within the same time.
+   * Otherwise the connection ends.
+   */
+  probeIfIdle(timeoutMs: number): void {
+    if (this.#waiting.size > 0 || this.#clock.monotonicMs() - this.#usedMs < timeoutMs) return;
+    this.request(apiVersionsCall, SOFTWARE, { timeoutMs }).catch(() => undefined);
   }
 
   #endUnused(): void {
@@ -393,8 +414,7 @@ export class BrokerConnection {
 
   #sendApiVersions(version: number): Promise<Buffer> {
     const { timeoutMs, clusterId = null, nodeId = UNKNOWN_NODE_ID } = this.#options;
-    const software = { clientSoftwareName: "moldau", clientSoftwareVersion: moldauVersion };
-    const body = version < TARGETED_VERSION ? software : { ...software, clusterId, nodeId };
+    const body = version < TARGETED_VERSION ? SOFTWARE : { ...SOFTWARE, clusterId, nodeId };
     const id = this.#nextCorrelationId();
     const exchange = new RawExchange(apiVersionsCall.api, version, id, this.#timesOf(timeoutMs));
     const { promise } = exchange;
@@ -687,6 +707,7 @@ export class BrokerConnection {
     if (this.#closedBy !== undefined) return;
     this.#closedBy = reason;
     this.#receiver.stop();
+    this.#retireTimer?.cancel();
     this.#timer?.cancel();
     this.#timerAtMs = Infinity;
     this.#connection.destroy();
@@ -702,7 +723,8 @@ export class BrokerConnection {
     this.#postsUnderWay = 0;
     this.#resolvePosted();
     this.#failAll(failed, reason, by === "peer");
-    const end = { reason, isLost: by !== "client", isTimeout: by === "timeout" };
+    const waitedSinceMs = failed[0]?.startedMs;
+    const end = { reason, isLost: by !== "client", isTimeout: by === "timeout", waitedSinceMs };
     if (this.#isReady) this.#options.onClosed?.(this, end);
   }
 

@@ -45,7 +45,8 @@ import {
   type PartitionMetadata,
   type TopicMetadata,
 } from "./metadata-cache.ts";
-import { MetadataRefresher } from "./metadata-refresher.ts";
+import { LeaderWatch } from "./leader-watch.ts";
+import { MetadataRefresher, requestTopics } from "./metadata-refresher.ts";
 import { OutageWarnings } from "./outage-warnings.ts";
 import { loginIn, type OwnLogin } from "./own-login.ts";
 
@@ -59,6 +60,9 @@ export type { BrokerMetadata, CoordinatorType, LeaderAndEpoch, PartitionMetadata
 export const CONNECT_PATIENCE_MS = 5_000;
 /** Until `connect` logs that no broker answers yet. */
 const CONNECT_HINT_AFTER_MS = 1_000;
+/** The watch of the leaders has connections of its own, because its short timeout would end other requests too. */
+const WATCH_CHANNEL = "leader-watch";
+const WATCH_TIMEOUT_MS = 5_000;
 
 /** The address of a broker in another response than Metadata (KIP-951). */
 export interface NodeEndpoint {
@@ -81,6 +85,12 @@ export let metadataErrorOf: (cluster: Cluster) => unknown;
 /** The user of a cluster's connections, for the warnings about changes that lock this user out. */
 export let ownLoginOf: (cluster: Cluster) => OwnLogin | undefined;
 
+/** Producers, consumers and members of groups keep the watch running while they work. */
+export let leaderWatchOf: (cluster: Cluster) => LeaderWatch;
+
+/** When a broker last failed to answer in time, by the monotonic clock. */
+export let lastSilenceMsOf: (cluster: Cluster) => number;
+
 /**
  * A client's view of a cluster: brokers, leaders and coordinators, and the connections to them. Producers, consumers
  * and the admin share one.
@@ -100,6 +110,7 @@ export class Cluster {
   readonly #pool: ConnectionPool;
   readonly #refresher: MetadataRefresher;
   readonly #coordinators: Coordinators;
+  readonly #watch: LeaderWatch;
   readonly #reporter: TelemetryReporter;
   readonly #hooks: ConnectionHooks;
   readonly #login: OwnLogin | undefined;
@@ -112,6 +123,8 @@ export class Cluster {
 
   static {
     metadataErrorOf = (cluster) => cluster.#metadataError;
+    leaderWatchOf = (cluster) => cluster.#watch;
+    lastSilenceMsOf = (cluster) => cluster.#pool.lastSilenceMs;
     ownLoginOf = (cluster) => cluster.#login;
   }
 
@@ -140,7 +153,7 @@ export class Cluster {
       clusterId: () => this.#cache.clusterId,
       onLost: (nodeId) => this.#onLost(nodeId),
       onOpened: (address) => this.#outages?.connected(address),
-      onNotOpened: (address, startedMs, error) => this.#onNotOpened(address, startedMs, error),
+      onUnavailable: (address, startedMs, error) => this.#onUnavailable(address, startedMs, error),
     });
     const connect = (): Promise<BrokerConnection> => this.#anyNode(this.deadline());
     const timeoutMs = (): number => this.#anyBrokerTimeoutMs();
@@ -161,6 +174,7 @@ export class Cluster {
       },
       onRebootstrap: () => this.#rebootstrap(),
     });
+    this.#watch = this.#newWatch();
     this.#reporter = new TelemetryReporter({
       platform,
       logger: this.logger,
@@ -171,6 +185,33 @@ export class Cluster {
       openConnection: () => this.#pool.leastLoaded(),
     });
     if (options.pushMetrics) this.metrics.onAdded = () => this.#reporter.start();
+  }
+
+  #newWatch(): LeaderWatch {
+    return new LeaderWatch({
+      clock: this.platform.clock,
+      logger: this.logger,
+      brokers: () =>
+        this.isOfControllers || this.brokers.size < 2
+          ? []
+          : this.#pool.candidates().flatMap(({ nodeId }) => this.brokers.get(nodeId) ?? []),
+      ask: (nodeId) => this.#askForElections(nodeId),
+    });
+  }
+
+  async #askForElections(nodeId: number): Promise<MetadataResponse> {
+    const deadline = this.deadline({ timeoutMs: WATCH_TIMEOUT_MS });
+    const connection = await this.connectionTo(nodeId, deadline, WATCH_CHANNEL);
+    const names = this.#cache.topicNames();
+    const response = await requestTopics(connection, names, this.bounds(deadline));
+    throwOnError(response.errorCode, { api: "Metadata", broker: connection.where });
+    const before = [...this.brokers.keys()];
+    if (this.#closed || !this.#cache.learnElections(response)) return response;
+    this.#pool.setNodes(this.brokers.values());
+    for (const broker of before.filter((id) => !this.brokers.has(id))) {
+      this.logger.info("a broker has left the cluster, so the client uses the others", { broker });
+    }
+    return response;
   }
 
   /** Connects to the first bootstrap address that answers. Throws `BOOTSTRAP_FAILED`. */
@@ -419,6 +460,8 @@ export class Cluster {
 
   /** Marks cached metadata as outdated if the error shows it to be wrong, so that the next call requests it again. */
   forget(thrown: unknown): void {
+    // The broker that is asked again may be the one whose metadata is outdated.
+    this.#watch.extend(this.platform.clock.monotonicMs());
     if (!(thrown instanceof KafkaError)) {
       if (isRetriableError(thrown)) this.#cache.markAllStale();
       return;
@@ -602,6 +645,7 @@ export class Cluster {
     this.#closed = true;
     this.#reporter.stop();
     this.#refresher.close();
+    this.#watch.close();
     this.#pool.close();
   }
 
@@ -614,7 +658,7 @@ export class Cluster {
   }
 
   /** Until the first response, `connect` warns or fails itself. */
-  #onNotOpened(address: BrokerAddress, startedMs: number, error: unknown): void {
+  #onUnavailable(address: BrokerAddress, startedMs: number, error: unknown): void {
     if (this.#closed || !this.#isStarted) return;
     this.#outages?.notConnected(address, startedMs, failureText(address, error));
   }

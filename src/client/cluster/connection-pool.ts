@@ -17,6 +17,12 @@ export const SHARED_CHANNEL = "";
 /** Timeouts of the first and of later attempts to connect (`socket.connection.setup.timeout.ms`, `….max.ms`). */
 const SETUP_TIMEOUT_MS = 10_000;
 const SETUP_TIMEOUT_MAX_MS = 30_000;
+/**
+ * How long a broker that has left the metadata may take for its last responses. If it hangs, a JoinGroup would
+ * otherwise wait for minutes.
+ */
+const LAST_RESPONSES_MS = 5_000;
+const PROBE_TIMEOUT_MS = 5_000;
 
 export interface ConnectionPoolOptions {
   readonly platform: Pick<Platform, "clock" | "network" | "random">;
@@ -30,9 +36,10 @@ export interface ConnectionPoolOptions {
   readonly clusterId: () => string | null;
   /** Called when a connection ends that this client did not close. */
   readonly onLost: (nodeId: number) => void;
-  /** Called after each attempt to connect. */
+  /** Called after each successful attempt to connect. */
   readonly onOpened?: (address: BrokerAddress) => void;
-  readonly onNotOpened?: (address: BrokerAddress, startedMs: number, error: unknown) => void;
+  /** Called after a failed attempt, and after a request without a response. */
+  readonly onUnavailable?: (address: BrokerAddress, startedMs: number, error: unknown) => void;
 }
 
 /** A connection, or the attempt to open one. */
@@ -76,6 +83,8 @@ export class Endpoint {
  * After a failed attempt the next one waits, longer each time.
  */
 export class ConnectionPool {
+  /** When a connection was last given up because its broker did not answer, by the monotonic clock. */
+  lastSilenceMs = -Infinity;
   readonly #options: ConnectionPoolOptions;
   readonly #diagnostics: ConnectionDiagnostics;
   readonly #nodes = new Map<number, Endpoint>();
@@ -153,6 +162,7 @@ export class ConnectionPool {
 
   /**
    * Replaces the known brokers. Connections to others, or to former addresses, close once their requests are answered.
+   * So do those to the bootstrap addresses if a broker has left, because they may lead to that broker.
    */
   setNodes(brokers: Iterable<BrokerAddress & { readonly nodeId: number }>): void {
     const seen = new Set<number>();
@@ -163,7 +173,8 @@ export class ConnectionPool {
     for (const [nodeId, endpoint] of this.#nodes) {
       if (seen.has(nodeId)) continue;
       this.#nodes.delete(nodeId);
-      retire(endpoint);
+      retire(endpoint, LAST_RESPONSES_MS);
+      for (const first of this.#bootstrap.values()) retire(first);
     }
   }
 
@@ -171,7 +182,7 @@ export class ConnectionPool {
   setNode({ nodeId, host, port }: BrokerAddress & { readonly nodeId: number }): void {
     const known = this.#nodes.get(nodeId);
     if (known !== undefined && known.address.host === host && known.address.port === port) return;
-    if (known !== undefined) retire(known);
+    if (known !== undefined) retire(known, LAST_RESPONSES_MS);
     const address = { host, port };
     const name = addressText(address);
     const first = this.#bootstrap.get(name);
@@ -268,7 +279,7 @@ export class ConnectionPool {
       return connection;
     } catch (thrown) {
       this.#diagnostics.notOpened(address, { nodeId, startedMs, error: thrown });
-      this.#options.onNotOpened?.(address, startedMs, thrown);
+      this.#options.onUnavailable?.(address, startedMs, thrown);
       if (clock.monotonicMs() - startedMs >= timeoutMs) endpoint.isSilent = true;
       this.#failed(endpoint);
       throw thrown;
@@ -305,7 +316,7 @@ export class ConnectionPool {
   #onClosed(
     connection: BrokerConnection,
     channel: string,
-    { reason, isLost, isTimeout }: ConnectionEnd,
+    { reason, isLost, isTimeout, waitedSinceMs }: ConnectionEnd,
   ): void {
     this.#diagnostics.closed(connection, reason);
     const endpoint =
@@ -315,7 +326,18 @@ export class ConnectionPool {
       if (isLost) this.#failed(endpoint);
       if (isTimeout) endpoint.isSilent = true;
     }
+    if (isTimeout) this.#onSilence();
+    if (isTimeout && waitedSinceMs !== undefined)
+      this.#options.onUnavailable?.(connection.address, waitedSinceMs, reason);
     if (isLost) this.#options.onLost(connection.nodeId);
+  }
+
+  /** A NAT forgets many connections at once. Without a probe, each would cost a request timeout at its next use. */
+  #onSilence(): void {
+    this.lastSilenceMs = this.#options.platform.clock.monotonicMs();
+    for (const { channels } of [...this.#nodes.values(), ...this.#bootstrap.values()]) {
+      for (const { connection } of channels.values()) connection?.probeIfIdle(PROBE_TIMEOUT_MS);
+    }
   }
 
   /** Forgets all brokers. Their connections close once their requests are answered. */
@@ -350,10 +372,10 @@ function asError(failure: WireError, versions: BrokerVersions): KafkaError {
   return kafkaErrorOf(failure, isMissing ? remedyWithout(context.apiKey, versions) : remedy);
 }
 
-function retire(endpoint: Endpoint): void {
+function retire(endpoint: Endpoint, withinMs?: number): void {
   for (const { opening } of endpoint.channels.values()) {
     opening.then(
-      (connection) => connection.retire(),
+      (connection) => connection.retire(withinMs),
       () => undefined,
     );
   }

@@ -181,3 +181,29 @@ test("topics without lookups are dropped at the second refresh", () => {
   cache.dropUnused();
   assert.deepEqual(cache.topicNames(), ["u"]);
 });
+
+test("a check for elections takes newer leaders, and nothing from a broker with old metadata", () => {
+  const cache = new MetadataCache();
+  const before = topic("a", [partition(0, 1, 0), partition(1, 2, 0)]);
+  const state = () => [
+    [...cache.brokers.keys()],
+    cache.topic("a")?.partitions.map((one) => one.leaderId),
+  ];
+  cache.learn(answer([before], [1, 2, 3]));
+  cache.learnElections(answer([topic("a", [partition(0, 3, 1), partition(1, 2, 0)])], [2, 3]));
+  assert.deepEqual(state(), [
+    [2, 3],
+    [3, 2],
+  ]);
+  assert.equal(cache.learnElections(answer([before], [1, 2, 3])), false);
+  const outdated = [
+    topic("a", [], ids[0], ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
+    topic("a", [partition(0, 3, 1)]),
+    topic("a", [partition(0, 1, 9), partition(1, 1, 9)], ids[1]),
+  ];
+  for (const one of outdated) cache.learnElections(answer([one], [2, 3]));
+  assert.deepEqual(state(), [
+    [2, 3],
+    [3, 2],
+  ]);
+});

@@ -91,11 +91,39 @@ export class MetadataCache {
   learn(response: MetadataResponse, isAboutAll = false): void {
     this.clusterId = response.clusterId;
     this.controllerId = response.controllerId;
-    this.#brokers.clear();
-    for (const broker of response.brokers) this.#brokers.set(broker.nodeId, broker);
+    this.#setBrokers(response.brokers);
     for (const topic of response.topics) {
       if (!isAboutAll || this.#topics.has(topic.name ?? "")) this.#learnTopic(topic);
     }
+  }
+
+  /**
+   * Takes only the newer leaders of a response that may come from a broker with old metadata. Its brokers replace the
+   * others unless it has an older leader. Returns whether they have.
+   */
+  learnElections({ brokers, topics }: MetadataResponse): boolean {
+    let isCurrent = brokers.length > 0;
+    for (const { name, topicId, partitions } of topics) {
+      const known = this.#topics.get(name ?? "");
+      if (known?.metadata.topicId !== topicId) continue;
+      const newer = new Map<PartitionMetadata, PartitionMetadata>();
+      for (const fresh of partitions) {
+        const before = partitionIn(known.metadata, fresh.partitionIndex);
+        if (before === undefined || fresh.leaderEpoch < 0) continue;
+        if (fresh.leaderEpoch < before.leaderEpoch) isCurrent = false;
+        if (fresh.leaderEpoch > before.leaderEpoch) newer.set(before, fresh);
+      }
+      if (newer.size === 0) continue;
+      const merged = known.metadata.partitions.map((one) => newer.get(one) ?? one);
+      known.metadata = { ...known.metadata, partitions: merged };
+    }
+    if (isCurrent) this.#setBrokers(brokers);
+    return isCurrent;
+  }
+
+  #setBrokers(brokers: readonly BrokerMetadata[]): void {
+    this.#brokers.clear();
+    for (const broker of brokers) this.#brokers.set(broker.nodeId, broker);
   }
 
   #learnTopic(fresh: TopicMetadata): void {

@@ -77,6 +77,7 @@ testConsumer("lag and position are unknown until a broker has answered", async (
   void scene.member.assign([SECOND]);
   assert.deepEqual([consumer.position(FIRST), consumer.position(SECOND)], [2, undefined]);
   assert.deepEqual(consumer.lag(), {
+    current: undefined,
     total: 4,
     partitions: [{ ...FIRST, position: 2, end: 6, lag: 4 }],
   });

@@ -26,6 +26,7 @@ import {
   consumerCloseOptions,
   type ConsumerCloseOptions,
 } from "../reading/consumer-arguments.ts";
+import { isRecent, knowsLag } from "./core/known-lag.ts";
 import { ConsumerCore, type ConsumerLoopOwner } from "./core/consumer-core.ts";
 import { resolveOptions, type ConsumeOptions, type Position } from "./consumer-options.ts";
 import { ConsumerRecord } from "../reading/consumer-record.ts";
@@ -80,7 +81,12 @@ export interface PartitionLag extends TopicPartition {
 
 /** How far a consumer is behind. */
 export interface Lag {
-  /** The sum over `partitions`. */
+  /**
+   * The number of offsets up to the ends of all assigned partitions. It is `undefined` while that is unknown, as in an
+   * outage, so use it for probes and alerts.
+   */
+  readonly current: number | undefined;
+  /** The sum over `partitions`, however old their last responses are. */
   readonly total: number;
   /** Partitions for which a broker has answered since they were assigned. */
   readonly partitions: readonly PartitionLag[];
@@ -302,7 +308,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     return wanted?.kind === "start" ? undefined : position;
   }
 
-  /** How far the consumer is behind, as of the last responses of the brokers. */
+  /** How far the consumer is behind, without a request to the brokers. */
   lag(): Lag {
     const { readCommitted } = this.#core.options;
     const partitions: PartitionLag[] = [];
@@ -315,12 +321,16 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
       partitions.push({ topic, partition, position, end, lag });
       total += lag;
     }
-    return { total, partitions };
+    const current = knowsLag(this.#core) ? total : undefined;
+    return { current, total, partitions };
   }
 
-  /** Whether all existing records were read, as of the last responses of the brokers. */
+  /** Whether all existing records were read, as of the last responses of the brokers. It is false if they have stopped answering. */
   get atEnd(): boolean {
-    return this.#core.isAtEnd;
+    const core = this.#core;
+    const isAnswered = (one: AssignedPartition): boolean =>
+      one.isPaused || one.isFinished || isRecent(core, one.answeredMs);
+    return core.isAtEnd && [...core.partitions.values()].every(isAnswered);
   }
 
   /**

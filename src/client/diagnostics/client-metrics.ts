@@ -44,6 +44,8 @@ export class ProducerMetrics {
   }
 }
 
+const isNever = (): boolean => false;
+
 /** Counters of one consumer. Totals never decrease. */
 export class ConsumerMetrics {
   readonly kind = "consumer";
@@ -53,8 +55,10 @@ export class ConsumerMetrics {
   memberId = "";
   recordsConsumed = 0;
   bytesConsumed = 0;
-  /** The largest lag of an assigned partition, in records. */
+  /** The largest lag of an assigned partition as of the last response, in records. */
   recordsLagMax = 0;
+  /** Whether `recordsLagMax` is current. It is not while brokers do not answer, and never for a share group. */
+  knowsLag = isNever;
   assignedPartitions = 0;
   /** `throttleTimeMs` of Fetch responses. */
   readonly fetchThrottleTimeMs = new Distribution();

@@ -137,6 +137,9 @@ test("only metrics with a subscribed prefix are pushed, cumulative if requested"
   consumer.memberId = "m";
   consumer.recordsConsumed = 5;
   await scene.world.clock.advance(16_000);
+  const hasLag = [...scene.pushes[0]!.values.keys()].some((name) => name.includes("lag.max"));
+  assert.equal(hasLag, false, "an unknown lag must be left out");
+  consumer.knowsLag = () => true;
   consumer.recordsConsumed = 9;
   await scene.world.clock.advance(10_000);
   assert.equal(scene.pushes[0]?.compressionType, codecId("none"));

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { silentLogger } from "../../logging/logger.ts";
 import { sleep } from "../../platform/waiting.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -21,6 +22,7 @@ interface Scene {
   readonly log: ModelLog;
   readonly consumer: (options?: Partial<ShareOptions>) => ShareConsumer<"t">;
   readonly clock: SimWorld["clock"];
+  readonly warnings: readonly string[];
 }
 
 /** Runs a test with two brokers and a topic of one partition, which the first broker leads. */
@@ -37,7 +39,9 @@ async function inWorld(run: (scene: Scene) => Promise<void>): Promise<void> {
     const share = new ModelShare(model, LOCK_MS);
     const { platform } = world.host("client").start();
     const { bootstrap } = model;
-    const cluster = await Cluster.connect({ platform, bootstrap, requestTimeoutMs: 2_000 });
+    const warnings: string[] = [];
+    const logger = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
+    const cluster = await Cluster.connect({ platform, bootstrap, requestTimeoutMs: 2_000, logger });
     const made: ShareConsumer<"t">[] = [];
     const consumer = (options: Partial<ShareOptions> = {}): ShareConsumer<"t"> => {
       const one = new ShareConsumer(cluster, "t", {
@@ -48,7 +52,7 @@ async function inWorld(run: (scene: Scene) => Promise<void>): Promise<void> {
       made.push(one);
       return one;
     };
-    await run({ model, share, log, consumer, clock });
+    await run({ model, share, log, consumer, clock, warnings });
     for (const one of made) await one.close();
     cluster.close();
   };
@@ -199,7 +203,7 @@ test("a refused batch is split, and only invalid acknowledgements fail", () =>
   }));
 
 test("an acknowledgement is retried after retriable errors while its lock lasts", () =>
-  inWorld(async ({ share, log, consumer }) => {
+  inWorld(async ({ share, log, consumer, warnings }) => {
     log.append(["a"]);
     const one = consumer({ acknowledge: "explicit" });
     const [held] = await take(one, 1);
@@ -211,7 +215,9 @@ test("an acknowledgement is retried after retriable errors while its lock lasts"
     log.append(["b"]);
     const [late] = await take(one, 1);
     share.faults.acknowledge = () => ErrorCode.COORDINATOR_NOT_AVAILABLE;
+    assert.deepEqual(warnings, []);
     assert.equal((await refusalOf(late!.accept())).code, "COORDINATOR_NOT_AVAILABLE");
+    assert.match(warnings.join(), /keeps refusing the requests of a share group/);
     share.faults = {};
   }));
 
@@ -466,4 +472,17 @@ test("a record whose processing fails is released after the other running ones e
     await one.close();
     const states = [0, 1].map((offset) => share.record("t", 0, offset)?.state);
     assert.deepEqual(states, ["acknowledged", "available"]);
+  }));
+
+test("a partition that its leader keeps refusing causes one warning", () =>
+  inWorld(async ({ share, log, consumer, clock, warnings }) => {
+    log.append(["a"]);
+    share.faults.partition = () => ErrorCode.COORDINATOR_NOT_AVAILABLE;
+    const taking = take(consumer(), 1);
+    await sleep(clock, 5_000);
+    assert.equal(warnings.length, 0);
+    await sleep(clock, 30_000);
+    assert.equal(warnings.length, 1);
+    share.faults = {};
+    await taking;
   }));

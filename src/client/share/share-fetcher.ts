@@ -4,7 +4,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import type { ShareAcknowledgeResponse } from "../../protocol/messages/share-acknowledge.ts";
 import type { ShareFetchResponse } from "../../protocol/messages/share-fetch.ts";
 import type { ElementOf } from "../../protocol/schema.ts";
-import type { Cluster } from "../cluster/cluster.ts";
+import { leaderWatchOf, type Cluster } from "../cluster/cluster.ts";
 import type { BrokerConnection } from "../../wire/connection.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { leaderOf } from "../reading/leaders.ts";
@@ -52,6 +52,8 @@ import { warnOfDamage } from "../cluster/damage-warning.ts";
 const HELD_FETCH_WAIT_MS = 100;
 /** A response that takes this much longer than the broker may wait is overdue. */
 const OVERDUE_MS = 1_000;
+/** The pauses between so many failures of a partition add up to about ten seconds. */
+const WARN_AT_FAILURES = 14;
 
 type FetchedPartition = ElementOf<ElementOf<ShareFetchResponse["responses"]>["partitions"]>;
 /** The fields about a new leader, in both responses. */
@@ -102,6 +104,7 @@ export class ShareFetcher {
   #isWoken = false;
   #isClosed = false;
   #turns = 0;
+  #stopWatching: (() => void) | undefined;
   readonly #timer: WakeTimer;
 
   constructor(context: ShareContext) {
@@ -126,6 +129,8 @@ export class ShareFetcher {
   async close(deadline: Deadline): Promise<void> {
     this.#isClosed = true;
     this.#timer.cancel();
+    this.#stopWatching?.();
+    this.#stopWatching = undefined;
     const { cluster, channel } = this.#context;
     await Promise.all([...this.#brokers.values()].map((broker) => this.#end(broker, deadline)));
     for (const nodeId of this.#brokers.keys()) cluster.closeConnectionTo(nodeId, channel);
@@ -149,7 +154,8 @@ export class ShareFetcher {
   #look(): void {
     if (this.#isClosed) return;
     const nowMs = this.#nowMs();
-    const { room, options } = this.#context;
+    const { cluster, room, options } = this.#context;
+    this.#stopWatching ??= leaderWatchOf(cluster).subscribe(() => this.wake());
     const wanted = room > 0 ? this.#wanted(nowMs) : new Map<number, SharePartition[]>();
     const leaders = [...wanted.keys()].map((nodeId) => this.#broker(nodeId));
     let waitMs = options.fetchWaitMs;
@@ -473,8 +479,22 @@ export class ShareFetcher {
     const context = { api: "ShareFetch", topic, partition: index, nodeId };
     const error = brokerError(errorCode, context, detail);
     const isTriedAgain = isPassing(error) || errorCode === ErrorCode.UNKNOWN_SERVER_ERROR;
-    if (isTriedAgain) pausePartition(this.#context.cluster, partition);
-    else this.#context.fail(error);
+    if (!isTriedAgain) return this.#context.fail(error);
+    pausePartition(this.#context.cluster, partition);
+    if (partition.failures === WARN_AT_FAILURES && remedy === undefined) this.#warnOfStall(error);
+  }
+
+  /** A leader that cannot reach the share coordinator answers every request, so no other warning shows this outage. */
+  #warnOfStall({ message: reason }: KafkaError): void {
+    const { cluster, options } = this.#context;
+    cluster.logger.warn(
+      "a broker keeps refusing the requests of a share group, and the client keeps trying",
+      {
+        group: options.group,
+        reason,
+        remedy: "Find the cause with: moldau cluster health",
+      },
+    );
   }
 
   #moved(
@@ -524,7 +544,9 @@ export class ShareFetcher {
     }
     const nowMs = this.#nowMs();
     const isLocked = acknowledgements.every(({ lockedUntilMs }) => lockedUntilMs > nowMs);
-    if (isLocked && !isElsewhere(errorCode) && refusalOf().retriable) {
+    const isTransient = !isElsewhere(errorCode) && refusalOf().retriable;
+    if (isTransient && !isLocked) this.#warnOfStall(refusalOf());
+    if (isTransient && isLocked) {
       queue.addPart(sent);
       broker.failures = Math.max(broker.failures, broker.failuresBefore);
       this.#pause(broker);

@@ -1,5 +1,6 @@
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
+import { isEndCurrent, isOutOfGroup } from "../consumer/core/known-lag.ts";
 import { listOffsets, OffsetSpec } from "../consumer/positions/list-offsets.ts";
 import type { AssignedPartition } from "../consumer/state/assigned-partition.ts";
 import type { FailureNote } from "../failures/commit-note.ts";
@@ -14,7 +15,7 @@ export interface WorkerStatus {
   readonly stuck: boolean;
   /**
    * The number of offsets from the first unfinished record to the end, summed over this instance's partitions. It is `undefined`
-   * until the brokers have answered for each.
+   * until the brokers have answered for each, while they do not answer, and while the worker has lost its group.
    */
   readonly lag: number | undefined;
   /** The record that has been failing for the longest time. */
@@ -25,6 +26,7 @@ export interface WorkerStatus {
 export class WorkerBacklog {
   readonly #core: ConsumerCore;
   #ends = new Map<AssignedPartition | undefined, number>();
+  #endsMs = -Infinity;
 
   constructor(core: ConsumerCore) {
     this.#core = core;
@@ -32,8 +34,12 @@ export class WorkerBacklog {
 
   get lag(): number | undefined {
     const core = this.#core;
+    if (isOutOfGroup(core)) return undefined;
     let lag = 0;
     for (const partition of this.#sources()) {
+      const listedMs = this.#ends.has(partition) ? this.#endsMs : -Infinity;
+      if (!isEndCurrent(core, partition, Math.max(partition.answeredMs, listedMs)))
+        return undefined;
       const end = Math.max(
         partition.readableEnd(core.options.readCommitted),
         this.#ends.get(partition) ?? -1,
@@ -58,7 +64,9 @@ export class WorkerBacklog {
   async refreshEnds(): Promise<void> {
     const core = this.#core;
     const waiting = this.#sources()
-      .filter((one) => one.isBlocked || one.bufferedBytes > 0 || one.highWatermark < 0)
+      .filter(
+        (one) => one.isBlocked || one.bufferedBytes > 0 || one.highWatermark < 0 || one.isFinished,
+      )
       .map(({ topic, partition }) => ({ topic, partition }));
     const options = { readCommitted: core.options.readCommitted, signal: core.closing };
     try {
@@ -69,8 +77,9 @@ export class WorkerBacklog {
       this.#ends = new Map(
         found.map(({ topic, partition, offset }) => [core.find(topic, partition), offset]),
       );
+      this.#endsMs = core.cluster.platform.clock.monotonicMs();
     } catch {
-      // The last known ends remain, and the client reports the outage.
+      // The lag becomes unknown, and the client reports the outage.
     }
   }
 

@@ -1,4 +1,5 @@
 import { shortKey } from "../../client/admin/stream-programs/rebuild-offsets.ts";
+import { lastSilenceMsOf } from "../../client/cluster/cluster.ts";
 import { KafkaError, kafkaError } from "../../client/errors.ts";
 import { fetchOffsets } from "../../client/group/group-offsets.ts";
 import type { GroupMetadata } from "../../client/group/membership.ts";
@@ -13,6 +14,7 @@ import { assert } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
 import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../wire/backoff.ts";
+import { CALL_BYTES_MIN } from "../operators/map-async.ts";
 import { DUE_HEADER } from "../state/changelog-record.ts";
 import type { ChangelogRecord, InstanceState } from "../state/state.ts";
 import { PARTITIONERS } from "../placement/partitioners.ts";
@@ -21,7 +23,7 @@ import { waitBestEffort } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
 import { fingerprintOf, type LastBatch } from "./offsets/last-batches.ts";
 import { isMetadataRefusal, MetadataLimit } from "./offsets/metadata-limit.ts";
-import { hasTimedOut, type CommitReport } from "./pace/commit-limit.ts";
+import { wasTooLarge, type CommitReport } from "./pace/commit-limit.ts";
 import { byPartition, formatPartitionName } from "./reading/partition-map.ts";
 import { findRefusal } from "./refused-results.ts";
 import { inBackground, isTransient, pause, retry } from "./retries.ts";
@@ -121,7 +123,7 @@ export class Committer {
       await this.#checkStarts(commits);
       await transaction.commit({ signal: stopped });
     } catch (thrown) {
-      await this.#recover(commits, thrown, report(true));
+      await this.#recover(commits, thrown, report(true), startMs);
       return this.#beginAfter(times.throttledUntilMs, await this.#replaceProducer());
     }
     this.#failures = 0;
@@ -146,6 +148,7 @@ export class Committer {
     commits: readonly TaskCommit[],
     thrown: unknown,
     report: CommitReport,
+    startMs: number,
   ): Promise<void> {
     const { cluster, plan, pace, settings, stopped, stuckTasks } = this.#context;
     const { transactionTimeoutMs } = settings;
@@ -159,9 +162,13 @@ export class Committer {
     pace.endCommit(report);
     for (const { task, largestJob } of commits) stuckTasks.checkCommit(task, largestJob, report);
     const level = thrown instanceof KafkaError && thrown.needsRejoin ? "info" : "warn";
-    const timeout = hasTimedOut(report, transactionTimeoutMs)
-      ? `writing ${report.bytes} bytes${report.isThrottled ? " under a quota" : ""} took too long for transactionTimeoutMs (${transactionTimeoutMs}), so the next commits are smaller: `
-      : "";
+    // The size is not to blame for a broker that hangs, or if no commit could be smaller.
+    const isOutage = !report.isThrottled && lastSilenceMsOf(cluster) >= startMs;
+    const isToBlame = !isOutage && report.bytes > CALL_BYTES_MIN;
+    const timeout =
+      isToBlame && wasTooLarge(report, transactionTimeoutMs)
+        ? `writing ${report.bytes} bytes${report.isThrottled ? " under a quota" : ""} took too long for transactionTimeoutMs (${transactionTimeoutMs}), so the next commits are smaller: `
+        : "";
     cluster.logger[level]("a commit failed, so its tasks continue from their committed offsets", {
       program: plan.name,
       reason: timeout + messageOf(thrown),

@@ -8,7 +8,7 @@ import type { Plan, QueryPlan } from "../topology/plan.ts";
 export type Phase = "starting" | "rebalancing" | "restoring" | "running" | "closing" | "closed";
 
 export interface InputLag extends TopicPartition {
-  /** The unread offsets up to the high watermark, or `undefined` until a broker has responded. */
+  /** The unread offsets up to the high watermark, or `undefined` unless a broker has recently responded. */
   readonly lag: number | undefined;
   /** A global table commits no offsets, and lacks this field and the next. */
   readonly committedOffset?: number;

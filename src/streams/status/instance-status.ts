@@ -46,7 +46,9 @@ export function buildInstanceStatus(
     const counted = counters.get(id) ?? UNCOUNTED;
     const { records, late, dropped = 0, reordered = 0, skipped, failed } = counted;
     const rate = rates && (rates.get(id) ?? 0);
-    const lag = reads ? topicLag(own, topic) : undefined;
+    // Without its group, an instance cannot know whether the tasks are its own.
+    const isInDoubt = own.length === 0 && phase !== "running";
+    const lag = reads && !isInDoubt ? topicLag(own, topic) : undefined;
     const stateBytes = hasState
       ? sumOf(
           own.flatMap(({ state }) => stores.map((store) => state.committed(store).size().bytes)),

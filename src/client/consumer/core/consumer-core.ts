@@ -21,6 +21,7 @@ import { ReadingCore, type RecordLoop } from "../../reading/reading-core.ts";
 import type { LoopOwner, RecordTaker } from "../../reading/record-taker.ts";
 import { TopicTracker } from "../../reading/topic-tracker.ts";
 import { GroupEnd } from "./group-end.ts";
+import { knowsLag } from "./known-lag.ts";
 import { TOPIC_EPOCH_GAP } from "../../../core/restored-topic.ts";
 
 /** A call of the program's function, as a commit from within it sees it. */
@@ -109,6 +110,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
       onMissing: (topic) => this.#onMissing(topic),
       onFailed: (thrown) => this.fail(thrown),
     });
+    metrics.knowsLag = lagKnowledgeOf(new WeakRef(this));
     this.#fetcher = new Fetcher(this);
     this.#positioner = new Positioner(this, () => this.membership);
   }
@@ -471,4 +473,12 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
       }),
     );
   }
+}
+
+/** The metrics outlive a closed consumer, and must not keep its state in memory. */
+function lagKnowledgeOf(reference: WeakRef<ConsumerCore>): () => boolean {
+  return () => {
+    const core = reference.deref();
+    return core !== undefined && !core.closing.aborted && knowsLag(core);
+  };
 }

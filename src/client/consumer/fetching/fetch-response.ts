@@ -5,6 +5,7 @@ import { CorruptRecordsError } from "../../../records/errors.ts";
 import { brokerError, type KafkaError } from "../../errors.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { SessionPartition } from "./fetch-session.ts";
+import { leaderEpochOf } from "../../reading/leaders.ts";
 import { measureChunk } from "../../reading/record-chunk.ts";
 import { FetchedChunk } from "../state/fetched-chunk.ts";
 import { pausePartition, refusedByLeader } from "../../reading/partition-retry.ts";
@@ -92,6 +93,12 @@ function onError(
     case ErrorCode.OFFSET_OUT_OF_RANGE:
       // The replica may be behind its leader: ask the leader.
       if (isFromReplica) return;
+      // A new leader can be in the cache before the partition has noticed it, and may have the offset.
+      if (
+        partition.leaderEpoch >= 0 &&
+        leaderEpochOf(context.cluster, partition) > partition.leaderEpoch
+      )
+        return;
       partition.wanted = { kind: "reset", offset: partition.fetchOffset };
       context.lookUpOffsets();
       return;

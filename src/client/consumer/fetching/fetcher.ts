@@ -4,6 +4,7 @@ import { inMicrotask } from "../../../core/ticks.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { FetchWithAdviceResponse } from "../../../protocol/damage-advice.ts";
 import { consumerFetchChannel, type ConsumerFetchTrace } from "../../diagnostics/channels.ts";
+import { leaderWatchOf, type TopicMetadata } from "../../cluster/cluster.ts";
 import { hooksOf } from "../../cluster/connection-hooks.ts";
 import { brokerError, isRetriableError } from "../../errors.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
@@ -68,12 +69,15 @@ interface PlannedFetch {
 export class Fetcher {
   readonly #context: ReadingContext;
   readonly #brokers = new Map<number, FetchedBroker>();
+  /** Recommended replicas that have failed. Leaders would recommend them again, so requests name no rack meanwhile. */
+  readonly #failedReplicas = new Set<number>();
   #reservedBytes = 0;
   #fetches = 0;
   /** Brokers with a Fetch in flight. */
   #inFlight = 0;
   #isWoken = false;
   #isSuspended = false;
+  #stopWatching: (() => void) | undefined;
   readonly #timer: WakeTimer;
 
   constructor(context: ReadingContext) {
@@ -105,6 +109,8 @@ export class Fetcher {
   async suspend(): Promise<void> {
     this.#isSuspended = true;
     this.#timer.cancel();
+    this.#stopWatching?.();
+    this.#stopWatching = undefined;
     const brokers = [...this.#brokers.values()];
     this.#brokers.clear();
     const open = brokers.filter(({ session, inFlight }) => session.id !== 0 && !inFlight);
@@ -125,6 +131,7 @@ export class Fetcher {
   #fetchAll(): void {
     const { closing, cluster, isFailing } = this.#context;
     if (closing.aborted || isFailing || this.#isSuspended) return;
+    this.#stopWatching ??= leaderWatchOf(cluster).subscribe((topics) => this.#onWatched(topics));
     const nowMs = cluster.platform.clock.monotonicMs();
     const fetchable = Array.from(
       this.#fetchable(nowMs),
@@ -141,6 +148,29 @@ export class Fetcher {
       const plan = this.#plan(broker, partitions, nowMs);
       if (plan !== undefined) void this.#fetch(plan);
     }
+  }
+
+  /** There may be new leaders. A follower that is out of sync answers without an error too, and has no new records. */
+  #onWatched(topics: readonly TopicMetadata[]): void {
+    for (const partition of this.#context.partitions.values()) {
+      if (partition.preferredReplica < 0) continue;
+      const found = topics
+        .find(({ name }) => name === partition.topic)
+        ?.partitions.find(({ partitionIndex }) => partitionIndex === partition.partition);
+      if (found?.isrNodes.includes(partition.preferredReplica) === false)
+        partition.preferredReplica = -1;
+    }
+    for (const nodeId of this.#failedReplicas) this.#probeReplica(nodeId);
+    this.wake();
+  }
+
+  #probeReplica(nodeId: number): void {
+    const { cluster, channel, closing } = this.#context;
+    if (!cluster.brokers.has(nodeId)) this.#failedReplicas.delete(nodeId);
+    cluster.connectionTo(nodeId, cluster.deadline({ signal: closing }), channel).then(
+      () => this.#failedReplicas.delete(nodeId),
+      () => undefined,
+    );
   }
 
   #broker(nodeId: number): FetchedBroker {
@@ -308,7 +338,7 @@ export class Fetcher {
       const { onFetched } = hooksOf(this.#context.cluster.platform);
       if (onFetched !== undefined) await onFetched(response);
       this.#release(broker);
-      if (this.#isCurrent(broker)) this.#answered(broker, response);
+      if (this.#isCurrent(broker)) this.#answered(plan, response);
       if (this.#isCurrent(broker)) onEnd?.();
     } catch (thrown) {
       this.#release(broker);
@@ -336,7 +366,8 @@ export class Fetcher {
     const servesIds = (connection.versionOf(fetchByIdCall) ?? 0) >= FETCH_BY_ID_VERSION;
     const byId = servesIds && wanted.every(({ topicId }) => topicId !== ZERO_UUID);
     const request = broker.session.prepare(wanted, byId);
-    const limits = { ...options, minBytes: options.fetchMinBytes, maxBytes, maxWaitMs };
+    const rack = this.#failedReplicas.size === 0 ? options.rack : "";
+    const limits = { ...options, rack, minBytes: options.fetchMinBytes, maxBytes, maxWaitMs };
     const body = fetchRequestOf(request, limits);
     const trace = this.#beginTrace(broker, request);
     const { clock } = cluster.platform;
@@ -364,7 +395,7 @@ export class Fetcher {
     broker.reservedBytes = 0;
   }
 
-  #answered(broker: FetchedBroker, response: FetchWithAdviceResponse): void {
+  #answered({ broker, wanted }: PlannedFetch, response: FetchWithAdviceResponse): void {
     const { session, nodeId } = broker;
     switch (response.errorCode) {
       case ErrorCode.NONE:
@@ -398,6 +429,9 @@ export class Fetcher {
         if (asked !== undefined) takePartition(this.#context, asked, data, response, nodeId);
       }
     }
+    // The responses of a session leave out the partitions that have not changed.
+    const nowMs = this.#context.cluster.platform.clock.monotonicMs();
+    for (const { partition } of wanted) if (partition.failures === 0) partition.answeredMs = nowMs;
     this.#noteLag();
   }
 
@@ -427,7 +461,10 @@ export class Fetcher {
     for (const topic of new Set(wanted.map(({ partition }) => partition.topic))) {
       this.#context.lookUpLeaders(topic);
     }
-    for (const { partition } of wanted) partition.preferredReplica = -1;
+    for (const { partition } of wanted) {
+      if (partition.preferredReplica === broker.nodeId) this.#failedReplicas.add(broker.nodeId);
+      partition.preferredReplica = -1;
+    }
     this.#pause(broker);
   }
 

@@ -1,5 +1,6 @@
 import { largest } from "../../../core/lists.ts";
 import type { Clock, Timer } from "../../../platform/clock.ts";
+import { lastSilenceMsOf } from "../../cluster/cluster.ts";
 import { clientError } from "../../errors.ts";
 import { remedyFor } from "../../failures/failure-text.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";
@@ -12,6 +13,7 @@ const CHECK_MS_MAX = 1_000;
 const ABORT_GRACE_MS = 5_000;
 /** A call of this age is slow enough to be blamed if its partition waits for it. */
 const SLOW_MS = 5_000;
+const OUTAGE_REMEDY = "Check the network, and run `moldau cluster health`.";
 
 /** Aborts and reports the calls of a loop that take too long. One timer serves all calls, and runs only while there are some. */
 export class CallWatch implements CallListener {
@@ -73,18 +75,22 @@ export class CallWatch implements CallListener {
   }
 
   /** A function that returns early because of its signal would otherwise drop its record silently. */
-  succeededLate({ partition: { topic, partition, isGone }, offset }: HandlerCalls): void {
+  succeededLate(calls: HandlerCalls): void {
+    const { topic, partition, isGone } = calls.partition;
     const { cluster, options, isDrained } = this.#core;
     if (isGone || isDrained) return;
+    const isOutage = calls.isLateByBrokers || lastSilenceMsOf(cluster) >= calls.beganMs;
+    const advice = isOutage
+      ? `A broker did not answer meanwhile. ${OUTAGE_REMEDY}`
+      : "Raise timeoutMs.";
     cluster.logger.warn(
       "a call has returned after its timeout, so its record counts as processed",
       {
         group: options.group,
         topic,
         partition,
-        offset,
-        remedy:
-          "Raise timeoutMs. If the function stops early, let it call signal.throwIfAborted().",
+        offset: calls.offset,
+        remedy: `${advice} If the function stops early, let it call signal.throwIfAborted().`,
       },
     );
   }
@@ -125,12 +131,28 @@ export class CallWatch implements CallListener {
     if (ageMs >= timeoutMs && !calls.isOverdue) {
       const message = `the call took longer than timeoutMs (${timeoutMs} ms)`;
       calls.isOverdue = true;
+      calls.isLateByBrokers = (supervised?.brokerWaits ?? 0) > 0;
+      if (calls.isLateByBrokers) this.#warnOfBrokers(calls);
       supervised?.controller.abort(new DOMException(message, "TimeoutError"));
     } else if ((supervised?.brokerWaits ?? 0) > 0) {
       // A restart does not help in an outage of the brokers, so the time to react to the signal begins when they answer.
       if (calls.isOverdue) calls.beganMs += ageMs - timeoutMs;
     } else if (ageMs >= this.#stuckMs) this.#report(calls, ageMs);
     return ageMs < timeoutMs ? timeoutMs - ageMs : Infinity;
+  }
+
+  #warnOfBrokers({ partition: { topic, partition }, offset }: HandlerCalls): void {
+    const { cluster, options } = this.#core;
+    cluster.logger.warn(
+      "a transaction is still waiting for the brokers, and the worker keeps trying",
+      {
+        group: options.group,
+        topic,
+        partition,
+        offset,
+        remedy: OUTAGE_REMEDY,
+      },
+    );
   }
 
   #report(calls: HandlerCalls, ageMs: number): void {

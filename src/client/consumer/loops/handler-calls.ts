@@ -47,6 +47,8 @@ export class HandlerCalls {
   /** When it began, on the monotonic clock. Reading the clock is slow, so this is -1 until the watch sees a call without a timeout. */
   beganMs = -1;
   isOverdue = false;
+  /** Whether its transaction was waiting for the brokers when it became overdue. */
+  isLateByBrokers = false;
   isStuck = false;
   /** The partition's count of successes when it began. */
   successesBefore = 0;

@@ -24,6 +24,8 @@ interface Lookup {
   readonly timestamp: number;
 }
 
+const COMMON_LANE = -1;
+
 type Committed = ReadonlyMap<AssignedPartition, OffsetToCommit | undefined>;
 
 /**
@@ -34,10 +36,13 @@ type Committed = ReadonlyMap<AssignedPartition, OffsetToCommit | undefined>;
 export class Positioner {
   readonly #context: ReadingContext;
   readonly #membership: () => Membership | undefined;
-  #isRunning = false;
+  /** The lanes that are running: {@link COMMON_LANE}, or the ids of leaders. */
+  readonly #lanes = new Set<number>();
+  readonly #separated = new WeakSet<AssignedPartition>();
+  /** The partitions whose requests are under way. */
+  readonly #inRound = new Set<AssignedPartition>();
   /** Whether a partition needs a new position once its buffered records are taken. */
   #holdsBack = false;
-  #isWoken = false;
 
   constructor(context: ReadingContext, membership: () => Membership | undefined) {
     this.#context = context;
@@ -51,23 +56,31 @@ export class Positioner {
 
   /** Finds positions for partitions that need one. */
   wake(): void {
-    this.#isWoken = true;
-    if (this.#isRunning || this.#context.closing.aborted) return;
-    this.#isRunning = true;
-    void this.#run().finally(() => {
-      this.#isRunning = false;
-      // A call between the last check and this point would be missed.
-      if (this.#isWoken && !this.#context.isFailing) this.wake();
-    });
+    if (this.#context.closing.aborted || this.#context.isFailing) return;
+    for (const lane of new Set(this.#waiting().map((one) => this.#laneOf(one)))) {
+      if (this.#lanes.has(lane)) continue;
+      this.#lanes.add(lane);
+      void this.#run(lane).finally(() => {
+        this.#lanes.delete(lane);
+        // A call between the last check and this point would be missed.
+        this.wake();
+      });
+    }
   }
 
-  async #run(): Promise<void> {
+  /** Partitions share their requests until a broker fails to answer. Then each leader has a lane, so that it holds up no other. */
+  #laneOf(partition: AssignedPartition): number {
+    if (!this.#separated.has(partition)) return COMMON_LANE;
+    return leaderOf(this.#context.cluster, partition)?.leaderId ?? COMMON_LANE;
+  }
+
+  async #run(lane: number): Promise<void> {
     const { cluster, closing } = this.#context;
     for (let failures = 0; !closing.aborted && !this.#context.isFailing;) {
-      const waiting = this.#waiting();
-      this.#isWoken = false;
+      const waiting = this.#waiting().filter((one) => this.#laneOf(one) === lane);
       if (waiting.length === 0) return;
       let isProgress = false;
+      for (const partition of waiting) this.#inRound.add(partition);
       try {
         isProgress = await this.#place(waiting);
       } catch (thrown) {
@@ -81,13 +94,20 @@ export class Positioner {
         });
         cluster.forget(thrown);
         for (const { topic } of waiting) this.#context.lookUpLeaders(topic);
+        const isAnswer = thrown instanceof KafkaError && thrown.errorCode !== undefined;
+        for (const partition of isAnswer ? [] : waiting) this.#separated.add(partition);
+      } finally {
+        for (const partition of waiting) this.#inRound.delete(partition);
       }
+      for (const one of waiting) if (one.wanted === undefined) this.#separated.delete(one);
       this.#context.requestRecords();
       failures = isProgress ? 0 : failures + 1;
       if (failures > 0) {
         const pauseMs = retryPauseMs(failures, cluster);
         await cluster.deadline({ timeoutMs: Infinity, signal: closing }).wait(pauseMs);
-      } else if (!this.#isWoken && this.#waiting().length === 0) return;
+      }
+      // Some partitions may belong to another lane now.
+      this.wake();
     }
   }
 
@@ -97,6 +117,7 @@ export class Positioner {
     for (const partition of this.#context.partitions.values()) {
       const { wanted } = partition;
       if (wanted === undefined || partition.failure !== undefined) continue;
+      if (this.#inRound.has(partition)) continue;
       // Records before the missing offset are read first.
       if (wanted.kind === "reset" && partition.chunks.length > 0) {
         this.#holdsBack = true;

@@ -118,6 +118,8 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   highWatermark = -1;
   lastStableOffset = -1;
   logStartOffset = -1;
+  /** The time of the last response without an error, on the monotonic clock. */
+  answeredMs = -Infinity;
 
   constructor(
     { topic, partition }: TopicPartition,

@@ -1,6 +1,6 @@
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import type { Cluster } from "../../cluster/cluster.ts";
+import { leaderWatchOf, type Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { brokerError, clientError, type KafkaError } from "../../errors.ts";
 import { forgetCoordinator } from "../coordinator.ts";
@@ -57,6 +57,8 @@ export abstract class GroupMember<
   readonly #listener: MemberListener;
   readonly #polls: PollWatch;
   readonly #session: SessionWatch;
+  /** A former coordinator can hold a JoinGroup for minutes, and only the other brokers know that it was replaced. */
+  readonly #stopWatching: () => void;
   #isReleased = false;
   #losses = 0;
 
@@ -76,6 +78,7 @@ export abstract class GroupMember<
     this.#polls = new PollWatch(clock, options.maxPollIntervalMs, () =>
       this.dispatch({ kind: "pollExpired" }),
     );
+    this.#stopWatching = leaderWatchOf(cluster).subscribe(() => undefined);
     this.#session = new SessionWatch(clock, () => this.dispatch({ kind: "sessionExpired" }));
   }
 
@@ -199,6 +202,7 @@ export abstract class GroupMember<
 
   #release(): void {
     this.#isReleased = true;
+    this.#stopWatching();
     this.heartbeats.stop();
     this.#polls.stop();
     this.#session.stop();

@@ -35,6 +35,7 @@ export class Pace implements WorkBudget {
   #jobs = 0;
   #hasSlowJobs = false;
   #commitStartMs = Infinity;
+  #stalledMs = -Infinity;
   #waitsForCommit = false;
   /** Whether the limit was reached for the next commit, and for the running one. */
   #hasBeenFull = false;
@@ -51,6 +52,12 @@ export class Pace implements WorkBudget {
 
   get isFull(): boolean {
     return this.#bytes >= this.#limit.bytes;
+  }
+
+  /** Whether the running commit is overdue, or one was overdue or has failed lately. A restarted task may first commit without records. */
+  get isStalled(): boolean {
+    const sinceMs = this.#clock.monotonicMs() - this.#timeoutMs;
+    return this.#commitStartMs < sinceMs || this.#stalledMs > sinceMs - this.#timeoutMs;
   }
 
   beginSlice(uncommittedBytes: number): void {
@@ -87,6 +94,7 @@ export class Pace implements WorkBudget {
 
   endCommit(report: CommitReport): void {
     const nowMs = this.#clock.monotonicMs();
+    if (report.hasFailed || nowMs - this.#commitStartMs > this.#timeoutMs) this.#stalledMs = nowMs;
     this.#commitStartMs = Infinity;
     this.#limit = nextCommitLimit(this.#limit, report, {
       timeoutMs: this.#timeoutMs,

@@ -1,4 +1,4 @@
-import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { leaderWatchOf, type Cluster } from "../../../client/cluster/cluster.ts";
 import { listOffsets, OffsetSpec } from "../../../client/consumer/positions/list-offsets.ts";
 import { assert } from "../../../core/assert.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
@@ -8,14 +8,16 @@ export type OffsetOf = (partition: TopicPartition) => number;
 
 /**
  * Lists high watermarks, not last stable offsets, because an open transaction hides the committed records
- * after it (KAFKA-10167).
+ * after it (KAFKA-10167). **The leaders are checked first.** The end of a former leader would make a busy partition look
+ * quiet, so time would pass its records, and they would be dropped as late.
  */
-export function highWatermarks(
+export async function highWatermarks(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
   signal: AbortSignal,
 ): Promise<OffsetOf> {
-  return listed(cluster, partitions, OffsetSpec.latest, signal);
+  if (partitions.length > 0) await leaderWatchOf(cluster).catchUp(cluster.deadline({ signal }));
+  return await listed(cluster, partitions, OffsetSpec.latest, signal);
 }
 
 export function logStarts(

@@ -1,5 +1,6 @@
 import { resolveOptions } from "../../../client/consumer/consumer-options.ts";
 import { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
+import { isLagKnown } from "../../../client/consumer/core/known-lag.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import { kafkaError, type KafkaError } from "../../../client/errors.ts";
 import { KIB, MIB } from "../../../client/options/kinds.ts";
@@ -78,6 +79,11 @@ export class Reader extends ConsumerCore {
     // The buffer wakes the loop only for partitions that are not in its queue.
     this.buffer.dequeue(partition);
     return undefined;
+  }
+
+  /** The unread offsets for a status, or `undefined` unless the brokers have recently answered. */
+  currentLag(partitions: readonly AssignedPartition[]): number | undefined {
+    return partitions.every((one) => isLagKnown(this, one)) ? fetchLag(partitions) : undefined;
   }
 
   override remove(partitions: readonly AssignedPartition[]): void {

@@ -65,6 +65,14 @@ export class ChangelogFollower {
     return left === Infinity ? undefined : left;
   }
 
+  /** Whether a changelog that was fetched may have grown without a response that says so. */
+  get isUnanswered(): boolean {
+    return this.#followed.some(
+      ({ fetched }) =>
+        fetched.highWatermark >= 0 && this.#reader.currentLag([fetched]) === undefined,
+    );
+  }
+
   get #loads(): Load[] {
     return this.#followed.flatMap(({ store }) => this.#state.loadOf(store.name) ?? []);
   }

@@ -110,7 +110,7 @@ export class GlobalTable {
     const inputs = this.#partitions.map((fetched) => ({
       topic: fetched.topic,
       partition: fetched.partition,
-      lag: fetchLag([fetched]),
+      lag: this.#reader.currentLag([fetched]),
     }));
     const common = { stage: this.source.stage.name, partition: 0, state: this.state };
     return this.isLoaded

@@ -1,3 +1,4 @@
+import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import { largest } from "../../../core/lists.ts";
@@ -9,7 +10,7 @@ import { acceptLosses } from "../offsets/accepted-losses.ts";
 import { exactEnds, verifyEnds } from "../offsets/changelog-ends.ts";
 import type { OffsetCopies } from "../offsets/offset-copies.ts";
 import { startOffsets, type InputStart } from "../offsets/start-offsets.ts";
-import { isOutOfRange, fetchLag, type Reader } from "../reading/reader.ts";
+import { isOutOfRange, type Reader } from "../reading/reader.ts";
 import { inBackground, pause, retry } from "../retries.ts";
 import type { TaskView } from "../view.ts";
 import { ActiveTask } from "./active-task.ts";
@@ -81,9 +82,17 @@ export class LocalTask {
   }
 
   get #recordsLeft(): number | undefined {
-    return this.#follower === undefined
-      ? undefined
-      : (this.#follower.recordsLeft ?? this.#leftBefore);
+    if (this.#follower === undefined) return undefined;
+    const left = this.#follower.recordsLeft ?? this.#leftBefore;
+    return left === 0 && this.#follower.isUnanswered ? undefined : left;
+  }
+
+  /** While commits stall, records that were read have no results, so they count too. */
+  #lagOf(fetched: AssignedPartition, committedOffset: number): number | undefined {
+    const { inputReader, context } = this.#services;
+    const unread = inputReader.currentLag([fetched]);
+    if (unread === undefined || !context.pace.isStalled) return unread;
+    return unread + Math.max(0, fetched.position - committedOffset);
   }
 
   view(): TaskView {
@@ -98,7 +107,7 @@ export class LocalTask {
         ({ topic, partition, fetched, committedOffset, tombstones }) => ({
           topic,
           partition,
-          lag: fetchLag([fetched]),
+          lag: this.#lagOf(fetched, committedOffset),
           committedOffset,
           hasUncommitted: fetched.position > committedOffset,
           ...(tombstones?.hasDoubt && { mayLackTombstones: true }),
