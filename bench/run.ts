@@ -28,6 +28,10 @@ if (process.argv[2] === "client") {
   await bundleBroker();
   const { measureRetries } = await import("./client/retries.ts");
   await measureRetries(process.argv.slice(3));
+} else if (process.argv[2] === "idle-consumers") {
+  await bundleBroker();
+  const { measureIdleConsumers } = await import("./client/idle-consumers.ts");
+  await measureIdleConsumers(process.argv.slice(3));
 } else if (process.argv[2] === "outbox") {
   await bundleBroker();
   const { compareOutbox } = await import("./outbox/compare.ts");
