@@ -34,6 +34,7 @@ const commands = {
   sim: { file: "src/simulator/run.ts" },
   week: { file: "test/backup/week/run.ts" },
   moves: { file: "test/moves/run.ts" },
+  liveness: { file: "test/liveness/run.ts" },
   soak: { file: "test/real-time/client/soak.ts" },
   "soak-cluster": { file: "test/real-time/soak/run.ts", startsBundle: true },
   chaos: { file: "test/chaos/run.ts", startsBundle: true },

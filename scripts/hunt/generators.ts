@@ -55,6 +55,7 @@ export const generators: ReadonlyMap<string, Generator> = new Map(
     bucket: row(3, "three simulated nodes with a bucket", "sim --tiering --seeds 8"),
     streams: row(2, "a stream program in the simulator", "sim --streams --steps 150 --seeds 4"),
     moves: row(1, "interrupted commands that change nodes", "moves --seeds 10"),
+    liveness: row(2, "a service under a fault that stays", "liveness --seeds 10"),
     unclean: row(1, "unclean elections in the simulator", "sim --unclean --seeds 6"),
     "node-bucket": row(1, "one simulated node with a bucket", "sim --tiering --nodes 1 --seeds 10"),
     "cluster-week": row(2, "an operator's week on three nodes", "week --nodes 3 --seeds 2"),

@@ -9,6 +9,7 @@ import type { AnyMessage, InputOf, ValueOf } from "../protocol/schema.ts";
 import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
 import { eventually } from "../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../platform/simulated/platform.ts";
+import type { SimTrace } from "../platform/simulated/trace.ts";
 import { silentLogger, type Logger } from "../logging/logger.ts";
 import { RawClient } from "./raw-client.fixture.ts";
 import { startNode, type RunningNode } from "./node.ts";
@@ -30,6 +31,7 @@ export interface SimulatedClusterOptions {
   readonly voters?: readonly number[];
   /** The seed of the simulated world. */
   readonly seed?: number;
+  readonly trace?: SimTrace;
   /** Reads of this size are sent as regions of files. By default all are copied. */
   readonly regionBytesMin?: number | undefined;
   /** Settings of all nodes, each `name=value`. */
@@ -54,7 +56,8 @@ export class SimulatedCluster {
   /** No node runs yet. Time passes only within `world.clock.wait`. */
   constructor(options: SimulatedClusterOptions) {
     this.#options = options;
-    this.world = new SimWorld({ seed: options.seed ?? 1, regionBytesMin: options.regionBytesMin });
+    const { seed = 1, regionBytesMin, trace } = options;
+    this.world = new SimWorld({ seed, regionBytesMin, ...(trace && { trace }) });
     this.#network = this.world.host("client").start().platform.network;
   }
 

@@ -34,6 +34,8 @@ type Settings = Readonly<Record<string, string>>;
 export interface MixedNodesOptions {
   /** Settings for one of the products only. */
   readonly ofProduct?: Partial<Record<Product, Settings>>;
+  /** Settings for single nodes, by id. */
+  readonly ofNode?: Readonly<Record<number, Settings>>;
   /** The first node is the only voter, and the others join it (KIP-853). Default: all are voters from the start. */
   readonly votersJoin?: boolean;
   /** The class path of an earlier release for the nodes of Apache Kafka, which formats their directories itself. */
@@ -189,6 +191,7 @@ export class MixedNodes {
       "controller.listener.names": "CONTROLLER",
       ...quorum,
       ...this.#settings,
+      ...this.#options.ofNode?.[id],
     };
   }
 }

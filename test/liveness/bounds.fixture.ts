@@ -18,3 +18,15 @@ export function resumeBounds(fault: string): ResumeBounds {
   assert.ok(transactional !== undefined, `the row "${fault}" must end with two times`);
   return { plainMs: 1000 * Number(plain), transactionalMs: 1000 * Number(transactional) };
 }
+
+/** The number of seconds that a sentence of the page states, in milliseconds. */
+function manualBoundMs(sentence: RegExp): number {
+  const [, seconds] = sentence.exec(text.replaceAll(/\s+/g, " ")) ?? [];
+  assert.ok(seconds !== undefined, `${PAGE} must have a sentence like ${sentence.source}`);
+  return 1000 * Number(seconds);
+}
+
+/** From an election until consumers read from the new leader. */
+export const LEAVE_MS = manualBoundMs(/leaves a former leader within (\d+) seconds/);
+/** The greatest age of a reported lag of 0. */
+export const LAG_AGE_MS = manualBoundMs(/was true at most (\d+) seconds ago/);

@@ -1,5 +1,6 @@
 import type { Group } from "../part.ts";
 import { clientClusterPart } from "../parts/client-cluster.ts";
+import { formerLeaderPart } from "../parts/former-leader.ts";
 import { clientRestartPart } from "../parts/client-restart.ts";
 import { clientSecurityPart } from "../parts/client-security.ts";
 import { clientSharePart } from "../parts/client-share.ts";
@@ -13,6 +14,7 @@ export const ownClient: Group = [
   ownClientPart,
   clientSecurityPart,
   clientClusterPart,
+  formerLeaderPart,
   clientSharePart,
   clientRestartPart,
   clientTelemetryPart,

@@ -1,0 +1,122 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Kafka } from "../../src/client/kafka.ts";
+import { streams, tumbling } from "../../src/streams/index.ts";
+import { MemoryFolder } from "../../src/streams/state/memory-folder.ts";
+import { LEAVE_MS } from "./bounds.fixture.ts";
+import { input, textTopic } from "./programs.ts";
+import { Scene } from "./scene.fixture.ts";
+
+function valuesOf(kafka: Kafka, partitions?: number[]): Set<string | null> {
+  const values = new Set<string | null>();
+  void kafka.consume(input, { partitions }).forEach(({ value }) => void values.add(value));
+  return values;
+}
+
+test("a consumer leaves a former leader that was its only source of metadata", () =>
+  Scene.run(async (scene) => {
+    const values = valuesOf(await scene.connect(), [0]);
+    await scene.write(0, "before");
+    await scene.within(5_000, "the consumer has begun", () => values.has("before"));
+    await scene.replaceFirstBroker();
+    void scene.write(0, "after");
+    await scene.within(LEAVE_MS, "the consumer has left", () => values.has("after"));
+  }));
+
+test("a producer with acks 1 leaves a former leader, which gives it no error", () =>
+  Scene.run(async (scene) => {
+    const producer = (await scene.connect()).producer({ acks: 1 });
+    const send = (value: string) => producer.send(input, { key: "k", value, partition: 0 });
+    await send("before");
+    await scene.replaceFirstBroker();
+    await send("lost");
+    await scene.pause(LEAVE_MS);
+    await send("after");
+    const values = valuesOf(await scene.connect({ via: 2 }), [0]);
+    await scene.within(5_000, "the new leader has the record", () => values.has("after"));
+  }));
+
+test("the silence of a former leader closes no window", () =>
+  Scene.run(async (scene) => {
+    await scene.site.observer.admin.createTopic({ name: "single", assignments: [[1, 2, 3]] });
+    const single = textTopic("single");
+    const app = streams("windows", { idleMs: 1_000 });
+    app
+      .stream(single)
+      .window(tumbling({ sizeMs: 500, graceMs: 2_000 }))
+      .count("counts");
+    const running = await app.start(await scene.connect(), {
+      folder: new MemoryFolder("a").open(),
+    });
+    await scene.pause(5_000);
+    await scene.replaceFirstBroker();
+    for (let second = 0; second < 25; second++) {
+      await scene.site.observer.producer().send(single, { key: "k", value: "" });
+      await scene.pause(1_000);
+    }
+    await scene.within(
+      LEAVE_MS,
+      "all records are read",
+      () => running.status().figures.records! >= 25,
+    );
+    assert.equal(running.status().figures.late, 0);
+  }));
+
+test("a leader that a new consumer cannot reach holds up no other partition", () =>
+  Scene.run(async (scene) => {
+    scene.cut("service", [3]);
+    await scene.write(0, "a");
+    const values = valuesOf(await scene.connect());
+    await scene.within(15_000, "the first partition is read", () => values.has("a"));
+  }));
+
+for (const [fault, host, node] of [
+  ["it cannot reach", "service", 2],
+  ["has lost its leader", "node-1", 2],
+] as const) {
+  test(`a consumer returns to the leader from a follower in its rack that ${fault}`, () =>
+    Scene.run(async (scene) => {
+      await scene.write(0, "before");
+      const values = valuesOf(await scene.connect({ rack: "rack-2" }), [0]);
+      await scene.pause(3_000);
+      scene.cut(host, [node]);
+      void scene.write(0, "after");
+      await scene.within(60_000, "the consumer has returned", () => values.has("after"));
+    }));
+}
+
+test("after one timeout, a client replaces its idle connections that a NAT has forgotten", () =>
+  Scene.run(async (scene) => {
+    const { site } = scene;
+    const producer = (await scene.connect()).producer();
+    const send = (partition: number) => producer.send(input, { key: "k", value: "", partition });
+    await Promise.all(site.partitions.map(send));
+    for (const connection of site.world.network.connections())
+      if (connection.localAddress === "service") connection.hold();
+    await send(0);
+    await scene.pause(5_000);
+    const beganMs = site.nowMs;
+    await send(1);
+    assert.ok(site.nowMs - beganMs < 1_000, `the next send took ${site.nowMs - beganMs} ms`);
+  }));
+
+test("a worker starts although its broker does not yet know the dead letter topic of another instance", () =>
+  Scene.run(async (scene) => {
+    const { cluster, world, observer } = scene.site;
+    const { nodeId: active } = await cluster.elected();
+    const lagging = active === 1 ? 2 : 1;
+    const kafka = await scene.connect({ via: lagging });
+    const releases = world.network
+      .connections()
+      .filter((one) => one.localAddress === `node-${lagging}` && one.remotePort === 9093)
+      .map((one) => one.hold());
+    const assignments = [[active]];
+    await observer.admin.createTopic({ name: "g-dead", assignments }, { waitForLeaders: false });
+    const worker = kafka.worker(input, { group: "g" }, () => undefined);
+    await scene.pause(500);
+    for (const release of releases) release();
+    await Promise.race([
+      worker.done,
+      scene.within(10_000, "it is ready", () => worker.status().ready),
+    ]);
+  }));
