@@ -133,12 +133,14 @@ function inRanges<Range extends OffsetRange>(
   byName: ReadonlyMap<string, Range>,
   accepts: RangeOptions<Range>["accepts"],
 ): ConsumerRecord[] {
+  const taken: ConsumerRecord[] = [];
   let range: Range | undefined;
-  return records.filter((record) => {
+  for (const record of records) {
     const { topic, partition, offset } = record;
     if (range?.partition !== partition || range.topic !== topic)
       range = byName.get(topicPartitionName(topic, partition));
-    if (range === undefined) return true;
-    return offset >= range.next && offset < range.until && (accepts?.(record, range) ?? true);
-  });
+    if (range !== undefined && (offset < range.next || offset >= range.until)) continue;
+    if (range === undefined || accepts === undefined || accepts(record, range)) taken.push(record);
+  }
+  return taken;
 }
