@@ -66,7 +66,7 @@ export class TopicView<T extends TopicLike> {
     });
   }
 
-  /** All committed records, ordered by partition and offset, and decoded if the topic has codecs. */
+  /** The committed records before any open transaction, as a consumer gets them. They are ordered by partition and offset, and decoded if the topic has codecs. */
   records(): Promise<readonly RecordOf<T>[]> {
     return this.#observe(async (kafka) => {
       const found: RecordOf<T>[] = [];

@@ -142,6 +142,9 @@ test("tail names a partition without a leader, shows the others, and reads that 
   const early = await run("consume single --from -1 --idle 5s -o raw");
   assert.deepEqual(early.stdout.trim().split("\n").sort(), ["6", "7"]);
   assert.match(early.stderr, /unavailable: single-2/);
+  const member = await run("consume single -g g --idle 20s -o raw");
+  assert.deepEqual(member.stdout.trim().split("\n").sort(), ["0", "1", "3", "4", "6", "7"]);
+  assert.match(member.stderr, /unavailable: single-2/);
   const late = run("consume single --from -1 -n 3 -o raw");
   await sleep(cluster.clock, 5000);
   await cluster.broker.faults.start({ broker });

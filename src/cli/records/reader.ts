@@ -13,7 +13,6 @@ import {
   heldRanges,
   openTransactionNotes,
   rangeNotes,
-  resolveRanges,
   unavailableNotes,
   type RangeRequest,
   type SelectedRanges,
@@ -54,7 +53,7 @@ export interface ReadingFrom {
 
 interface Source extends ReadingFrom {
   readonly consumer: Consumer;
-  readonly selected: SelectedRanges | undefined;
+  readonly selected: SelectedRanges;
 }
 
 /** Opens a consumer as the reading says, and reads until a limit or the signal. Resolves with the warnings for its end. */
@@ -69,10 +68,10 @@ export async function read(from: ReadingFrom, sink: RecordSink): Promise<string[
   let consumer: Consumer | undefined;
   try {
     const selected = await rangesToRead(cluster, reading, request, signal);
-    const unavailable = selected?.unavailable ?? [];
+    const { unavailable } = selected;
     const isPattern =
       reading.regex &&
-      (selected === undefined || isEndless(reading) || request.topics.length === 0);
+      (reading.group !== undefined || isEndless(reading) || request.topics.length === 0);
     consumer = new Consumer(
       cluster,
       isPattern ? wholeName(reading.topics.join("|")) : request.topics,
@@ -83,11 +82,12 @@ export async function read(from: ReadingFrom, sink: RecordSink): Promise<string[
       },
     );
     if (unavailable.length === 0) await begun(consumer, signal);
-    else insideOf(consumer).core.add(unavailable, startOf(reading.from));
+    else if (reading.group === undefined)
+      insideOf(consumer).core.add(unavailable, startOf(reading.from));
     await printWarnings(terminal, unavailableNotes(unavailable));
     const source = { ...from, reading: { ...reading, choice }, consumer, selected };
     const { notes, isCutShort } = await passRecords(source, sink);
-    return isCutShort ? notes : [...notes, ...(await endNotes(source, request))];
+    return isCutShort ? notes : [...notes, ...endNotes(source, request)];
   } catch (thrown) {
     if (isStop(thrown, signal)) return [];
     const isOutOfRange = thrown instanceof KafkaError && thrown.code === "OFFSET_OUT_OF_RANGE";
@@ -131,7 +131,9 @@ async function passRecords(
       if (wanted.length > 0) await sink.take(wanted);
       left -= wanted.length;
       const atEnd =
-        selected?.ranges.every(({ next, stableEnd }) => next >= stableEnd) ?? consumer.atEnd;
+        reading.group === undefined
+          ? selected.ranges.every(({ next, stableEnd }) => next >= stableEnd)
+          : consumer.atEnd;
       await sink.afterPoll?.(atEnd && isEndless(reading));
       await commits?.commitIfDue();
       // Someone who waits for records should learn now that a field is misspelled.
@@ -140,7 +142,7 @@ async function passRecords(
         await printWarnings(terminal, warned);
       }
       // Records outside a range of times are not passed on, but show that the reading advances.
-      const offsets = selected?.accepts && selected.ranges.reduce((sum, { next }) => sum + next, 0);
+      const offsets = selected.accepts && selected.ranges.reduce((sum, { next }) => sum + next, 0);
       if (records.length > 0 || (offsets ?? 0) > lastOffsets) lastMs = clock.monotonicMs();
       lastOffsets = offsets ?? 0;
       const silentMs = clock.monotonicMs() - lastMs;
@@ -161,9 +163,7 @@ async function passRecords(
 function lossOf({ consumer, selected, reading }: Source): Problem | undefined {
   if (reading.limits.idleMs < Infinity || isEndless(reading)) return undefined;
   for (const { topic, partition, offset, remedy } of consumer.losses) {
-    const range = selected?.ranges.find(
-      (one) => one.topic === topic && one.partition === partition,
-    );
+    const range = selected.ranges.find((one) => one.topic === topic && one.partition === partition);
     if (offset >= (range?.until ?? Infinity)) continue;
     const name = topicPartitionName(topic, partition);
     const message = `partition ${name} is damaged at offset ${offset}, so it cannot be read to its end`;
@@ -172,21 +172,19 @@ function lossOf({ consumer, selected, reading }: Source): Problem | undefined {
   return undefined;
 }
 
-/** Says what a reading lacks that has reached its end. */
-async function endNotes(
-  { cluster, consumer, selected, reading }: Source,
-  request: RangeRequest,
-): Promise<string[]> {
-  if (selected !== undefined && (reading.group ?? reading.previewedGroup) === undefined)
-    return [
-      ...rangeNotes(request, selected),
-      ...(reading.isCopy === true ? earlyRecordNotes(selected) : []),
-    ];
-  const { ranges } = selected ?? (await resolveRanges(cluster, request));
+/** Says what a reading lacks that has reached its end, or has been idle for too long. */
+function endNotes({ consumer, selected, reading }: Source, request: RangeRequest): string[] {
   const { core } = insideOf(consumer);
-  return openTransactionNotes(
-    heldRanges(ranges).filter(({ topic, partition }) => core.find(topic, partition) !== undefined),
+  const own = selected.ranges.filter(
+    ({ topic, partition }) => core.find(topic, partition) !== undefined,
   );
+  if ((reading.group ?? reading.previewedGroup) !== undefined)
+    return openTransactionNotes(heldRanges(own));
+  const unavailable = own.filter(({ next, until }) => next < until);
+  return [
+    ...rangeNotes(request, { ranges: own, unavailable }),
+    ...(reading.isCopy === true ? earlyRecordNotes(selected) : []),
+  ];
 }
 
 /** A signal can also stop a consumer while it joins its group. */
@@ -220,11 +218,10 @@ async function begun(consumer: Consumer, signal: AbortSignal): Promise<void> {
 
 function consumeOptions(
   { group, partitions, from, uncommitted }: Reading,
-  selected: SelectedRanges | undefined,
+  selected: SelectedRanges,
 ): ConsumeOptions {
   const isolation = uncommitted ? "read_uncommitted" : "read_committed";
-  if (group !== undefined || selected === undefined)
-    return { group, commit: "manual", from: startOf(from), isolation };
+  if (group !== undefined) return { group, commit: "manual", from: startOf(from), isolation };
   const onOutOfRange =
     from.kind === "offset" ? "fail" : from.kind === "latest" ? "latest" : "earliest";
   return { partitions, from: startsOf(selected.ranges), onOutOfRange, isolation };

@@ -70,15 +70,14 @@ async function topicsToRead(
   return topics;
 }
 
-/** The offsets to read. A member of a group has none without `--until`, because it learns them while it reads. */
+/** The offsets to read. A reading with an end fails if a partition stays unavailable. */
 export async function rangesToRead(
   cluster: Cluster,
   reading: Reading,
   request: RangeRequest,
   signal: AbortSignal,
-): Promise<SelectedRanges | undefined> {
+): Promise<SelectedRanges> {
   const { from, until, group, previewedGroup } = reading;
-  if (group !== undefined && until === undefined) return undefined;
   const selected = await resolveRanges(cluster, request, {
     signal,
     mustBeComplete: !isEndless(reading),
