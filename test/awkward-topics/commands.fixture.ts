@@ -11,6 +11,7 @@ import {
   placeOf,
   RANGES,
   spell,
+  timeOf,
   type Answer,
   type FrontEnd,
   type Position,
@@ -126,6 +127,49 @@ const READERS: readonly FrontEnd[] = [
     takes: `${CONDITIONS} uncommitted`,
     meaning: "selects",
     ask: (cluster, question) => reader("consume", "-e", "-g", cluster.newName())(cluster, question),
+  },
+  {
+    name: "consume -g in two runs",
+    covers: ["consume"],
+    takes: "key where uncommitted",
+    accepts: canBeCopied,
+    meaning: "selects",
+    async ask(cluster, question) {
+      const group = ["-e", "-g", cluster.newName()];
+      const first = await reader("consume", ...group, "-n", "3")(cluster, question);
+      const rest = await reader("consume", ...group)(cluster, question);
+      const records = [first, rest].flatMap((one) => one.records ?? []);
+      return { ...rest, records, said: `${first.said}\n${rest.said}` };
+    },
+  },
+  {
+    name: "consume of a pattern, with times as durations",
+    covers: ["consume"],
+    takes: "from.minute from.last until.minute",
+    meaning: "selects",
+    ask(cluster, { topic, from, until }) {
+      const ago = (flag: string, position: Position | undefined): string[] => {
+        if (position === undefined) return [];
+        if (!("minute" in position)) return [`${flag}=${written(position)}`];
+        return [`${flag}=${Math.ceil((cluster.kit.clock.nowMs() - timeOf(position)) / 1000)}s`];
+      };
+      const range = [...ago("--from", from), ...ago("--until", until)];
+      const args = ["consume", "-r", `${topic}|words`, "-e", ...range, "-o", "ndjson"];
+      return answerOf(cluster.moldau(args), (stdout) => ({
+        records: jsonLines(stdout)
+          .filter((record) => record["topic"] === topic)
+          .map(placeOf),
+      }));
+    },
+  },
+  {
+    name: "tail --idle",
+    covers: ["tail"],
+    takes: "from.last from.minute partition uncommitted",
+    accepts: hasStart,
+    meaning: "newest",
+    waits: true,
+    ask: reader("tail", "--idle=2s"),
   },
   {
     name: "tail -e",

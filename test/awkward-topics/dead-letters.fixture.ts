@@ -53,7 +53,7 @@ function rows(
       const countOf = (state: string): number =>
         query(`SELECT * FROM records WHERE topic = ? AND state = ? AND ${sql}`, TOPIC, state)
           .length;
-      if (countOf("held") > 0 && !namesPartition(said, 1))
+      if (countOf("held") > 0 && !namesPartition(said, TOPIC, 1))
         return `does not say that it lacks letters of partition 1, but: ${said}`;
       if (isRefused !== true) return countDifference(count ?? NaN, countOf("committed"));
       return countOf("committed") > 0 && countOf("held") === 0 ? `refuses: ${said}` : undefined;

@@ -14,7 +14,7 @@ export function judge(frontEnd: FrontEnd, question: Question, answer: Answer): s
     return `neither refuses nor warns (${question.orSays}), and says: ${said}`;
   if (isRefused === true && !isInLog(question) && /offset/i.test(said)) return undefined;
   const cut = cutPartitions(frontEnd, question);
-  const unnamed = cut.find(({ partition }) => !namesPartition(said, partition));
+  const unnamed = cut.find(({ partition }) => !namesPartition(said, question.topic, partition));
   if (unnamed !== undefined)
     return `does not say that it lacks records of partition ${unnamed.partition}, but: ${said}`;
   if (isRefused === true) return cut.length > 0 ? undefined : `refuses: ${said}`;
@@ -23,8 +23,8 @@ export function judge(frontEnd: FrontEnd, question: Question, answer: Answer): s
     : judgeRecords(frontEnd, question, answer);
 }
 
-export function namesPartition(said: string, partition: number): boolean {
-  const forms = String.raw`\b[a-z]+[-:]|partitions? (\d+, )*|partitions of [^.]*: (\d+, )*`;
+export function namesPartition(said: string, topic: string, partition: number): boolean {
+  const forms = String.raw`${topic}[-:]|partitions? (\d+, )*|partitions of ${topic} [^.]*: (\d+, )*`;
   return new RegExp(`(${forms})${partition}\\b`, "i").test(said);
 }
 

@@ -3,6 +3,7 @@ import { inspect } from "node:util";
 import type { Kafka } from "../../src/client/kafka.ts";
 import { MoldauError } from "../../src/core/errors.ts";
 import { selectRecords } from "../../src/index.ts";
+import { Kafka as KafkaJs } from "../../src/kafkajs/kafka.ts";
 import type { AwkwardCluster } from "./awkward-cluster.fixture.ts";
 import { isInLog, logsOf } from "./expected.fixture.ts";
 import {
@@ -19,6 +20,8 @@ import {
 
 /** How long a loop without an end gets for its records. */
 const WAIT_MS = 3000;
+const SHARE_WAIT_MS = 15_000;
+const JOIN_MS = 2000;
 
 type Call = (
   kafka: Kafka,
@@ -157,6 +160,39 @@ export const LIBRARY: readonly FrontEnd[] = [
       await worker.close();
       return { records };
     }),
+  },
+  {
+    name: "kafka.share",
+    covers: ["share()"],
+    takes: "from.minute",
+    accepts: canBeCopied,
+    meaning: "starts",
+    waits: true,
+    ask: withClient(async (kafka, { topic, from }, cluster) => {
+      const { clock, broker } = cluster.kit;
+      // The broker subtracts the duration when the group has joined, and the time must still be before the record.
+      const durationMs = from && Math.ceil(clock.nowMs() - asNumber(from)) + JOIN_MS;
+      const start = durationMs === undefined ? ("earliest" as const) : { durationMs };
+      const jobs = kafka.share(topic, { group: cluster.newName(), from: start });
+      const taking = placesIn(jobs);
+      await broker.clock.advance(SHARE_WAIT_MS);
+      await jobs.close();
+      return await taking;
+    }),
+  },
+  {
+    name: "fetchTopicOffsetsByTimestamp of moldau/kafkajs",
+    covers: [],
+    takes: "from.minute",
+    accepts: (question) => hasStart(question) && canBeCopied(question),
+    meaning: "locates",
+    async ask({ kit }, { topic, from }) {
+      const admin = new KafkaJs({ brokers: kit.bootstrap.split(",") }, kit.broker.platform()).admin();
+      await admin.connect();
+      const found = await admin.fetchTopicOffsetsByTimestamp(topic, asNumber(from!));
+      await admin.disconnect();
+      return { offsets: new Map(found.map((one) => [one.partition, Number(one.offset)])), said: "" };
+    },
   },
   {
     name: "consumer.seekToTime",

@@ -3,9 +3,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { allCommands } from "../../src/cli/command-line/catalog.ts";
 import { jsonLines } from "../cli/moldau.fixture.ts";
-import { partitionsOf, type AwkwardCluster } from "./awkward-cluster.fixture.ts";
+import { LOCAL_START, partitionsOf, type AwkwardCluster } from "./awkward-cluster.fixture.ts";
 import { answerOf, recordsShown } from "./commands.fixture.ts";
-import { logsOf, query, recordsIn, recordsOf, type Stored } from "./expected.fixture.ts";
+import { logsOf, query, recordsIn, recordsOf, type Log, type Stored } from "./expected.fixture.ts";
 import { countDifference, differences, namesPartition } from "./judge.fixture.ts";
 import { placeOf, type Answer, type Row, type Rows } from "./question.fixture.ts";
 import { json, orRefusal, saidIn } from "./routes.fixture.ts";
@@ -65,7 +65,7 @@ function emptying(ask: (cluster: AwkwardCluster, topic: string) => Promise<Answe
     async check(cluster) {
       const { count, said, isRefused } = await ask(cluster, topic);
       if (topic === "offline")
-        return namesPartition(said, 1) ? undefined : `does not name partition 1, but: ${said}`;
+        return namesPartition(said, topic, 1) ? undefined : `does not name partition 1, but: ${said}`;
       const right = recordsOf({ topic, sql: "state = 'committed'" }, "selects").length;
       return isRefused === true ? `refuses: ${said}` : countDifference(count, right);
     },
@@ -95,7 +95,7 @@ function atPlaces(
     name: `${topic}-0@${offset}`,
     async check(cluster) {
       const { records = [], said, isRefused } = await ask(cluster, topic, offset);
-      const [record] = recordsIn(logsOf({ topic })[0]!, `offset = ${offset}`);
+      const [record] = recordsIn(logOf(topic), `offset = ${offset}`);
       if (record === undefined)
         return isRefused === true ? undefined : `finds ${records.join(" ")}`;
       if (isRefused === true) return `refuses: ${said}`;
@@ -141,7 +141,43 @@ function dump(topic: string, offset: number): Row {
   };
 }
 
+/** A command that prints one offset of partition 0 or 1. */
+function offsetRow(line: string, printed: RegExp, right: () => number): Row {
+  return {
+    name: line,
+    async check(cluster) {
+      const words = line.replace("BOOTSTRAP", cluster.kit.bootstrap).split(" ");
+      const { stdout, stderr } = await cluster.moldau(words);
+      const isRight = Number(printed.exec(stdout)?.[1]) === right();
+      return isRight ? undefined : `prints ${stdout}${stderr}, and not ${right()}`;
+    },
+  };
+}
+
+function namedOffset(topic: string, time: string, right: () => number): Row {
+  const line = `kafka-get-offsets --bootstrap-server BOOTSTRAP --topic ${topic} --time ${time}`;
+  return offsetRow(line, /:0:(\d+)/, right);
+}
+
+const logOf = (topic: string, partition = 0): Log => logsOf({ topic, partition })[0]!;
+
 export const OTHER_ROWS: readonly Rows[] = [
+  {
+    name: "the lookup of a named offset",
+    covers: [],
+    rows: [
+      namedOffset("compacted", "latest", () => logOf("compacted").end),
+      namedOffset("tiered", "earliest-local", () => LOCAL_START),
+      namedOffset("tiered", "latest-tiered", () => LOCAL_START - 1),
+      namedOffset("clocks", "max-timestamp", () => {
+        return recordsIn(logOf("clocks"), "true", "ORDER BY timestamp DESC")[0]!.offset;
+      }),
+      offsetRow("topic offsets pending:1", /"endOffset":(\d+)/, () => logOf("pending", 1).end),
+      offsetRow("topic offsets pending:1 --committed", /"endOffset":(\d+)/, () => {
+        return logOf("pending", 1).stable;
+      }),
+    ],
+  },
   {
     name: "log dump",
     covers: ["log dump"],
