@@ -179,7 +179,7 @@ async function createTopic(
   const config = {
     "retention.ms": "-1",
     "remote.storage.enable": String(recorded === "tiered"),
-    ...(recorded === "tiered" && { "local.retention.ms": "1000" }),
+    ...(recorded === "tiered" && { "local.retention.bytes": "1" }),
   };
   await kafka.admin.createTopic({ name, assignments, config });
 }

@@ -8,7 +8,7 @@ import { ConsoleState } from "../../src/console/state/console-state.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
 import { ConsoleCluster } from "../console/console.fixture.ts";
 import { KEEP_NEWER } from "./keep-newer.fixture.ts";
-import { CHOSEN_CONDITIONS, CHOSEN_RANGES } from "./questions.fixture.ts";
+import { CHOSEN } from "./questions.fixture.ts";
 import { rowsOf, SINGLE_ROWS } from "./table.fixture.ts";
 
 /** How the declaration of a flag shows that it takes a position, a range or a condition. */
@@ -72,9 +72,8 @@ const METHODS_WITHOUT_POSITIONS = listOf(`
   topicOffsets(), topicOffsetsOf(), groupOffsets(), groupOffsetsOf(), alterGroupOffsets(), deleteGroupOffsets(),
   shareGroupOffsetsOf(), alterShareGroupOffsets(), deleteShareGroupOffsets()`);
 
-const QUESTIONS = [...CHOSEN_RANGES, ...CHOSEN_CONDITIONS];
 const covered = new Set(
-  [...rowsOf(QUESTIONS), ...rowsOf(QUESTIONS, [KEEP_NEWER]), ...SINGLE_ROWS].flatMap(
+  [...rowsOf(CHOSEN), ...rowsOf(CHOSEN, [KEEP_NEWER]), ...SINGLE_ROWS].flatMap(
     ({ rows, covers }) => (rows.length > 0 ? covers : []),
   ),
 );

@@ -115,6 +115,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "consume --idle",
+ isVariant: true,
     covers: ["consume"],
     takes: `from.offset from.minute from.last ${CONDITIONS} partition uncommitted`,
     meaning: "selects",
@@ -123,6 +124,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "consume -g -e",
+ isVariant: true,
     covers: ["consume"],
     takes: `${CONDITIONS} uncommitted`,
     meaning: "selects",
@@ -130,6 +132,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "consume -g in two runs",
+ isVariant: true,
     covers: ["consume"],
     takes: "key where uncommitted",
     accepts: canBeCopied,
@@ -144,6 +147,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "consume of a pattern, with times as durations",
+ isVariant: true,
     covers: ["consume"],
     takes: "from.minute from.last until.minute",
     meaning: "selects",
@@ -164,6 +168,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "tail --idle",
+ isVariant: true,
     covers: ["tail"],
     takes: "from.last from.minute partition uncommitted",
     accepts: hasStart,
@@ -223,6 +228,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "replay --dry-run",
+ isVariant: true,
     covers: ["replay"],
     takes: READING,
     meaning: "selects",
@@ -235,6 +241,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "replay --to-file",
+ isVariant: true,
     covers: ["replay"],
     takes: READING,
     meaning: "selects",
@@ -246,6 +253,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "replay --from-file",
+ isVariant: true,
     covers: ["replay"],
     takes: "key text where",
     accepts: ({ topic }) => !["offline", "pending"].includes(topic),
@@ -303,6 +311,7 @@ const READERS: readonly FrontEnd[] = [
 function kafkaReset(tool: string, topicFlag: string): FrontEnd {
   return {
     name: `${tool} --reset-offsets`,
+ isVariant: true,
     covers: [tool],
     takes: "from.offset from.minute partition",
     meaning: "locates",
@@ -322,6 +331,7 @@ function kafkaReset(tool: string, topicFlag: string): FrontEnd {
 function reset(kind: "group" | "streams"): FrontEnd {
   return {
     name: `${kind} reset --to-file`,
+ isVariant: true,
     covers: [`${kind} reset`],
     takes: STARTS,
     meaning: "locates",
@@ -435,6 +445,7 @@ const POSITIONS: readonly FrontEnd[] = [
   },
   {
     name: "record delete --dry-run",
+ isVariant: true,
     covers: ["record delete"],
     takes: STARTS,
     accepts: hasOffsetInLog,

@@ -106,6 +106,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "selectRecords without an end",
+ isVariant: true,
     covers: ["selectRecords"],
     takes: "from.offset from.minute from.last partition uncommitted key text where",
     // A short wait for a leader is no failure.
@@ -132,6 +133,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "kafka.consume in a group",
+ isVariant: true,
     covers: ["consume()"],
     takes: "from.offset from.minute uncommitted",
     accepts: (question) => isInLog(question) && canBeCopied(question),
@@ -143,6 +145,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "kafka.worker",
+ isVariant: true,
     covers: ["worker()"],
     takes: "from.offset from.minute",
     accepts: (question) => isInLog(question) && canBeCopied(question),
@@ -163,6 +166,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "kafka.share",
+ isVariant: true,
     covers: ["share()"],
     takes: "from.minute",
     accepts: canBeCopied,
@@ -182,6 +186,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "fetchTopicOffsetsByTimestamp of moldau/kafkajs",
+ isVariant: true,
     covers: [],
     takes: "from.minute",
     accepts: (question) => hasStart(question) && canBeCopied(question),

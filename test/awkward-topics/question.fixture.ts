@@ -50,6 +50,8 @@ export interface FrontEnd {
   readonly covers: readonly string[];
   /** The parts of a question that it can express, such as `from.minute` and `where`, separated by spaces. */
   readonly takes: string;
+  /** It is much like another front end, so the quick suite leaves it out. */
+  readonly isVariant?: true;
   /** Further limits to its questions. */
   readonly accepts?: (question: Question) => boolean;
   /**

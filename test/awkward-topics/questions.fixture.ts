@@ -64,7 +64,7 @@ export const ALL_RANGES: readonly Question[] = LOGS.flatMap((topic, log) =>
 ).filter(withPartitions);
 
 /** The ranges that meet the awkward place of each log. */
-export const CHOSEN_RANGES: readonly Question[] = [
+const CHOSEN_RANGES: readonly Question[] = [
   ...on("outbox", {}, { from: { last: 1 } }, { from: { last: 10 } }, { from: { offset: 13 } }),
   ...on("outbox", { from: { last: 2 }, uncommitted: true }, { partition: 0, first: 3 }),
   ...on("uneven", { where: "value.region = south", sql: SOUTH }, { until: { offset: 28 } }),
@@ -210,7 +210,7 @@ export const CONDITIONS: readonly Question[] = [
 ];
 
 /** One condition of each kind. */
-export const CHOSEN_CONDITIONS: readonly Question[] = CONDITIONS.filter(
+const CHOSEN_CONDITIONS: readonly Question[] = CONDITIONS.filter(
   (question) =>
     question.registry === undefined &&
     question.decode !== "int32" &&
@@ -227,3 +227,5 @@ export const CHOSEN_CONDITIONS: readonly Question[] = CONDITIONS.filter(
       `${question.topic} ${question.key ?? question.where ?? question.text ?? question.grep}`,
     ),
 );
+
+export const CHOSEN: readonly Question[] = [...CHOSEN_RANGES, ...CHOSEN_CONDITIONS];

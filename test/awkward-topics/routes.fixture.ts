@@ -195,18 +195,21 @@ const ALL: readonly FrontEnd[] = [
   {
     ...LIST,
     name: "the list in any order",
+ isVariant: true,
     takes: `${CHOICE} uncommitted`,
     ask: list("oldest", { order: "any" }),
   },
   {
     ...LIST,
     name: "the list, forward and back",
+ isVariant: true,
     takes: WITHOUT_START,
     ask: list("oldest", { turns: true }),
   },
   {
     ...LIST,
     name: "the list, backward and forward again",
+ isVariant: true,
     takes: WITHOUT_START,
     ask: list("newest", { turns: true }),
   },
@@ -225,6 +228,7 @@ const ALL: readonly FrontEnd[] = [
   },
   {
     name: "the download of the newest records",
+ isVariant: true,
     covers: [`${MESSAGES}.ndjson`],
     takes: WITHOUT_START,
     meaning: "selects",
@@ -232,6 +236,7 @@ const ALL: readonly FrontEnd[] = [
   },
   {
     name: "the download as CSV",
+ isVariant: true,
     covers: [`${MESSAGES}.csv`],
     takes: CHOICE,
     meaning: "selects",
@@ -260,6 +265,7 @@ const ALL: readonly FrontEnd[] = [
   trail("trace"),
   {
     name: "the live tail",
+ isVariant: true,
     covers: ["GET /api/topics/:name/tail"],
     takes: "partition key text where uncommitted",
     // Their copies cannot be filled while the tail runs, and `uneven` has more records than a tail shows in a second.

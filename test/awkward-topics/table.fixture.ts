@@ -15,7 +15,7 @@ import { ROUTES } from "./routes.fixture.ts";
 const HANGS_AFTER_MS = 120_000;
 const SHOWN_CHARACTERS_MAX = 500;
 
-const FRONT_ENDS: readonly FrontEnd[] = [...COMMANDS, ...ROUTES, ...LIBRARY];
+export const FRONT_ENDS: readonly FrontEnd[] = [...COMMANDS, ...ROUTES, ...LIBRARY];
 
 /** The rows that are no question about a range. */
 export const SINGLE_ROWS: readonly Rows[] = [...NUMBERS, ...DEAD_LETTERS, ...OTHER_ROWS];

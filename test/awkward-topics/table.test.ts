@@ -1,7 +1,6 @@
-import { CHOSEN_CONDITIONS, CHOSEN_RANGES } from "./questions.fixture.ts";
-import { rowsOf, SINGLE_ROWS, testTable } from "./table.fixture.ts";
+import { CHOSEN } from "./questions.fixture.ts";
+import { FRONT_ENDS, rowsOf, SINGLE_ROWS, testTable } from "./table.fixture.ts";
 
-testTable("on awkward topics", [
-  ...rowsOf([...CHOSEN_RANGES, ...CHOSEN_CONDITIONS]),
-  ...SINGLE_ROWS,
-]);
+const main = FRONT_ENDS.filter(({ isVariant }) => isVariant !== true);
+
+testTable("on awkward topics", [...rowsOf(CHOSEN, main), ...SINGLE_ROWS]);
