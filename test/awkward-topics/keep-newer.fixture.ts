@@ -1,17 +1,26 @@
 /** `topic keep-newer`, after a restore to the time when the topic was empty. It needs a cluster with a backup. */
 import assert from "node:assert/strict";
 import { answerOf, flagsOf } from "./commands.fixture.ts";
-import { canBeCopied, hasPartition, partsOf, type FrontEnd } from "./question.fixture.ts";
+import { canBeCopied, hasPartition, partsOf, type FrontEnd, type Question } from "./question.fixture.ts";
+
+/** The command refuses offsets without a partition or beside a time, and `--late` has one answer for both times. */
+function isPossible(question: Question): boolean {
+  const { topic, from, until } = question;
+  // The restore refuses the whole topic because of its open transaction.
+  if (!canBeCopied(question) || (topic === "pending" && hasPartition(question))) return false;
+  if (hasPart(question, ".offset")) return hasPartition(question) && !hasPart(question, ".minute");
+  return topic !== "clocks" || from === undefined || until === undefined;
+}
+
+function hasPart(question: Question, ending: string): boolean {
+  return partsOf(question).some((part) => part.endsWith(ending));
+}
 
 export const KEEP_NEWER: FrontEnd = {
   name: "topic keep-newer",
   covers: ["topic keep-newer"],
   takes: "from.offset from.minute until.offset until.minute partition key text grep where",
-  accepts: (question) =>
-    canBeCopied(question) &&
-    // `--late` has one answer for both times.
-    !(question.topic === "clocks" && question.from && question.until) &&
-    (hasPartition(question) || !partsOf(question).some((part) => part.endsWith(".offset"))),
+  accepts: isPossible,
   meaning: "selects",
   async ask(cluster, question) {
     const topic = await cluster.emptyLike(question.topic);
@@ -25,7 +34,7 @@ export const KEEP_NEWER: FrontEnd = {
     if (restored.isRefused === true) return restored;
     // The command refuses to guess whether a late record belongs to the range, so the row decides by its timestamp.
     const late = question.from ? "--late=skip" : "--late=keep";
-    const isTimed = partsOf(question).some((part) => part.endsWith(".minute"));
+    const isTimed = hasPart(question, ".minute");
     const flags = ["--all", ...flagsOf(question), ...(isTimed ? [late] : []), "-y"];
     return answerOf(cluster.moldau(["topic", "keep-newer", topic, ...flags]), async () => ({
       records: await cluster.copiesIn(topic, question.topic),
