@@ -101,8 +101,10 @@ function reader(command: string, ...fixed: string[]): FrontEnd["ask"] {
   };
 }
 
-function fromEarliest(question: Question): Question {
-  return { from: { offset: 0 }, ...question };
+/** For commands that begin elsewhere by default. */
+function fromEarliest(command: string, ...fixed: string[]): FrontEnd["ask"] {
+  return (cluster, question) =>
+    reader(command, ...fixed, ...(question.from ? [] : ["--from=earliest"]))(cluster, question);
 }
 
 const READERS: readonly FrontEnd[] = [
@@ -182,13 +184,13 @@ const READERS: readonly FrontEnd[] = [
     takes: `${READING} decode`,
     accepts: ({ from, first }) => first === undefined || from === undefined || !("last" in from),
     meaning: "newest",
-    ask: (cluster, question) => reader("tail", "-e")(cluster, fromEarliest(question)),
+    ask: fromEarliest("tail", "-e"),
   },
   {
     name: "tail -n",
     covers: ["tail"],
     takes: "from.last partition uncommitted",
-    accepts: hasStart,
+    accepts: ({ from }) => from !== undefined && written(from) !== "-0",
     meaning: "newest",
     ask: (cluster, { from, ...rest }) =>
       reader("tail", `--count=${written(from!).slice(1)}`)(cluster, rest),
@@ -210,7 +212,7 @@ const READERS: readonly FrontEnd[] = [
     takes: `${RANGES} key trace`,
     accepts: ({ key, trace }) => (key ?? trace) !== undefined,
     meaning: "selects",
-    ask: (cluster, question) => reader("follow")(cluster, fromEarliest(question)),
+    ask: fromEarliest("follow"),
   },
   {
     name: "replay",

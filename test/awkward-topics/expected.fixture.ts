@@ -93,7 +93,7 @@ export function offsetIn(log: Log, position: Position, uncommitted = false): num
     return recordsIn(log, `timestamp >= ${timeOf(position)}`)[0]?.offset ?? log.end;
   const visible = uncommitted ? "true" : "state = 'committed'";
   const last = recordsIn(log, visible, `ORDER BY offset DESC LIMIT ${position.last}`);
-  return last.at(-1)?.offset ?? (uncommitted ? log.end : log.stable);
+  return last.at(-1)?.offset ?? log.end;
 }
 
 /** The records that meet a question, whatever their transactions. */

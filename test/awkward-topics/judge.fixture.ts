@@ -59,7 +59,7 @@ function judgeRecords(
   );
 }
 
-function judgeOffsets(question: Question, { offsets, count }: Answer): string | undefined {
+function judgeOffsets(question: Question, { offsets, count, countMax }: Answer): string | undefined {
   const { from = { offset: 0 }, topic } = question;
   let before = 0;
   let held = 0;
@@ -77,6 +77,7 @@ function judgeOffsets(question: Question, { offsets, count }: Answer): string | 
     before += recordsIn(log, `state = 'committed' AND offset < ${right}`).length;
     held += recordsIn(log, `state = 'held' AND offset < ${right}`).length;
   }
+  if (countMax !== undefined) return boundDifference(countMax, before);
   // Whether the records of an open transaction count is not decided before it ends.
   return count === before + held ? undefined : countDifference(count, before);
 }
@@ -85,6 +86,10 @@ export function countDifference(count: number | undefined, right: number): strin
   return count === undefined || count === right
     ? undefined
     : `counts ${count} records, not ${right}`;
+}
+
+export function boundDifference(countMax: number, right: number): string | undefined {
+  return countMax >= right ? undefined : `counts up to ${countMax} records, but there are ${right}`;
 }
 
 export function differences(

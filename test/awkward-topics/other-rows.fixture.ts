@@ -6,7 +6,7 @@ import { jsonLines } from "../cli/moldau.fixture.ts";
 import { LOCAL_START, partitionsOf, type AwkwardCluster } from "./awkward-cluster.fixture.ts";
 import { answerOf, recordsShown } from "./commands.fixture.ts";
 import { logsOf, query, recordsIn, recordsOf, type Log, type Stored } from "./expected.fixture.ts";
-import { countDifference, differences, namesPartition } from "./judge.fixture.ts";
+import { boundDifference, countDifference, differences, namesPartition } from "./judge.fixture.ts";
 import { placeOf, type Answer, type Row, type Rows } from "./question.fixture.ts";
 import { json, orRefusal, saidIn } from "./routes.fixture.ts";
 
@@ -63,11 +63,12 @@ function emptying(ask: (cluster: AwkwardCluster, topic: string) => Promise<Answe
   return ["outbox", "compacted", "trimmed", "offline"].map((topic) => ({
     name: topic,
     async check(cluster) {
-      const { count, said, isRefused } = await ask(cluster, topic);
+      const { count, countMax, said, isRefused } = await ask(cluster, topic);
       if (topic === "offline")
         return namesPartition(said, topic, 1) ? undefined : `does not name partition 1, but: ${said}`;
       const right = recordsOf({ topic, sql: "state = 'committed'" }, "selects").length;
-      return isRefused === true ? `refuses: ${said}` : countDifference(count, right);
+      if (isRefused === true) return `refuses: ${said}`;
+      return countMax === undefined ? countDifference(count ?? NaN, right) : boundDifference(countMax, right);
     },
   }));
 }
@@ -119,7 +120,7 @@ async function detail(cluster: AwkwardCluster, topic: string, offset: number): P
 
 async function emptied(cluster: AwkwardCluster, topic: string): Promise<Answer> {
   const plan = await json(cluster, `/api/topics/${topic}/delete-records?dryRun=true`, {});
-  return { count: Number(plan["deleted"]), said: saidIn(plan) };
+  return { countMax: Number(plan["deleted"]), said: saidIn(plan) };
 }
 
 /** In these logs each batch has one record, so the dump must begin with the record at the offset. */

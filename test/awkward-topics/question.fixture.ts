@@ -37,6 +37,8 @@ export interface Answer {
   readonly records?: readonly string[];
   /** A figure that the front end calls a number of records. */
   readonly count?: number | undefined;
+  /** A figure that it shows as "up to" so many records. */
+  readonly countMax?: number;
   /** The offset that `from` stands for, by partition. */
   readonly offsets?: ReadonlyMap<number, number | null>;
   /** Warnings, and the reason of a refusal. */

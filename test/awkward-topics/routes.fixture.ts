@@ -334,7 +334,7 @@ const ALL: readonly FrontEnd[] = [
         const body = { partition, before: spell(from!, { offset: Number, time: Number }) };
         const answer = await json(cluster, `/api/topics/${copy}/delete-records`, body);
         const offsets = await cluster.firstOffsets(copy);
-        return { offsets, count: Number(answer["deleted"]), said: saidIn(answer) };
+        return { offsets, countMax: Number(answer["deleted"]), said: saidIn(answer) };
       }),
   },
   {
