@@ -73,8 +73,8 @@ const METHODS_WITHOUT_POSITIONS = listOf(`
   shareGroupOffsetsOf(), alterShareGroupOffsets(), deleteShareGroupOffsets()`);
 
 const covered = new Set(
-  [...rowsOf(CHOSEN), ...rowsOf(CHOSEN, [KEEP_NEWER]), ...SINGLE_ROWS].flatMap(
-    ({ rows, covers }) => (rows.length > 0 ? covers : []),
+  [...rowsOf(CHOSEN), ...rowsOf(CHOSEN, [KEEP_NEWER]), ...SINGLE_ROWS].flatMap(({ rows, covers }) =>
+    rows.length > 0 ? covers : [],
   ),
 );
 

@@ -117,7 +117,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "consume --idle",
- isVariant: true,
+    isVariant: true,
     covers: ["consume"],
     takes: `from.offset from.minute from.last ${CONDITIONS} partition uncommitted`,
     meaning: "selects",
@@ -126,7 +126,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "consume -g -e",
- isVariant: true,
+    isVariant: true,
     covers: ["consume"],
     takes: `${CONDITIONS} uncommitted`,
     meaning: "selects",
@@ -134,7 +134,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "consume -g in two runs",
- isVariant: true,
+    isVariant: true,
     covers: ["consume"],
     takes: "key where uncommitted",
     accepts: canBeCopied,
@@ -149,7 +149,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "consume of a pattern, with times as durations",
- isVariant: true,
+    isVariant: true,
     covers: ["consume"],
     takes: "from.minute from.last until.minute",
     meaning: "selects",
@@ -170,7 +170,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "tail --idle",
- isVariant: true,
+    isVariant: true,
     covers: ["tail"],
     takes: "from.last from.minute partition uncommitted",
     accepts: hasStart,
@@ -230,7 +230,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "replay --dry-run",
- isVariant: true,
+    isVariant: true,
     covers: ["replay"],
     takes: READING,
     meaning: "selects",
@@ -243,7 +243,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "replay --to-file",
- isVariant: true,
+    isVariant: true,
     covers: ["replay"],
     takes: READING,
     meaning: "selects",
@@ -255,7 +255,7 @@ const READERS: readonly FrontEnd[] = [
   },
   {
     name: "replay --from-file",
- isVariant: true,
+    isVariant: true,
     covers: ["replay"],
     takes: "key text where",
     accepts: ({ topic }) => !["offline", "pending"].includes(topic),
@@ -313,7 +313,7 @@ const READERS: readonly FrontEnd[] = [
 function kafkaReset(tool: string, topicFlag: string): FrontEnd {
   return {
     name: `${tool} --reset-offsets`,
- isVariant: true,
+    isVariant: true,
     covers: [tool],
     takes: "from.offset from.minute partition",
     meaning: "locates",
@@ -333,7 +333,7 @@ function kafkaReset(tool: string, topicFlag: string): FrontEnd {
 function reset(kind: "group" | "streams"): FrontEnd {
   return {
     name: `${kind} reset --to-file`,
- isVariant: true,
+    isVariant: true,
     covers: [`${kind} reset`],
     takes: STARTS,
     meaning: "locates",
@@ -447,7 +447,7 @@ const POSITIONS: readonly FrontEnd[] = [
   },
   {
     name: "record delete --dry-run",
- isVariant: true,
+    isVariant: true,
     covers: ["record delete"],
     takes: STARTS,
     accepts: hasOffsetInLog,

@@ -59,7 +59,10 @@ function judgeRecords(
   );
 }
 
-function judgeOffsets(question: Question, { offsets, count, countMax }: Answer): string | undefined {
+function judgeOffsets(
+  question: Question,
+  { offsets, count, countMax }: Answer,
+): string | undefined {
   const { from = { offset: 0 }, topic } = question;
   let before = 0;
   let held = 0;

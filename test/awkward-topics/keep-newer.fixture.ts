@@ -1,7 +1,13 @@
 /** `topic keep-newer`, after a restore to the time when the topic was empty. It needs a cluster with a backup. */
 import assert from "node:assert/strict";
 import { answerOf, flagsOf } from "./commands.fixture.ts";
-import { canBeCopied, hasPartition, partsOf, type FrontEnd, type Question } from "./question.fixture.ts";
+import {
+  canBeCopied,
+  hasPartition,
+  partsOf,
+  type FrontEnd,
+  type Question,
+} from "./question.fixture.ts";
 
 /** The command refuses offsets without a partition or beside a time, and `--late` has one answer for both times. */
 function isPossible(question: Question): boolean {

@@ -106,7 +106,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "selectRecords without an end",
- isVariant: true,
+    isVariant: true,
     covers: ["selectRecords"],
     takes: "from.offset from.minute from.last partition uncommitted key text where",
     // A short wait for a leader is no failure.
@@ -133,7 +133,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "kafka.consume in a group",
- isVariant: true,
+    isVariant: true,
     covers: ["consume()"],
     takes: "from.offset from.minute uncommitted",
     accepts: (question) => isInLog(question) && canBeCopied(question),
@@ -145,7 +145,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "kafka.worker",
- isVariant: true,
+    isVariant: true,
     covers: ["worker()"],
     takes: "from.offset from.minute",
     accepts: (question) => isInLog(question) && canBeCopied(question),
@@ -166,7 +166,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "kafka.share",
- isVariant: true,
+    isVariant: true,
     covers: ["share()"],
     takes: "from.minute",
     accepts: canBeCopied,
@@ -186,17 +186,23 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "fetchTopicOffsetsByTimestamp of moldau/kafkajs",
- isVariant: true,
+    isVariant: true,
     covers: [],
     takes: "from.minute",
     accepts: (question) => hasStart(question) && canBeCopied(question),
     meaning: "locates",
     async ask({ kit }, { topic, from }) {
-      const admin = new KafkaJs({ brokers: kit.bootstrap.split(",") }, kit.broker.platform()).admin();
+      const admin = new KafkaJs(
+        { brokers: kit.bootstrap.split(",") },
+        kit.broker.platform(),
+      ).admin();
       await admin.connect();
       const found = await admin.fetchTopicOffsetsByTimestamp(topic, asNumber(from!));
       await admin.disconnect();
-      return { offsets: new Map(found.map((one) => [one.partition, Number(one.offset)])), said: "" };
+      return {
+        offsets: new Map(found.map((one) => [one.partition, Number(one.offset)])),
+        said: "",
+      };
     },
   },
   {

@@ -65,10 +65,14 @@ function emptying(ask: (cluster: AwkwardCluster, topic: string) => Promise<Answe
     async check(cluster) {
       const { count, countMax, said, isRefused } = await ask(cluster, topic);
       if (topic === "offline")
-        return namesPartition(said, topic, 1) ? undefined : `does not name partition 1, but: ${said}`;
+        return namesPartition(said, topic, 1)
+          ? undefined
+          : `does not name partition 1, but: ${said}`;
       const right = recordsOf({ topic, sql: "state = 'committed'" }, "selects").length;
       if (isRefused === true) return `refuses: ${said}`;
-      return countMax === undefined ? countDifference(count ?? NaN, right) : boundDifference(countMax, right);
+      return countMax === undefined
+        ? countDifference(count ?? NaN, right)
+        : boundDifference(countMax, right);
     },
   }));
 }

@@ -67,7 +67,12 @@ export const ALL_RANGES: readonly Question[] = LOGS.flatMap((topic, log) =>
 const CHOSEN_RANGES: readonly Question[] = [
   ...on("outbox", {}, { from: { last: 1 } }, { from: { last: 10 } }, { from: { offset: 13 } }),
   ...on("outbox", { from: { last: 2 }, uncommitted: true }, { partition: 0, first: 3 }),
-  ...on("uneven", { where: "value.region = south", sql: SOUTH }, { until: { offset: 28 } }, { from: { offset: 17 } }),
+  ...on(
+    "uneven",
+    { where: "value.region = south", sql: SOUTH },
+    { until: { offset: 28 } },
+    { from: { offset: 17 } },
+  ),
   ...on("pending", {}, ORDER_7, { from: { last: 3 } }, { from: { minute: 10 } }),
   ...on("compacted", {}, { from: { last: 5 } }, { from: { offset: 27 } }, { from: { offset: 3 } }),
   ...on("trimmed", { from: { offset: 3 } }),

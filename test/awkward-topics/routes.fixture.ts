@@ -195,21 +195,21 @@ const ALL: readonly FrontEnd[] = [
   {
     ...LIST,
     name: "the list in any order",
- isVariant: true,
+    isVariant: true,
     takes: `${CHOICE} uncommitted`,
     ask: list("oldest", { order: "any" }),
   },
   {
     ...LIST,
     name: "the list, forward and back",
- isVariant: true,
+    isVariant: true,
     takes: WITHOUT_START,
     ask: list("oldest", { turns: true }),
   },
   {
     ...LIST,
     name: "the list, backward and forward again",
- isVariant: true,
+    isVariant: true,
     takes: WITHOUT_START,
     ask: list("newest", { turns: true }),
   },
@@ -228,15 +228,17 @@ const ALL: readonly FrontEnd[] = [
   },
   {
     name: "the download of the newest records",
- isVariant: true,
+    isVariant: true,
     covers: [`${MESSAGES}.ndjson`],
     takes: WITHOUT_START,
+    // Without a condition, this is the button "Download newest 500".
+    accepts: ({ topic, sql }) => topic !== "uneven" || sql !== undefined,
     meaning: "selects",
     ask: download("newest"),
   },
   {
     name: "the download as CSV",
- isVariant: true,
+    isVariant: true,
     covers: [`${MESSAGES}.csv`],
     takes: CHOICE,
     meaning: "selects",
@@ -265,7 +267,7 @@ const ALL: readonly FrontEnd[] = [
   trail("trace"),
   {
     name: "the live tail",
- isVariant: true,
+    isVariant: true,
     covers: ["GET /api/topics/:name/tail"],
     takes: "partition key text where uncommitted",
     // Their copies cannot be filled while the tail runs, and `uneven` has more records than a tail shows in a second.
