@@ -127,8 +127,9 @@ async function* awaitRecords(
   signal: AbortSignal | undefined,
 ): AsyncGenerator<readonly ConsumerRecord[], void, undefined> {
   const { topics, partitions, withUncommitted } = selection;
-  // Only these positions mean something else than they do for a consumer.
-  const isOwn = selection.from.kind === "last" || selection.from.kind === "time";
+  // Only the two ends mean the same as they do for a consumer.
+  const isOwn = typeof from !== "string";
+  const offsetMin = selection.from.kind === "offset" ? selection.from.offset : 0;
   const found = isOwn
     ? await resolveRanges(kafka.cluster, selection, { mustBeComplete: true })
     : undefined;
@@ -143,6 +144,7 @@ async function* awaitRecords(
   try {
     for await (const records of consumer.batches()) {
       yield records.filter((record) => {
+        if (record.offset < offsetMin) return false;
         const range = ranges.get(record.topic, record.partition);
         return range === undefined || (found?.accepts?.(record, range) ?? true);
       });

@@ -129,6 +129,17 @@ test("a reader that waits begins with the records of its position, and then take
   assert.deepEqual(await Promise.all(selected), expected);
 });
 
+test("a reader that waits for an offset beyond the end begins at that offset", async () => {
+  await using features = await Features.start();
+  await features.write(["0", "1"]);
+  const records = selectRecords(features.kafka, "orders", { from: { offset: 3 }, until: "never" });
+  const first = records.next();
+  await sleep(features.cluster.clock, 2000);
+  await features.write(["2", "3"]);
+  assert.equal((await first).value?.value, "3");
+  await records.return();
+});
+
 test("tail names a partition without a leader, shows the others, and reads that partition from its position later", async () => {
   await using features = await Features.start({ brokers: 3 });
   const { kafka, cluster } = features;
