@@ -6,16 +6,18 @@ import { root } from "../cli/process.fixture.ts";
 import { until } from "../docker/container-host.fixture.ts";
 import { Deployment } from "./deployment.fixture.ts";
 import type { Fault, Scene } from "./faults.fixture.ts";
-import { INSTANCES, Network } from "./network.fixture.ts";
+import { INSTANCES, Network, type InstanceName } from "./network.fixture.ts";
 import { Observer } from "./observer.fixture.ts";
 import { compareOutputs } from "./outputs.fixture.ts";
 import { PROMPT_MS, Rules } from "./rules.fixture.ts";
-import { PARTITIONS, PARTS } from "./shop.fixture.ts";
+import { ACCOUNTS, PARTITIONS, PARTS } from "./shop.fixture.ts";
 import type { Timeline } from "./timeline.fixture.ts";
 
 const LOOK_MS = 500;
 /** The service must work for this long before the fault begins or ends. */
 const STEADY_MS = 4_000;
+/** An instance asks for one account each second, so this time has a query for each. */
+const QUERY_ROUND_MS = 6_000;
 
 export interface Verdict {
   readonly violations: readonly string[];
@@ -44,11 +46,12 @@ function isShared(timeline: Timeline): boolean {
   });
 }
 
-function answersQueries(timeline: Timeline, sinceMs: number): boolean {
-  const answered = timeline
+/** Whether an instance has just answered a query for each account. */
+function answersQueries(timeline: Timeline, name: InstanceName, nowMs: number): boolean {
+  const answers = timeline
     .reportsOf("query")
-    .filter(({ askedMs, newest }) => askedMs > sinceMs && newest);
-  return INSTANCES.every((name) => answered.some(({ instance }) => instance === name));
+    .filter(({ instance, askedMs, newest }) => instance === name && askedMs > nowMs - QUERY_ROUND_MS && newest);
+  return ACCOUNTS.every((wanted) => answers.some(({ account }) => account === wanted));
 }
 
 async function runFault(fault: Fault, scene: Scene): Promise<Verdict> {
@@ -60,8 +63,9 @@ async function runFault(fault: Fault, scene: Scene): Promise<Verdict> {
   const beganMs = Date.now();
   const rules = new Rules(timeline, fault, beganMs);
   await sleep(fault.minMs ?? 0);
+  const mayQueriesWait = fault.waits?.parts.includes("stream") === true;
   const leftMs = Math.max(0, beganMs + fault.bounds.transactionalMs - Date.now());
-  const hasResumed = await becomesSteady((nowMs) => rules.hasResumed(nowMs), leftMs + PROMPT_MS);
+  const hasResumed = await becomesSteady((nowMs) => rules.hasResumed(nowMs) && (mayQueriesWait || answersQueries(timeline, "b", nowMs)), leftMs + PROMPT_MS);
 
   const endedMs = Date.now();
   rules.faultEnds(endedMs);
@@ -69,7 +73,7 @@ async function runFault(fault: Fault, scene: Scene): Promise<Verdict> {
   await network.heal();
   await deployment.untilWhole();
   const hasRecovered = await becomesSteady(
-    (nowMs) => rules.hasResumed(nowMs) && answersQueries(timeline, endedMs),
+    (nowMs) => rules.hasResumed(nowMs) && INSTANCES.every((name) => answersQueries(timeline, name, nowMs)),
     patienceMs,
   );
   observer.setLoad(false);
@@ -82,7 +86,7 @@ async function runFault(fault: Fault, scene: Scene): Promise<Verdict> {
     .map(({ id }) => Number(id));
   const isCounted = fault.dropsPayments && unsummed.length === rules.dropped();
   const violations = [
-    ...(hasResumed ? [] : ["the service did not resume while the fault lasted"]),
+    ...(hasResumed ? [] : ["the service or its queries did not resume while the fault lasted"]),
     ...(hasRecovered ? [] : ["the service or its queries did not resume after the fault"]),
     ...rules.violations(nowMs),
     ...deployment.exited().map((name) => `${name} has exited`),
