@@ -123,6 +123,14 @@ export const FAULTS: readonly Fault[] = [
     },
   },
   {
+    name: "the coordinator loses the other nodes, but not its clients",
+    bounds: resumeBounds("A broker loses the controllers"),
+    async begin({ network, observer, coordinator }) {
+      await observer.avoid(coordinator);
+      await network.cut(coordinator, otherNodes(coordinator));
+    },
+  },
+  {
     name: "a broker vanishes",
     bounds: resumeBounds("A broker hangs"),
     async begin({ network, observer, coordinator }) {

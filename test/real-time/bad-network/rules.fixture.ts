@@ -1,5 +1,5 @@
 /** Judges a timeline by what the manual promises while a fault lasts. */
-import type { ResumeBounds } from "../../liveness/bounds.fixture.ts";
+import { LAG_AGE_MS, type ResumeBounds } from "../../liveness/bounds.fixture.ts";
 import { INSTANCES, type InstanceName } from "./network.fixture.ts";
 import { ACCOUNTS, PARTITIONS, PARTS, type Part } from "./shop.fixture.ts";
 import type { Job, Timeline } from "./timeline.fixture.ts";
@@ -10,7 +10,6 @@ export const PROMPT_MS = 15_000;
 const FRESH_MS = 4_000;
 /** A record that no longer counts as lag still needs a commit, before kcat can see its result. */
 const COMMIT_MS = 3_000;
-const STATUS_AGE_MS = 30_000;
 /** `outbox.status()` rejects after 15 seconds, and its timer may fire a little late. */
 const OUTBOX_STATUS_MS = 17_000;
 const OUTBOX_CONNECTIONS_MAX = 2;
@@ -169,11 +168,11 @@ export class Rules {
         );
         const old = own
           .flatMap(({ jobs }) => jobs)
-          .find((job) => job.beganMs < atMs - STATUS_AGE_MS && isOpenAt(job, atMs + COMMIT_MS));
+          .find((job) => job.beganMs < atMs - LAG_AGE_MS && isOpenAt(job, atMs + COMMIT_MS));
         if (old !== undefined)
           return `${claim}, but its record ${old.id} had waited for ${seconds(atMs - old.beganMs)}`;
         const isExpelled = this.#promises.expels && instance === VICTIM && own.length === 0;
-        if (isExpelled && atMs > this.#beganMs + STATUS_AGE_MS && atMs < this.#endedMs)
+        if (isExpelled && atMs > this.#beganMs + LAG_AGE_MS && atMs < this.#endedMs)
           return `${claim}, but it had lost its coordinator and its partitions`;
       }
       return [];
@@ -193,7 +192,7 @@ export class Rules {
         ];
       const ageMs =
         atMs - (events.find((job) => isOpenAt(job, answer?.atMs ?? nowMs))?.beganMs ?? atMs);
-      if (ageMs > (answer?.oldestAgeMs ?? Infinity) + STATUS_AGE_MS)
+      if (ageMs > (answer?.oldestAgeMs ?? Infinity) + LAG_AGE_MS)
         return [
           `outbox.status() of ${instance} had oldestAgeMs ${answer?.oldestAgeMs} ${this.#when(atMs)}, but an event had waited for ${seconds(ageMs)}`,
         ];
@@ -206,7 +205,7 @@ export class Rules {
     for (const query of this.#timeline.reportsOf("query")) {
       if (query.instance !== instance || query.error !== undefined) continue;
       const jobs = lanes[ACCOUNTS.findIndex((account) => account === query.account)];
-      const known = jobs?.findLast((job) => !isOpenAt(job, query.askedMs - STATUS_AGE_MS));
+      const known = jobs?.findLast((job) => !isOpenAt(job, query.askedMs - LAG_AGE_MS));
       if (Number(known?.id ?? 0) > (query.newest?.value.last ?? 0))
         return [`a query of ${instance} ${this.#when(query.askedMs)} lacked payment ${known?.id}`];
     }

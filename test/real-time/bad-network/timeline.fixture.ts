@@ -30,14 +30,14 @@ export class Timeline {
   /** A result can be seen before its input, because each topic has a reader of its own. */
   readonly #results = new Map<string, Result>();
 
-  begin(part: Part, id: string, partition: number, beganMs = Date.now()): void {
+  begin(part: Part, id: string, partition: number): void {
     const key = `${part} ${id}`;
-    if (!this.#inputs.has(key)) this.#inputs.set(key, { part, id, partition, beganMs });
+    if (!this.#inputs.has(key)) this.#inputs.set(key, { part, id, partition, beganMs: Date.now() });
   }
 
-  finish(part: Part, id: string, instance?: InstanceName, atMs = Date.now()): void {
+  finish(part: Part, id: string, instance?: InstanceName): void {
     const key = `${part} ${id}`;
-    if (!this.#results.has(key)) this.#results.set(key, { atMs, instance });
+    if (!this.#results.has(key)) this.#results.set(key, { atMs: Date.now(), instance });
   }
 
   /** The jobs of a part, oldest first. */

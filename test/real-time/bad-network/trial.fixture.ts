@@ -21,7 +21,7 @@ const QUERY_ROUND_MS = 6_000;
 
 export interface Verdict {
   readonly violations: readonly string[];
-  /** How long the fault lasted, and the longest delay of each part. */
+  /** How long the fault lasted with all its steps, and the longest delay of each part. */
   readonly cells: readonly string[];
 }
 
@@ -50,7 +50,10 @@ function isShared(timeline: Timeline): boolean {
 function answersQueries(timeline: Timeline, name: InstanceName, nowMs: number): boolean {
   const answers = timeline
     .reportsOf("query")
-    .filter(({ instance, askedMs, newest }) => instance === name && askedMs > nowMs - QUERY_ROUND_MS && newest);
+    .filter(
+      ({ instance, askedMs, newest }) =>
+        instance === name && askedMs > nowMs - QUERY_ROUND_MS && newest,
+    );
   return ACCOUNTS.every((wanted) => answers.some(({ account }) => account === wanted));
 }
 
@@ -59,13 +62,17 @@ async function runFault(fault: Fault, scene: Scene): Promise<Verdict> {
   const { timeline } = observer;
   const patienceMs = Math.max(fault.bounds.transactionalMs, fault.waits?.thenMs ?? 0) + PROMPT_MS;
 
+  const firstStepMs = Date.now();
   await fault.begin(scene);
   const beganMs = Date.now();
   const rules = new Rules(timeline, fault, beganMs);
   await sleep(fault.minMs ?? 0);
   const mayQueriesWait = fault.waits?.parts.includes("stream") === true;
   const leftMs = Math.max(0, beganMs + fault.bounds.transactionalMs - Date.now());
-  const hasResumed = await becomesSteady((nowMs) => rules.hasResumed(nowMs) && (mayQueriesWait || answersQueries(timeline, "b", nowMs)), leftMs + PROMPT_MS);
+  const hasResumed = await becomesSteady(
+    (nowMs) => rules.hasResumed(nowMs) && (mayQueriesWait || answersQueries(timeline, "b", nowMs)),
+    leftMs + PROMPT_MS,
+  );
 
   const endedMs = Date.now();
   rules.faultEnds(endedMs);
@@ -73,7 +80,8 @@ async function runFault(fault: Fault, scene: Scene): Promise<Verdict> {
   await network.heal();
   await deployment.untilWhole();
   const hasRecovered = await becomesSteady(
-    (nowMs) => rules.hasResumed(nowMs) && INSTANCES.every((name) => answersQueries(timeline, name, nowMs)),
+    (nowMs) =>
+      rules.hasResumed(nowMs) && INSTANCES.every((name) => answersQueries(timeline, name, nowMs)),
     patienceMs,
   );
   observer.setLoad(false);
@@ -92,7 +100,7 @@ async function runFault(fault: Fault, scene: Scene): Promise<Verdict> {
     ...deployment.exited().map((name) => `${name} has exited`),
     ...(await compareOutputs(deployment, observer, isCounted ? unsummed : [])),
   ];
-  const lasted = `${Math.round((endedMs - beganMs) / 1_000)}`;
+  const lasted = `${Math.round((endedMs - firstStepMs) / 1_000)}`;
   fs.writeFileSync(
     network.host.at("fault.log"),
     `${JSON.stringify({ beganMs, endedMs, coordinator: scene.coordinator, leader: scene.leader })}\n`,
