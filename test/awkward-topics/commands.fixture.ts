@@ -121,7 +121,7 @@ const READERS: readonly FrontEnd[] = [
     covers: ["consume"],
     takes: `from.offset from.minute from.last ${CONDITIONS} partition uncommitted`,
     meaning: "selects",
-    waits: true,
+    isConsumer: true,
     ask: reader("consume", "--idle=2s"),
   },
   {
@@ -175,7 +175,7 @@ const READERS: readonly FrontEnd[] = [
     takes: "from.last from.minute partition uncommitted",
     accepts: hasStart,
     meaning: "newest",
-    waits: true,
+    isConsumer: true,
     ask: reader("tail", "--idle=2s"),
   },
   {
@@ -276,7 +276,7 @@ const READERS: readonly FrontEnd[] = [
     // The tool needs a partition for an offset, and fails for an offset outside the log, as Kafka's does.
     accepts: (question) => !hasStart(question) || (hasPartition(question) && isInLog(question)),
     meaning: "starts",
-    waits: true,
+    isConsumer: true,
     ask(cluster, { topic, from, partition, uncommitted, first }) {
       const args = [
         `--topic=${topic}`,
@@ -299,7 +299,7 @@ const READERS: readonly FrontEnd[] = [
     covers: ["kafka-consumer-perf-test"],
     takes: "",
     meaning: "starts",
-    waits: true,
+    isConsumer: true,
     accepts: ({ topic }) => ["compacted", "trimmed", "tiered", "uneven"].includes(topic),
     ask(cluster, { topic }) {
       const args = [`--topic=${topic}`, "--num-records=999", "--timeout=5000", "--hide-header"];

@@ -94,9 +94,10 @@ function actions(action: "rerun" | "discard"): Rows[] {
     return { count: Number(plan["letters"]), said: saidIn(plan) };
   };
   const call: Ask = (cluster, choice) =>
-    withClient(async ({ admin }) => ({
-      count: (await admin[method](GROUP, { ...orAll(choice), dryRun: true })).letters,
-    }))(cluster, { topic: TOPIC });
+    withClient(async ({ admin }) => {
+      const { letters, warnings } = await admin[method](GROUP, { ...orAll(choice), dryRun: true });
+      return { count: letters, warnings };
+    })(cluster, { topic: TOPIC });
   return [
     { name: `group ${action}`, covers: [`group ${action}`], rows: rows(command, CHOICES) },
     { name: route, covers: [route], rows: rows((...all) => orRefusal(request(...all)), CHOICES) },
@@ -115,9 +116,10 @@ const replay: Ask = (cluster, { cause }) => {
 };
 
 const listed: Ask = (cluster) =>
-  withClient(async ({ admin }) => ({
-    count: deadIn((await admin.deadLetters({ group: GROUP })).causes),
-  }))(cluster, { topic: TOPIC });
+  withClient(async ({ admin }) => {
+    const { causes, warnings } = await admin.deadLetters({ group: GROUP });
+    return { count: deadIn(causes), warnings };
+  })(cluster, { topic: TOPIC });
 
 export const DEAD_LETTERS: readonly Rows[] = [
   { name: "group failures", covers: ["group failures"], rows: rows(failures, [ALL]) },

@@ -33,9 +33,9 @@ function hasLeader({ partition }: { partition: number }, topic: string): boolean
 }
 
 /** The partitions in which a missing leader or an open transaction hides a part of the answer. */
-function cutPartitions({ meaning, waits }: FrontEnd, question: Question): Log[] {
+function cutPartitions({ meaning, isConsumer }: FrontEnd, question: Question): Log[] {
   const readsRecords = meaning !== "locates" && meaning !== "deletes";
-  const stopsAtOpen = readsRecords && waits !== true && question.uncommitted !== true;
+  const stopsAtOpen = readsRecords && isConsumer !== true && question.uncommitted !== true;
   const held = recordsOf(question, meaning).filter(({ state }) => stopsAtOpen && state === "held");
   return logsOf(question).filter(
     (log) => !hasLeader(log, log.topic) || held.some((one) => one.partition === log.partition),

@@ -27,9 +27,9 @@ type Call = (
   kafka: Kafka,
   question: Question,
   cluster: AwkwardCluster,
-) => Promise<Omit<Answer, "said">>;
+) => Promise<Omit<Answer, "said"> & { readonly warnings?: readonly string[] | undefined }>;
 
-/** A client of its own for each call, whose logged warnings and errors are what it says. */
+/** A client of its own for each call, whose warnings and errors are what it says. */
 export function withClient(call: Call): FrontEnd["ask"] {
   return async (cluster, question) => {
     const said: string[] = [];
@@ -41,7 +41,8 @@ export function withClient(call: Call): FrontEnd["ask"] {
     const kafka = await cluster.kit.connect("library", { logger, platform });
     cluster.signal.addEventListener("abort", () => kafka.cluster.close());
     try {
-      return { ...(await call(kafka, question, cluster)), said: said.join(" ") };
+      const { warnings = [], ...answer } = await call(kafka, question, cluster);
+      return { ...answer, said: [...said, ...warnings].join(" ") };
     } catch (thrown) {
       if (!(thrown instanceof MoldauError)) throw thrown;
       return { isRefused: true, said: thrown.message };
@@ -112,7 +113,7 @@ export const LIBRARY: readonly FrontEnd[] = [
     // A short wait for a leader is no failure.
     accepts: canBeCopied,
     meaning: "selects",
-    waits: true,
+    isConsumer: true,
     ask: withClient((kafka, question, cluster) => {
       const stop = new AbortController();
       cluster.kit.clock.setTimer(WAIT_MS, () => stop.abort());
@@ -122,6 +123,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "kafka.consume",
+    isConsumer: true,
     covers: ["consume()"],
     takes: "from.offset from.minute partition uncommitted",
     // An offset outside the log is an error by default, and a consumer waits for a leader as Kafka's does.
@@ -133,6 +135,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "kafka.consume in a group",
+    isConsumer: true,
     isVariant: true,
     covers: ["consume()"],
     takes: "from.offset from.minute uncommitted",
@@ -150,7 +153,7 @@ export const LIBRARY: readonly FrontEnd[] = [
     takes: "from.offset from.minute",
     accepts: (question) => isInLog(question) && canBeCopied(question),
     meaning: "starts",
-    waits: true,
+    isConsumer: true,
     ask: withClient(async (kafka, question, cluster) => {
       const records: string[] = [];
       const options = { group: cluster.newName(), from: readingOf(question).from };
@@ -171,7 +174,7 @@ export const LIBRARY: readonly FrontEnd[] = [
     takes: "from.minute",
     accepts: canBeCopied,
     meaning: "starts",
-    waits: true,
+    isConsumer: true,
     ask: withClient(async (kafka, { topic, from }, cluster) => {
       const { clock, broker } = cluster.kit;
       // The broker subtracts the duration when the group has joined, and the time must still be before the record.
@@ -259,6 +262,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "the test kit's records()",
+    isConsumer: true,
     covers: ["records()"],
     takes: "",
     meaning: "selects",

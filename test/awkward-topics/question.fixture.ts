@@ -64,8 +64,8 @@ export interface FrontEnd {
    * - `newest`: as `selects`, but the last N records are the newest N of all partitions together.
    */
   readonly meaning: "selects" | "starts" | "locates" | "deletes" | "newest";
-  /** It has no end, so an open transaction only delays its answer. */
-  readonly waits?: true;
+  /** It need not name an open transaction, because it waits for more records or ends where Kafka's consumer does. */
+  readonly isConsumer?: true;
   readonly ask: (cluster: AwkwardCluster, question: Question) => Promise<Answer>;
 }
 

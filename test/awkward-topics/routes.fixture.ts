@@ -273,7 +273,7 @@ const ALL: readonly FrontEnd[] = [
     // Their copies cannot be filled while the tail runs, and `uneven` has more records than a tail shows in a second.
     accepts: ({ topic }) => !["offline", "trimmed", "tiered", "uneven"].includes(topic),
     meaning: "selects",
-    waits: true,
+    isConsumer: true,
     async ask(cluster, question) {
       const topic = await cluster.emptyLike(question.topic);
       const stop = new AbortController();
@@ -350,7 +350,7 @@ const ALL: readonly FrontEnd[] = [
         cluster.kit.clock.nowMs() - spell(from!, { offset: Number, time: Number }),
       );
       const answer = await json(cluster, `/api/topics/${topic}/older?ms=${ms}`);
-      return { count: Number(answer["older"]), said: saidIn(answer) };
+      return { countMax: Number(answer["older"]), said: saidIn(answer) };
     },
   },
   {

@@ -34,9 +34,12 @@ export async function planLetterAction(
     ...singleChange(letterChange(what, counted), () =>
       act({ ...choice, before: choice.before ?? counted.ends }),
     ),
-    warnings: discards
-      ? [`The group ${what.group} will never process the records of ${letters}.`]
-      : await letterWarnings(cluster, what, counted),
+    warnings: [
+      ...(counted.warnings ?? []),
+      ...(discards
+        ? [`The group ${what.group} will never process the records of ${letters}.`]
+        : await letterWarnings(cluster, what, counted)),
+    ],
     ...(discards && { question: `Discard ${letters} of ${what.group}?` }),
     counted,
   };

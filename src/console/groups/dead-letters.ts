@@ -9,6 +9,7 @@ import {
   type CauseRow,
   type LetterChoice,
 } from "../shared/dead-letter-api.ts";
+import { warned } from "../shared/warned.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 
 /** The dead letters of a group or in a topic, by cause. A console with masks shows no message of an error. */
@@ -16,7 +17,8 @@ export async function listCauses(
   state: ConsoleState,
   options: DeadLettersOptions,
 ): Promise<CauseList> {
-  const { topics, causes, unlisted, unrecognized } = await state.kafka.admin.deadLetters(options);
+  const list = await state.kafka.admin.deadLetters(options);
+  const { topics, causes, unlisted, unrecognized, warnings = [] } = list;
   const { group, topic = "" } = options;
   const owners = new Set(group === undefined ? await groupsRerunningFrom(state, topic) : [group]);
   const rows = causes.map((listed): CauseRow => {
@@ -27,7 +29,7 @@ export async function listCauses(
     const hidden = { message: HIDDEN_ERROR };
     return { ...cause, ...hidden, example: { ...cause.example, ...hidden }, canRerun };
   });
-  return { topics, causes: rows, unlisted, unrecognized };
+  return { topics, causes: rows, unlisted, unrecognized, ...warned(warnings) };
 }
 
 /** The sample has only the groups that this user may describe, so no request is denied. */

@@ -14,7 +14,7 @@ const recordPosition = fields({
  * `GET /api/groups/:name/dead-letters` and `GET /api/topics/:name/dead-letters`. With `?progress=true` the response has
  * `progress` events of the type {@link ListProgress} instead.
  */
-export interface CauseList {
+export interface CauseList extends Warned {
   /** The dead letter topics that were read. */
   readonly topics: readonly string[];
   /** The causes with the most letters come first. */

@@ -110,7 +110,7 @@ export const groupFailures = queryCommand({
       const messages = wide ? list.causes.map(differingMessages) : [];
       return [lines, table, ...messages].filter(Boolean).join("\n");
     });
-    await printWarnings(terminal, warningsOf(list));
+    await printWarnings(terminal, [...(list.warnings ?? []), ...warningsOf(list)]);
     // A topic that the user has named may be that of a group which never runs requests.
     const own = list.causes.filter(({ queued }) => topic === undefined || (queued ?? 0) > 0);
     if (group !== undefined && own.length > 0) {

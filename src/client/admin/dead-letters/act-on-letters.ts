@@ -19,7 +19,7 @@ import { PartitionIndex } from "../requests/partition-index.ts";
 import { EntryWriter } from "./entry-writer.ts";
 import { withMessage, type DeadLetterMessage } from "./letter-messages.ts";
 import { LetterScan } from "./letter-scan.ts";
-import { committedBounds, wholeBounds, type PartitionBounds } from "./letter-topics.ts";
+import { visibleBounds, wholeBounds, type PartitionBounds } from "./letter-topics.ts";
 import { requestProgressOf, type RequestProgress } from "./request-progress.ts";
 
 /** A transaction has at most this many entries, and the bytes of one fetch. */
@@ -77,6 +77,8 @@ export interface RerunResult extends RerunCounts {
   readonly ends: readonly Position[];
   /** The first ten different whole messages of the chosen letters, the most frequent first. A rerun leaves out shortened letters. */
   readonly messages: readonly DeadLetterMessage[];
+  /** In a dry run, names the partitions in which an open transaction hides letters. A real run waits for it. Missing if there are none. */
+  readonly warnings?: readonly string[];
 }
 
 export interface LetterAction {
@@ -96,8 +98,9 @@ export async function actOnDeadLetters(
   const topics = chooseTopics(group, progress, options.topic);
   if (progress.isShareGroup) await checkNotCompacted(cluster, topics, call);
   if (options.dryRun === true) {
-    const bounds = await committedBounds(cluster, topics, call);
-    return await act(cluster, { action, group, bounds, writer: undefined }, options);
+    const { bounds, ...hidden } = await visibleBounds(cluster, topics, call);
+    const counted = await act(cluster, { action, group, bounds, writer: undefined }, options);
+    return { ...counted, ...hidden };
   }
   const writer = new EntryWriter(cluster, group);
   try {

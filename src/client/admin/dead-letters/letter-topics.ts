@@ -33,6 +33,30 @@ export async function committedBounds(
   return await logBounds(cluster, partitions, { ...call, readCommitted: true });
 }
 
+/** The same offsets for an answer to a user, with a warning for each partition in which an open transaction hides letters. */
+export async function visibleBounds(
+  cluster: Cluster,
+  topics: readonly string[],
+  call: CallOptions,
+): Promise<{ readonly bounds: PartitionBounds[]; readonly warnings?: readonly string[] }> {
+  const partitions = await partitionsOf(cluster, topics, call);
+  // This lookup comes first, so that a letter that arrives meanwhile does not look hidden.
+  const whole = await logBounds(cluster, partitions, call);
+  const bounds = await logBounds(cluster, partitions, { ...call, readCommitted: true });
+  const warnings = blockedIn(bounds, whole).map(
+    ({ topic, partition, end }) =>
+      `An open transaction hides the dead letters in ${topicPartitionName(topic, partition)} from offset ${end} on.`,
+  );
+  return { bounds, ...(warnings.length > 0 && { warnings }) };
+}
+
+function blockedIn(
+  stable: readonly PartitionBounds[],
+  whole: readonly PartitionBounds[],
+): PartitionBounds[] {
+  return stable.filter(({ end }, index) => end < (whole[index]?.end ?? 0));
+}
+
 /**
  * The offsets up to the high watermarks, once no transaction is open below them. **A run sees the requests of all earlier
  * runs.** An open transaction of another producer would hide some, and their letters would be queued twice.
@@ -47,7 +71,7 @@ export async function wholeBounds(
   const waiting = cluster.deadline({ ...call, timeoutMs: call.timeoutMs ?? TRANSACTION_WAIT_MS });
   for (;;) {
     const stable = await logBounds(cluster, partitions, { ...call, readCommitted: true });
-    const blocked = stable.find(({ end }, index) => end < (whole[index]?.end ?? 0));
+    const [blocked] = blockedIn(stable, whole);
     if (blocked === undefined) return whole;
     if (waiting.remainingMs() === 0) {
       const { topic, partition, end } = blocked;

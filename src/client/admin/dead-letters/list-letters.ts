@@ -16,7 +16,7 @@ import type { Position } from "../../consumer/consumer-options.ts";
 import { check } from "../arguments.ts";
 import { shorten, withMessage, type DeadLetterMessage } from "./letter-messages.ts";
 import { LetterScan } from "./letter-scan.ts";
-import { committedBounds } from "./letter-topics.ts";
+import { visibleBounds } from "./letter-topics.ts";
 import { requestProgressOf } from "./request-progress.ts";
 
 /** Causes in one list. The letters of further causes are only counted. */
@@ -92,6 +92,8 @@ export interface DeadLetterList {
   readonly unrecognized: number;
   /** The offsets at which the list ends. Pass them as `before` to leave later letters alone. */
   readonly ends: readonly Position[];
+  /** Names the partitions in which an open transaction hides letters. Missing if there are none. */
+  readonly warnings?: readonly string[];
 }
 
 type Tally = { -readonly [Name in keyof DeadLetterCause]: DeadLetterCause[Name] };
@@ -113,7 +115,7 @@ export async function listDeadLetters(
       : await requestProgressOf(cluster, { group, mustExist: topic === undefined }, call);
   const { commits = [], done } = progress ?? {};
   const topics = topic === undefined ? (progress?.topics ?? []) : [topic];
-  const bounds = await committedBounds(cluster, topics, call);
+  const { bounds, ...hidden } = await visibleBounds(cluster, topics, call);
   const ranges = bounds.map((one) => ({
     ...one,
     queuedFrom: done === undefined ? Infinity : (done.get(one.topic, one.partition)?.offset ?? 0),
@@ -138,6 +140,7 @@ export async function listDeadLetters(
     unlisted,
     unrecognized,
     ends: bounds.map(({ topic, partition, end }) => ({ topic, partition, offset: end })),
+    ...hidden,
   };
 }
 

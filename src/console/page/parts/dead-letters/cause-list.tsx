@@ -176,12 +176,13 @@ function Cause({
 }
 
 function Remarks({
-  list: { causes, unlisted, unrecognized },
+  list: { causes, unlisted, unrecognized, warnings = [] },
 }: {
   list: CauseList;
 }): JSX.Element | null {
   const remarks = [
-    causes.length === 0 && "There are no dead letters.",
+    ...warnings,
+    causes.length + warnings.length === 0 && "There are no dead letters.",
     unlisted > 0 && `Letters with further causes: ${format.count(unlisted)}.`,
     unrecognized > 0 &&
       `Records without the headers of a dead letter: ${format.count(unrecognized)}.`,
