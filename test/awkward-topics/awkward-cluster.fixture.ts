@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { SimHttp } from "../../src/platform/simulated/http.ts";
 import { runningNodeOf } from "../../src/testing/test-broker.ts";
@@ -118,8 +119,16 @@ export class AwkwardCluster implements AsyncDisposable {
 
   /** The records that a front end has copied from a recorded topic to another one, as their places in the first. */
   async copiesIn(target: string, recorded: string): Promise<string[]> {
+    const { admin } = this.kit.kafka;
+    // The markers of a transaction are written after its commit has returned.
+    await eventually(this.kit.clock, `${target} has no open transaction`, async () =>
+      isDeepStrictEqual(
+        await admin.topicOffsets(target),
+        await admin.topicOffsets(target, { readCommitted: true }),
+      ),
+    );
     const copies = await this.kit.broker.topic(target).records();
-    await this.kit.kafka.admin.deleteTopic(target);
+    await admin.deleteTopic(target);
     const places = new Map(
       partitionsOf(recorded).flatMap(({ partition, records }) =>
         records.map((one) => [
@@ -178,6 +187,7 @@ async function createTopic(
   );
   const config = {
     "retention.ms": "-1",
+    "cleanup.policy": recorded === "compacted" ? "compact,delete" : "delete",
     "remote.storage.enable": String(recorded === "tiered"),
     ...(recorded === "tiered" && { "local.retention.bytes": "1" }),
   };

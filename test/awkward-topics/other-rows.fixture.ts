@@ -231,6 +231,18 @@ export const OTHER_ROWS: readonly Rows[] = [
     ),
   },
   {
+    name: "topic delete",
+    covers: [],
+    rows: emptying((cluster, topic) =>
+      answerOf(
+        cluster.moldau(["topic", "delete", topic, "--dry-run", "-o", "ndjson"]),
+        (stdout) => ({
+          count: recordsShown(stdout, "before"),
+        }),
+      ),
+    ).filter(({ name }) => name !== "offline"),
+  },
+  {
     name: "the console's emptying of a topic",
     covers: ["POST /api/topics/:name/delete-records"],
     rows: emptying((...all) => orRefusal(emptied(...all))),

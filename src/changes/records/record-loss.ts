@@ -24,6 +24,14 @@ export interface RecordLoss extends TopicRanges {
   readonly cause?: keyof typeof AMOUNTS;
 }
 
+export interface LossCounts {
+  readonly warnings: string[];
+  /** The records that a topic loses, or `undefined` if their number is unknown. */
+  readonly recordsOf: (topic: string) => number | undefined;
+  /** Whether a figure may include offsets that hold no record. */
+  readonly isUpperBound: boolean;
+}
+
 interface CountedLoss extends RecordLoss {
   readonly records: number;
   /** The lost records that each group has not processed. */
@@ -34,12 +42,20 @@ interface CountedLoss extends RecordLoss {
 export async function recordLossWarnings(
   cluster: Cluster,
   losses: readonly RecordLoss[],
-  knownReaders?: Readers,
 ): Promise<string[]> {
+  return (await countLosses(cluster, losses)).warnings;
+}
+
+/** The warnings of {@link recordLossWarnings}, with the figures behind them. */
+export async function countLosses(
+  cluster: Cluster,
+  losses: readonly RecordLoss[],
+  knownReaders?: Readers,
+): Promise<LossCounts> {
   const real = losses
     .filter((loss) => knownCount(loss) !== 0)
     .sort((a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic));
-  if (real.length === 0) return [];
+  if (real.length === 0) return { warnings: [], recordsOf: () => 0, isUpperBound: false };
   const [readers, logOf] = await Promise.all([
     knownReaders ??
       findReaders(
@@ -51,20 +67,27 @@ export async function recordLossWarnings(
       real.flatMap(({ cause, ranges }) => (cause === "damage" ? [] : ranges)),
     ),
   ]);
-  const warnings = describeLosses(
-    real.map((loss) => ({
-      ...loss,
-      records: countLost(loss, logOf).records,
-      unprocessed: readers
-        .of(loss.topic)
-        .map((reader) => ({ ...reader, ...countLost(loss, logOf, reader) })),
-    })),
-  );
+  const counted = real.map((loss) => ({
+    ...loss,
+    ...countLost(loss, logOf),
+    unprocessed: readers
+      .of(loss.topic)
+      .map((reader) => ({ ...reader, ...countLost(loss, logOf, reader) })),
+  }));
+  const warnings = describeLosses(counted);
   const unknown = "It is unknown whether all groups have processed these records, because";
   if (!readers.mayListAll)
     warnings.push(`${unknown} listing all groups needs the permission Describe on the cluster.`);
   else if (!readers.isComplete) warnings.push(`${unknown} some groups could not be read.`);
-  return warnings;
+  const byTopic = new Map(counted.map((loss) => [loss.topic, loss]));
+  return {
+    warnings,
+    recordsOf(topic) {
+      const { isComplete = true, records = 0 } = byTopic.get(topic) ?? {};
+      return isComplete ? records : undefined;
+    },
+    isUpperBound: counted.some(({ isUpperBound }) => isUpperBound),
+  };
 }
 
 /** Counts all lost records, or those that a group has not processed. Without an offset in a partition, it has processed nothing there. */

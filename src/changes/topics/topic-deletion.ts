@@ -5,9 +5,9 @@ import { deleteTopics } from "../../client/admin/topics.ts";
 import { topicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
 import { lossOf } from "../../client/admin/names/internal-topics.ts";
 import { type Plan, type PlanOptions, difference, ownSubject } from "../plan.ts";
-import { readRanges, knownCount } from "../records/offset-ranges.ts";
+import { readRanges } from "../records/offset-ranges.ts";
 import { findReaders, type Readers } from "../records/readers.ts";
-import { recordLossWarnings } from "../records/record-loss.ts";
+import { countLosses } from "../records/record-loss.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
 import { readSettings, liveBrokers } from "../risks/optional-reads.ts";
 import { type TopicChange, failedLookup } from "./topic-change.ts";
@@ -28,12 +28,13 @@ export async function planTopicDeletion(
     readRanges(cluster, topics),
     findReaders(cluster, found),
   ]);
+  const lost = await countLosses(cluster, [...logs.values()], readers);
   return {
     changes: described.map(({ name, value, error }): TopicChange => {
       if (error !== undefined) return failedLookup(name, "delete", error);
       const differences = [
         difference("partitions", value.partitions.length, null),
-        difference("records", knownCount(logs.get(name)) ?? "unknown", null),
+        difference("records", lost.recordsOf(name) ?? "unknown", null),
       ];
       return {
         kind: "topic",
@@ -43,11 +44,8 @@ export async function planTopicDeletion(
         loss: lossOf(name, owners.get(name)),
       };
     }),
-    warnings: [
-      ...(await recordLossWarnings(cluster, [...logs.values()], readers)),
-      ...(await runningReaderWarnings(cluster, found, readers)),
-    ],
-    countsOffsets: true,
+    warnings: [...lost.warnings, ...(await runningReaderWarnings(cluster, found, readers))],
+    countsOffsets: lost.isUpperBound,
     question: `Delete ${countText(found.length, "topic")} with all records: ${found.join(", ")}?`,
     subjectsOf: ownSubject,
     apply: (open) =>

@@ -18,7 +18,7 @@ import {
   knownCount,
   type OffsetRange,
 } from "../records/offset-ranges.ts";
-import { recordLossWarnings } from "../records/record-loss.ts";
+import { countLosses } from "../records/record-loss.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
 import { type TopicChange, failedLookup } from "./topic-change.ts";
 
@@ -51,38 +51,42 @@ export async function planTopicEmptying(
     topicOwners(cluster, names),
     readRanges(cluster, topics),
   ]);
+  const losses = [...logs.values()];
+  const lost = await countLosses(cluster, losses);
   const changes = described.map(({ name, value, error }): Emptying => {
     if (error !== undefined)
       return { ...failedLookup(name, "empty", error), partitions: [], ranges: [] };
-    const count = knownCount(logs.get(name));
     const partitions = select(value).map(({ partition }) => partition);
-    const kept = value.partitions.filter(
-      ({ partition, leader }) => leader === null && !partitions.includes(partition),
-    );
+    const withoutLeader = (isChosen: boolean, result: string): string[] =>
+      sentenceAbout(
+        value.partitions
+          .filter((one) => one.leader === null && partitions.includes(one.partition) === isChosen)
+          .map(({ partition }) => String(partition)),
+        (list) => `These partitions of ${name} have no leader, ${result}: ${list}.`,
+      );
     return {
       kind: "topic",
       name,
       action: "empty",
       ranges: logs.get(name)?.ranges ?? [],
-      differences: [difference("records", count ?? "unknown", 0)],
+      differences: [difference("records", lost.recordsOf(name) ?? "unknown", 0)],
       loss: lossOf(name, owners.get(name)),
-      warnings: sentenceAbout(
-        kept.map(({ partition }) => String(partition)),
-        (list) => `These partitions of ${name} have no leader, and keep their records: ${list}.`,
-      ),
+      warnings: [
+        ...withoutLeader(false, "and keep their records"),
+        ...withoutLeader(true, "so their records cannot be counted"),
+      ],
       partitions,
-      ...(count === 0 && skipsUnchanged && UNCHANGED),
+      ...(knownCount(logs.get(name)) === 0 && skipsUnchanged && UNCHANGED),
     };
   });
-  const losses = [...logs.values()];
-  const sum = countOffsets(losses.flatMap(({ ranges }) => ranges));
+  const sum = losses.reduce((all, { topic }) => all + (lost.recordsOf(topic) ?? 0), 0);
   const records = losses.every(({ isComplete }) => isComplete)
-    ? `${countText(sum, "record")} (counted by offsets)`
+    ? `${lost.isUpperBound ? "up to " : ""}${countText(sum, "record")}`
     : "all records";
   return {
     changes,
-    warnings: await recordLossWarnings(cluster, losses),
-    countsOffsets: true,
+    warnings: lost.warnings,
+    countsOffsets: lost.isUpperBound,
     question: `Delete ${records} of ${topics.map(({ name }) => name).join(", ")}?`,
     subjectsOf: ownSubject,
     apply: (open) => empty(cluster, open, timeoutMs),
