@@ -1,5 +1,5 @@
 import { planRecordDeletion } from "../../changes/topics/record-deletion.ts";
-import { listTopics, type TopicDescription } from "../../client/admin/describe-topics.ts";
+import { listTopics } from "../../client/admin/describe-topics.ts";
 import { listOffsets, type OffsetPlace, type OffsetQuery } from "../../client/admin/offsets.ts";
 import { messageOf } from "../../core/errors.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
@@ -68,8 +68,10 @@ export const kafkaGetOffsets = kafkaCommand({
     const cluster = await connect();
     const includeInternal = !options["exclude-internal-topics"];
     const topics = await listTopics(cluster, { includeInternal });
-    const queries = topics.flatMap((topic) => queriesOf(topic, wants, at));
-    if (queries.length === 0) {
+    const wanted = topics
+      .flatMap(({ name, partitions }) => partitions.map((one) => ({ ...one, topic: name })))
+      .filter(({ topic, partition }) => wants(topic, partition));
+    if (wanted.length === 0) {
       throw new Problem(
         "MLD3010",
         "Error occurred: Could not match any topic-partitions with the specified filters",
@@ -78,12 +80,19 @@ export const kafkaGetOffsets = kafkaCommand({
         },
       );
     }
+    const skip = (topic: string, partition: number, reason: string): Promise<void> =>
+      write(
+        terminal.stderr,
+        `Skip getting offsets for topic-partition ${topic}-${partition} due to error: ${reason}\n`,
+      );
+    const queries: OffsetQuery[] = [];
+    for (const { topic, partition, leader } of wanted) {
+      if (leader === null) await skip(topic, partition, "it has no leader");
+      else queries.push({ topic, partition, at });
+    }
     for (const { topic, partition, value, error } of await listOffsets(cluster, queries)) {
       if (error !== undefined) {
-        await write(
-          terminal.stderr,
-          `Skip getting offsets for topic-partition ${topic}-${partition} due to error: ${error.message}\n`,
-        );
+        await skip(topic, partition, error.message);
       } else if (value.offset !== null) {
         await write(terminal.stdout, `${topic}:${partition}:${value.offset}\n`);
       }
@@ -91,16 +100,6 @@ export const kafkaGetOffsets = kafkaCommand({
     return ExitCode.ok;
   },
 });
-
-function queriesOf(
-  { name, partitions }: TopicDescription,
-  wants: Wants,
-  at: OffsetPlace,
-): OffsetQuery[] {
-  return partitions
-    .filter(({ partition, leader }) => leader !== null && wants(name, partition))
-    .map(({ partition }) => ({ topic: name, partition, at }));
-}
 
 function wantsOf(options: Options<typeof kafkaGetOffsets>): Wants {
   const list = options["topic-partitions"];

@@ -106,6 +106,10 @@ async function partitionsToReset(
     const { partitions } = chosen;
     const wanted = partitions === undefined ? undefined : list(partitions, '"partitions"');
     const described = await admin.describeTopic(topic, { timeoutMs: CALL_MAX_MS });
+    const numbers: readonly unknown[] = described.partitions.map(({ partition }) => partition);
+    const missing = wanted?.find((partition) => !numbers.includes(partition));
+    if (missing !== undefined)
+      throw new BadRequest(`${topic} has no partition ${JSON.stringify(missing)}.`);
     for (const { partition } of described.partitions) {
       if (wanted === undefined || wanted.includes(partition)) found.push({ topic, partition });
     }

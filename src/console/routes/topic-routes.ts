@@ -18,6 +18,8 @@ import {
 import { lagAt, offsetsOf, sumOfCounts, sumOfLags, topicsOf } from "../state/group-lag.ts";
 import { AuthorizationError } from "../../client/errors.ts";
 import type { GroupSample } from "../sampling/cluster-sample.ts";
+import { resolveRanges, unavailableNotes } from "../../selection/partition-ranges.ts";
+import { warned } from "../shared/warned.ts";
 import { configRoutes } from "./config-routes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { topicRowOf } from "../state/topic-row.ts";
@@ -90,26 +92,24 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
 }
 
 async function olderThan(
-  { kafka, reader }: ConsoleState,
+  { kafka }: ConsoleState,
   topic: string,
   ageMs: number,
 ): Promise<OlderRecords> {
-  const bounds = await reader.bounds(topic, undefined);
-  const timestamp = Math.max(0, kafka.cluster.platform.clock.nowMs() - ageMs);
-  const found = await kafka.admin.listOffsets(
-    [...bounds.keys()].map((partition) => ({ topic, partition, at: { timestamp } })),
-    { timeoutMs: CALL_MAX_MS },
-  );
+  const timestampMs = Math.max(0, kafka.cluster.platform.clock.nowMs() - ageMs);
+  const { ranges, unavailable } = await resolveRanges(kafka.cluster, {
+    topics: [topic],
+    withUncommitted: true,
+    from: { kind: "time", timestampMs },
+    until: { kind: "latest" },
+  });
   let older = 0;
   let total = 0;
-  for (const { partition, value, error } of found) {
-    if (error !== undefined) throw error;
-    const { start, end } = bounds.get(partition) ?? { start: 0, end: 0 };
-    // Without a newer record all are older.
-    older += Math.max(0, Math.min(end, value?.offset ?? end) - start);
-    total += end - start;
+  for (const { first, from, end } of ranges) {
+    older += from - first;
+    total += end - first;
   }
-  return { older, total };
+  return { older, total, ...warned(unavailableNotes(unavailable)) };
 }
 
 async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail> {

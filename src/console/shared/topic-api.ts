@@ -4,6 +4,7 @@ import { fields, mapOf, optional, text, whole } from "./checks.ts";
 import type { GroupRow } from "./group-api.ts";
 import type { NoteRevision } from "./topic-note.ts";
 import type { Counted } from "./upper-bounds.ts";
+import type { Warned } from "./warned.ts";
 
 const PARTITIONS_MAX = 10_000;
 const REPLICAS_MAX = 100;
@@ -89,8 +90,8 @@ export const newTopic = fields({
 export type MorePartitions = ReturnType<typeof morePartitions>;
 export const morePartitions = fields({ count: partitionCount });
 
-/** `GET /api/topics/:name/older?ms=N`: how many records are older than that, which a retention of `ms` deletes. */
-export interface OlderRecords {
+/** `GET /api/topics/:name/older?ms=N`: at most how many records are older than that, which a retention of `ms` deletes. Both figures count offsets. */
+export interface OlderRecords extends Warned {
   readonly older: number;
   readonly total: number;
 }
@@ -103,5 +104,6 @@ export interface RecordsToDelete {
   readonly before?: number;
 }
 export interface RecordsDeleted {
+  /** At most so many records, because it counts offsets. */
   readonly deleted: number;
 }
