@@ -1,9 +1,11 @@
 /** The commands of `moldau`, and Kafka's tools. */
+import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { jsonLines, type CommandOutcome } from "../cli/moldau.fixture.ts";
 import { StreamsMember } from "../client/streams-member.fixture.ts";
 import type { AwkwardCluster } from "./awkward-cluster.fixture.ts";
-import { isInLog, logsOf } from "./expected.fixture.ts";
+import { isInLog, logsOf, recordsOf } from "./expected.fixture.ts";
+import { differences } from "./judge.fixture.ts";
 import {
   canBeCopied,
   hasPartition,
@@ -145,6 +147,62 @@ const READERS: readonly FrontEnd[] = [
       const rest = await reader("consume", ...group)(cluster, question);
       const records = [first, rest].flatMap((one) => one.records ?? []);
       return { ...rest, records, said: `${first.said}\n${rest.said}` };
+    },
+  },
+  {
+    name: "consume -g --until, and then the rest",
+    isVariant: true,
+    covers: ["consume"],
+    takes: "until.offset until.minute until.last",
+    accepts: (question) => question.until !== undefined && canBeCopied(question),
+    // A group must not skip a record, so a time is Kafka's position here.
+    meaning: "starts",
+    async ask(cluster, question) {
+      const { topic } = question;
+      const read = reader("consume", "-e", "-g", cluster.newName());
+      const [first, rest] = [await read(cluster, question), await read(cluster, { topic })];
+      const all = recordsOf({ topic, sql: "state = 'committed'" }, "starts").map(placeOf);
+      assert.equal(
+        differences([...(first.records ?? []), ...(rest.records ?? [])], all),
+        undefined,
+      );
+      return first;
+    },
+  },
+  {
+    name: "consume -g --dry-run after group reset --from-file",
+    isVariant: true,
+    covers: ["consume", "group reset"],
+    takes: "from.offset until.offset key where",
+    accepts: (question) => hasStart(question) && canBeCopied(question),
+    meaning: "starts",
+    async ask(cluster, question) {
+      const { from, ...rest } = question;
+      const group = cluster.newName();
+      const lines = logsOf(question).map(
+        (log) => `${log.topic},${log.partition},${written(from!)}`,
+      );
+      const file = cluster.fileWith(lines.join("\n"));
+      const moving = cluster.moldau(["group", "reset", group, "--from-file", file, "-y"]);
+      const moved = await answerOf(moving, () => ({}));
+      if (moved.isRefused === true) return moved;
+      return await reader("consume", "-e", "-g", group, "--dry-run")(cluster, rest);
+    },
+  },
+  {
+    name: "count of two topics, by topic",
+    isVariant: true,
+    covers: ["count"],
+    takes: `${RANGES} key where`,
+    accepts: ({ orSays }) => orSays === undefined,
+    meaning: "selects",
+    ask(cluster, question) {
+      const args = ["count", "int-keys", question.topic, "--by=topic", ...flagsOf(question)];
+      return answerOf(cluster.moldau([...args, "-o", "ndjson"]), (stdout) => ({
+        count: Number(
+          jsonLines(stdout).find(({ value }) => value === question.topic)?.["count"] ?? 0,
+        ),
+      }));
     },
   },
   {

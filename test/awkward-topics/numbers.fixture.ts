@@ -101,7 +101,33 @@ function inputRow(
 
 const asLines = (values: string[]): string => values.map((it) => `{"value":${it}}\n`).join("");
 
+/** The keys of Java's serializers are shown as the numbers that they are. */
+function keyRows(keysOf: (cluster: AwkwardCluster, topic: string) => Promise<unknown[]>): Row[] {
+  return ["long-keys", "int-keys", "double-keys"].map((topic) => ({
+    name: topic,
+    async check(cluster) {
+      const right = query<{ key: string }>(
+        "SELECT DISTINCT key FROM records WHERE topic = ?",
+        topic,
+      );
+      const shown = new Set((await keysOf(cluster, topic)).map(String));
+      return differences(
+        [...shown],
+        right.map(({ key }) => key),
+      );
+    },
+  }));
+}
+
 export const NUMBERS: readonly Rows[] = [
+  {
+    name: "count --by key",
+    covers: [],
+    rows: keyRows(async (cluster, topic) => {
+      const { stdout } = await cluster.moldau(["count", topic, "--by=key", "-o", "ndjson"]);
+      return jsonLines(stdout).map(({ value }) => value);
+    }),
+  },
   {
     name: "count --by --sum",
     covers: ["count"],

@@ -2,7 +2,7 @@
 import { jsonLines } from "../cli/moldau.fixture.ts";
 import { jsonRequest } from "../console/console-client.fixture.ts";
 import type { AwkwardCluster } from "./awkward-cluster.fixture.ts";
-import { isInLog, logsOf, recordsOf } from "./expected.fixture.ts";
+import { isInLog, logsOf, offsetIn, recordsOf } from "./expected.fixture.ts";
 import {
   canBeCopied,
   hasPartition,
@@ -137,9 +137,9 @@ function listAround(start: Position): FrontEnd["ask"] {
   };
 }
 
-function download(from: "oldest" | "newest"): FrontEnd["ask"] {
+function download(from: "oldest" | "newest", more: Json = {}): FrontEnd["ask"] {
   return async (cluster, question) => {
-    const path = pathOf(question, "messages.ndjson", { from, notes: "last" });
+    const path = pathOf(question, "messages.ndjson", { from, notes: "last", ...more });
     const lines = jsonLines(await send(cluster, path));
     const error = lines.find((line) => "error" in line);
     if (error !== undefined) throw new Refusal(JSON.stringify(error));
@@ -235,6 +235,23 @@ const ALL: readonly FrontEnd[] = [
     accepts: ({ topic, sql }) => topic !== "uneven" || sql !== undefined,
     meaning: "selects",
     ask: download("newest"),
+  },
+  {
+    name: "the download between two cursors",
+    isVariant: true,
+    covers: [`${MESSAGES}.ndjson`],
+    takes: "from.offset until.offset partition key where",
+    accepts: isInLog,
+    meaning: "selects",
+    ask(cluster, question) {
+      const { from, until, ...rest } = question;
+      const cursor = (at: Position | undefined): string | undefined =>
+        at &&
+        logsOf(question)
+          .map((log) => `${log.partition}:${offsetIn(log, at)}`)
+          .join();
+      return download("oldest", { after: cursor(from), until: cursor(until) })(cluster, rest);
+    },
   },
   {
     name: "the download as CSV",
