@@ -1,7 +1,7 @@
 import type { MessageSchema } from "../schemas/schema-format.ts";
-import { FieldTest } from "./field-test.ts";
+import { FieldCondition } from "./field-condition.ts";
 import { valueText } from "./field.ts";
-import { KeyTest } from "./key-test.ts";
+import { KeyCondition } from "./key-condition.ts";
 import { listNames } from "./partition-ranges.ts";
 import { partsOf, type Part, type RecordDecoder } from "./record-decoder.ts";
 import {
@@ -17,11 +17,11 @@ type IsIn = (text: string, isAscii?: boolean) => boolean;
 /** Decides which records meet the conditions of a selection. It never finds what a mask hides. */
 export class RecordFilter {
   readonly #decoder: RecordDecoder;
-  readonly #key: KeyTest | undefined;
+  readonly #key: KeyCondition | undefined;
   readonly #text: TextPattern | undefined;
   readonly #isText: IsIn;
   readonly #isPattern: IsIn | undefined;
-  readonly #tests: readonly FieldTest[];
+  readonly #fields: readonly FieldCondition[];
   /** The parts whose schemas the conditions need. */
   readonly #parts: readonly Part[];
   /** The topics with records that might have matched if their schema were known. */
@@ -35,11 +35,11 @@ export class RecordFilter {
     const { key, keyType, text = "", pattern, where = [], isSearchedLater = false } = conditions;
     this.#isSearch = isSearchedLater || hasConditions({ key, text, pattern });
     this.#decoder = decoder;
-    this.#key = key && new KeyTest(key, keyType, decoder);
+    this.#key = key && new KeyCondition(key, keyType, decoder);
     this.#text = text === "" ? undefined : new TextPattern(text);
     this.#isText = (content, isAscii) => this.#text?.isIn(content, isAscii) === true;
     this.#isPattern = pattern && ((content) => pattern.test(content));
-    this.#tests = where.map((comparison) => new FieldTest(comparison, decoder));
+    this.#fields = where.map((comparison) => new FieldCondition(comparison, decoder));
     const parts = partsOf(where.map(({ field }) => field));
     if (key !== undefined) parts.push("key");
     this.#parts = text === "" && pattern === undefined ? parts : ["key", "value"];
@@ -63,7 +63,7 @@ export class RecordFilter {
    * answer comes from several filters, their notes without counts can be merged.
    */
   notes({ isCounted = true, withMasks = true } = {}): string[] {
-    const notes = this.#tests.flatMap((test) => [...test.notes(isCounted)]);
+    const notes = this.#fields.flatMap((condition) => [...condition.notes(isCounted)]);
     for (const note of this.#key?.notes() ?? []) notes.push(note);
     const undecoded = new Set([...this.#undecoded, ...(this.#key?.undecodedTopics() ?? [])]);
     if (undecoded.size > 0) {
@@ -81,7 +81,9 @@ export class RecordFilter {
 
   /** The notes that such a merge must drop, because this filter has seen records that contradict them. */
   refutedNotes(): string[] {
-    return [this.#key, ...this.#tests].flatMap((test) => [...(test?.refutedNotes() ?? [])]);
+    return [this.#key, ...this.#fields].flatMap((condition) => [
+      ...(condition?.refutedNotes() ?? []),
+    ]);
   }
 
   #matches(record: SelectableRecord): boolean {
@@ -96,7 +98,7 @@ export class RecordFilter {
         this.#undecoded.add(record.topic);
       return false;
     }
-    for (const test of this.#tests) if (!test.passes(record)) return false;
+    for (const condition of this.#fields) if (!condition.passes(record)) return false;
     return true;
   }
 

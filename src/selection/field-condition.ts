@@ -25,7 +25,7 @@ const TIME_FORMS: Readonly<Record<string, string>> = {
 type Order = number | undefined;
 
 /** Decides which records meet a comparison, and counts those whose field does not fit its constant. */
-export class FieldTest {
+export class FieldCondition {
   readonly #comparison: Comparison;
   readonly #decoder: RecordDecoder;
   readonly #reader: FieldReader;

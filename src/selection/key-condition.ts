@@ -7,7 +7,7 @@ const OTHER_FORM =
   "No key matches, and some keys have another form: they are binary, or have other fields. Write the key as a list of the records shows it.";
 
 /** Decides which records have a key, and remembers what could make the answer misleading. */
-export class KeyTest {
+export class KeyCondition {
   readonly #pattern: KeyPattern;
   readonly #type: KeyType | undefined;
   readonly #decoder: RecordDecoder;
