@@ -191,7 +191,7 @@ export const CONDITIONS: readonly Question[] = [
     number("amount", "=", "12345678901234567890.123456789"),
     { where: "value.text > 1e3", sql: total(">") },
     { where: "value.day >= 2026-01-31", sql: "value ->> 'day' >= '2026-01-31'" },
-    { text: "99999999.999999999", sql: "key IN ('a', 'd')" },
+    { text: "99999999.999999999", sql: "key IN ('d', 'f')" },
     { grep: "0\\.10+1", sql: "key = 'd'" },
     ...unfit("text", "1,000", total),
     ...unfit("text", "1_000", total),

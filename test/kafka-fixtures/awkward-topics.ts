@@ -40,11 +40,13 @@ const LINES = {
     'other|{"name":"Praha"}',
   ],
   amounts: [
-    'a|{"text":"7.25","amount":99999999.999999999,"id":9007199254740993,"paid":true,"day":"2026-01-30"}',
+    'a|{"text":"7.25","amount":7.5,"id":9007199254740993,"paid":true,"day":"2026-01-30"}',
     'b|{"text":"200.00","amount":100000000,"id":9007199254740992,"paid":false,"day":"2026-01-31"}',
     'c|{"text":"1200.00","amount":0.1,"id":18446744073709551615,"paid":true,"day":"2026-02-01"}',
     'd|{"text":"99999999.999999999","amount":0.10000000000000001,"id":17,"paid":false,"day":"2026-01-31"}',
     'e|{"text":"-5","amount":12345678901234567890.123456789,"id":-9223372036854775808,"paid":true,"day":"2025-12-31"}',
+    // It has no long run of digits, which could lead a reader to its exact parser.
+    'f|{"text":"0.5","amount":99999999.999999999,"id":18,"paid":true,"day":"2026-01-30"}',
   ],
 };
 
