@@ -126,7 +126,7 @@ export const PROGRAMS = {
     kind: "group",
     async start(around) {
       (await connect(around))
-        .share(input, { group: around.name })
+        .share(input, { group: around.name, from: "earliest" })
         .forEach(({ partition, value }) => around.finished(partition, Number(value)))
         .then(around.ended, around.ended);
       return {};

@@ -50,7 +50,7 @@ const readers: Readonly<Record<string, Reader>> = {
   "a classic group": consumer({ group: "classic", groupProtocol: "classic" }),
   "a consumer group": consumer({ group: "consumer", groupProtocol: "consumer" }),
   "a share group": onClient((kafka, got) =>
-    kafka.share(orders, { group: "share" }).forEach(({ value }) => got(value)),
+    kafka.share(orders, { group: "share", from: "earliest" }).forEach(({ value }) => got(value)),
   ),
   "a worker": onClient((kafka, got) =>
     kafka.worker(orders, { group: "worker" }, ({ value }) => got(value)),
