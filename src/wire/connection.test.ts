@@ -250,6 +250,19 @@ test("a retired connection waits for a broker that hangs only for the given time
   assert.deepEqual([connection.isOpen, code, retriable], [false, "CONNECTION_CLOSED", true]);
 });
 
+test("a response that arrived while the event loop was blocked is no timeout", async () => {
+  const { world, open } = await scene();
+  const connection = await open();
+  const answer = connection.request(heartbeatCall, beat, { timeoutMs: 1_000 });
+  // The timer is due before the response is read, as in Node's event loop.
+  world.network.shape("broker", "client", { delayMs: [1_500, 1_500] });
+  world.network.conditions = { ...world.network.conditions, splitProbability: 0 };
+  await world.clock.advance(1);
+  world.host("client").process!.life.block(world.clock, 6_000);
+  await world.clock.wait(answer);
+  assert.equal(connection.isOpen, true);
+});
+
 test("posts have no responses, and posted() waits until they have left", async () => {
   const { world, broker, open } = await scene();
   broker.serve(produceRequest, produceResponse, () => "none");

@@ -49,6 +49,8 @@ const SOFTWARE = { clientSoftwareName: "moldau", clientSoftwareVersion: moldauVe
 export const IN_FLIGHT_REQUESTS_MAX = 1000;
 /** Until an unused connection is closed, as Kafka's `connections.max.idle.ms`. */
 export const CONNECTION_IDLE_MAX_MS = 9 * 60 * 1000;
+/** A timer that fires later than this shows that the event loop was blocked. */
+const BLOCKED_MS = 10;
 const LENGTH_BYTES = 4;
 /** Marks the exchange of a SASL token that has no header. */
 const NO_CORRELATION_ID = -1;
@@ -184,6 +186,7 @@ export class BrokerConnection {
   #throttledUntilMs = 0;
   #timer: Timer | undefined;
   #timerAtMs = Infinity;
+  #isLookingAgain = false;
   #usedMs: number;
   #closedBy: WireError | undefined;
 
@@ -666,9 +669,16 @@ export class BrokerConnection {
   }
 
   readonly #onTimer = (): void => {
+    const nowMs = this.#clock.monotonicMs();
+    const wasBlocked = nowMs - this.#timerAtMs > BLOCKED_MS && this.#options.isNode !== true;
     this.#timerAtMs = Infinity;
     this.#timer = undefined;
-    const nowMs = this.#clock.monotonicMs();
+    // Timers run before sockets are read, so the response may have arrived while the program blocked the event loop.
+    if (wasBlocked && !this.#isLookingAgain) {
+      this.#isLookingAgain = true;
+      return this.#watchUntil(nowMs + 1);
+    }
+    this.#isLookingAgain = false;
     let urgent = this.#waiting.earliestDeadline();
     for (const held of this.#held ?? []) {
       if (urgent === undefined || held.deadlineMs < urgent.deadlineMs) urgent = held;

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Kafka } from "../../src/client/kafka.ts";
-import { streams, tumbling } from "../../src/streams/index.ts";
-import { MemoryFolder } from "../../src/streams/state/memory-folder.ts";
+import { highWatermarks } from "../../src/streams/runtime/reading/log-bounds.ts";
 import { LEAVE_MS } from "./bounds.fixture.ts";
-import { input, textTopic } from "./programs.ts";
+import { input } from "./programs.ts";
 import { Scene } from "./scene.fixture.ts";
 
 function valuesOf(kafka: Kafka, partitions?: number[]): Set<string | null> {
@@ -36,30 +35,19 @@ test("a producer with acks 1 leaves a former leader, which gives it no error", (
     await scene.within(5_000, "the new leader has the record", () => values.has("after"));
   }));
 
-test("the silence of a former leader closes no window", () =>
+test("a stream program takes no end from a former leader, which would make a busy partition look quiet", () =>
   Scene.run(async (scene) => {
-    await scene.site.observer.admin.createTopic({ name: "single", assignments: [[1, 2, 3]] });
-    const single = textTopic("single");
-    const app = streams("windows", { idleMs: 1_000 });
-    app
-      .stream(single)
-      .window(tumbling({ sizeMs: 500, graceMs: 2_000 }))
-      .count("counts");
-    const running = await app.start(await scene.connect(), {
-      folder: new MemoryFolder("a").open(),
-    });
-    await scene.pause(5_000);
+    const { cluster } = await scene.connect();
+    const first = { topic: input.name, partition: 0 };
+    await cluster.topic(input.name);
     await scene.replaceFirstBroker();
-    for (let second = 0; second < 25; second++) {
-      await scene.site.observer.producer().send(single, { key: "k", value: "" });
-      await scene.pause(1_000);
-    }
-    await scene.within(
-      LEAVE_MS,
-      "all records are read",
-      () => running.status().figures.records! >= 25,
-    );
-    assert.equal(running.status().figures.late, 0);
+    await (
+      await scene.connect({ via: 2, host: "other" })
+    )
+      .producer()
+      .send(input, { key: "k", value: "", partition: 0 });
+    const endOf = await highWatermarks(cluster, [first], new AbortController().signal);
+    assert.equal(endOf(first), 1);
   }));
 
 test("a leader that a new consumer cannot reach holds up no other partition", () =>
@@ -94,6 +82,7 @@ test("after one timeout, a client replaces its idle connections that a NAT has f
     for (const connection of site.world.network.connections())
       if (connection.localAddress === "service") connection.hold();
     await send(0);
+    assert.ok(scene.hasWarned(/a broker is unavailable/), "the log must show the stall");
     await scene.pause(5_000);
     const beganMs = site.nowMs;
     await send(1);

@@ -20,11 +20,13 @@ export class Scene {
     return scene.site.world.clock.wait(whole());
   }
 
-  connect(options: { readonly via?: number; readonly rack?: string } = {}): Promise<Kafka> {
+  connect(
+    options: { readonly via?: number; readonly rack?: string; readonly host?: string } = {},
+  ): Promise<Kafka> {
     const warn = (message: string, fields?: object): void =>
       void this.warnings.push(`${message} ${JSON.stringify(fields)}`);
     return Kafka.connect({
-      platform: this.site.world.host("service").start().platform,
+      platform: this.site.world.host(options.host ?? "service").start().platform,
       bootstrap: [`node-${options.via ?? 1}:9092`],
       rack: options.rack,
       logger: { error: warn, warn, info() {}, debug() {} },

@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { silentLogger } from "../../logging/logger.ts";
 import { SimClock } from "../../platform/simulated/clock.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import { clientError } from "../errors.ts";
+import { Deadline } from "./deadline.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 
 /** Brokers with the ids from 1 on, in these racks. */
@@ -27,6 +29,7 @@ function scene(racks: readonly (string | null)[]) {
 
 test("any number of consumers cost one request in ten seconds, to two brokers in turn", async () => {
   const { clock, watch, asked } = scene([null, null, null, null]);
+  watch.extend(clock.monotonicMs());
   for (let consumers = 0; consumers < 100; consumers++) watch.subscribe(() => undefined);
   await clock.advance(2_000);
   assert.deepEqual(asked.splice(0), [1, 2]);
@@ -86,4 +89,21 @@ test("a client that does no work, or knows one broker, asks nothing", async () =
   single.watch.subscribe(() => undefined);
   await single.clock.advance(60_000);
   assert.deepEqual(single.asked, []);
+});
+
+test("catching up needs fresh answers of two brokers, and callers share them for a second", async () => {
+  const { clock, watch, asked, down } = scene([null, null, null]);
+  const catchUp = () =>
+    clock.wait(watch.catchUp(new Deadline(clock, 30_000, undefined, new SimRandom(1))));
+  await catchUp();
+  await clock.advance(900);
+  await catchUp();
+  assert.deepEqual(asked.splice(0), [1, 2]);
+  await clock.advance(200);
+  down.add(1);
+  await catchUp();
+  assert.deepEqual(asked, [1, 3, 2]);
+  down.add(2);
+  await clock.advance(2_000);
+  await assert.rejects(catchUp(), { code: "TIMED_OUT" });
 });

@@ -56,8 +56,11 @@ export class LeaderWatch {
 
   /** Watches until the result is called. The listener gets each answer, after its news are in the cache. */
   subscribe(listener: Listener): () => void {
+    // The lag of a consumer is unknown until two brokers have answered.
+    const isFirst = this.#listeners.size === 0 && this.#answeredMs.size < BROKERS_ASKED;
+    const mayReschedule = !this.#isAsking && this.#awaited === undefined;
+    if (this.#timer === undefined || (isFirst && mayReschedule)) this.#schedule(ASK_SOON_MS);
     this.#listeners.add(listener);
-    if (this.#timer === undefined) this.#schedule(ASK_SOON_MS);
     return () => void this.#listeners.delete(listener);
   }
 
@@ -74,10 +77,8 @@ export class LeaderWatch {
       [...this.#answeredMs.values()].filter((atMs) => atMs >= sinceMs).length >= BROKERS_ASKED;
     while (!this.#isClosed && !isFresh() && this.#options.brokers().length >= BROKERS_ASKED) {
       this.#awaited ??= Promise.withResolvers();
-      if (!this.#isAsking && (this.#failedId === undefined || this.#timer === undefined)) {
-        this.#timer?.cancel();
+      if (!this.#isAsking && (this.#failedId === undefined || this.#timer === undefined))
         this.#schedule(0);
-      }
       await deadline.within(this.#awaited.promise);
     }
   }
@@ -99,6 +100,7 @@ export class LeaderWatch {
 
   #schedule(delayMs: number): void {
     if (this.#isClosed) return;
+    this.#timer?.cancel();
     this.#timer = this.#options.clock.setTimer(delayMs, () => void this.#round());
   }
 

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { connect as connectTcp, createServer, type Socket } from "node:net";
 import { connect } from "../../../src/client/connect.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
@@ -72,17 +73,25 @@ const readers: Readonly<Record<string, Reader>> = {
   },
 };
 
-/** Forwards a port. After `cut` it passes nothing and closes nothing. */
-function openLink(port: number, toPort: () => number): Disposable & { cut(): void } {
+/** Whether a request is of the broker to cut off. Kafka's client ids of nodes end with their id. */
+function isOfCutOff(request: Buffer): boolean {
+  const clientId = request.toString("utf8", 14, 14 + request.readInt16BE(12));
+  return clientId.split("-").at(-1) === String(CUT_OFF);
+}
+
+/** Stands before the controller. After `cut` it passes nothing of one broker, and closes nothing. */
+function openLink(port: number, controllerPort: number): Disposable & { cut(): void } {
   const sockets = new Set<Socket>();
   let isCut = false;
-  const forward = (from: Socket, to: Socket): void => {
-    sockets.add(from);
-    from.on("data", (bytes) => isCut || to.write(bytes));
-    from.on("error", () => undefined).on("close", () => isCut || to.destroy());
-  };
   const server = createServer((near) => {
-    const far = connectTcp(toPort(), "127.0.0.1");
+    const far = connectTcp(controllerPort, "127.0.0.1");
+    let isAffected = false;
+    near.once("data", (request: Buffer) => (isAffected = isOfCutOff(request)));
+    const forward = (from: Socket, to: Socket): void => {
+      sockets.add(from);
+      from.on("data", (bytes) => (isCut && isAffected) || to.write(bytes));
+      from.on("error", () => undefined).on("close", () => (isCut && isAffected) || to.destroy());
+    };
     forward(near, far);
     forward(far, near);
   }).listen(port, "127.0.0.1");
@@ -98,12 +107,16 @@ function openLink(port: number, toPort: () => number): Disposable & { cut(): voi
 async function run({ scratch, report }: PartContext): Promise<void> {
   const { clock } = nodePlatform;
   const linkPort = await reservePort();
-  const viaLink = { "controller.quorum.voters": `${CONTROLLER}@127.0.0.1:${linkPort}` };
-  const nodes = new MixedNodes(scratch, settings, { ofNode: { [CUT_OFF]: viaLink } });
+  // Brokers also learn the controller's address from its responses.
+  const nodes = new MixedNodes(
+    scratch,
+    { ...settings, "controller.quorum.voters": `${CONTROLLER}@127.0.0.1:${linkPort}` },
+    { ofNode: { [CONTROLLER]: { "advertised.listeners": `CONTROLLER://127.0.0.1:${linkPort}` } } },
+  );
   await using stack = new AsyncDisposableStack();
   stack.defer(() => nodes.stopAll());
   const { controllerPort } = await nodes.add(CONTROLLER, "controller");
-  const link = stack.use(openLink(linkPort, () => controllerPort));
+  const link = stack.use(openLink(linkPort, controllerPort));
   for (const id of BROKERS) await nodes.add(id, "broker");
   await Promise.all([CONTROLLER, ...BROKERS].map((id) => nodes.start(id, "kafka")));
   const [first, ...others] = nodes.bootstrap.split(",");
@@ -150,6 +163,9 @@ async function run({ scratch, report }: PartContext): Promise<void> {
     .send(orders, { key: "a", value: "after" });
   const isOver = () => haveRead("after")() || clock.monotonicMs() - electedMs > 2 * LEAVE_MS;
   await eventually(clock, "all readers have continued", isOver, { withinMs: START_MS });
+  const { cluster } = stack.use(await connect(first!, { logger: "silent" }));
+  const { partitions } = await cluster.topic(orders.name);
+  assert.equal(partitions[0]?.leaderId, CUT_OFF, "the former leader must not know of the election");
   for (const title of titles) {
     const tookMs = (readMs.get(`${title} after`) ?? Infinity) - electedMs;
     const what = `${title} leaves a leader that has lost the controller`;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KIB } from "../../../client/options/kinds.ts";
+import { SimClock } from "../../../platform/simulated/clock.ts";
 import { ManualClock } from "../../testing/manual-clock.ts";
 import { nextCommitLimit, type CommitReport } from "./commit-limit.ts";
 import { Pace } from "./pace.ts";
@@ -156,4 +157,21 @@ test("a program stops only at the third attempt at a job that cannot be committe
     if (error === undefined) assert.doesNotThrow(() => check(stuck, 2), what);
     else assert.throws(() => check(stuck, 2), error, what);
   }
+});
+
+test("commits count as stalled while one is overdue, and for a while after a late or failed one", async () => {
+  const clock = new SimClock();
+  const pace = new Pace(clock, timeoutMs);
+  const commit = async (durationMs: number, report: CommitReport): Promise<boolean[]> => {
+    pace.beginCommit();
+    await clock.advance(durationMs);
+    const during = pace.isStalled;
+    pace.endCommit(report);
+    const after = pace.isStalled;
+    await clock.advance(2 * timeoutMs);
+    return [during, after, pace.isStalled];
+  };
+  assert.deepEqual(await commit(10, fast), [false, false, false]);
+  assert.deepEqual(await commit(10, timedOut), [false, true, false]);
+  assert.deepEqual(await commit(timeoutMs + 1, fast), [true, true, false]);
 });

@@ -18,7 +18,7 @@ const FETCH_BYTES = 16 * MIB;
 const PARTITION_BYTES_MIN = 64 * KIB;
 /** The wait is short, because a new partition must wait until the current Fetch returns. */
 const FETCH_WAIT_MS = 200;
-/** An isolated former leader responds without an error, so only a metadata refresh finds the new leader. */
+/** The client finds elections itself. This refresh finds the other changes of a topic, such as a new id. */
 const METADATA_EVERY_MS = 10_000;
 
 /** Fetches committed records of any partitions. The caller chooses the partition of the next record. */
