@@ -484,7 +484,7 @@ test("produce refuses options without effect, and accepts JSON as an argument", 
     ["-f", "ndjson", "-K", ":"],
     ["-f", "whole", "--from-line", "2", "-l", path],
   ]) {
-    assert.match(await moldau.fails(["produce", topic, ...args], 2), /has no effect with/);
+    assert.match(await moldau.fails(["produce", topic, ...args], 2), /cannot be used with/);
   }
   await moldau.ok(["produce", topic, "-f", "ndjson", '{"key":"k","value":"v"}']);
   assert.deepEqual(await pairsIn(topic), [["k", "v"]]);

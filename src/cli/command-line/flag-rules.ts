@@ -31,6 +31,10 @@ export function warnAlways(flags: string, advice?: string): FlagRule {
   return warnWithout(flags, "", advice);
 }
 
+export function refuseAlways(flags: string, advice: string): FlagRule {
+  return refuseWithout(flags, "", advice);
+}
+
 export function termsOf(list: string): string[] {
   return list.match(/\S+/g) ?? [];
 }
@@ -53,9 +57,11 @@ export function applyRules(
       const other = termsOf(others).find((term) => term !== flag && isGiven(term));
       if ((other === undefined) === (when === "with")) continue;
       const named = other ?? termsOf(others).join(" or ");
-      const verb = when === "with" ? "cannot be used with" : "needs";
-      if (isRefused) throw usageProblem(shown(`${flag} ${verb} ${named}`), advice);
       const warning = shown(`${flag} has no effect${named === "" ? "" : ` ${when} ${named}`}`);
+      const refusal = shown(
+        `${flag} ${when === "with" ? "cannot be used with" : "needs"} ${named}`,
+      );
+      if (isRefused) throw usageProblem(named === "" ? warning : refusal, advice);
       if (!warnings.has(flag)) warnings.set(flag, advice ? `${warning}; ${advice}` : warning);
     }
   }

@@ -92,7 +92,7 @@ async function connectCluster(
 export async function clusterOptions(
   terminal: Terminal,
   options: ConnectionOptions,
-  { properties }: ConnectionSettings,
+  { properties, sources }: ConnectionSettings,
 ): Promise<ClusterOptions> {
   if (options["bootstrap-controller"] !== undefined) {
     throw usageProblem("this command needs brokers", "use -b in place of --bootstrap-controller");
@@ -106,13 +106,19 @@ export async function clusterOptions(
     ? await (await import("./secure.ts")).securityOptions(terminal, options, properties)
     : {};
   rememberUser(terminal, loginIn(security)?.user);
+  const logger = loggerFor(terminal, options);
+  logger.debug("connecting", {
+    bootstrap: `${bootstrap.join()} (from ${sources.get("bootstrap.servers")})`,
+    protocol: properties.get("security.protocol") ?? "PLAINTEXT",
+    user: loginIn(security)?.user ?? "none",
+  });
   return {
     platform: withHooks(terminal.platform, { reportsOutages: true }),
     bootstrap,
     clientId: properties.get("client.id") ?? CLIENT_ID,
     rack: properties.get("client.rack"),
     requestTimeoutMs: requestTimeoutOf(options, properties),
-    logger: loggerFor(terminal, options),
+    logger,
     ...security,
   };
 }

@@ -131,8 +131,8 @@ export const kafkaConfigs = kafkaCommand({
     warnWithout("--add-config --add-config-file --delete-config", "--alter"),
     warnWithout("--all", "--describe"),
     warnWithout("--entity-name", "--entity-type"),
-    warnWith("--client-defaults", "--client"),
-    warnWith("--user-defaults", "--user"),
+    warnWith("--client", "--client-defaults"),
+    warnWith("--user", "--user-defaults"),
   ],
   async run({ terminal, options, connect }): Promise<ExitCode> {
     const action = oneAction(options, ["describe", "alter"]);

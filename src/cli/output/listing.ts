@@ -3,8 +3,8 @@ import { bytesText } from "../../core/quantity-text.ts";
 import type { OutputOptions } from "../command-line/common-options.ts";
 import type { OUTPUT_FORMATS } from "../parsing/choices.ts";
 import { renderCsv, renderTable, type Column } from "./table.ts";
-import { write, writeUnescaped, type Terminal } from "../terminal/terminal.ts";
-import { escapeData, escapeMessage } from "../terminal/control-characters.ts";
+import { write, type Terminal } from "../terminal/terminal.ts";
+import { escapeMessage } from "../terminal/control-characters.ts";
 
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 
@@ -51,29 +51,17 @@ export async function printItems<T>(
   inWords?: (wide: boolean) => string,
 ): Promise<void> {
   const template = options.template;
-  if (template !== undefined) return printTemplate(terminal, template, listing.items);
+  if (template !== undefined) {
+    const { parseTemplate, writeTemplate } = await import("./template.ts");
+    const parts = parseTemplate(template);
+    for (const item of listing.items) await writeTemplate(terminal, parts, item);
+    return;
+  }
   const format = outputFormat(terminal, options);
   if (inWords === undefined || !isForPeople(format)) {
     return printListing(terminal, format, listing);
   }
   return write(terminal.stdout, escapeMessage(inWords(format === "wide")));
-}
-
-async function printTemplate(
-  terminal: Terminal,
-  template: string,
-  items: readonly unknown[],
-): Promise<void> {
-  const { parseTemplate, textAt } = await import("./template.ts");
-  const parts = parseTemplate(template);
-  for (const item of items) {
-    const texts = parts.map((part) =>
-      part.kind === "bytes"
-        ? part.bytes
-        : escapeData(terminal.stdout, Buffer.from(textAt(item, part.name) ?? "")),
-    );
-    await writeUnescaped(terminal.stdout, Buffer.concat(texts));
-  }
 }
 
 /** Prints a listing in one format. */

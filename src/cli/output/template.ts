@@ -1,4 +1,6 @@
 import { usageProblem } from "../terminal/problem.ts";
+import { escapeData } from "../terminal/control-characters.ts";
+import { writeUnescaped, type Terminal } from "../terminal/terminal.ts";
 
 /** A part of a parsed template: literal bytes, or a field to fill in. */
 export type TemplatePart =
@@ -100,4 +102,18 @@ function pathSteps(item: unknown, path: string): string[] {
     return [name, ...pathSteps(inner, names.slice(length).join("."))];
   }
   return [path];
+}
+
+/** Prints one item with a parsed template. */
+export function writeTemplate(
+  { stdout }: Terminal,
+  parts: ReturnType<typeof parseTemplate>,
+  item: unknown,
+): Promise<void> {
+  const texts = parts.map((part) =>
+    part.kind === "bytes"
+      ? part.bytes
+      : escapeData(stdout, Buffer.from(textAt(item, part.name) ?? "")),
+  );
+  return writeUnescaped(stdout, Buffer.concat(texts));
 }

@@ -4,18 +4,18 @@ import { parseComparisons, type Comparison } from "../../selection/comparison.ts
 import { RecordDecoder } from "../../selection/record-decoder.ts";
 import type { Conditions } from "../../selection/selection.ts";
 import type { ConnectionOptions } from "../command-line/common-options.ts";
-import { text, texts, type Values } from "../command-line/option.ts";
+import { selector, texts, type Values } from "../command-line/option.ts";
 import { hasRegistry } from "../connection/settings.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
 export const conditionOptions = {
-  "key-is": text({ takes: "text", about: "only records with this key" }),
-  text: text({
+  "key-is": selector({ takes: "text", about: "only records with this key" }),
+  text: selector({
     takes: "text",
     about: "only records with this text in the key, the value or a header, ignoring case",
   }),
-  grep: text({ takes: "regex", about: "only records whose key, value or headers match" }),
+  grep: selector({ takes: "regex", about: "only records whose key, value or headers match" }),
   where: texts({
     takes: "comparison",
     about: "only records whose field meets a comparison, such as 'value.total > 100'",

@@ -14,6 +14,7 @@ import { randomUuid } from "../../../platform/random.ts";
 import { command, type Options } from "../../command-line/command.ts";
 import { dryRunOption } from "../../command-line/common-options.ts";
 import { choice, flag, pairs, text, texts } from "../../command-line/option.ts";
+import { warnAlways, warnWith } from "../../command-line/flag-rules.ts";
 import { isForPeople, outputFormat, stringifyJson } from "../../output/listing.ts";
 import { OUTPUT_FORMATS } from "../../parsing/choices.ts";
 import { missingClusterId } from "../../start/cluster-id.ts";
@@ -55,6 +56,9 @@ export const format = command({
     }),
   },
   examples: [["moldau format --data /var/lib/moldau", "the data folder of a new node"]],
+  rules: [
+    warnAlways("--output=yaml --output=csv --output=spreadsheet --output=id", "it prints ndjson"),
+  ],
   async run({ terminal, args: [file], options }): Promise<ExitCode> {
     const { loaded, environment } = readNodeConfiguration(terminal, file, options);
     const { config } = loaded;
@@ -108,6 +112,7 @@ export const kafkaStorageFormat = command({
     }),
     ...dryRunOption,
   },
+  rules: [warnWith("--standalone --no-initial-controllers", "--initial-controllers --standalone")],
   async run({ terminal, options }): Promise<ExitCode> {
     const file = options.config;
     const clusterId = options["cluster-id"];

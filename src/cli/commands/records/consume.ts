@@ -9,7 +9,8 @@ import {
   shownRegistry,
   type ConnectionOptions,
 } from "../../command-line/common-options.ts";
-import { choice, flag, givenOf, text, texts } from "../../command-line/option.ts";
+import { selector, choice, flag, givenOf, text, texts } from "../../command-line/option.ts";
+import { refuseWith, warnWith } from "../../command-line/flag-rules.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { isCsvFormat, RECORD_FORMATS } from "../../parsing/choices.ts";
 import { parsePosition } from "../../parsing/log-position.ts";
@@ -64,6 +65,7 @@ const recordOutput = {
     short: "t",
     takes: "text",
     about: "such as '%p/%o %k: %v'; see: moldau help template",
+    rules: [warnWith("--output --format", "--template --format")],
     section: "output",
   }),
   format: text({ short: "f", takes: "text", about: "kcat's name of --template", hidden: true }),
@@ -91,7 +93,7 @@ export const consumeCommand = command({
   args: [{ name: "<topic...>", about: "topics to read", completes: "topics" }],
   options: {
     from: text({ takes: "position", about: `${POSITIONS_HELP} (default: earliest)` }),
-    group: text({
+    group: selector({
       short: "g",
       takes: "group",
       about: "read as a member of this group, which commits its offsets",
@@ -116,6 +118,7 @@ export const consumeCommand = command({
     ["moldau consume counts -d key=int64 -d value=json", "keys are numbers, values JSON"],
   ],
   shape: recordShape,
+  rules: [refuseWith("--partition", "--group", "the group assigns partitions itself")],
   async run({ terminal, args: topics, options }): Promise<ExitCode> {
     const reading = readingOf(terminal, topics, options, "earliest");
     const { choice, printer } = await choiceAndPrinterOf(terminal, topics, options);
@@ -191,12 +194,6 @@ export function readingOf(
 ): Reading {
   const group = options.group;
   const partition = options.partition;
-  if (group !== undefined && partition !== undefined) {
-    throw usageProblem(
-      "--partition cannot be used with --group",
-      "the group assigns partitions itself",
-    );
-  }
   const nowMs = terminal.platform.clock.nowMs();
   const until = options.until;
   const reading = {

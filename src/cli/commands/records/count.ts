@@ -8,7 +8,8 @@ import {
 import { parseField } from "../../../selection/field.ts";
 import { alias } from "../../command-line/command.ts";
 import type { OutputOptions } from "../../command-line/common-options.ts";
-import { text } from "../../command-line/option.ts";
+import { selector, text } from "../../command-line/option.ts";
+import { refuseAlways } from "../../command-line/flag-rules.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, nullable, optional, shape, type ItemOf } from "../../output/shape.ts";
 import { renderTable, type Column } from "../../output/table.ts";
@@ -49,8 +50,8 @@ export const count = queryCommand({
     "It reads committed records. A time in --from or --until refers to the timestamp of each record.",
   args: [{ name: "<topic...>", about: "topics to read", completes: "topics" }],
   options: {
-    by: text({ takes: "field", about: "count each value of a field, such as value.region" }),
-    sum: text({ takes: "field", about: "add up a field, such as value.total" }),
+    by: selector({ takes: "field", about: "count each value of a field, such as value.region" }),
+    sum: selector({ takes: "field", about: "add up a field, such as value.total" }),
     from: text({ takes: "position", about: `${POSITIONS_HELP} (default: earliest)` }),
     until: readingOptions.until,
     partition: readingOptions.partition,
@@ -61,6 +62,12 @@ export const count = queryCommand({
     ["moldau count orders --sum value.total --where 'value.total > 100'", "add up large orders"],
   ],
   shape: countShape,
+  rules: [
+    refuseAlways(
+      "--override=isolation.level=read_uncommitted",
+      "to read such records, use: moldau consume --uncommitted",
+    ),
+  ],
   async run({ terminal, args: topics, options, connect }): Promise<ExitCode> {
     const { by, sum, partition, from = "earliest", until = "latest" } = options;
     const nowMs = terminal.platform.clock.nowMs();

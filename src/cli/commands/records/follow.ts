@@ -16,7 +16,8 @@ import { isBinary } from "../../../selection/key-pattern.ts";
 import { RecordDecoder } from "../../../selection/record-decoder.ts";
 import { SelectionScan } from "../../../selection/selection-scan.ts";
 import { alias } from "../../command-line/command.ts";
-import { text } from "../../command-line/option.ts";
+import { selector, text } from "../../command-line/option.ts";
+import { refuseAlways } from "../../command-line/flag-rules.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, nullable, shape } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
@@ -57,9 +58,9 @@ export const follow = queryCommand({
     "It reads committed records. A time in --from or --until refers to the timestamp of each record.",
   args: [{ name: "[topic...]", about: "default: all but internal topics", completes: "topics" }],
   options: {
-    "key-is": text({ takes: "text", about: "find the records with this key" }),
-    trace: text({ takes: "id", about: "find the records with this trace id in traceparent" }),
-    record: text({
+    "key-is": selector({ takes: "text", about: "find the records with this key" }),
+    trace: selector({ takes: "id", about: "find the records with this trace id in traceparent" }),
+    record: selector({
       takes: "topic-partition@offset",
       about: "take key and trace id from this record, and search a day before and after it",
     }),
@@ -71,6 +72,12 @@ export const follow = queryCommand({
     ["moldau follow orders payments --record orders-0@17", "start from one record"],
   ],
   shape: stepShape,
+  rules: [
+    refuseAlways(
+      "--override=isolation.level=read_uncommitted",
+      "to read such records, use: moldau consume --uncommitted",
+    ),
+  ],
   async run({ terminal, args, options, connect }): Promise<ExitCode> {
     const nowMs = terminal.platform.clock.nowMs();
     const { key } = conditionsOf(options);

@@ -15,10 +15,12 @@ import {
   type OutputOptions,
 } from "../../command-line/common-options.ts";
 import { choice, duration, flag, givenOf, text, texts, whole } from "../../command-line/option.ts";
+import { refuseWith, refuseWithout, warnWith, warnWithout } from "../../command-line/flag-rules.ts";
 import { hasRegistry } from "../../connection/settings.ts";
 import { timeoutMsOf, withCluster } from "../../connection/with-cluster.ts";
-import { isForPeople, outputFormat, printListing, stringifyJson } from "../../output/listing.ts";
+import { isForPeople, printListing, stringifyJson } from "../../output/listing.ts";
 import { field, shape } from "../../output/shape.ts";
+import { parseTemplate, writeTemplate } from "../../output/template.ts";
 import { COMPRESSIONS } from "../../parsing/choices.ts";
 import { unescapeText } from "../../parsing/escapes.ts";
 import { acksOf, sendingOf } from "../../records/client-properties.ts";
@@ -45,6 +47,7 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { printProblem, Problem, usageProblem } from "../../terminal/problem.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { printWarnings } from "../../terminal/warnings.ts";
 
 /** How to send records. `replay` and Kafka's console producer have only some of these options. */
 export type SendingOptions = ConnectionOptions &
@@ -221,6 +224,23 @@ export const produceCommand = command({
   ],
   changes: true,
   shape: sentShape,
+  rules: [
+    refuseWith("--key-separator", "--format=csv", "give --key-column NAME"),
+    refuseWith("--delimiter", "--format=csv", "give --separator"),
+    refuseWith("[value...] --tombstone", "--format=csv", "name the file with -l FILE"),
+    refuseWithout("--key-column --separator --header-line --decimal", "--format=csv"),
+    refuseWith("--key-separator", "--format=ndjson"),
+    refuseWith("--key-separator --delimiter --from-line", "--format=whole"),
+    refuseWith("--file --delimiter --from-line", "[value...]"),
+    refuseWith(
+      "[value...] --file",
+      "--tombstone",
+      "to delete the keys of several lines, use -K with -Z",
+    ),
+    refuseWith("--schema", "[value...] --file", "to write with a schema, use --value-schema"),
+    warnWith("--key-separator --delimiter --from-line --format --count", "--tombstone"),
+    warnWithout("--transaction-timeout", "--transactional-id"),
+  ],
   async run({ terminal, args: [topic = "", ...values], options }): Promise<ExitCode> {
     let encoders: Encoders = typesOf(options.encode, encoderOf);
     const usesSchemas = givenOf(options, ["key-schema", "value-schema"]).length > 0;
@@ -229,18 +249,21 @@ export const produceCommand = command({
       encoders = await withSchemas(terminal, topic, options, encoders);
     }
     const input = inputOptions(options, encoders);
-    refuseUseless(options, input.format, values.length > 0);
+    const ofSchemas = encoders.value?.keeps === undefined ? givenOf(options, ["message"]) : [];
+    const hasTypes = (encoders.value?.schema ?? encoders.key?.schema) !== undefined;
+    const unused = [...ofSchemas, ...(hasTypes ? [] : givenOf(options, ["decimal"]))];
+    await printWarnings(
+      terminal,
+      unused.map((name) => `--${name} has no effect without a schema`),
+    );
     const position = new InputPosition();
     const count = options.count ?? Infinity;
     const given = givenRecords(values, options, input);
     const files = options.file;
     if (options.format === undefined && files.some((file) => /\.[ct]sv$/i.test(file))) {
-      const warning =
-        "each line becomes a record, also a header; give -f csv to read columns, or -f lines";
-      await write(
-        terminal.stderr,
-        `${paintFor(terminal, terminal.stderr).yellow("warning:")} ${warning}\n`,
-      );
+      await printWarnings(terminal, [
+        "each line becomes a record, also a header; give -f csv to read columns, or -f lines",
+      ]);
     }
     return produce(terminal, topic, options, {
       runs: given ?? recordRunsIn(terminal, files, input, position),
@@ -255,41 +278,6 @@ export const produceCommand = command({
 });
 
 export const recordProduce = alias("record produce", produceCommand);
-
-/** Refuses options that have no effect together with others. */
-function refuseUseless(
-  options: Options<typeof produceCommand>,
-  format: InputOptions["format"],
-  hasValues: boolean,
-): void {
-  const refuse = (flags: readonly (keyof typeof options)[], other: string): void => {
-    const [flag] = givenOf(options, flags);
-    if (flag !== undefined) throw usageProblem(`--${flag} has no effect with ${other}`);
-  };
-  if (format === "ndjson") refuse(["key-separator"], "--format ndjson");
-  if (format === "whole") refuse(["key-separator", "delimiter", "from-line"], "--format whole");
-  if (format === "csv") {
-    if (options["key-separator"] !== undefined) {
-      throw usageProblem(
-        "--key-separator has no effect with --format csv",
-        "give --key-column NAME",
-      );
-    }
-    if (options.delimiter !== undefined) {
-      throw usageProblem("--delimiter has no effect with --format csv", "give --separator");
-    }
-    if (hasValues || options.tombstone) {
-      throw usageProblem(
-        "--format csv takes no values and no --tombstone",
-        "name the file with -l FILE",
-      );
-    }
-  } else {
-    const [flag] = givenOf(options, ["key-column", "separator", "header-line", "decimal"]);
-    if (flag !== undefined) throw usageProblem(`--${flag} needs --format csv`);
-  }
-  if (hasValues) refuse(["file", "delimiter", "from-line"], "values on the command line");
-}
 
 /** Sends records as the options say, and prints a summary. */
 export async function produce(
@@ -353,7 +341,8 @@ async function sendInOneTransaction(sending: Sending): Promise<Tally> {
     timeoutMs: timeoutMsOf(options),
     options: rest,
   });
-  if (options.output !== undefined) sent.forEach(makeReport(terminal, options));
+  const report = makeReport(terminal, options);
+  if (report !== undefined) sent.forEach(report);
   return { sent: sent.length, failed: 0, problems: new Map(), stopped: undefined };
 }
 
@@ -367,7 +356,7 @@ async function send(sending: Sending): Promise<Tally> {
     check,
     howToContinue: input.howToContinue,
     before: teeOf(terminal, options),
-    after: options.output !== undefined ? makeReport(terminal, options) : undefined,
+    after: makeReport(terminal, options),
   });
   await importing.run(terminal, new Producer(cluster, rest), input.runs, stop);
   return importing;
@@ -419,12 +408,17 @@ async function dryRun(
   return ExitCode.ok;
 }
 
-/** Creates the function that prints each acknowledged record. */
+/** Creates the function that prints each acknowledged record, if the options ask for that. */
 function makeReport(
   terminal: Terminal,
   options: OutputOptions,
-): (metadata: RecordMetadata) => void {
-  const format = outputFormat(terminal, options);
+): ((metadata: RecordMetadata) => void) | undefined {
+  const { output: format, template } = options;
+  if (template !== undefined) {
+    const parts = parseTemplate(template);
+    return (metadata) => void writeTemplate(terminal, parts, metadata);
+  }
+  if (format === undefined) return undefined;
   if (isForPeople(format)) {
     return ({ partition, offset }) => terminal.stdout.write(`${partition}@${offset}\n`);
   }

@@ -1,11 +1,11 @@
-import { duration, flag, text, whole } from "../../command-line/option.ts";
+import { selector, duration, flag, text, whole } from "../../command-line/option.ts";
 import { conditionOptions } from "../../records/conditions.ts";
 
 export const POSITIONS_HELP =
   "earliest, latest, an offset, -10 (the last ten), a time such as 2026-01-31T12:00, 15m (ago), or s@milliseconds";
 
 export const readingOptions = {
-  partition: text({ short: "p", takes: "number,…", about: "only these partitions" }),
+  partition: selector({ short: "p", takes: "number,…", about: "only these partitions" }),
   count: whole({ short: "n", takes: "count", min: 1, about: "stop after this many records" }),
   until: text({
     takes: "position",

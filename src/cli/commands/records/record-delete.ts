@@ -9,6 +9,10 @@ import { parsePosition } from "../../parsing/log-position.ts";
 import { partitionsOf } from "../../resources/topics.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+import { printWarnings } from "../../terminal/warnings.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import type { TopicPartition } from "../../../core/topic-partition.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOutWithUndo } from "../undo.ts";
 
@@ -53,6 +57,7 @@ export const recordDelete = changeCommand({
       at === undefined
         ? parseOffsetsJson(await readInput(terminal, file ?? ""), file ?? "")
         : (await partitionsOf(cluster, args)).map((partition) => ({ ...partition, at }));
+    if (file !== undefined) await refuseOtherPartitions(terminal, cluster, args, queries);
     const deletions = (await resolvePositions(cluster, queries)).map(
       ({ topic, partition, offset }) => ({ topic, partition, before: offset }),
     );
@@ -69,6 +74,26 @@ export const recordDelete = changeCommand({
     return carryOutWithUndo(terminal, options, cluster, plan);
   },
 });
+
+/** The file must stay within the partitions of the arguments. Scripts may give any word there, because one is required. */
+async function refuseOtherPartitions(
+  terminal: Terminal,
+  cluster: Cluster,
+  args: readonly string[],
+  inFile: readonly PositionQuery[],
+): Promise<void> {
+  const named = await partitionsOf(cluster, args).catch(() => undefined);
+  if (named === undefined)
+    return printWarnings(terminal, [`${args.join(" ")} has no effect with --offset-json-file`]);
+  const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}:${partition}`;
+  const allowed = new Set(named.map(nameOf));
+  const other = inFile.map(nameOf).find((name) => !allowed.has(name));
+  if (other === undefined) return;
+  throw usageProblem(
+    `the file of --offset-json-file has ${other}, which the arguments do not name`,
+    "name all its topics or partitions, or remove that one from the file",
+  );
+}
 
 /** Parses `{"partitions":[{"topic":"orders","partition":0,"offset":120}],"version":1}`; -1 is the end. */
 export function parseOffsetsJson(text: string, file: string): PositionQuery[] {

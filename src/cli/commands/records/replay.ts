@@ -15,7 +15,8 @@ import { Producer } from "../../../client/producer/producer.ts";
 import { countText } from "../../../core/quantity-text.ts";
 import { hasConditions } from "../../../selection/selection.ts";
 import { alias, type Options } from "../../command-line/command.ts";
-import { choice, flag, givenOf, text, whole } from "../../command-line/option.ts";
+import { selector, choice, flag, text, whole } from "../../command-line/option.ts";
+import { refuseWith, refuseWithout, warnWith } from "../../command-line/flag-rules.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { mayWriteTo, OutputFile } from "../../files/write-file.ts";
 import { stringifyJson } from "../../output/listing.ts";
@@ -38,9 +39,6 @@ import { producerOptions } from "./produce.ts";
 import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
 import { changeOf, fromFile, printPlan } from "./replay-file.ts";
 
-/** Flags that only apply to a topic, not to a file. */
-const TOPIC_FLAGS = ["from", "until", "partition", "uncommitted", "follow"] as const;
-
 const { idle: _idle, "until-end": _untilEnd, ...readingToEnd } = readingOptions;
 
 export const replay = changeCommand({
@@ -60,7 +58,7 @@ export const replay = changeCommand({
   options: {
     from: text({ takes: "position", about: `${POSITIONS_HELP} (default: earliest)` }),
     ...readingToEnd,
-    cause: text({
+    cause: selector({
       takes: "id",
       about: "only the dead letters with this cause, from group failures --topic",
     }),
@@ -100,17 +98,23 @@ export const replay = changeCommand({
     ["moldau replay orders --to-file orders.ndjson -n 1000", "a fixture for tests"],
     ["moldau replay --from-file orders.ndjson orders --dry-run", "count the records in the file"],
   ],
+  rules: [
+    refuseWith("--from --until --partition --uncommitted --follow --to-file", "--from-file"),
+    refuseWithout("--from-line", "--from-file"),
+    warnWith("--follow", "--until"),
+    refuseWith("--new-timestamps", "--to-file", "give it to the replay from the file"),
+    warnWith(
+      "--keep-partitions --create --compression --output --template",
+      "--to-file",
+      "the file is always plain ndjson",
+    ),
+  ],
   run({ terminal, args: [source = "", target], options }): Promise<ExitCode> {
     const file = options["to-file"];
     if ((target === undefined) === (file === undefined)) {
       throw usageProblem("name a target: a topic, or --to-file");
     }
-    if (options["from-file"]) {
-      const wrong = file === undefined ? givenOf(options, TOPIC_FLAGS)[0] : "to-file";
-      if (wrong !== undefined) throw usageProblem(`--${wrong} cannot be used with --from-file`);
-      return fromFile(terminal, source, target ?? "", options);
-    }
-    if (options["from-line"] !== undefined) throw usageProblem("--from-line needs --from-file");
+    if (options["from-file"]) return fromFile(terminal, source, target ?? "", options);
     const conditions = conditionsOf(options);
     return withStop((signal) =>
       withCluster(terminal, options, async (cluster, properties) => {

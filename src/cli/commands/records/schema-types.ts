@@ -7,6 +7,7 @@ import type { NamedSchema } from "../../../schemas/types/declarations.ts";
 import { typescriptTypes } from "../../../schemas/types/typescript-types.ts";
 import { command, type Options } from "../../command-line/command.ts";
 import { flag } from "../../command-line/option.ts";
+import { warnWith } from "../../command-line/flag-rules.ts";
 import { neededRegistry, registryOf } from "../../connection/registry.ts";
 import { userFiles } from "../../files/read-file.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
@@ -39,6 +40,7 @@ export const schemaTypes = command({
     ["moldau schema types order.avsc > order.ts", "for avro<Order, OrderInput>(…)"],
     ["moldau schema types orders-value > order.ts", "the same from the registry"],
   ],
+  rules: [warnWith("--type", "--version")],
   async run({ terminal, args: names, options }): Promise<ExitCode> {
     if (options.version !== undefined && names.length > 1)
       throw usageProblem("--version takes one subject");

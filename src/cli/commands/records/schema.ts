@@ -1,7 +1,13 @@
 import { parseExactJson } from "../../../core/exact-json.ts";
 import { COMPATIBILITY_LEVELS } from "../../../schemas/registry-client.ts";
 import { command } from "../../command-line/command.ts";
-import { changeOptions, dryRunOption, outputOptions } from "../../command-line/common-options.ts";
+import {
+  connectionOptions,
+  shownRegistry,
+  changeOptions,
+  dryRunOption,
+  outputOptions,
+} from "../../command-line/common-options.ts";
 import { choice, flag, whole } from "../../command-line/option.ts";
 import { neededRegistry } from "../../connection/registry.ts";
 import { printItems } from "../../output/listing.ts";
@@ -147,13 +153,14 @@ export const schemaDelete = command({
   about: "Delete subjects, or one version",
   args: [{ name: "<subject...>", about: "such as orders-value" }],
   options: {
-    version: whole({ takes: "number", min: 1, about: "only this version" }),
+    version: whole({ takes: "number", min: 1, about: "only this version", selects: true }),
     permanent: flag({
       about: "permanently delete what was soft-deleted, so that its ids are gone too",
     }),
     ...changeOptions,
     ...outputOptions,
-    ...registryOptions,
+    ...connectionOptions,
+    ...shownRegistry,
   },
   examples: [["moldau schema delete orders-value --dry-run", "show what would be deleted"]],
   changes: true,

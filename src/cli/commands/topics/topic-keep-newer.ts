@@ -2,7 +2,7 @@ import { planKeepNewer } from "../../../changes/restore/keep-newer.ts";
 import type { LogPosition } from "../../../client/admin/log-positions.ts";
 import { hasConditions } from "../../../selection/selection.ts";
 import { shownRegistry } from "../../command-line/common-options.ts";
-import { choice, flag, text, texts } from "../../command-line/option.ts";
+import { selector, choice, flag, text, texts } from "../../command-line/option.ts";
 import { refuseWith } from "../../command-line/flag-rules.ts";
 import { parsePosition } from "../../parsing/log-position.ts";
 import { parseNumbers } from "../../parsing/name-patterns.ts";
@@ -37,7 +37,7 @@ export const topicKeepNewer = changeCommand({
       of: ["keep", "skip"],
       about: "keep or skip the records whose timestamps are out of order at such a time",
     }),
-    partition: text({ short: "p", takes: "number,…", about: "only these partitions" }),
+    partition: selector({ short: "p", takes: "number,…", about: "only these partitions" }),
     ...conditionOptions,
     ...shownRegistry,
     point: text({
