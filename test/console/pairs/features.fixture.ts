@@ -50,6 +50,7 @@ export interface FeatureOptions {
   readonly logins?: true;
   readonly brokers?: 3;
   readonly tier?: true;
+  readonly startMs?: number;
   readonly settings?: Readonly<Record<string, string | number>>;
   /** Of the topic `orders`. Default 1. */
   readonly partitions?: number;
@@ -80,6 +81,7 @@ export class Features implements AsyncDisposable {
       settings,
       users: logins && USERS,
       tier: options.tier,
+      startMs: options.startMs,
     });
     const features = new Features(cluster, options);
     await cluster.connectShop(logins && saslOf({ user: "ada", password: PASSWORD }));
