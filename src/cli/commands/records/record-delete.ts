@@ -8,7 +8,7 @@ import { readInput } from "../../files/read-file.ts";
 import { parsePosition } from "../../parsing/log-position.ts";
 import { partitionsOf } from "../../resources/topics.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
-import { usageProblem } from "../../terminal/problem.ts";
+import { Problem, usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
@@ -82,7 +82,10 @@ async function refuseOtherPartitions(
   args: readonly string[],
   inFile: readonly PositionQuery[],
 ): Promise<void> {
-  const named = await partitionsOf(cluster, args).catch(() => undefined);
+  const named = await partitionsOf(cluster, args).catch((thrown: unknown) => {
+    if (thrown instanceof Problem) return undefined;
+    throw thrown;
+  });
   if (named === undefined)
     return printWarnings(terminal, [`${args.join(" ")} has no effect with --offset-json-file`]);
   const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}:${partition}`;
