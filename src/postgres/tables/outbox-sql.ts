@@ -112,36 +112,65 @@ const NEXT_BATCH = `
 
 /**
  * Before PostgreSQL 18, a deferred trigger runs as the role that commits. That role has no permissions on the outbox if a trigger
- * with `SECURITY DEFINER` has sent the event, so `renumber` runs as its owner. No other role's code may run with these permissions:
- * the function refuses other tables, only the owner may add triggers, and a table with a trigger for updates stays as it is.
- * The service of a database whose tables belong to another role must still start, so its `install()` changes nothing.
+ * with `SECURITY DEFINER` has sent the event. Only then does `renumber` leave the row to the next trigger, which runs as the owner.
+ * That one refuses a table to which another role could have added code. It also checks the grants, because an old snapshot hides
+ * a new trigger.
  */
 const NUMBER_AS_OWNER = `
-  IF current_setting('transaction_read_only')::boolean OR NOT EXISTS (
-    SELECT FROM pg_catalog.pg_class events, pg_catalog.pg_proc renumber
-    WHERE events.oid = to_regclass('moldau_outbox.events') AND renumber.oid = to_regprocedure('moldau_outbox.renumber()')
-      AND proowner = relowner AND pg_has_role(relowner, 'USAGE') AND NOT prosecdef AND NOT relforcerowsecurity
-      AND has_schema_privilege(relnamespace, 'CREATE')
-      AND NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = events.oid AND tgtype & 16 <> 0 AND NOT tgisinternal)
-  ) THEN RETURN; END IF;
-  FOR role_name IN
-    SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END FROM pg_catalog.pg_class, aclexplode(relacl)
-    WHERE oid = to_regclass('moldau_outbox.events') AND privilege_type = 'TRIGGER' AND grantee <> relowner
-  LOOP
-    EXECUTE 'REVOKE TRIGGER ON moldau_outbox.events FROM ' || role_name || ' CASCADE';
-  END LOOP;
-  CREATE OR REPLACE FUNCTION moldau_outbox.renumber() RETURNS trigger LANGUAGE plpgsql
-  SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET enable_seqscan = off AS ${quoted(`
+  CREATE OR REPLACE FUNCTION moldau_outbox.renumber() RETURNS trigger LANGUAGE plpgsql SET enable_seqscan = off AS ${quoted(`
   BEGIN
+    IF has_schema_privilege(TG_TABLE_SCHEMA, 'USAGE')
+      AND has_column_privilege(TG_RELID, 'ctid', 'SELECT') AND has_column_privilege(TG_RELID, 'number', 'UPDATE')
+    THEN ${RENUMBER} END IF;
+    PERFORM set_config('moldau.renumber_as_owner', 'on', true);
+    RETURN NULL;
+  END`)};
+  CREATE FUNCTION moldau_outbox.renumber_as_owner() RETURNS trigger LANGUAGE plpgsql
+  SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET row_security = off AS ${quoted(`
+  BEGIN
+    IF current_setting('moldau.renumber_as_owner', true) IS DISTINCT FROM 'on' THEN RETURN NULL; END IF;
+    PERFORM set_config('moldau.renumber_as_owner', '', true);
+    IF NOT EXISTS (
+      SELECT FROM pg_class WHERE oid = TG_RELID AND pg_get_userbyid(relowner) = current_user
+        AND NOT EXISTS (SELECT FROM aclexplode(relacl) WHERE privilege_type = 'TRIGGER' AND grantee <> relowner)
+        AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = TG_RELID AND tgtype & 16 <> 0 AND NOT tgisinternal)
+    ) THEN
+      RAISE insufficient_privilege USING MESSAGE = 'the role that commits needs USAGE on the schema, and SELECT and UPDATE on '
+        || 'moldau_outbox.events. It needs none of them if that table has the same owner as moldau_outbox.renumber_as_owner(), '
+        || 'has no trigger for updates, and grants TRIGGER to no other role.';
+    END IF;
     IF TG_RELID <> 'moldau_outbox.events'::regclass THEN RAISE 'this trigger is only for the events of the outbox'; END IF;
     ${RENUMBER}
-  END`)};`;
+  END`)};
+  CREATE CONSTRAINT TRIGGER renumber_as_owner AFTER INSERT ON moldau_outbox.events
+    DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION moldau_outbox.renumber_as_owner();
+  EXECUTE 'ALTER FUNCTION moldau_outbox.renumber_as_owner() OWNER TO '
+    || (SELECT relowner::regrole::text FROM pg_catalog.pg_class WHERE oid = to_regclass('moldau_outbox.events'));`;
+
+/**
+ * The outbox works without this update, so a service that cannot make it must still start. All sends wait behind the new trigger's
+ * lock, so its wait is short. A `renumber` that the user has made `SECURITY DEFINER` stays.
+ */
+const UPDATE = `
+  DECLARE
+    usual_timeout text := current_setting('lock_timeout');
+  BEGIN
+    IF to_regprocedure('moldau_outbox.renumber_as_owner()') IS NOT NULL
+      OR (SELECT prosecdef FROM pg_catalog.pg_proc WHERE oid = to_regprocedure('moldau_outbox.renumber()'))
+    THEN RETURN; END IF;
+    SET LOCAL lock_timeout = '2s';
+${NUMBER_AS_OWNER}
+    PERFORM set_config('lock_timeout', usual_timeout, true);
+  EXCEPTION
+    WHEN insufficient_privilege OR read_only_sql_transaction THEN NULL;
+    WHEN lock_not_available THEN RAISE WARNING 'the outbox was not updated, because a long transaction uses it; run this again later';
+  END;`;
 
 /**
  * What `outbox.install()` runs, for migration tools. This is one statement, which creates the tables or updates those of an
  * earlier version, and can be repeated. With the option `schema`, replace each `moldau_outbox` in it.
  */
-export const outboxSql: string = `DO ${quoted(`DECLARE role_name text; BEGIN
+export const outboxSql: string = `DO ${quoted(`BEGIN
   PERFORM pg_advisory_xact_lock(hashtext('moldau/postgres'));
   -- Reading a catalog makes this connection notice the tables that another one has just created.
   PERFORM FROM pg_catalog.pg_depend LIMIT 1;
@@ -151,5 +180,5 @@ ${TABLES}
 ${NUMBER_AT_COMMIT}
 ${NEXT_BATCH}
   END IF;
-${NUMBER_AS_OWNER}
+${UPDATE}
 END`)};`;

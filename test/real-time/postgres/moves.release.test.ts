@@ -72,7 +72,7 @@ for (const way of ["install", "migration"]) {
     await stopOld();
     await deliver();
 
-    assert.equal(await service.count("pg_proc WHERE proname = 'renumber' AND prosecdef"), 1);
+    assert.equal(await service.count("pg_proc WHERE proname = 'renumber_as_owner'"), 1);
     const records = await broker.topic(orders).records();
     assert.deepEqual(
       records.map(({ value }) => value),

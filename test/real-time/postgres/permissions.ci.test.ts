@@ -109,51 +109,97 @@ test("a service that does not own the tables of 0.5.0 installs, sends and relays
   assert.deepEqual(await roles.delivered(), ["1"]);
 });
 
+const SEND = "INSERT INTO moldau_outbox.events (topic) VALUES ('orders')";
+const NEEDS_GRANTS = { ...DENIED, message: /the role that commits needs USAGE/ };
+const AUDIT = `CREATE TABLE audit_moldau_outbox (role name);
+  CREATE FUNCTION audit_moldau_outbox() RETURNS trigger LANGUAGE plpgsql AS
+    'BEGIN INSERT INTO audit_moldau_outbox VALUES (current_user); RETURN NULL; END';
+  GRANT INSERT ON audit_moldau_outbox TO PUBLIC;
+  CREATE TRIGGER audit AFTER UPDATE ON moldau_outbox.events FOR EACH ROW EXECUTE FUNCTION audit_moldau_outbox()`;
+
+for (const [what, change, refusal] of [
+  [
+    "a new owner",
+    `ALTER SCHEMA moldau_outbox OWNER TO shop; ALTER TABLE moldau_outbox.events OWNER TO shop`,
+    DENIED,
+  ],
+  [
+    "a new owner, if the old one keeps its grants",
+    `ALTER TABLE moldau_outbox.events OWNER TO shop; GRANT SELECT, INSERT, UPDATE ON moldau_outbox.events TO owner`,
+    NEEDS_GRANTS,
+  ],
+  ["a trigger for updates", AUDIT, NEEDS_GRANTS],
+  ["a grant of TRIGGER", "GRANT ALL ON moldau_outbox.events TO shop", NEEDS_GRANTS],
+  [
+    "forced row-level security",
+    `ALTER TABLE moldau_outbox.events ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+    CREATE POLICY for_shop ON moldau_outbox.events TO shop USING (true);
+    CREATE POLICY for_owner ON moldau_outbox.events FOR INSERT TO owner WITH CHECK (true)`,
+    { ...DENIED, message: /row-level security/ },
+  ],
+] as const) {
+  for (const moment of ["before", "after"]) {
+    test(`with ${what} ${moment} the update, a role with grants commits, and nothing runs as the owner`, async () => {
+      await using roles = new Roles();
+      const { owner, shop, name } = roles;
+      await roles.run(owner, OLD_TABLES + markedBlock("outbox-grants"));
+      await roles.createOrders();
+      if (moment === "after") await roles.run(owner, outboxSql);
+      await postgres.query(change.replaceAll("moldau_outbox", name));
+      await roles.run(what.startsWith("a new owner") ? shop : owner, outboxSql);
+      await roles.run(shop, SEND);
+      assert.equal(await shop.count(`${name}.events WHERE number = 2`), 1);
+      await assert.rejects(roles.order("1"), moment === "after" ? refusal : DENIED);
+    });
+  }
+}
+
 test("no other role gets its code or its rows into the function that runs as the owner", async () => {
   await using roles = new Roles();
-  const { owner, shop } = roles;
-  await roles.run(owner, OLD_TABLES + markedBlock("outbox-grants"));
-  await roles.run(owner, "GRANT ALL ON moldau_outbox.events TO shop, PUBLIC");
+  const { owner, shop, visitor } = roles;
   await owner.outbox.install();
-  const own = `CREATE FUNCTION pg_temp.own() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
-    CREATE TRIGGER own AFTER UPDATE ON moldau_outbox.events EXECUTE FUNCTION pg_temp.own()`;
-  await assert.rejects(roles.run(shop, own), DENIED);
+  await roles.createOrders();
   const otherTable = `CREATE TEMP TABLE other ();
-    CREATE TRIGGER other AFTER INSERT ON other FOR EACH ROW EXECUTE FUNCTION moldau_outbox.renumber();
+    CREATE TRIGGER other AFTER INSERT ON other FOR EACH ROW EXECUTE FUNCTION moldau_outbox.renumber_as_owner();
+    SET LOCAL moldau.renumber_as_owner = 'on';
     INSERT INTO other DEFAULT VALUES`;
-  await assert.rejects(roles.run(shop, otherTable), /only for the events of the outbox/);
-  await postgres.query(
-    "CREATE SCHEMA operators AUTHORIZATION shop; GRANT USAGE ON SCHEMA operators TO PUBLIC",
-  );
+  await roles.run(owner, markedBlock("outbox-grants"));
+  await assert.rejects(roles.run(shop, otherTable), NEEDS_GRANTS);
+  await postgres.query("CREATE SCHEMA operators AUTHORIZATION visitor");
   await roles.run(
-    shop,
-    `CREATE FUNCTION operators.equal(tid, tid) RETURNS boolean LANGUAGE plpgsql AS 'BEGIN RAISE ''called as %'', current_user; END';
+    visitor,
+    `GRANT USAGE ON SCHEMA operators TO PUBLIC;
+    CREATE FUNCTION operators.equal(tid, tid) RETURNS boolean LANGUAGE plpgsql AS 'BEGIN RAISE ''called as %'', current_user; END';
     CREATE OPERATOR operators.= (FUNCTION = operators.equal, LEFTARG = tid, RIGHTARG = tid);
     SET LOCAL search_path = operators, pg_catalog;
-    INSERT INTO moldau_outbox.events (topic) VALUES ('orders')`,
+    INSERT INTO moldau_outbox_app.orders VALUES ('1')`,
   );
   assert.equal(await owner.count(`${roles.name}.events WHERE number = 2`), 1);
 });
 
-for (const [what, change] of [
-  [
-    "a trigger for updates",
-    "CREATE TRIGGER own BEFORE UPDATE ON moldau_outbox.events FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()",
-  ],
-  [
-    "forced row-level security",
-    `ALTER TABLE moldau_outbox.events ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
-    CREATE POLICY only_shop ON moldau_outbox.events TO shop USING (true)`,
-  ],
-] as const) {
-  test(`with ${what}, the events of 0.5.0's tables are still numbered by the role that commits`, async () => {
-    await using roles = new Roles();
-    await roles.run(roles.owner, OLD_TABLES + change);
-    await roles.owner.outbox.install();
-    const definers = `pg_proc WHERE pronamespace = '${roles.name}'::regnamespace AND prosecdef`;
-    assert.equal(await roles.owner.count(definers), 0);
-  });
-}
+test("an update by a superuser also serves a role without grants", async () => {
+  await using roles = new Roles();
+  await roles.run(roles.owner, OLD_TABLES);
+  await postgres.query(outboxSql.replaceAll("moldau_outbox", roles.name));
+  await roles.createOrders();
+  await roles.order("1");
+  assert.equal(await roles.owner.count(`${roles.name}.events WHERE number = 2`), 1);
+});
+
+test("an open transaction or a read-only one puts off the update, and does not fail the start", async () => {
+  await using roles = new Roles();
+  const { owner, name } = roles;
+  await roles.run(owner, OLD_TABLES);
+  await roles.createOrders();
+  await roles.run(owner, `SET TRANSACTION READ ONLY; ${outboxSql}`);
+  const open = await owner.begin();
+  await open.query(SEND.replace("moldau_outbox", name));
+  await owner.outbox.install();
+  await open.query("ROLLBACK");
+  await assert.rejects(roles.order("1"), DENIED);
+  await owner.outbox.install();
+  await roles.order("2");
+});
 
 for (const source of ["the manual", "the warning"]) {
   test(`the grants of ${source} suffice where PUBLIC may neither run functions nor list sessions`, async (t) => {
