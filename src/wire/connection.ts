@@ -51,6 +51,7 @@ export const IN_FLIGHT_REQUESTS_MAX = 1000;
 export const CONNECTION_IDLE_MAX_MS = 9 * 60 * 1000;
 /** A timer that fires later than this shows that the event loop was blocked. */
 const BLOCKED_MS = 10;
+const PROBE_MS = 5_000;
 const LENGTH_BYTES = 4;
 /** Marks the exchange of a SASL token that has no header. */
 const NO_CORRELATION_ID = -1;
@@ -319,10 +320,7 @@ export class BrokerConnection {
     this.#end(new WireError("CLOSED", `the connection to ${this.where} was closed`), "client");
   }
 
-  /**
-   * Closes once all requests are answered, at the latest after the time. Other and later requests are rejected with
-   * `CONNECTION_CLOSED`.
-   */
+  /** Closes once all requests are answered, or after the time. Other requests are rejected with `CONNECTION_CLOSED`. */
   retire(withinMs = Infinity): void {
     this.#isRetired = true;
     if (this.#waiting.size === 0) this.#endUnused();
@@ -333,13 +331,10 @@ export class BrokerConnection {
     });
   }
 
-  /**
-   * If the connection has been unused for this time, sends a request that must be answered within the same time.
-   * Otherwise the connection ends.
-   */
-  probeIfIdle(timeoutMs: number): void {
-    if (this.#waiting.size > 0 || this.#clock.monotonicMs() - this.#usedMs < timeoutMs) return;
-    this.request(apiVersionsCall, SOFTWARE, { timeoutMs }).catch(() => undefined);
+  /** If the connection has been unused for {@link PROBE_MS}, sends a request. Without a response in that time the connection ends. */
+  probeIfIdle(): void {
+    if (this.#waiting.size > 0 || this.#clock.monotonicMs() - this.#usedMs < PROBE_MS) return;
+    this.request(apiVersionsCall, SOFTWARE, { timeoutMs: PROBE_MS }).catch(() => undefined);
   }
 
   #endUnused(): void {

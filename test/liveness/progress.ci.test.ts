@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Kafka } from "../../src/client/kafka.ts";
+import type { SimConnection } from "../../src/platform/simulated/connection.ts";
+import { ApiKey } from "../../src/protocol/apis.ts";
 import { highWatermarks } from "../../src/streams/runtime/reading/log-bounds.ts";
 import { LEAVE_MS } from "./bounds.fixture.ts";
 import { input } from "./programs.ts";
@@ -87,6 +89,23 @@ test("after one timeout, a client replaces its idle connections that a NAT has f
     const beganMs = site.nowMs;
     await send(1);
     assert.ok(site.nowMs - beganMs < 1_000, `the next send took ${site.nowMs - beganMs} ms`);
+  }));
+
+test("a member does not wait for JoinGroup on an idle connection that a NAT has forgotten", () =>
+  Scene.run(async (scene) => {
+    const options = { group: "g", groupProtocol: "classic" } as const;
+    const first = (await scene.connect()).consume(input, options);
+    const joinedOn = new Set<SimConnection>();
+    scene.site.world.network.requestWatchers.add((connection, [bytes]) => {
+      if (Buffer.from(bytes!).readInt16BE(4) === ApiKey.JOIN_GROUP) joinedOn.add(connection);
+    });
+    void first.forEach(() => undefined);
+    await scene.within(10_000, "the first member has joined", () => first.assignment.length === 3);
+    await scene.pause(6_000);
+    for (const connection of joinedOn) connection.hold();
+    const second = (await scene.connect({ host: "other" })).consume(input, options);
+    void second.forEach(() => undefined);
+    await scene.within(20_000, "the group has rebalanced", () => second.assignment.length > 0);
   }));
 
 test("a worker starts although its broker does not yet know the dead letter topic of another instance", () =>

@@ -10,8 +10,14 @@ import { INSTANCES, type Site } from "./site.ts";
 
 /** Once a program has resumed, no record waits longer. */
 const USUAL_MS = 10_000;
-/** A revoked partition counts in no lag until its next owner has it, which takes up to a heartbeat. */
-const HANDOVER_MS = 6_000;
+/**
+ * For how long after these lines of the log a waiting record may count in no lag. The next owner of a partition gets it
+ * with a heartbeat. A task reads its backlog, which counts again when its commit has taken a second.
+ */
+const UNCOUNTED_MS = new Map([
+  ["partitions revoked", 6_000],
+  ["a task is active", 1_500],
+]);
 /** At the end, a group has committed all but so many rounds. */
 const UNCOMMITTED_ROUNDS_MAX = 10;
 /** No fault of this checker is cured by a longer timeout or a smaller commit. */
@@ -41,7 +47,7 @@ export class Service {
   readonly #site: Site;
   readonly #instances: readonly Instance[];
   readonly #log: ((line: string) => void) | undefined;
-  #revokedMs = -Infinity;
+  #movesUntilMs = -Infinity;
   #needs: readonly Needs[] = [];
   /** The partitions that have waited, as they would on Apache Kafka. */
   readonly excused = new Set<number>();
@@ -194,7 +200,7 @@ export class Service {
   #checkLag(responsible: readonly Instance[], partition: number, fault: Situation): void {
     const { nowMs } = this.#site;
     const sinceMs = responsible[0]!.ledger.oldestOf(partition).writtenMs;
-    if (nowMs - sinceMs <= LAG_AGE_MS || nowMs - this.#revokedMs <= HANDOVER_MS) return;
+    if (nowMs - sinceMs <= LAG_AGE_MS || nowMs <= this.#movesUntilMs) return;
     const isWell = (one: Instance): boolean =>
       !(one.name === VICTIM && fault.victim === "frozen") && one.probe.lag?.() === 0;
     if (!responsible.every(isWell)) return;
@@ -222,7 +228,8 @@ export class Service {
   }
 
   #note({ name }: Instance, message: string, fields?: object): void {
-    if (message === "partitions revoked") this.#revokedMs = this.#site.nowMs;
+    const untilMs = this.#site.nowMs + (UNCOUNTED_MS.get(message) ?? 0);
+    if (UNCOUNTED_MS.has(message)) this.#movesUntilMs = Math.max(this.#movesUntilMs, untilMs);
     const seconds = (this.#site.nowMs / 1000).toFixed(3);
     this.#log?.(`${seconds} s  ${this.title}, ${name}: ${lineOf(message, fields)}`);
   }

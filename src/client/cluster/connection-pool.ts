@@ -22,7 +22,6 @@ const SETUP_TIMEOUT_MAX_MS = 30_000;
  * otherwise wait for minutes.
  */
 const LAST_RESPONSES_MS = 5_000;
-const PROBE_TIMEOUT_MS = 5_000;
 
 export interface ConnectionPoolOptions {
   readonly platform: Pick<Platform, "clock" | "network" | "random">;
@@ -336,7 +335,7 @@ export class ConnectionPool {
   #onSilence(): void {
     this.lastSilenceMs = this.#options.platform.clock.monotonicMs();
     for (const { channels } of [...this.#nodes.values(), ...this.#bootstrap.values()]) {
-      for (const { connection } of channels.values()) connection?.probeIfIdle(PROBE_TIMEOUT_MS);
+      for (const { connection } of channels.values()) connection?.probeIfIdle();
     }
   }
 

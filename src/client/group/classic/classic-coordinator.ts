@@ -195,6 +195,8 @@ export class ClassicCoordinator {
     if (this.#connection !== connection) this.#connection?.close();
     this.#connection = connection;
     this.#isWaiting = true;
+    // This connection is idle between rebalances. If a NAT has forgotten it, the request would wait for minutes.
+    connection.probeIfIdle();
     const timeoutMs = Math.max(1, deadline.remainingMs());
     const { signal } = deadline;
     const response = await connection.request(call, body, { timeoutMs, signal });

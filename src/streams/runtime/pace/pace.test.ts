@@ -159,7 +159,7 @@ test("a program stops only at the third attempt at a job that cannot be committe
   }
 });
 
-test("commits count as stalled while one is overdue, and for a while after a late or failed one", async () => {
+test("commits count as stalled while one is slow, and for a while after a late or failed one", async () => {
   const clock = new SimClock();
   const pace = new Pace(clock, timeoutMs);
   const commit = async (durationMs: number, report: CommitReport): Promise<boolean[]> => {
@@ -172,6 +172,7 @@ test("commits count as stalled while one is overdue, and for a while after a lat
     return [during, after, pace.isStalled];
   };
   assert.deepEqual(await commit(10, fast), [false, false, false]);
+  assert.deepEqual(await commit(2_000, fast), [true, false, false]);
   assert.deepEqual(await commit(10, timedOut), [false, true, false]);
   assert.deepEqual(await commit(timeoutMs + 1, fast), [true, true, false]);
 });

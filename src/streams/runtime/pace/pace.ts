@@ -15,6 +15,7 @@ const SLOW_JOB_DECAY = 0.75;
 const FAST_JOBS = 8;
 /** If two readings of the clock are ever this far apart, the clock is read after every job. */
 const SLOW_JOB_MS = 250;
+const SLOW_COMMIT_MS = 1_000;
 
 /**
  * Bounds the work of an instance: a slice by time, and a commit by the size that brokers accept within the
@@ -54,10 +55,12 @@ export class Pace implements WorkBudget {
     return this.#bytes >= this.#limit.bytes;
   }
 
-  /** Whether the running commit is overdue, or one was overdue or has failed lately. A restarted task may first commit without records. */
+  /** Whether the running commit is slow, or one was overdue or has failed lately. A restarted task may first commit without records. */
   get isStalled(): boolean {
-    const sinceMs = this.#clock.monotonicMs() - this.#timeoutMs;
-    return this.#commitStartMs < sinceMs || this.#stalledMs > sinceMs - this.#timeoutMs;
+    const nowMs = this.#clock.monotonicMs();
+    return (
+      nowMs - this.#commitStartMs > SLOW_COMMIT_MS || nowMs - this.#stalledMs < 2 * this.#timeoutMs
+    );
   }
 
   beginSlice(uncommittedBytes: number): void {
