@@ -11,6 +11,9 @@ const UNATTENDED_MS = 5_000;
 const NO_RELAY =
   "events are waiting, and no relay holds the lease\nCall outbox.relay() in the service. " +
   "If a relay runs, its log has the cause, such as a lost connection or one to a read-only server.";
+const SILENT_RELAY =
+  "events are waiting, and the last relay has stopped renewing its lease\n" +
+  "Check that its instance runs, and the network between it and the database. Its log names the cause within 30 seconds.";
 const READ_ONLY = `no relay holds the lease, and this connection to the database is read-only\n${READ_ONLY_REMEDY}`;
 /** All metrics of the program wait for this one, and Prometheus gives up a scrape after ten seconds. */
 const METRIC_TIMEOUT_MS = 3_000;
@@ -28,7 +31,7 @@ export interface OutboxStatus {
 }
 
 const READ_STATUS = `
-  SELECT last_error AS error, (lease_until > now())::text AS leased,
+  SELECT last_error AS error, (lease_until > now())::text AS leased, lease_token AS token,
     (1000 * extract(epoch FROM now() - least(
       now(),
       (SELECT created_at FROM moldau_outbox.events ORDER BY number LIMIT 1),
@@ -36,22 +39,39 @@ const READ_STATUS = `
     )))::text AS age
   FROM (SELECT) AS always LEFT JOIN moldau_outbox.relay ON true`;
 
-export function readStatus(share: PoolShare, timeoutMs = STATUS_TIMEOUT_MS): Promise<OutboxStatus> {
-  return share.inTurn({ timeoutMs }, statusOf);
+/** Calls that wait for a turn share it. Otherwise frequent calls would form a queue in front of the relay's statements. */
+export function statusReader(
+  share: PoolShare,
+  timeoutMs = STATUS_TIMEOUT_MS,
+): () => Promise<OutboxStatus> {
+  let waiting: Promise<OutboxStatus> | undefined;
+  const begin = (): Promise<OutboxStatus> => {
+    const close = (): void => {
+      if (waiting === reading) waiting = undefined;
+    };
+    const reading: Promise<OutboxStatus> = share
+      .inTurn({ timeoutMs }, (turn) => {
+        close();
+        return statusOf(turn);
+      })
+      .finally(close);
+    return reading;
+  };
+  return async () => ({ ...(await (waiting ??= begin())) });
 }
 
-/** Resolves with `undefined` if the database does not answer in time. */
-export function readStatusForMetric(share: PoolShare): Promise<OutboxStatus | undefined> {
-  return readStatus(share, METRIC_TIMEOUT_MS).catch(() => undefined);
+/** Its reads resolve with `undefined` if the database does not answer in time. */
+export function metricReader(share: PoolShare): () => Promise<OutboxStatus | undefined> {
+  const read = statusReader(share, METRIC_TIMEOUT_MS);
+  return () => read().catch(() => undefined);
 }
 
 /** A relay that the database blocks cannot store its error, so the status looks for such a cause itself. */
 async function statusOf(turn: Turn): Promise<OutboxStatus> {
   const wait = await findWait(turn);
   if (wait.fault !== undefined && wait.blocksReads) throw wait.fault;
-  const [row] = await turn.run<{ error: string | null; leased: string | null; age: string }>(
-    READ_STATUS,
-  );
+  const [row] =
+    await turn.run<Record<"error" | "leased" | "token" | "age", string | null>>(READ_STATUS);
   assert(row !== undefined, "the status must have a row");
   const oldestAgeMs = Math.ceil(Number(row.age));
   const hasRelay = row.leased === "true";
@@ -61,7 +81,8 @@ async function statusOf(turn: Turn): Promise<OutboxStatus> {
     !hasRelay && wait.isReadOnly && READ_ONLY,
     row.error,
   ].filter(Boolean);
-  if (errors.length === 0 && !hasRelay && oldestAgeMs > UNATTENDED_MS) errors.push(NO_RELAY);
+  if (errors.length === 0 && !hasRelay && oldestAgeMs > UNATTENDED_MS)
+    errors.push(row.token === null ? NO_RELAY : SILENT_RELAY);
   return { oldestAgeMs, hasRelay, lastError: errors.join("\n") || undefined };
 }
 

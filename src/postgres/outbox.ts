@@ -22,12 +22,7 @@ import {
   type RelayOptions,
   type ScheduleOptions,
 } from "./outbox-options.ts";
-import {
-  outboxGauges,
-  readStatus,
-  readStatusForMetric,
-  type OutboxStatus,
-} from "./outbox-status.ts";
+import { outboxGauges, metricReader, statusReader, type OutboxStatus } from "./outbox-status.ts";
 import { Relay } from "./relay/relay.ts";
 import { claimTables } from "./tables/claim-tables.ts";
 import { Database } from "./tables/database.ts";
@@ -72,6 +67,7 @@ export class Outbox {
   readonly #settings: OutboxSettings;
   readonly #database: Database;
   readonly #share: PoolShare;
+  readonly #readStatus: () => Promise<OutboxStatus>;
   readonly #encoder: EventEncoder;
   readonly #sharedConnection: SharedConnectionCheck;
   readonly #writer: TransactionWriter;
@@ -84,12 +80,13 @@ export class Outbox {
     this.#settings = settings;
     this.#database = new Database(settings);
     this.#share = new PoolShare(kafka.cluster, this.#database);
+    this.#readStatus = statusReader(this.#share);
     this.#encoder = new EventEncoder(kafka.cluster, settings.name);
     this.#sharedConnection = new SharedConnectionCheck(this.#database, this.#share);
     this.#writer = new TransactionWriter(this.#database, this.#sharedConnection);
     // The metric does not belong to the relay, because it must also show that no relay runs.
     const attributes = { "moldau.outbox.name": settings.name };
-    this.#gauges = new Gauges(outboxGauges, attributes, () => readStatusForMetric(this.#share));
+    this.#gauges = new Gauges(outboxGauges, attributes, metricReader(this.#share));
     this.#gauges.register();
     dependentsOf(kafka.cluster).add({ close: () => Promise.resolve(this.#gauges.close()) });
   }
@@ -196,7 +193,7 @@ export class Outbox {
    * without an answer, and with `LOCKED` while another session locks a whole table of the outbox.
    */
   status(): Promise<OutboxStatus> {
-    return readStatus(this.#share);
+    return this.#readStatus();
   }
 }
 

@@ -5,8 +5,10 @@ import { decodeHeaderList } from "../../records/encoded-headers.ts";
 import { ID_HEADER, TOPIC_HEADER } from "../writing/event-id.ts";
 
 export const BATCH_EVENTS_MAX = 500;
-/** A batch ends with the event that reaches this size. */
 export const BATCH_BYTES = 4 * MIB;
+export const BATCH_BYTES_MIN = MIB / 16;
+/** The relay cannot renew its lease while it reads a batch, so a read must take much less time than the lease lasts. */
+const READ_MS = 3_000;
 
 /** A row of the table `events`, with its bytes in hexadecimal. */
 export interface EventRow {
@@ -23,6 +25,8 @@ export interface EventRow {
 export interface Batch {
   readonly id: string;
   readonly events: readonly EventRow[];
+  /** The batch ends with the event that reaches this size. */
+  readonly bytesMax: number;
 }
 
 /** Which events a batch may have: those of `onlyTopic`, or else those of all topics that are not held. */
@@ -33,11 +37,17 @@ export interface BatchChoice {
 }
 
 /** Whether more events may be waiting. */
-export function isFull({ events }: Batch, { eventsMax }: BatchChoice): boolean {
+export function isFull({ events, bytesMax }: Batch, { eventsMax }: BatchChoice): boolean {
   let digits = 0;
   for (const { key, value, headers } of events)
     digits += (key?.length ?? 0) + (value?.length ?? 0) + (headers?.length ?? 0);
-  return events.length === eventsMax || digits / 2 >= BATCH_BYTES;
+  return events.length === eventsMax || digits / 2 >= bytesMax;
+}
+
+/** The size of the next batch follows the speed of the link to the database. */
+export function nextBytesMax(bytesMax: number, readMs: number): number {
+  const bytes = Math.floor(bytesMax * Math.min(2, READ_MS / readMs));
+  return Math.max(BATCH_BYTES_MIN, Math.min(bytes, BATCH_BYTES));
 }
 
 export function recordOf(event: EventRow): RawRecord {

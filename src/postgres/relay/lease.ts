@@ -7,7 +7,9 @@ import type { PoolShare, Turn } from "../tables/pool-share.ts";
 import { endLostSessions, findLocker, findWait } from "../tables/sessions.ts";
 import {
   BATCH_BYTES,
+  BATCH_BYTES_MIN,
   BATCH_EVENTS_MAX,
+  nextBytesMax,
   type Batch,
   type BatchChoice,
   type EventRow,
@@ -52,7 +54,7 @@ const RELEASE = `
 /** PostgreSQL commits only after it has sent the result. So a statement that locks rows returns no events, which could fill the socket. */
 const NEXT_BATCH = `
   SELECT count(*)::text AS count
-  FROM moldau_outbox.next_batch($1::text, $2::text, $3::text, $4::text, $5::text::text[], $6::text::integer, ${BATCH_BYTES})`;
+  FROM moldau_outbox.next_batch($1::text, $2::text, $3::text, $4::text, $5::text::text[], $6::text::integer, $7::text::integer)`;
 
 const READ_BATCH = `
   SELECT id::text, topic, partition::text, encode(key, 'hex') AS key, encode(value, 'hex') AS value, encode(headers, 'hex') AS headers,
@@ -104,6 +106,7 @@ export class Lease {
   readonly #settings: OutboxSettings;
   readonly #abandoned: AbortSignal;
   #token: string | null = null;
+  #bytesMax = BATCH_BYTES;
   #lastStep: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -154,10 +157,25 @@ export class Lease {
   ): Promise<Batch> {
     const id = newUuid(this.#cluster.platform.random);
     const held = `{${heldTopics.map((topic) => `"${topic.replaceAll(/["\\]/g, "\\$&")}"`).join(",")}}`;
-    const values = [this.#token, sentId, id, onlyTopic ?? null, held, `${eventsMax}`];
+    const bytesMax = this.#bytesMax;
+    const values = [
+      this.#token,
+      sentId,
+      id,
+      onlyTopic ?? null,
+      held,
+      `${eventsMax}`,
+      `${bytesMax}`,
+    ];
     const [stored] = await this.#run<{ count: string }>(NEXT_BATCH, values);
-    if (stored?.count === "0") return { id, events: [] };
-    return { id, events: await this.#run<EventRow>(READ_BATCH, [this.#token, id]) };
+    if (stored?.count === "0") return { id, events: [], bytesMax };
+    const { clock } = this.#cluster.platform;
+    const beganMs = clock.monotonicMs();
+    // This size stays if the read fails.
+    this.#bytesMax = BATCH_BYTES_MIN;
+    const events = await this.#run<EventRow>(READ_BATCH, [this.#token, id]);
+    this.#bytesMax = nextBytesMax(bytesMax, clock.monotonicMs() - beganMs);
+    return { id, events, bytesMax };
   }
 
   /** Moves some scheduled events into the outbox. Resolves with whether more may be due. */

@@ -4,12 +4,14 @@ import { messageWithCausesOf } from "../../client/failures/cause.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { OutboxError } from "../outbox-error.ts";
 import type { OutboxSettings } from "../outbox-options.ts";
-import { DatabaseFault, READ_ONLY_REMEDY } from "../tables/database-fault.ts";
+import { DatabaseFault, READ_ONLY_REMEDY, TIMEOUTS_REMEDY } from "../tables/database-fault.ts";
 import { hasSqlState } from "../tables/database.ts";
 import type { EventRow } from "./batch.ts";
 
 const WARN_EVERY_MS = 60_000;
 const LAST_ERROR_LENGTH_MAX = 2_000;
+const CHECK_DATABASE = "Check the database, and the network between it and this service.";
+const DRIVER_TIMED_OUT = `The cause can be a lock, a missing standby, or a slow or dead connection. ${TIMEOUTS_REMEDY}`;
 
 /** Logs what keeps a relay from its work, and remembers it for `status()`. */
 export class RelayProblems {
@@ -92,9 +94,14 @@ export class RelayProblems {
     if (error instanceof DatabaseFault) return error.remedy;
     if (error instanceof MoldauError) return undefined;
     if (hasSqlState(error, ["25006"])) return READ_ONLY_REMEDY;
-    if (!hasSqlState(error, ["42501"]))
-      return "Check the database, and the network between it and this service.";
     const { schema } = this.#settings;
+    if (hasSqlState(error, ["55P03"]))
+      return (
+        "Another session locks the outbox's tables or rows, so let its transaction end. To find it, run: SELECT pid, mode FROM pg_locks " +
+        `JOIN pg_class ON oid = relation WHERE granted AND relnamespace = '${schema}'::regnamespace`
+      );
+    if (!hasSqlState(error, ["42501"]))
+      return /timeout/i.test(messageWithCausesOf(error)) ? DRIVER_TIMED_OUT : CHECK_DATABASE;
     return (
       `Let the owner of the tables run, with the service's role in place of ROLE: GRANT USAGE ON SCHEMA "${schema}" TO ROLE; ` +
       `GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA "${schema}" TO ROLE; ` +
@@ -132,7 +139,7 @@ export class RelayProblems {
 }
 
 const FENCED =
-  "This is harmless after a pause of the process, because another instance has taken over. If it repeats, a producer or a copy of the database uses the outbox's name.";
+  "This is harmless after a pause of the process, because another instance has taken over. If it repeats, the link to the database is very slow, or a producer or a copy of the database uses the outbox's name.";
 
 /** The client's remedies for these errors name options of a producer, which the user of an outbox does not have. */
 const CURES: Readonly<Record<string, string>> = {

@@ -13,13 +13,18 @@ export const READ_ONLY_REMEDY =
   "Check that the database's address leads to the primary. Open connections stay on the old server after a switch of roles, " +
   "so restart the service, or limit the lifetime of the pool's connections.";
 
+export const TIMEOUTS_REMEDY =
+  "So that the pool closes dead connections by itself, give it the timeouts that docs/develop/outbox-drivers.md shows for your driver.";
+
 export function noAnswer(timeoutMs: number, holdsAllConnections: boolean): DatabaseFault {
-  const held = holdsAllConnections ? ", and both connections of the outbox hang" : "";
+  const held = holdsAllConnections
+    ? ", and both connections of the outbox hang or wait for the pool"
+    : "";
   return new DatabaseFault(
     "TIMED_OUT",
     `the database or its pool did not answer within ${timeoutMs / 1_000} s${held}`,
     "Check the database, the network, and whether the pool has a free connection. If they work, restart the service. " +
-      "Give the pool a timeout for statements, such as pg's query_timeout, so that it closes dead connections by itself.",
+      TIMEOUTS_REMEDY,
   );
 }
 

@@ -228,3 +228,21 @@ for (const source of ["the manual", "the warning"]) {
     assert.equal((await shop.outbox.status()).hasRelay, true);
   });
 }
+
+test("with a role's lock_timeout, the warning has a statement that finds the locking session", async (t) => {
+  await postgres.query("ALTER ROLE shop SET lock_timeout = '50ms'");
+  t.after(() => postgres.query("ALTER ROLE shop RESET lock_timeout"));
+  await using roles = new Roles();
+  const { owner, shop, name } = roles;
+  await owner.outbox.install();
+  await roles.run(owner, markedBlock("outbox-grants"));
+  const locker = await owner.begin();
+  const [own] = (await locker.query<object>("SELECT pg_backend_pid() AS pid")).rows;
+  await locker.query(`LOCK ${name}.events`);
+  shop.startRelay();
+  const [remedy] = await eventually(nodeClock, "a warning", () =>
+    /SELECT pid.*regnamespace/.exec(warnings.join("\n")),
+  );
+  const { rows } = await owner.pool.query(`${remedy} AND mode = 'AccessExclusiveLock'`);
+  assert.deepEqual(rows, [{ ...own, mode: "AccessExclusiveLock" }]);
+});
