@@ -80,12 +80,20 @@ for (const isReported of [true, false]) {
     await store("default", 3);
     assert.partialDeepStrictEqual(await check(machines), { code: 0, status: "ok" });
     assert.match(await machines.ok("cluster health -o table"), /hides log\.retention\.hours=48/);
+    const keep = "log.retention.ms=259200000";
+    for (const text of [(await check(machines)).problems[0]!, hidingLines(machines)[0]!]) {
+      assert.ok(text.includes(`. To keep the stored value, put ${keep} into`), text);
+      assert.match(text, /take effect instead, records are deleted earlier\.$/);
+    }
+    await machines.nodes.get(1)!.close();
+    await machines.start(1, ...ALONE, "log.retention.hours=48", keep);
+    assert.deepEqual(await check(machines), PASSES);
     await store("1", 1);
     await machines.ok("config set broker default log.cleaner.backoff.ms=1000");
     assert.equal(hidingLines(machines).length, 2);
     const { code, problems } = await check(machines);
     assert.deepEqual([code, problems.length], [1, 1]);
-    await follow(machines, problems[0]!.replace(/ default log.retention.ms$/, "$& --yes"));
+    await follow(machines, problems[0]!);
     assert.deepEqual(await check(machines), PASSES);
   });
 }

@@ -66,9 +66,45 @@ test("the remedy removes each stored value that differs", () => {
   );
   const name = "min.insync.replicas";
   assert.equal(
-    commandOf(`broker ${name}=3`, `brokerDefault ${name}=1`, `static ${name}=2`),
-    `moldau config unset broker 4 ${name} && moldau config set broker default ${name}=2`,
+    commandOf(`broker ${name}=2`, `brokerDefault ${name}=1`, `static ${name}=3`),
+    `moldau config unset broker 4 ${name} && moldau config set broker default ${name}=3`,
   );
+});
+
+// prettier-ignore
+const harmful: [type: string, stored: string, own: string, consequence: RegExp][] = [
+  ["long", "log.retention.ms=2592000000", "log.retention.hours=168", /deleted earlier/],
+  ["long", "log.retention.bytes=-1", "1000", /deleted earlier/],
+  ["long", "log.local.retention.ms=-2", "1000", /brokers' disks/],
+  ["long", "log.local.retention.bytes=1000", "-2", /brokers' disks/],
+  ["long", "log.cleaner.delete.retention.ms=2", "1", /miss the deletion/],
+  ["long", "log.cleaner.min.compaction.lag.ms=2", "1", /values of a key/],
+  ["long", "log.cleaner.max.compaction.lag.ms=2", "1", /values of a key/],
+  ["list", "log.cleanup.policy=compact", "delete", /deleted that would be kept/],
+  ["int", "min.insync.replicas=2", "1", /fewer copies/],
+  ["int", "message.max.bytes=2000", "1000", /refused/],
+  ["long", "log.flush.interval.messages=1", "10", /power loss/],
+  ["boolean", "unclean.leader.election.enable=false", "true", /election can lose/],
+  ["boolean", "transaction.partition.verification.enable=true", "false", /can hang/],
+  ["string", "listener.name.a.ssl.client.auth=required", "ssl.client.auth=none", /no certificate/],
+];
+for (const [type, stored, own, consequence] of harmful) {
+  test(`the remedy keeps ${stored}, and says what ${own} would do`, () => {
+    const ownText = own.includes("=") ? own : `${stored.split("=")[0]}=${own}`;
+    const remedy = hiddenRemedy(find(type, `brokerDefault ${stored}`, `static ${ownText}`)!, 1);
+    assert.ok(remedy.startsWith(`To keep the stored value, put ${stored} into`), remedy);
+    assert.match(remedy, consequence);
+    assert.doesNotMatch(remedy, /moldau config/);
+  });
+}
+
+test("the remedy does not shorten the retention of other brokers, or to an unknown value, unannounced", () => {
+  const remedyOf = (...sources: string[]) =>
+    hiddenRemedy(find("long", ...sources.map((one) => one.replace(" ", " log.retention.ms=")))!, 1);
+  assert.doesNotMatch(remedyOf("broker 1", "brokerDefault 3", "static 2"), /moldau config/);
+  assert.doesNotMatch(remedyOf("brokerDefault 3", "static ${env:A}"), /moldau config/);
+  assert.match(remedyOf("brokerDefault 1", "static 2"), /give all brokers this setting.*unset/);
+  assert.match(remedyOf("broker 1", "static 2"), /Otherwise run: moldau config unset broker 1/);
 });
 
 test("no value is shown if one is secret or comes from a config provider", () => {

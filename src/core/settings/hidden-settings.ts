@@ -37,15 +37,17 @@ export interface HiddenSetting {
   readonly stored: readonly [SourcedValue, ...SourcedValue[]];
   /** What the stored value puts at risk, as a clause, if it is less safe than the hidden one. */
   readonly risk: string | undefined;
+  /** What the hidden value would put at risk if it took effect. Both values can have a risk. */
+  readonly ownRisk: string | undefined;
 }
 
-type Risk = readonly [isLessSafe: (stored: string, own: string) => boolean, consequence: string];
+type Risk = readonly [isLessSafe: (value: string, other: string) => boolean, consequence: string];
 
 const limitOf = (meaning: string): number => (Number(meaning) < 0 ? Infinity : Number(meaning));
-const isLower = (stored: string, own: string): boolean => limitOf(stored) < limitOf(own);
-const isHigher = (stored: string, own: string): boolean => isLower(own, stored);
-const addsItem = (stored: string, own: string): boolean =>
-  stored.split(",").some((item) => item !== "" && !own.split(",").includes(item));
+const isLower = (value: string, other: string): boolean => limitOf(value) < limitOf(other);
+const isHigher = (value: string, other: string): boolean => isLower(other, value);
+const addsItem = (value: string, other: string): boolean =>
+  value.split(",").some((item) => item !== "" && !other.split(",").includes(item));
 
 const DELETES_EARLIER: Risk = [isLower, "records are deleted earlier"];
 const FLUSHES_LATER: Risk = [isHigher, "a power loss can lose more records"];
@@ -53,7 +55,7 @@ const RISKS: ReadonlyMap<string, Risk> = new Map([
   [MIN_INSYNC_REPLICAS, [isLower, "records are acknowledged with fewer copies"]],
   [
     "unclean.leader.election.enable",
-    [(stored) => stored === "true", "an election can lose acknowledged records"],
+    [(value) => value === "true", "an election can lose acknowledged records"],
   ],
   ["log.retention.ms", DELETES_EARLIER],
   ["log.retention.bytes", DELETES_EARLIER],
@@ -62,9 +64,29 @@ const RISKS: ReadonlyMap<string, Risk> = new Map([
   ["log.flush.interval.ms", FLUSHES_LATER],
   [
     "transaction.partition.verification.enable",
-    [(stored) => stored === "false", "transactions can hang"],
+    [(value) => value === "false", "transactions can hang"],
   ],
-  ["ssl.client.auth", [(_stored, own) => own === "required", "clients need no certificate"]],
+  ["ssl.client.auth", [(_value, other) => other === "required", "clients need no certificate"]],
+]);
+
+const COMPACTS_EARLIER: Risk = [isLower, "older values of a key are deleted earlier"];
+const LEAVES_DISKS_EARLIER: Risk = [
+  // -2 stands for the whole retention, which may be lower than any other value.
+  (value, other) => value === "-2" || isLower(value, other),
+  "records can be deleted earlier from the brokers' disks",
+];
+/** These are ordinary tuning as stored values, but advice must not lead to them unannounced. */
+const RISKS_OF_CHANGE: ReadonlyMap<string, Risk> = new Map([
+  ...RISKS,
+  ["log.local.retention.ms", LEAVES_DISKS_EARLIER],
+  ["log.local.retention.bytes", LEAVES_DISKS_EARLIER],
+  ["log.cleaner.delete.retention.ms", [isLower, "slow consumers can miss the deletion of a key"]],
+  ["log.cleaner.min.compaction.lag.ms", COMPACTS_EARLIER],
+  ["log.cleaner.max.compaction.lag.ms", COMPACTS_EARLIER],
+  ["message.max.bytes", [isLower, "larger batches are refused"]],
+  ["log.message.timestamp.before.max.ms", [isLower, "older timestamps are refused"]],
+  ["log.message.timestamp.after.max.ms", [isLower, "timestamps further ahead are refused"]],
+  ["producer.id.expiration.ms", [isLower, "late retries of a producer can be written twice"]],
 ]);
 
 /** A secret counts as hidden, because its values cannot be compared. */
@@ -79,11 +101,23 @@ export function hiddenSettingsIn(settings: readonly SourcedSetting[]): HiddenSet
       .filter((one) => wanted === undefined || meaningOf(one, type) !== wanted);
     const [first, ...rest] = stored;
     if (first === undefined || first !== sources[0] || first.name !== name) return [];
-    const actual = meaningOf(first, type);
-    const [isLessSafe, consequence] = RISKS.get(name.replace(LISTENER_PREFIX, "")) ?? [];
-    const isRisky = actual !== undefined && wanted !== undefined && isLessSafe?.(actual, wanted);
-    return [{ name, own, stored: [first, ...rest], risk: isRisky ? consequence : undefined }];
+    const plain = name.replace(LISTENER_PREFIX, "");
+    const risk = riskOf(RISKS.get(plain), meaningOf(first, type), wanted);
+    const ownRisk = stored
+      .map((one) => riskOf(RISKS_OF_CHANGE.get(plain), wanted, meaningOf(one, type)))
+      .find((found) => found !== undefined);
+    return [{ name, own, stored: [first, ...rest], risk, ownRisk }];
   });
+}
+
+function riskOf(
+  risk: Risk | undefined,
+  value: string | undefined,
+  other: string | undefined,
+): string | undefined {
+  if (risk === undefined || value === undefined || other === undefined) return undefined;
+  const [isLessSafe, consequence] = risk;
+  return isLessSafe(value, other) ? consequence : undefined;
 }
 
 /** Equal for values with the same effect. It is `undefined` for a secret, and for a reference to a config provider. */
@@ -109,21 +143,29 @@ function isReference(value: string): boolean {
   return /\$\{[^${}]*\}/.test(value);
 }
 
-/** Says which value hides which, as a sentence without its full stop. `nodes` is a text such as `node 1`. */
-export function hiddenText({ own, stored: [stored], risk }: HiddenSetting, nodes: string): string {
-  const isSecret = [own, stored].some(({ value }) => value === null || isReference(value));
-  const shown = ({ name, value }: SourcedValue): string => {
-    if (isSecret || value === null) return name;
-    const cut = value.length > SHOWN_LENGTH_MAX ? `${value.slice(0, SHOWN_LENGTH_MAX)}…` : value;
-    return `${name}=${cut.trim().replaceAll(/\p{Cc}/gu, "?")}`;
-  };
-  const scope = stored.source === "broker" ? nodes : "all brokers";
-  const consequence = risk === undefined ? "" : `, so ${risk}`;
-  return `The cluster has stored ${shown(stored)} for ${scope}, which hides ${shown(own)} in the settings of ${nodes}${consequence}`;
+function settingText({ name, value }: SourcedValue, { own, stored }: HiddenSetting): string {
+  const isSecret = [own, stored[0]].some((one) => one.value === null || isReference(one.value));
+  if (isSecret || value === null) return name;
+  const cut = value.length > SHOWN_LENGTH_MAX ? `${value.slice(0, SHOWN_LENGTH_MAX)}…` : value;
+  return `${name}=${cut.trim().replaceAll(/\p{Cc}/gu, "?")}`;
 }
 
-/** Ends with the command that lets the hidden value take effect. */
-export function hiddenRemedy({ own, stored }: HiddenSetting, nodeId: number): string {
+/** Says which value hides which, as a sentence without its full stop. `nodes` is a text such as `node 1`. */
+export function hiddenText(hidden: HiddenSetting, nodes: string): string {
+  const { own, stored, risk } = hidden;
+  const scope = stored[0].source === "broker" ? nodes : "all brokers";
+  const consequence = risk === undefined ? "" : `, so ${risk}`;
+  return `The cluster has stored ${settingText(stored[0], hidden)} for ${scope}, which hides ${settingText(own, hidden)} in the settings of ${nodes}${consequence}`;
+}
+
+/** Ends with the command that lets the hidden value take effect, unless that value may do harm. */
+export function hiddenRemedy(hidden: HiddenSetting, nodeId: number): string {
+  const { own, stored, ownRisk } = hidden;
+  const isGuarded = RISKS_OF_CHANGE.has(hidden.name.replace(LISTENER_PREFIX, ""));
+  if (ownRisk !== undefined)
+    return `To keep the stored value, put ${settingText(stored[0], hidden)} into the node's settings. If you let ${settingText(own, hidden)} take effect instead, ${ownRisk}.`;
+  if (isGuarded && meaningOf(own, "string") === undefined)
+    return `To keep the stored value, remove ${own.name} from the node's settings. Its value there is not known, and may be less safe.`;
   const commands = stored.map(({ name, source }) => {
     if (source === "broker") return `moldau config unset broker ${nodeId} ${shellWord(name)}`;
     // With eligible leader replicas, the value for all brokers cannot be removed.
@@ -131,5 +173,9 @@ export function hiddenRemedy({ own, stored }: HiddenSetting, nodeId: number): st
       ? `moldau config set broker default ${shellWord(`${name}=${own.value?.trim()}`)}`
       : `moldau config unset broker default ${shellWord(name)}`;
   });
-  return `If the stored value is intended, change or remove ${own.name} in the node's settings. Otherwise run: ${commands.join(" && ")}`;
+  const otherwise =
+    isGuarded && commands.some((command) => command.includes("unset broker default"))
+      ? "Otherwise give all brokers this setting, because the others would fall back to a value that may be less safe, and run"
+      : "Otherwise run";
+  return `If the stored value is intended, change or remove ${own.name} in the node's settings. ${otherwise}: ${commands.join(" && ")}`;
 }
