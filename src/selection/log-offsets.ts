@@ -10,10 +10,15 @@ import { valuesOf } from "../client/admin/outcome.ts";
 import type { CallOptions, Cluster } from "../client/cluster/cluster.ts";
 import { readRanges } from "../client/consumer/read-ranges.ts";
 import { AuthorizationError } from "../client/errors.ts";
+import { MoldauError } from "../core/errors.ts";
+import { topicPartitionName } from "../core/topic-partition.ts";
 
 /** While it counts records backwards, each step covers this many times the offsets of the one before. */
 const STEP_GROWTH = 4;
 const STEP_OFFSETS_MAX = 4_000_000;
+/** An offset is taken for a mistaken time if it is this many times the end of its log, and within 15 years of now. */
+const FAR_BEYOND = 10;
+const RECENT_MS = 15 * 365 * 86_400_000;
 
 export interface PositionOptions extends ListOffsetsOptions {
   /** Counts the records of open and aborted transactions among the last ones. */
@@ -48,6 +53,7 @@ export async function offsetsWithin(
   lookups: readonly Lookup[],
   { withUncommitted = false, ...options }: PositionOptions,
 ): Promise<number[]> {
+  for (const lookup of lookups) refuseTimeAsOffset(lookup, cluster.platform.clock.nowMs());
   const found = await offsetsOfTimes(cluster, lookups, options);
   for (const [topic, own] of Map.groupBy(lookups, (lookup) => lookup.topic)) {
     for (const [lookup, offset] of await offsetsOfLast(
@@ -64,6 +70,21 @@ export async function offsetsWithin(
     const given = at.kind === "offset" ? at.offset : at.kind === "earliest" ? first : end;
     return Math.min(end, Math.max(first, found.get(lookup) ?? given));
   });
+}
+
+/** Such an offset would stand for the end of the log, so a deletion of old records would delete them all. */
+function refuseTimeAsOffset({ topic, partition, at, end }: Lookup, nowMs: number): void {
+  if (at.kind !== "offset" || at.offset < end * FAR_BEYOND) return;
+  const isRecent = (ms: number): boolean => Math.abs(nowMs - ms) < RECENT_MS;
+  const timeMs = [at.offset, at.offset * 1000].find(isRecent);
+  if (timeMs === undefined) return;
+  throw new MoldauError(
+    `the offset ${at.offset} looks like a time, and ${topicPartitionName(topic, partition)} ends at ${end}`,
+    {
+      code: "OFFSET_OUT_OF_RANGE",
+      remedy: `For a timestamp use s@${timeMs}, which is ${new Date(timeMs).toISOString()}.`,
+    },
+  );
 }
 
 /** A lookup is missing if all records are older. */

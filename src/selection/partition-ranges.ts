@@ -14,6 +14,8 @@ import type { Selection } from "./selection.ts";
 
 /** A range of times ends in a partition after this many offsets in a row that are later than it. */
 export const LATE_OFFSETS_MAX = 10_000;
+/** The records of several producers are always this far out of order. */
+export const DISORDER_MS_MAX = 1000;
 const CALL_MAX_MS = 10_000;
 /** The names that a note lists. */
 const NAMES_MAX = 10;
@@ -33,7 +35,7 @@ export interface PartitionRange extends OffsetRange, LogBounds {
   readonly stableEnd: number;
   /** The selection probably has no record from this offset on. */
   wantedEnd: number;
-  /** The records after `from` that were left out, because their timestamps are before a range of times. */
+  /** The records after `from` that were left out, because their timestamps are well before a range of times. */
   earlyRecords: number;
 }
 
@@ -132,7 +134,7 @@ function timeFilterOf({ from, until }: RangeRequest): SelectedRanges["accepts"] 
     }
     // A list also pages to the records before its start, and a command that waits prints each new record.
     if (timestamp >= fromMs || offset < range.from || offset >= range.end) return isBeforeEnd;
-    range.earlyRecords++;
+    if (timestamp < fromMs - DISORDER_MS_MAX) range.earlyRecords++;
     return false;
   };
 }
@@ -170,12 +172,12 @@ export function emptyRangeNotes({ from, until }: RangeRequest): string[] {
   return isReversed ? ["The range is empty, because it ends before it begins."] : [];
 }
 
-/** Kafka's tools would copy these records too. */
+/** For the tools whose counterparts in Kafka would return these records too. */
 export function earlyRecordNotes({ ranges }: SelectedRanges): string[] {
   const count = ranges.reduce((sum, { earlyRecords }) => sum + earlyRecords, 0);
   if (count === 0) return [];
   return [
-    `The copy leaves out ${countText(count, "record")} with a timestamp before the range, written after its first record. To include such records, begin at an offset or an earlier time.`,
+    `The answer leaves out ${countText(count, "record")} with a timestamp before the range, written after its first record. To include such records, begin at an offset or an earlier time.`,
   ];
 }
 
@@ -196,7 +198,7 @@ export function lateRecordNotes(
   const unread = ranges.filter(({ next, until, stableEnd }) => next >= until && until < stableEnd);
   if (request.until.kind !== "time" || unread.length === 0) return [];
   return [
-    `The answer may lack records that were written long after their timestamp, because it has not read ${namesOf(unread)} to the end.`,
+    `The answer may lack records that were written long after their timestamp, because it has not read ${namesOf(unread)} to the end. To be sure, read to the end and compare the field timestamp.`,
   ];
 }
 

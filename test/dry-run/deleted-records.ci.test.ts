@@ -53,6 +53,8 @@ test("without one broker, each emptied topic reports its loss, and whether only 
   const plan = await planTopicEmptying(kafka.cluster, Object.keys(leaders), { timeoutMs: 2_000 });
   assert.equal(plan.question, "Delete all records of online, half, offline?");
   assert.deepEqual(warningsOf(plan), [
+    "These partitions of half have no leader, so their records cannot be counted: 0.",
+    "These partitions of offline have no leader, so their records cannot be counted: 0, 1.",
     "The topic half loses an unknown number of records.",
     "The topic offline loses an unknown number of records.",
     "The topic online loses up to 5 records.",

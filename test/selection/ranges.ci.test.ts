@@ -140,6 +140,59 @@ test("a reader that waits for an offset beyond the end begins at that offset", a
   await records.return();
 });
 
+test("a time that is given as an offset is refused, and deletes nothing", async () => {
+  await using features = await Features.start();
+  const timeMs = (await writeAges(features, [90, 20]))(30);
+  const { run, field } = commandsOf(features);
+  for (const number of [timeMs, Math.floor(timeMs / 1000)]) {
+    for (const line of [
+      "record delete orders --yes --before",
+      "count orders --until",
+      "consume orders -e --from",
+    ]) {
+      const { code, stderr } = await run(`${line} ${number}`);
+      assert.notEqual(code, 0, line);
+      const [remedy = ""] = /s@\d+/.exec(stderr) ?? [];
+      assert.deepEqual(await field(`consume orders -e --from ${remedy}`, "value"), ["20"]);
+    }
+  }
+  assert.deepEqual(await field("consume orders -e", "value"), ["90", "20"]);
+});
+
+test("an offset beyond the end of only some partitions selects from the others", async () => {
+  await using features = await Features.start({ partitions: 2 });
+  await features.write(["0", "1", "2"]);
+  const { field } = commandsOf(features);
+  assert.deepEqual(await field("consume orders --from 2 -e", "value"), ["2"]);
+  const waiting = field("consume orders --from 2 --idle 5s", "value");
+  await sleep(features.cluster.clock, 2000);
+  await features.kafka.producer().sendAll(
+    "orders",
+    ["a", "b", "c"].map((value) => ({ value, partition: 1 })),
+  );
+  assert.deepEqual(await waiting, ["2", "c"]);
+});
+
+test("a command says if it searches only the newest records, or if a pattern matches no topic", async () => {
+  await using features = await Features.start();
+  await features.write(numbers(11).map(String));
+  const { run } = commandsOf(features);
+  const rows = [
+    ["tail orders -e --text 0", /begins at the last ten records/],
+    ["tail orders -n 5 --until 1", /begins at the last ten records/],
+    ["tail orders -e --text 0 --from -10", /^$/],
+    ["tail orders -e", /^$/],
+    ["consume -r ord.* -e", /^$/],
+    ["consume -r ord.* nope -e", /No topic matches nope/],
+    ["consume -r ord* -e", /No topic matches ord\*; patterns are regular expressions/],
+  ] as const;
+  for (const [line, warning] of rows) {
+    const { code, stderr } = await run(line);
+    assert.equal(code, 0, line);
+    assert.match(stderr, warning, line);
+  }
+});
+
 test("tail names a partition without a leader, shows the others, and reads that partition from its position later", async () => {
   await using features = await Features.start({ brokers: 3 });
   const { kafka, cluster } = features;

@@ -3,14 +3,13 @@ import type { LogPosition } from "../../client/admin/log-positions.ts";
 import { countText } from "../../core/quantity-text.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import type { RecordView } from "../../records/record-cursor.ts";
+import { DISORDER_MS_MAX } from "../../selection/partition-ranges.ts";
 import { RecordDecoder } from "../../selection/record-decoder.ts";
 import { RecordFilter } from "../../selection/record-filter.ts";
 import { selectionRefusal } from "../../selection/refusal.ts";
 import { hasConditions, type Conditions } from "../../selection/selection.ts";
 import { refusal, type RemovedLog } from "./removed-logs.ts";
 
-/** The records of several producers are always this far out of order. Their own timestamps decide. */
-const DISORDER_MS_MAX = 1000;
 const TIME_MS_MAX = 8.64e15;
 
 export interface NewerSelection extends Conditions {

@@ -13,7 +13,6 @@ import {
   heldRanges,
   openTransactionNotes,
   rangeNotes,
-  unavailableNotes,
   type RangeRequest,
   type SelectedRanges,
 } from "../../selection/partition-ranges.ts";
@@ -25,7 +24,14 @@ import { printWarnings } from "../terminal/warnings.ts";
 import { fetchingOf } from "./client-properties.ts";
 import { commitPositions, GroupCommits } from "./group-commits.ts";
 import type { PrintableRecord } from "./printable.ts";
-import { isEndless, outOfRange, rangeRequestOf, rangesToRead, type Reading } from "./reading.ts";
+import {
+  isEndless,
+  outOfRange,
+  rangeRequestOf,
+  rangesToRead,
+  startNotes,
+  type Reading,
+} from "./reading.ts";
 import { bothOf, type RecordChoice } from "./record-choice.ts";
 
 /** How long a command that waits for new records polls; limits are checked between polls. */
@@ -69,6 +75,7 @@ export async function read(from: ReadingFrom, sink: RecordSink): Promise<string[
   try {
     const selected = await rangesToRead(cluster, reading, request, signal);
     const { unavailable } = selected;
+    await printWarnings(terminal, startNotes(reading, request, selected));
     const isPattern =
       reading.regex &&
       (reading.group !== undefined || isEndless(reading) || request.topics.length === 0);
@@ -84,14 +91,13 @@ export async function read(from: ReadingFrom, sink: RecordSink): Promise<string[
     if (unavailable.length === 0) await begun(consumer, signal);
     else if (reading.group === undefined)
       insideOf(consumer).core.add(unavailable, startOf(reading.from));
-    await printWarnings(terminal, unavailableNotes(unavailable));
     const source = { ...from, reading: { ...reading, choice }, consumer, selected };
     const { notes, isCutShort } = await passRecords(source, sink);
     return isCutShort ? notes : [...notes, ...endNotes(source, request)];
   } catch (thrown) {
     if (isStop(thrown, signal)) return [];
     const isOutOfRange = thrown instanceof KafkaError && thrown.code === "OFFSET_OUT_OF_RANGE";
-    throw isOutOfRange ? outOfRange(thrown, reading.from) : thrown;
+    throw isOutOfRange ? outOfRange(thrown.message) : thrown;
   } finally {
     await consumer?.close();
   }
@@ -181,10 +187,7 @@ function endNotes({ consumer, selected, reading }: Source, request: RangeRequest
   if ((reading.group ?? reading.previewedGroup) !== undefined)
     return openTransactionNotes(heldRanges(own));
   const unavailable = own.filter(({ next, until }) => next < until);
-  return [
-    ...rangeNotes(request, { ranges: own, unavailable }),
-    ...(reading.isCopy === true ? earlyRecordNotes(selected) : []),
-  ];
+  return [...rangeNotes(request, { ranges: own, unavailable }), ...earlyRecordNotes(selected)];
 }
 
 /** A signal can also stop a consumer while it joins its group. */
@@ -224,7 +227,9 @@ function consumeOptions(
   if (group !== undefined) return { group, commit: "manual", from: startOf(from), isolation };
   const onOutOfRange =
     from.kind === "offset" ? "fail" : from.kind === "latest" ? "latest" : "earliest";
-  return { partitions, from: startsOf(selected.ranges), onOutOfRange, isolation };
+  // A partition that is shorter than the offset in `from` is read from its end.
+  const starts = selected.ranges.map((one) => ({ ...one, next: Math.min(one.next, one.end) }));
+  return { partitions, from: startsOf(starts), onOutOfRange, isolation };
 }
 
 function startOf(position: LogPosition): NonNullable<ConsumeOptions["from"]> {

@@ -1,20 +1,21 @@
 /** Finds the topics and the offsets that the options of a command describe. */
 import type { LogPosition } from "../../client/admin/log-positions.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import type { KafkaError } from "../../client/errors.ts";
 import { CONSUMER_NEEDS } from "../../client/missing-permission.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import {
   resolveRanges,
+  unavailableNotes,
   type RangeRequest,
   type SelectedRanges,
 } from "../../selection/partition-ranges.ts";
+import { matching, noMatch } from "../parsing/name-patterns.ts";
 import { matchingTopics, partitionNumbersOf } from "../resources/topics.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import type { RecordChoice } from "./record-choice.ts";
 
-/** An offset of this size is most likely a timestamp. */
-const TIMESTAMP_MIN = 1e11;
+const NEWEST_ONLY =
+  "The search begins at the last ten records of each partition. To search older ones, add --from 1h or --from earliest.";
 
 /** When to stop reading. */
 interface ReadLimits {
@@ -38,8 +39,8 @@ export interface Reading {
   readonly until: LogPosition | undefined;
   readonly limits: ReadLimits;
   readonly uncommitted: boolean;
-  /** The records are copied, so the warnings also count those that a start time leaves out. */
-  readonly isCopy?: boolean;
+  /** The user has not chosen `from`, and may expect a search of the whole topic. */
+  readonly searchesNewest?: boolean;
   readonly choice?: RecordChoice | undefined;
 }
 
@@ -85,12 +86,13 @@ export async function rangesToRead(
   const committed = await committedOffsets(cluster, previewedGroup);
   // A group that skipped a record because of its timestamp would never get it. So a time is a position here, as in Kafka.
   const isOfGroup = (group ?? previewedGroup) !== undefined;
+  const [longest] = selected.ranges.toSorted((a, b) => b.end - a.end);
+  if (from.kind === "offset" && until === undefined && longest && from.offset > longest.end) {
+    const message = `partition ${topicPartitionName(longest.topic, longest.partition)} ends at ${longest.end}`;
+    throw outOfRange(message);
+  }
   for (const range of selected.ranges) {
     const name = topicPartitionName(range.topic, range.partition);
-    if (from.kind === "offset" && from.offset > range.end && until === undefined) {
-      const message = `partition ${name} ends at ${range.end}`;
-      throw outOfRange({ code: "OFFSET_OUT_OF_RANGE", message }, from);
-    }
     // The consumer refuses an offset that was deleted.
     if (from.kind === "offset") range.next = from.offset;
     if (isOfGroup) {
@@ -100,6 +102,23 @@ export async function rangesToRead(
     if (isEndless(reading)) range.until = Infinity;
   }
   return isOfGroup ? { ...selected, accepts: undefined } : selected;
+}
+
+/** Says what a reading leaves out from its start. */
+export function startNotes(
+  { topics, regex, searchesNewest }: Reading,
+  request: RangeRequest,
+  { ranges, unavailable }: SelectedRanges,
+): string[] {
+  const unmatched = topics.filter(
+    (pattern) => regex && matching(request.topics, [pattern], String).length === 0,
+  );
+  const hasOlder = searchesNewest === true && ranges.some(({ first, from }) => first < from);
+  return [
+    ...unmatched.map((pattern) => noMatch("topic", [pattern])),
+    ...unavailableNotes(unavailable),
+    ...(hasOlder ? [NEWEST_ONLY] : []),
+  ];
 }
 
 async function committedOffsets(
@@ -114,14 +133,7 @@ async function committedOffsets(
   );
 }
 
-export function outOfRange(
-  { code, message }: Pick<KafkaError, "code" | "message">,
-  from: LogPosition,
-): Problem {
-  const isTime = from.kind === "offset" && from.offset >= TIMESTAMP_MIN;
-  return new Problem(code, message, {
-    remedy: isTime
-      ? `for a timestamp use s@${from.offset}`
-      : "start at an existing record: --from earliest, or --from -10 for the last ten",
-  });
+export function outOfRange(message: string): Problem {
+  const remedy = "start at an existing record: --from earliest, or --from -10 for the last ten";
+  return new Problem("OFFSET_OUT_OF_RANGE", message, { remedy });
 }

@@ -179,7 +179,8 @@ function tailOf(
   const isCountedFromEnd =
     givenOf(options, ["from", "until"]).length === 0 && !hasConditions(conditionsOf(options));
   if (count === undefined || !isCountedFromEnd) {
-    return readingOf(terminal, topics, options, "-10");
+    const searchesNewest = !isCountedFromEnd && options.from === undefined;
+    return { ...readingOf(terminal, topics, options, "-10"), searchesNewest };
   }
   const reading = readingOf(terminal, topics, options, `-${count}`);
   return { ...reading, limits: { ...reading.limits, count: Infinity, untilEnd: true } };

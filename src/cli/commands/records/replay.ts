@@ -122,7 +122,7 @@ export const replay = changeCommand({
           ? choiceOf(conditions, await recordDecoderOf(terminal, options))
           : undefined;
         const choice = bothOf(letterChoice({ cause: options.cause, target }), byContent);
-        const reading = { ...boundedReading(terminal, source, options), choice, isCopy: true };
+        const reading = { ...boundedReading(terminal, source, options), choice };
         const perSecond = options.rate;
         const replay = {
           terminal,
