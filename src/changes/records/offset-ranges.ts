@@ -25,7 +25,7 @@ export function knownCount(log: TopicRanges | undefined): number | undefined {
 }
 
 /** All offsets of the described partitions, by topic. It does not wait for a partition without a leader. */
-export async function readRanges(
+export async function listTopicRanges(
   cluster: Cluster,
   topics: readonly TopicDescription[],
 ): Promise<Map<string, TopicRanges>> {

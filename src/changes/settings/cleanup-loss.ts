@@ -7,7 +7,7 @@ import { topicPartitionName } from "../../core/topic-partition.ts";
 import { BRIEFLY, orUnknown, readSettings } from "../risks/optional-reads.ts";
 import { readTopicDefaults } from "../risks/broker-defaults.ts";
 import { valuesOfTopic, valueRisk, type ValueOf } from "../risks/setting-risks.ts";
-import { readRanges, knownCount, type TopicRanges } from "../records/offset-ranges.ts";
+import { listTopicRanges, knownCount, type TopicRanges } from "../records/offset-ranges.ts";
 import { type RecordLoss, recordLossWarnings } from "../records/record-loss.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
 
@@ -58,7 +58,10 @@ export async function cleanupWarnings(
     ),
     needsDefaults ? readTopicDefaults(cluster) : undefined,
   ]);
-  const ranges = await readRanges(cluster, described?.flatMap(({ value }) => value ?? []) ?? []);
+  const ranges = await listTopicRanges(
+    cluster,
+    described?.flatMap(({ value }) => value ?? []) ?? [],
+  );
   const logs = changed.flatMap(([topic, values], index): CleanedLog[] => {
     const log = ranges.get(topic) ?? { topic, ranges: [], isComplete: false };
     if (knownCount(log) === 0 || described?.[index]?.error?.code === "UNKNOWN_TOPIC_OR_PARTITION")

@@ -17,7 +17,7 @@ import {
   UNCHANGED,
   openChanges,
 } from "../plan.ts";
-import { readRanges, countOffsets, type OffsetRange } from "../records/offset-ranges.ts";
+import { listTopicRanges, countOffsets, type OffsetRange } from "../records/offset-ranges.ts";
 import { recordLossWarnings } from "../records/record-loss.ts";
 import { PartitionIndex } from "../../client/admin/requests/partition-index.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
@@ -46,7 +46,7 @@ export async function planRecordDeletion(
     }));
   const [owners, logs] = await Promise.all([
     topicOwners(cluster, names),
-    readRanges(cluster, topics),
+    listTopicRanges(cluster, topics),
   ]);
   const bounds = new PartitionIndex([...logs.values()].flatMap(({ ranges }) => ranges));
   const changes = deletions.map(({ topic, partition, before }): RecordDeletion => {

@@ -5,7 +5,7 @@ import { deleteTopics } from "../../client/admin/topics.ts";
 import { topicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
 import { lossOf } from "../../client/admin/names/internal-topics.ts";
 import { type Plan, type PlanOptions, difference, ownSubject } from "../plan.ts";
-import { readRanges } from "../records/offset-ranges.ts";
+import { listTopicRanges } from "../records/offset-ranges.ts";
 import { findReaders, type Readers } from "../records/readers.ts";
 import { countLosses } from "../records/record-loss.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
@@ -25,7 +25,7 @@ export async function planTopicDeletion(
   const found = topics.map(({ name }) => name);
   const [owners, logs, readers] = await Promise.all([
     topicOwners(cluster, found),
-    readRanges(cluster, topics),
+    listTopicRanges(cluster, topics),
     findReaders(cluster, found),
   ]);
   const lost = await countLosses(cluster, [...logs.values()], readers);

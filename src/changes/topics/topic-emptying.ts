@@ -13,7 +13,7 @@ import {
   ownSubject,
 } from "../plan.ts";
 import {
-  readRanges,
+  listTopicRanges,
   countOffsets,
   knownCount,
   type OffsetRange,
@@ -49,7 +49,7 @@ export async function planTopicEmptying(
   );
   const [owners, logs] = await Promise.all([
     topicOwners(cluster, names),
-    readRanges(cluster, topics),
+    listTopicRanges(cluster, topics),
   ]);
   const losses = [...logs.values()];
   const lost = await countLosses(cluster, losses);
