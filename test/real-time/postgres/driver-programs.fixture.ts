@@ -41,7 +41,10 @@ export interface DriverModule {
 const IMPORT = /^import .*\n/gm;
 
 function moduleOf(driver: string, sources: string): string {
-  const code = `${markedBlock("outbox-drivers")}\n${markedBlock(`outbox-with-${driver}`)}`
+  const section = markedBlock(`outbox-with-${driver}`);
+  const socket = /\bstream\b/.test(section) ? markedBlock("outbox-socket") : "";
+  const code = [markedBlock("outbox-drivers"), socket, section]
+    .join("\n")
     .replace('"moldau"', `"${sources}/index.ts"`)
     .replace('"moldau/postgres"', `"${sources}/postgres/index.ts"`)
     .replace('"localhost:9092"', "bootstrap")

@@ -1,10 +1,14 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
+import { describe, test } from "node:test";
+import pg from "pg";
 import { binary, root, run } from "../../../scripts/lib.ts";
 import { topic } from "../../../src/index.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { testBroker } from "../../../src/testing/index.ts";
+import { BOUNDS } from "./bounds.fixture.ts";
 import {
   DRIVERS,
   writeDriverPrograms,
@@ -12,6 +16,7 @@ import {
   type DriverProgram,
 } from "./driver-programs.fixture.ts";
 import { createDatabase, postgresForFile } from "./server.fixture.ts";
+import { StallingProxy } from "./stalling-proxy.fixture.ts";
 
 const BYTES = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
 /** Drivers could take these names for SQL, a parameter, a date, JSON or null. */
@@ -150,3 +155,49 @@ for (const driver of Object.keys(DRIVERS)) {
     assert.equal(raw[1]?.timestamp, 1_700_000_000_123);
   });
 }
+
+describe("with the page's timeouts", { concurrency: true }, () => {
+  for (const driver of Object.keys(DRIVERS).filter((name) => name !== "pglite")) {
+    test(`${driver} gives up dead connections, also in a transaction, and the relay continues`, async () => {
+      await using broker = await testBroker({ network: "tcp" });
+      await broker.topic(topic("orders", { partitions: 1 })).create();
+      await createDatabase(postgres, `dead_${driver}`);
+      await using proxy = await StallingProxy.open(postgres.port);
+      const url = proxy.url.replace(/postgres$/, `dead_${driver}`);
+      const { open } = (await import(join(folder, `${driver}.ts`))) as DriverModule;
+      await using program = await open({ bootstrap: broker.bootstrap, url });
+      const { outbox, rows, placeOrder } = program;
+      const delivered = (count: number): Promise<unknown> =>
+        eventually(
+          nodeClock,
+          `${count} events have arrived`,
+          async () => (await broker.topic("orders").records()).length === count,
+          { withinMs: BOUNDS.forgottenMs, everyMs: 500 },
+        );
+      await rows("CREATE TABLE orders (id text PRIMARY KEY, total integer NOT NULL)");
+      await outbox.install();
+      void outbox.relay();
+      await placeOrder({ id: "before", total: 1 });
+      await delivered(1);
+      await Promise.all(Array.from({ length: 12 }, () => rows("SELECT pg_sleep(0.3)::text")));
+
+      const { promise: isCut, resolve: cut } = Promise.withResolvers<void>();
+      const cutOff = assert.rejects(
+        placeOrder({ id: "cut off", total: 2 }, async (tx) => {
+          proxy.forget();
+          cut();
+          await outbox.send(tx, "orders", { value: "cut off" });
+        }),
+      );
+      await isCut;
+      const direct = new pg.Client(url.replace(/:\d+/, `:${postgres.port}`));
+      await direct.connect();
+      await direct.query("INSERT INTO moldau_outbox.events (topic) VALUES ('orders')");
+      await direct.end();
+      await delivered(2);
+      await cutOff;
+      await placeOrder({ id: "after", total: 3 });
+      await delivered(3);
+    });
+  }
+});

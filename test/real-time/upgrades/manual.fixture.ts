@@ -65,7 +65,7 @@ export const LEFT_OUT: readonly (readonly [names: RegExp, reason: string])[] = [
   ],
   [/^((streams|worker)-service|streams-probe)$/, "It runs until a signal, and prints nothing."],
   [
-    /^outbox-(start|send|with-(?!pglite)\w+)$/,
+    /^outbox-(start|send|socket|with-(?!pglite)\w+)$/,
     "It needs a PostgreSQL server. The block outbox-with-pglite makes the same calls.",
   ],
   [/^outbox-(drivers|once|schedule|cancel)$/, "It runs as a part of outbox-with-pglite."],
