@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { OutputFile } from "../../src/cli/files/write-file.ts";
 import { startVirtualTarget } from "../client/target.fixture.ts";
 import { scratchFolder, type CommandOutcome } from "./moldau.fixture.ts";
 import { Session } from "./session.fixture.ts";
@@ -73,4 +74,103 @@ test("Ctrl-C ends a slow replay without waiting for the other records", async ()
   const replay = ["replay", source, target, "--rate", "1"];
   assert.equal((await cutOff(moldau, target, replay, pressCtrlC)).code, 0);
   assert.ok((await countIn(moldau, target)) < 50);
+});
+
+test("an earlier file survives a replay that is refused or fails, but not one that is stopped", async () => {
+  await using moldau = new Session(await startVirtualTarget());
+  const topic = await moldau.topic(1, ["a", "b", "c"]);
+  const folder = fs.mkdtempSync(join(scratch.path, "export-"));
+  const [file, link] = [join(folder, "file"), join(folder, "link")];
+  fs.writeFileSync(file, "earlier\n", { mode: 0o600 });
+  fs.symlinkSync(file, link);
+  const replay = (...args: string[]) => moldau.run(["replay", ...args, "--to-file", link, "-y"]);
+  const text = (): string => fs.readFileSync(file, "utf8");
+  const names = (): string[] => fs.readdirSync(folder).sort();
+  const hasBegun = () => moldau.eventually("the replay writes", () => names().length === 3);
+
+  for (const args of [[topic, "-p", "7"], [topic, "-p", "7", "--follow"], ["missing"]]) {
+    assert.notEqual((await replay(...args)).code, 0);
+    assert.deepEqual([text(), names()], ["earlier\n", ["file", "link"]]);
+  }
+
+  const stopped = replay(topic, "--rate", "1");
+  await hasBegun();
+  assert.equal(text(), "earlier\n");
+  pressCtrlC();
+  assert.equal((await stopped).code, 0);
+  assert.match(text(), /"value":"a"/);
+  assert.deepEqual(names(), ["file", "link"]);
+  assert.ok(fs.lstatSync(link).isSymbolicLink());
+  assert.equal(fs.statSync(file).mode & 0o777, 0o600);
+
+  await replay(topic, "--text", "nothing");
+  assert.equal(text(), "");
+  const following = replay(topic, "--follow");
+  await moldau.eventually("the file grows", () => text().includes('"value":"c"'));
+  pressCtrlC();
+  await following;
+
+  const whole = text();
+  await moldau.target.broker!.faults.kill();
+  assert.notEqual((await replay(topic, "--timeout", "1s")).code, 0);
+  assert.equal(text(), whole);
+});
+
+test("a file that is not completed leaves the earlier one, and a descriptor keeps its file", async () => {
+  const folder = fs.mkdtempSync(join(scratch.path, "output-"));
+  const file = join(folder, "file");
+  fs.writeFileSync(file, "earlier");
+  const failed = new OutputFile(file, { isLive: false });
+  await failed.write("half");
+  await failed.release();
+  assert.deepEqual([fs.readFileSync(file, "utf8"), fs.readdirSync(folder)], ["earlier", ["file"]]);
+
+  await using held = await fs.promises.open(file, "r+");
+  const out = new OutputFile(`/dev/fd/${held.fd}`, { isLive: false });
+  await out.write("the new text");
+  await out.close();
+  assert.equal(fs.fstatSync(held.fd).ino, fs.statSync(file).ino);
+  assert.equal(fs.readFileSync(file, "utf8"), "the new text");
+});
+
+test("a replay warns once if keys change their partition without need", async () => {
+  await using moldau = new Session(await startVirtualTarget());
+  const input = Array.from({ length: 8 }, (_, key) => `{"key":"k${key}","value":"v"}\n`).join("");
+  const [byKey, placed, keyless] = [
+    await moldau.topic(2),
+    await moldau.topic(2),
+    await moldau.topic(2, ["v"]),
+  ];
+  await moldau.ok(["produce", byKey, "-f", "ndjson"], { input });
+  await moldau.ok(["produce", placed, "-f", "ndjson", "-p", "0"], { input });
+  const [equal, larger] = [await moldau.topic(2), await moldau.topic(3)];
+  const dead = await moldau.topic(2);
+  const origin = `__connect.errors.topic=${equal}`;
+  await moldau.ok(["produce", dead, "-f", "ndjson", "-p", "0", "-H", origin], { input });
+  for (const [line, count] of [
+    [`${placed} new --create`, 1],
+    [`${placed} ${equal}`, 1],
+    [`${placed} ${equal} --keep-partitions`, 0],
+    [`${placed} ${larger}`, 0],
+    [`${byKey} ${equal}`, 0],
+    [`${dead} ${equal}`, 0],
+    [`${dead} ${keyless}`, 1],
+    [`${keyless} ${equal}`, 0],
+  ] as const) {
+    for (const mode of ["--dry-run", "--yes"]) {
+      const { code, stderr } = await moldau.run(["replay", ...line.split(" "), mode]);
+      assert.deepEqual([code, stderr.split("--keep-partitions").length - 1], [0, count], line);
+    }
+  }
+});
+
+test("a replay of uncommitted records warns that they look committed in the copy", async () => {
+  await using moldau = new Session(await startVirtualTarget());
+  const [source, target] = [await moldau.topic(1, ["v"]), await moldau.topic()];
+  for (const to of [[target], [target, "--dry-run"], ["--to-file", "-"]]) {
+    for (const how of [[], ["--uncommitted"], ["-X", "isolation.level=read_uncommitted"]]) {
+      const { code, stderr } = await moldau.run(["replay", source, ...to, ...how]);
+      assert.deepEqual([code, stderr.includes("look committed")], [0, how.length > 0], stderr);
+    }
+  }
 });

@@ -1,8 +1,13 @@
-/** Timestamps and offsets can have another meaning in the topic or cluster to which they are copied. */
+/** Timestamps, offsets and partitions can have another meaning in the topic or cluster to which they are copied. */
 import { bytesText, countText } from "../../core/quantity-text.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { PartitionOffset } from "../../client/admin/log-positions.ts";
+import { describeTopics } from "../../client/admin/describe-topics.ts";
+import { readDeadLetter } from "../../client/failures/letter-formats.ts";
+import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
+import { copyOfRecord, type SourceRecord } from "../../client/producer/copying/record-copy.ts";
+import { headersToWrite } from "../../client/topics/headers.ts";
 import type { OffsetMove } from "../groups/offset-moves.ts";
 import { sentenceAbout } from "./name-list.ts";
 import { readSettings, type Settings } from "./optional-reads.ts";
@@ -105,6 +110,48 @@ export class ShiftedOffsets {
       [...this.#shifts.values()],
       (list) =>
         `In a copy, the records get other offsets: ${list}. The committed offsets of groups do not fit there, so reset the groups to a time.`,
+    );
+  }
+}
+
+/** Finds the first key that a copy puts into another partition, although both topics have equally many. */
+export class MovedKeys {
+  readonly #target: string;
+  readonly #partitions: number;
+  #hasWarned = false;
+
+  private constructor(target: string, partitions: number) {
+    this.#target = target;
+    this.#partitions = partitions;
+  }
+
+  /** Resolves with `undefined` if the numbers of partitions differ. A missing target would be created like the source. */
+  static async of(
+    cluster: Cluster,
+    source: string,
+    target: string,
+  ): Promise<MovedKeys | undefined> {
+    const described = await describeTopics(cluster, [...new Set([source, target])]);
+    const [count, ofTarget = count] = described.map(({ value }) => value?.partitions.length);
+    return count !== undefined && count === ofTarget ? new MovedKeys(target, count) : undefined;
+  }
+
+  /** Returns a warning only once. */
+  warningsFor(records: readonly SourceRecord[]): string[] {
+    if (this.#hasWarned || !records.some((record) => this.#moves(record))) return [];
+    this.#hasWarned = true;
+    return [
+      `Some keys get another partition in ${this.#target}, because their producer did not use the partitioner of Kafka's Java client. If it writes to ${this.#target}, the records of a key are in two partitions. To prevent this, replay with --keep-partitions.`,
+    ];
+  }
+
+  #moves(record: SourceRecord): boolean {
+    const { key, partition } = record;
+    if (key === null || partitionOfKey(key, this.#partitions) === partition) return false;
+    // The partition of a dead letter says nothing about that of its record.
+    const copy = copyOfRecord(record, { keepPartition: false });
+    return (
+      readDeadLetter({ ...copy, headers: headersToWrite(copy.headers) })?.topic !== this.#target
     );
   }
 }

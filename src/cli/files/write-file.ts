@@ -1,4 +1,6 @@
+import { randomUUID } from "node:crypto";
 import * as fs from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { canAsk, confirm } from "../terminal/prompt.ts";
 import type { ChangeOptions } from "../command-line/common-options.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -38,32 +40,88 @@ export function makeFolder(folder: string): void {
   }
 }
 
-/** A text file that is written in pieces. */
+/**
+ * A text file that is written in pieces. An earlier file is replaced only by `close`. If it must grow while others read
+ * it (`isLive`), or a new file cannot take its place, it is emptied by the first `write`.
+ */
 export class OutputFile {
   readonly #file: string;
-  readonly #stream: fs.WriteStream;
+  readonly #draft: Draft | undefined;
+  #stream: fs.WriteStream | undefined;
   #error: Error | undefined;
 
-  constructor(file: string) {
+  constructor(file: string, { isLive }: { readonly isLive: boolean }) {
     this.#file = file;
-    this.#stream = fs.createWriteStream(file);
-    this.#stream.on("error", (error) => (this.#error = error));
+    this.#draft = isLive ? undefined : draftFor(file);
+    // The reader of a named pipe waits until it is opened, also if the command fails.
+    if (fs.statSync(file, { throwIfNoEntry: false })?.isFIFO() === true) this.#open();
   }
 
   async write(text: string): Promise<void> {
-    if (this.#error === undefined) await write(this.#stream, text);
+    if (this.#error === undefined) await write(this.#open(), text);
     if (this.#error !== undefined) throw unwritable(this.#file, this.#error);
   }
 
   /** Resolves when everything is written. */
   async close(): Promise<void> {
-    if (this.#error === undefined) {
-      await new Promise<void>((resolve) => {
-        this.#stream.once("close", resolve);
-        this.#stream.end();
-      });
+    this.#open();
+    await this.#end();
+    try {
+      if (this.#error !== undefined) throw this.#error;
+      if (this.#draft === undefined) return;
+      fs.chmodSync(this.#draft.path, this.#draft.mode);
+      fs.renameSync(this.#draft.path, this.#draft.replaces);
+    } catch (thrown) {
+      throw unwritable(this.#file, thrown);
     }
-    if (this.#error !== undefined) throw unwritable(this.#file, this.#error);
+  }
+
+  /** Must be called at the end. Without a `close` before it, the earlier file stays. */
+  async release(): Promise<void> {
+    await this.#end();
+    if (this.#draft !== undefined) fs.rmSync(this.#draft.path, { force: true });
+  }
+
+  #open(): fs.WriteStream {
+    return (this.#stream ??= fs
+      .createWriteStream(this.#draft?.path ?? this.#file, { mode: this.#draft?.mode })
+      .on("error", (error) => (this.#error = error)));
+  }
+
+  async #end(): Promise<void> {
+    const stream = this.#stream;
+    if (stream?.closed === false)
+      await new Promise<void>((done) => stream.end().once("close", done));
+  }
+}
+
+/** A temporary file beside the one that it will replace. */
+interface Draft {
+  readonly path: string;
+  readonly replaces: string;
+  readonly mode: number;
+}
+
+/** Names such as /dev/stdout can lead to a file that the shell keeps open. */
+const DESCRIPTOR_NAME = /^\/(?:dev\/std|dev\/fd\/|proc\/)/;
+
+/** Returns `undefined` unless the file exists, and a rename would keep its owner and its file system. */
+function draftFor(file: string): Draft | undefined {
+  if (DESCRIPTOR_NAME.test(resolve(file))) return undefined;
+  try {
+    const replaces = fs.realpathSync(file);
+    const folder = dirname(replaces);
+    const status = fs.statSync(replaces);
+    const isOwn = status.uid === (process.getuid?.() ?? status.uid);
+    if (!status.isFile() || !isOwn || status.dev !== fs.statSync(folder).dev) return undefined;
+    for (const path of [replaces, folder]) fs.accessSync(path, fs.constants.W_OK);
+    return {
+      path: join(folder, `moldau-${randomUUID()}.tmp`),
+      replaces,
+      mode: status.mode & 0o777,
+    };
+  } catch {
+    return undefined;
   }
 }
 

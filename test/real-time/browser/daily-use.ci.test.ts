@@ -138,6 +138,43 @@ test("after a replay its dialog leads to the new topic", async () => {
   await page.getByRole("heading", { level: 1, name: "archive-replay" }).waitFor();
 });
 
+test("a replay starts with the partition and range of the page, and says what it ignores", async () => {
+  const dialog = page.getByRole("dialog");
+  const openReplay = async (query: string): Promise<void> => {
+    await load(`#/topics/archive/messages?${query}`);
+    await button("Replay").click();
+    await dialog.getByLabel("Target topic").fill("part");
+  };
+  const assertCopies = async (count: number): Promise<void> => {
+    await dialog.getByRole("button", { name: "Replay", exact: true }).click();
+    await dialog.getByText(`${count} records copied to part.`).waitFor();
+    await page.keyboard.press("Escape");
+  };
+  await openReplay("partition=0&from=offset:5&to=offset:8");
+  assert.equal(await dialog.getByLabel("Partition").inputValue(), "0");
+  assert.equal(await dialog.getByText(/on the page/).count(), 0);
+  await assertCopies(3);
+
+  const times: number[] = [];
+  for await (const { timestamp } of cluster.kafka.consume("archive", { until: "end" }))
+    times.push(timestamp);
+  const fromMs = times[15]! + 1;
+  await openReplay(`from=time:${fromMs}&search=x&where=offset>17`);
+  await dialog.getByText("The search on the page does not apply here.").waitFor();
+  const command = `moldau replay archive part --create --keep-partitions --from s@${fromMs} --text x --where 'offset>17'`;
+  await dialog.getByText(command).waitFor();
+  await assertCopies(4);
+
+  for (const [query, text] of [
+    [`from=offset:2&to=time:${fromMs}`, "The range on the page does not fit these fields."],
+    ["filter=true", "choose Download all matches"],
+  ] as const) {
+    await openReplay(query);
+    await dialog.getByText(text).waitFor();
+    await page.keyboard.press("Escape");
+  }
+});
+
 test("an address without a page or a group says so and offers no actions", async () => {
   await open("#/nowhere/x");
   await page.getByText(/The console has no page/).waitFor();

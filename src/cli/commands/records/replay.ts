@@ -1,6 +1,6 @@
 import { difference, type Outcome } from "../../../changes/plan.ts";
 import { copyReaderWarnings } from "../../../changes/risks/copy-readers.ts";
-import { ExpiringRecords, ShiftedOffsets } from "../../../changes/risks/copy-risks.ts";
+import { ExpiringRecords, MovedKeys, ShiftedOffsets } from "../../../changes/risks/copy-risks.ts";
 import { createTopicLike } from "../../../client/admin/create-topic-like.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { WRITE_LARGE_RECORDS } from "../../../client/options/topic-limits.ts";
@@ -21,6 +21,7 @@ import { withCluster } from "../../connection/with-cluster.ts";
 import { mayWriteTo, OutputFile } from "../../files/write-file.ts";
 import { stringifyJson } from "../../output/listing.ts";
 import { COMPRESSIONS } from "../../parsing/choices.ts";
+import { fetchingOf } from "../../records/client-properties.ts";
 import { conditionsOf, recordDecoderOf } from "../../records/conditions.ts";
 import { letterChoice } from "../../records/letter-filter.ts";
 import { read, type RecordSink } from "../../records/reader.ts";
@@ -164,8 +165,16 @@ function boundedReading(
   return { ...reading, until: { kind: "latest" } };
 }
 
+const UNCOMMITTED_COPY =
+  "The copy can have records of aborted and open transactions, and they look committed there. To copy only committed records, leave out";
+
 async function readSource(replay: Replay, sink: RecordSink): Promise<void> {
-  await printWarnings(replay.terminal, await read(replay, sink));
+  const { terminal, options, properties } = replay;
+  if (options.uncommitted || fetchingOf(properties, false).isolation === "read_uncommitted") {
+    const cause = options.uncommitted ? "--uncommitted" : "isolation.level=read_uncommitted";
+    await printWarnings(terminal, [`${UNCOMMITTED_COPY} ${cause}.`]);
+  }
+  await printWarnings(terminal, await read(replay, sink));
 }
 
 async function toFile(replay: Replay, file: string): Promise<ExitCode> {
@@ -174,23 +183,29 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
   const rate = new RateLimit(cluster.platform.clock, isDry ? Infinity : perSecond);
   const isStdout = file === "-";
   if (!isStdout && !isDry && !(await mayWriteTo(terminal, options, file))) return ExitCode.failed;
-  const out = isStdout || isDry ? undefined : new OutputFile(file);
+  const out = isStdout || isDry ? undefined : new OutputFile(file, { isLive: options.follow });
   let count = 0;
   const shifted = new ShiftedOffsets();
-  await readSource(replay, {
-    async take(records) {
-      for (const record of records) {
-        await rate.next(signal);
-        if (signal.aborted) return;
-        count++;
-        shifted.add(record);
-        const line = `${stringifyJson(recordToJson(record))}\n`;
-        if (isStdout && !isDry) await write(terminal.stdout, line);
-        else await out?.write(line);
-      }
-    },
-  });
-  await out?.close();
+  try {
+    await readSource(replay, {
+      async take(records) {
+        for (const record of records) {
+          await rate.next(signal);
+          if (signal.aborted) return;
+          count++;
+          shifted.add(record);
+          const line = `${stringifyJson(recordToJson(record))}\n`;
+          if (isStdout && !isDry) await write(terminal.stdout, line);
+          else await out?.write(line);
+        }
+      },
+      // With --follow, the file must not keep its old lines while the first record is awaited.
+      afterPoll: async (isWaiting) => (isWaiting && count === 0 ? out?.write("") : undefined),
+    });
+    if (count > 0 || !signal.aborted) await out?.close();
+  } finally {
+    await out?.release();
+  }
   // The offsets of groups matter only for a copy of the whole topic.
   if (
     options.from === undefined &&
@@ -209,13 +224,16 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   const { terminal, options, properties, cluster, source, perSecond, signal } = replay;
   const expiring = await ExpiringRecords.of(cluster, target, options.create ? source : target);
   await printWarnings(terminal, await copyReaderWarnings(cluster, { source, target }));
+  const moved = options["keep-partitions"]
+    ? undefined
+    : await MovedKeys.of(cluster, source, target);
   if (options["dry-run"]) {
     let count = 0;
     await readSource(replay, {
       take(records) {
         count += records.length;
         for (const record of records) expiring.add(copyOfRecord(record, copyOptions(options)));
-        return Promise.resolve();
+        return printWarnings(terminal, moved?.warningsFor(records) ?? []);
       },
     });
     await printWarnings(terminal, expiring.warnings());
@@ -230,9 +248,13 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   return carryOut(terminal, options, {
     changes: [changeOf(target, [])],
     apply: async (): Promise<readonly Outcome[]> => {
-      const error = await copy(replay, writer, { topic: target, partitions }, expiring).catch(
-        (thrown: unknown) => thrown,
-      );
+      const error = await copy(
+        replay,
+        writer,
+        { topic: target, partitions },
+        expiring,
+        moved,
+      ).catch((thrown: unknown) => thrown);
       await writer.close();
       await printWarnings(terminal, expiring.warnings());
       const differences = [difference("records", null, `+${writer.written}`)];
@@ -255,6 +277,7 @@ async function copy(
   writer: TopicWriter,
   target: ReplayTarget,
   expiring: ExpiringRecords,
+  moved: MovedKeys | undefined,
 ): Promise<void> {
   const { terminal, options } = replay;
   const how = copyOptions(options);
@@ -262,6 +285,7 @@ async function copy(
   let warnsEarly = options.follow;
   await readSource(replay, {
     async take(records) {
+      await printWarnings(terminal, moved?.warningsFor(records) ?? []);
       for (const record of records) {
         const made = copyOfRecord(record, how);
         if (!(await writer.write(how.keepPartition ? made : returnDeadLetter(made, target))))

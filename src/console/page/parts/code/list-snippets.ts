@@ -46,6 +46,22 @@ function countCommand(topic: string, wanted: Wanted): string {
   return commandFor("count", topic, [...flags, ...clusterFlags()]);
 }
 
+/** Copies the records that a list finds without its JavaScript filter. */
+export function replayCommand(topic: string, target: string, wanted: Wanted): string {
+  const range = wanted.isTail ? [] : wholeRangeFlags(wanted);
+  const flags = [
+    "--create --keep-partitions",
+    ...range,
+    ...conditionFlags(wanted),
+    ...clusterFlags(),
+  ];
+  const names = [topic, target].map(shellWord);
+  const hasHyphen = topic.startsWith("-") || target.startsWith("-");
+  return ["moldau replay", ...(hasHyphen ? [...flags, "--", ...names] : [...names, ...flags])].join(
+    " ",
+  );
+}
+
 export function followCommand(
   { key, traceId = "" }: TrailAnswer,
   wanted: Wanted,

@@ -188,7 +188,7 @@ export function TimeInput({
 }
 
 /** Formats a time for an input of type `datetime-local`. */
-function localTime(ms: number): string {
+export function localTime(ms: number): string {
   const at = new Date(ms - new Date(ms).getTimezoneOffset() * 60_000);
   return Number.isNaN(at.getTime()) ? "" : at.toISOString().slice(0, 19);
 }
