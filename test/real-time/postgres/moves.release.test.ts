@@ -57,12 +57,15 @@ for (const way of ["install", "migration"]) {
     await stopNew();
     await deliver();
 
-    // The update waits for no transaction of the service, and the old relay keeps running.
+    // A long transaction of the service puts off the update until the next run. The old relay keeps running.
+    const update = (): Promise<unknown> =>
+      way === "install" ? service.outbox.install() : service.pool.query(outboxSql);
     const open = await service.begin();
     await old.send(open, "orders", { key: "ada", value: "open" });
-    await (way === "install" ? service.outbox.install() : service.pool.query(outboxSql));
+    await update();
     await open.query("COMMIT");
     expected.push("open");
+    await update();
     await deliver();
     await stopOld();
     await old.install();
