@@ -5,11 +5,12 @@ import {
   type ConnectCall,
 } from "../../client/cluster/cluster.ts";
 import { withHooks } from "../../client/cluster/connection-hooks.ts";
+import { KafkaError } from "../../client/errors.ts";
 import { createLogger, type Logger } from "../../logging/logger.ts";
 import type { ConnectionOptions } from "../command-line/common-options.ts";
 import type { Call } from "../command-line/command.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
-import { usageProblem } from "../terminal/problem.ts";
+import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import { wantsColors, type Terminal } from "../terminal/terminal.ts";
 import { connectionSettings, type ConnectionSettings } from "./settings.ts";
 import { loginIn } from "../../client/cluster/own-login.ts";
@@ -83,9 +84,32 @@ async function connectCluster(
 ): Promise<Cluster> {
   const ofAnyNode = { ...options, "bootstrap-controller": undefined };
   const client = await clusterOptions(terminal, ofAnyNode, settings);
-  return options["bootstrap-controller"] === undefined
-    ? Cluster.connect(client, call)
-    : Cluster.connectToControllers(client, call);
+  const isOfControllers = options["bootstrap-controller"] !== undefined;
+  try {
+    return await (isOfControllers
+      ? Cluster.connectToControllers(client, call)
+      : Cluster.connect(client, call));
+  } catch (thrown) {
+    throw controllerProblem(thrown, isOfControllers) ?? thrown;
+  }
+}
+
+/** The usual remedies for a failed connection are about brokers, and mislead at a controller's port. */
+function controllerProblem(cause: unknown, isOfControllers: boolean): Problem | undefined {
+  if (!(cause instanceof KafkaError)) return undefined;
+  const { code, message } = problemOf(cause);
+  if (isOfControllers && code === "MLD3001") {
+    return new Problem(code, message.replace("no broker answers", "no controller answers"), {
+      remedy: "check that this controller runs, or give --bootstrap-controller another one",
+      cause,
+    });
+  }
+  if (cause.code !== "UNSUPPORTED_API" || cause.context.api !== "Metadata") return undefined;
+  return new Problem(code, message, {
+    remedy:
+      "this is probably the port of a controller; give -b the port of a broker, or use --bootstrap-controller if the command has it",
+    cause,
+  });
 }
 
 /** The options of the client, from the properties of the connection. */
