@@ -10,7 +10,7 @@ const SOURCES: Partial<Record<ConfigSource, string>> = {
 
 /**
  * The operator's settings of this node that stored values hide. Unlike a client, the node can tell them from defaults of
- * Moldau, such as those of `--tier`, and can compare secrets.
+ * Moldau, such as those of `--tier`, and can compare secrets. Such a default counts only under a less safe value.
  */
 export function hiddenByStored(config: BrokerConfig): HiddenSetting[] {
   const { texts, explicit, dynamic } = config.snapshot();
@@ -24,10 +24,13 @@ export function hiddenByStored(config: BrokerConfig): HiddenSetting[] {
         .synonymsOf(name)
         .map((synonym) => ({ ...synonym, source: SOURCES[synonym.source] ?? "default" })),
     }));
-  return hiddenSettingsIn(settings).filter(({ name, own, stored: [{ source }] }) => {
+  return hiddenSettingsIn(settings).flatMap((hidden) => {
+    const { name, own, risk } = hidden;
+    const { source } = hidden.stored[0];
     const stored = dynamic.get(source === "broker" ? String(config.nodeId) : "")?.get(name);
     const isEqual =
       stored === texts.get(own.name) && declarationOf(name) === declarationOf(own.name);
-    return explicit.has(own.name) && !isEqual;
+    const isDefault = !explicit.has(own.name);
+    return isEqual || (isDefault && risk === undefined) ? [] : [{ ...hidden, isDefault }];
   });
 }

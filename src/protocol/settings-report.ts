@@ -12,12 +12,14 @@ export const settingsReport = struct("SettingsReport", {
   shared: array("0+", sharedSetting),
   /** Replicas of tiered topics that the broker cannot open, because it has no bucket. */
   replicasWithoutBucket: int32("0+"),
-  /** The stored settings that hide values which the operator gave this node. Null from Apache Kafka and earlier versions. */
+  /** The stored settings that hide values of this node's own. Null from Apache Kafka and earlier versions. */
   hiding: array("0+", "string", {
     tag: 0,
     taggedVersions: "0+",
     nullableVersions: "0+",
     default: null,
   }),
+  /** Those of `hiding` whose hidden value was not given by the operator, but chosen by Moldau. */
+  hidingDefaults: array("0+", "string", { tag: 1, taggedVersions: "0+" }),
 });
 export type SettingsReport = ValueOf<typeof settingsReport>;

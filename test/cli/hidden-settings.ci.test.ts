@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { finalCommand } from "../../src/core/shell-word.ts";
 import { ApiKey } from "../../src/protocol/apis.ts";
+import { HOSTS } from "../docs/recipes.fixture.ts";
 import { ALONE } from "./damage.fixture.ts";
-import { Machines } from "./machines.fixture.ts";
+import { Machines, STATIC } from "./machines.fixture.ts";
 import { jsonLines } from "./moldau.fixture.ts";
 
 const STRICT = "cluster health --strict -o ndjson";
@@ -131,4 +132,33 @@ test("a user who may not describe settings is not refused, and sees the check as
   );
   assert.deepEqual(await check(machines), { ...PASSES, status: "unknown" });
   assert.deepEqual(await check(machines, "cluster health -o ndjson --wait 1m"), PASSES);
+});
+
+test("other addresses of standby controllers in a static quorum are shown, and pass --strict", async () => {
+  using machines = new Machines();
+  await machines.startAll([1, 2, 3], STATIC);
+  await machines.ok(`${STRICT} --wait 30s`);
+  assert.deepEqual(await check(machines), PASSES);
+  const leader = Number(/led by (\d)/.exec(await machines.ok(STRICT))![1]);
+  const [wrong, missing] = [1, 2, 3].filter((id) => id !== leader) as [number, number];
+  const voters = `${leader}@${HOSTS[leader]}:9093, ${wrong}@${HOSTS[wrong]}:9099`;
+  await machines.start(4, "process.roles=broker", `controller.quorum.voters=${voters}`);
+  await machines.ok(`${STRICT} --wait 30s`);
+  const { code, status, problems } = await check(machines);
+  assert.deepEqual(
+    [code, status, problems.map((text) => / it is (.*) on the active/.exec(text)?.[1])],
+    [
+      0,
+      "ok",
+      [
+        `${HOSTS[wrong]}:9099 on node 4, but ${HOSTS[wrong]}:9093`,
+        `missing on node 4, but ${HOSTS[missing]}:9093`,
+      ],
+    ],
+  );
+  assert.deepEqual(await check(machines, `${STRICT} --bootstrap-controller one:9093`), PASSES);
+  await machines.nodes.get(4)!.close();
+  await machines.start(4, "process.roles=broker", STATIC);
+  await machines.ok(`${STRICT} --wait 30s`);
+  assert.deepEqual(await check(machines), PASSES);
 });

@@ -13,7 +13,8 @@ export class HiddenSettingLines {
     for (const hidden of hiddenByStored(config)) {
       const line = hiddenText(hidden, `node ${nodeId}`).replace(/^The/, "the");
       lines.add(line);
-      if (!this.#logged.has(line)) logger.warn(line, { remedy: hiddenRemedy(hidden, nodeId) });
+      const level = hidden.isDefault === true ? "info" : "warn";
+      if (!this.#logged.has(line)) logger[level](line, { remedy: hiddenRemedy(hidden, nodeId) });
     }
     this.#logged = lines;
   }

@@ -19,13 +19,15 @@ export function reportSettings(
 ): SettingsReport {
   const { clusterId, config, metadata, nodeId, tiering } = broker;
   const maySee = access?.toCluster(AclOperation.DESCRIBE_CONFIGS, UNLOGGED) ?? true;
+  const hidden = maySee ? hiddenByStored(config) : [];
   return {
     shared: (maySee ? sharedSettingsOf(config, clusterId) : []).map(({ name, value }) => ({
       name,
       value: value.slice(0, VALUE_LENGTH_MAX),
     })),
     replicasWithoutBucket: tiering === undefined ? countTieredReplicas(metadata.image, nodeId) : 0,
-    hiding: maySee ? hiddenByStored(config).map(({ name }) => name) : [],
+    hiding: hidden.map(({ name }) => name),
+    hidingDefaults: hidden.filter(({ isDefault }) => isDefault === true).map(({ name }) => name),
   };
 }
 

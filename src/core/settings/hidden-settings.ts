@@ -39,6 +39,8 @@ export interface HiddenSetting {
   readonly risk: string | undefined;
   /** What the hidden value would put at risk if it took effect. Both values can have a risk. */
   readonly ownRisk: string | undefined;
+  /** Moldau has chosen the hidden value, as for the nodes of `--brokers`. Only the node knows this. */
+  readonly isDefault?: boolean;
 }
 
 type Risk = readonly [isLessSafe: (value: string, other: string) => boolean, consequence: string];
@@ -155,7 +157,8 @@ export function hiddenText(hidden: HiddenSetting, nodes: string): string {
   const { own, stored, risk } = hidden;
   const scope = stored[0].source === "broker" ? nodes : "all brokers";
   const consequence = risk === undefined ? "" : `, so ${risk}`;
-  return `The cluster has stored ${settingText(stored[0], hidden)} for ${scope}, which hides ${settingText(own, hidden)} in the settings of ${nodes}${consequence}`;
+  const place = hidden.isDefault === true ? "Moldau's defaults for" : "the settings of";
+  return `The cluster has stored ${settingText(stored[0], hidden)} for ${scope}, which hides ${settingText(own, hidden)} in ${place} ${nodes}${consequence}`;
 }
 
 /** Ends with the command that lets the hidden value take effect, unless that value may do harm. */
@@ -177,5 +180,9 @@ export function hiddenRemedy(hidden: HiddenSetting, nodeId: number): string {
     isGuarded && commands.some((command) => command.includes("unset broker default"))
       ? "Otherwise give all brokers this setting, because the others would fall back to a value that may be less safe, and run"
       : "Otherwise run";
-  return `If the stored value is intended, change or remove ${own.name} in the node's settings. ${otherwise}: ${commands.join(" && ")}`;
+  const keep =
+    hidden.isDefault === true
+      ? `put ${settingText(stored[0], hidden)} into`
+      : `change or remove ${own.name} in`;
+  return `If the stored value is intended, ${keep} the node's settings. ${otherwise}: ${commands.join(" && ")}`;
 }

@@ -7,7 +7,7 @@ import { reservePort } from "../ports.fixture.ts";
 import { connect } from "../../../src/client/index.ts";
 import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
-import { startBroker, type BrokerProcess, type Ready } from "./process.fixture.ts";
+import { moldauOnMachine, startBroker, type BrokerProcess, type Ready } from "./process.fixture.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 
@@ -40,6 +40,17 @@ test("three brokers start and stop with one command, and one that is killed come
   assert.equal(bootstrap.split(",").length, 3);
   await using kafka = await connect(bootstrap);
   await kafka.admin.createTopic({ name: "orders" });
+  const { stdout } = await moldauOnMachine([
+    "config",
+    "describe",
+    "broker",
+    "default",
+    "-b",
+    bootstrap,
+  ]);
+  assert.partialDeepStrictEqual(jsonLines(stdout), [
+    { setting: "min.insync.replicas", value: "2" },
+  ]);
   process.kill(nodes[1]!.pid, "SIGKILL");
   const producer = kafka.producer();
   for (let count = 0; count < 10; count++) await producer.send("orders", { value: String(count) });

@@ -9,6 +9,7 @@ import { announce } from "../../start/announcement.ts";
 import { banner, type NodeFacts } from "../../start/banner.ts";
 import { openClusterFolder, type ClusterFolder } from "../../../host/cluster/cluster-folder.ts";
 import { listenersOfNodes, type NodesListeners } from "../../../host/cluster/cluster-listeners.ts";
+import { DEFAULT_FLAG } from "../../start/cluster-messages.ts";
 import { Ending } from "../../start/ending.ts";
 import { LocalCluster, type NodePlan } from "../../../host/cluster/local-cluster.ts";
 import { readNodeConfiguration } from "../../start/node-configuration.ts";
@@ -211,6 +212,8 @@ function plansOf(
     const args = [
       ...(file === undefined ? [] : [file]),
       ...set.flatMap((setting) => ["--set", setting]),
+      // A cluster that has grown from one node has stored another value, which is no mistake of the user.
+      ...(nodes.length >= 3 ? [`${DEFAULT_FLAG}min.insync.replicas=2`] : []),
       ...(options.tier === undefined ? [] : [`--tier=${options.tier}`]),
       ...(secureFolder === undefined ? [] : [`--secure-folder=${secureFolder}`]),
       ...(options.unprotected ? ["--unprotected"] : []),
@@ -240,7 +243,6 @@ function defaultsOf(config: BrokerConfig, brokers: number, index: number): strin
     ["broker.rack", `rack-${(index % RACKS) + 1}`],
     ["default.replication.factor", Math.min(brokers, 3)],
   ];
-  if (brokers >= 3) defaults.push(["min.insync.replicas", 2]);
   return defaults.flatMap(([name, value]) => (config.isExplicit(name) ? [] : [`${name}=${value}`]));
 }
 

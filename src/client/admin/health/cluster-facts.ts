@@ -29,7 +29,8 @@ const NODE_CHANNEL = "health";
 const QUORUM_CHANNEL = "health-quorum";
 /** A request that times out here must not close the connection of a probe. */
 const DETAIL_CHANNEL = "health-detail";
-const QUORUM_SETTINGS = ["controller.quorum.voters", "controller.quorum.bootstrap.servers"];
+const VOTERS = "controller.quorum.voters";
+const QUORUM_SETTINGS = [VOTERS, "controller.quorum.bootstrap.servers"];
 
 /** A node as this client finds it. */
 export interface NodeFacts extends BrokerDescription {
@@ -46,6 +47,8 @@ export interface NodeFacts extends BrokerDescription {
   readonly settings?: SettingsReport | undefined;
   /** The node's own settings that stored values hide; `undefined` if it was not asked, or has not answered. */
   readonly hiddenSettings?: readonly HiddenSetting[] | undefined;
+  /** Its `controller.quorum.voters`, if the quorum is static and has several voters. */
+  readonly configuredVoters?: string | undefined;
   /** The node has only just joined, or has not sent its reports in time. */
   readonly isReportLate?: boolean | undefined;
 }
@@ -82,6 +85,7 @@ export interface ClusterFactsOptions {
 }
 
 type ControllerFacts = Pick<ClusterFacts, "quorum" | "recovery">;
+type OwnSettings = Pick<NodeFacts, "hiddenSettings" | "configuredVoters">;
 type Probe = Partial<Omit<NodeFacts, keyof BrokerDescription>>;
 
 /** Collects the facts. It throws only if no node describes the cluster. */
@@ -111,8 +115,8 @@ export async function clusterFacts(
       : await withMoves(cluster, source, listed);
   // Brokers log each denial, and report a client that is denied again and again.
   const seesSettings = !isLimited && authorizedOperations?.includes("describeConfigs") !== false;
-  const [hidden, minInSyncReplicas, configuredControllers] = await Promise.all([
-    seesSettings ? hiddenSettingsOf(cluster, probes) : undefined,
+  const [own, minInSyncReplicas, configuredControllers] = await Promise.all([
+    seesSettings ? ownSettingsOf(cluster, probes, quorum) : undefined,
     minInSyncReplicasOf(cluster, topics),
     quorum === "no controller" && !isOfControllers && sourceId !== undefined
       ? controllersInSettingsOf(cluster, sourceId)
@@ -123,8 +127,7 @@ export async function clusterFacts(
     const { failure, logDirs, lastSeenMs } = found;
     const earlierMs = before?.nodes.find(({ id }) => id === broker.id)?.lastSeenMs;
     const seenMs = lastSeenMs ?? lastFetchMs(quorum, broker.id) ?? earlierMs;
-    const hiddenSettings = hidden?.get(broker.id);
-    return { ...broker, ...found, failure, logDirs, lastSeenMs: seenMs, hiddenSettings };
+    return { ...broker, ...found, ...own?.get(broker.id), failure, logDirs, lastSeenMs: seenMs };
   });
   return {
     isOfControllers,
@@ -280,23 +283,36 @@ async function minInSyncReplicasOf(
 }
 
 /** A broker of Moldau names its hidden settings, which are usually none. Other nodes have to describe all settings. */
-async function hiddenSettingsOf(
+async function ownSettingsOf(
   cluster: Cluster,
   probes: ReadonlyMap<number, Probe>,
-): Promise<ReadonlyMap<number, readonly HiddenSetting[]>> {
-  const found = new Map<number, readonly HiddenSetting[]>();
+  quorum: ClusterFacts["quorum"],
+): Promise<ReadonlyMap<number, OwnSettings>> {
+  const voters = typeof quorum === "string" ? [] : quorum.voters;
+  const comparesVoters =
+    voters.length > 1 && voters.every(({ directoryId }) => directoryId === null);
+  const found = new Map<number, OwnSettings>();
   const ask = async ([id, { failure, isReportLate, settings }]: [number, Probe]): Promise<void> => {
     if (failure !== undefined || isReportLate === true) return;
-    const configurationKeys = settings?.hiding ?? null;
-    if (configurationKeys?.length === 0) return void found.set(id, []);
+    if (settings?.hiding?.length === 0) found.set(id, { hiddenSettings: [] });
+    const configurationKeys = settings?.hiding?.concat(comparesVoters ? [VOTERS] : []) ?? null;
+    if (configurationKeys?.length === 0) return;
     const resource = { resourceType: resourceTypes.codeOf("broker"), resourceName: String(id) };
     const body = { resources: [{ ...resource, configurationKeys }], includeSynonyms: true };
     const response = await askBroker(cluster, id, (connection, bounds) =>
       connection.request(describeConfigsCall, body, bounds),
     );
     const result = response?.results[0];
-    if (result?.errorCode === ErrorCode.NONE)
-      found.set(id, hiddenSettingsIn(result.configs.map(configEntryOf)));
+    if (result?.errorCode !== ErrorCode.NONE) return;
+    const entries = result.configs.map(configEntryOf);
+    const configured = entries.find(({ name }) => comparesVoters && name === VOTERS);
+    found.set(id, {
+      hiddenSettings: hiddenSettingsIn(entries).map((hidden) => ({
+        ...hidden,
+        isDefault: settings?.hidingDefaults.includes(hidden.name) === true,
+      })),
+      configuredVoters: configured?.value ?? undefined,
+    });
   };
   await Promise.all(Array.from(probes, ask));
   return found;

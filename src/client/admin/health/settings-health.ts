@@ -1,4 +1,5 @@
 import { hiddenRemedy, hiddenText } from "../../../core/settings/hidden-settings.ts";
+import { addressText } from "../../../wire/address.ts";
 import { isDown } from "./broker-health.ts";
 import type { ClusterFacts, NodeFacts } from "./cluster-facts.ts";
 import {
@@ -22,8 +23,13 @@ interface Finding {
 export function settingsHealth({
   nodes,
   isLimited,
-}: Pick<ClusterFacts, "nodes" | "isLimited">): HealthCheck[] {
-  const findings = [...differences(nodes), ...hiddenSettings(nodes)];
+  quorum,
+}: Pick<ClusterFacts, "nodes" | "isLimited" | "quorum">): HealthCheck[] {
+  const findings = [
+    ...differences(nodes),
+    ...hiddenSettings(nodes),
+    ...otherVoterAddresses(nodes, quorum),
+  ];
   const problems = findings.map(({ problem }) => problem);
   const check = checkWith("settings", problems, [...new Set(findings.map(({ name }) => name))]);
   if (problems.some(({ severity }) => severity !== "info")) return [check];
@@ -57,7 +63,7 @@ function differences(nodes: readonly NodeFacts[]): Finding[] {
   });
 }
 
-/** Changing a setting in a running cluster is ordinary, so only a stored value that is less safe is a warning. */
+/** Changing a setting in a running cluster is ordinary, so only a less safe value over one of the operator's is a warning. */
 function hiddenSettings(nodes: readonly NodeFacts[]): Finding[] {
   const all = nodes.flatMap(({ id, hiddenSettings: found = [] }) =>
     found.map((hidden) => ({ id, hidden, remedy: hiddenRemedy(hidden, id) })),
@@ -66,11 +72,52 @@ function hiddenSettings(nodes: readonly NodeFacts[]): Finding[] {
   return Array.from(groups.values(), (group): Finding => {
     const { hidden, remedy } = group[0]!;
     const problem: HealthProblem = {
-      severity: hidden.risk === undefined ? "info" : "warning",
+      severity: hidden.risk === undefined || hidden.isDefault === true ? "info" : "warning",
       title: `A stored value hides ${hidden.own.name}`,
       why: `${hiddenText(hidden, nodesText(group))}.`,
       remedy,
     };
     return { name: hidden.name, problem };
   });
+}
+
+/**
+ * A wrong address of a standby controller has no effect until the next election. This client cannot tell it from a proxy or
+ * from another name of the host, so it is no warning.
+ */
+function otherVoterAddresses(
+  nodes: readonly NodeFacts[],
+  quorum: ClusterFacts["quorum"],
+): Finding[] {
+  if (typeof quorum === "string") return [];
+  const name = "controller.quorum.voters";
+  const standbys = quorum.voters.filter(({ replicaId }) => replicaId !== quorum.leaderId);
+  return standbys.flatMap(({ replicaId: voterId, endpoints: [endpoint] }) => {
+    if (endpoint === undefined) return [];
+    const expected = addressText(endpoint);
+    const others = nodes.flatMap(({ id, configuredVoters = "" }) => {
+      if (id === voterId || configuredVoters === "") return [];
+      const address = addressOfVoter(configuredVoters, voterId);
+      return address?.toLowerCase() === expected.toLowerCase() ? [] : [{ id, address }];
+    });
+    return Array.from(
+      Map.groupBy(others, ({ address }) => address),
+      ([address = "missing", group]): Finding => {
+        const problem: HealthProblem = {
+          severity: "info",
+          title: `The nodes differ in the address of controller ${voterId}`,
+          why: `In ${name} it is ${address} on ${nodesText(group)}, but ${expected} on the active controller, node ${quorum.leaderId}. A node with a wrong address can be left without a controller after the next election.`,
+          remedy: `Different addresses are fine if each leads to controller ${voterId}, as through a proxy. Otherwise correct the setting and restart that node before you stop a controller.`,
+        };
+        return { name, problem };
+      },
+    );
+  });
+}
+
+function addressOfVoter(voters: string, voterId: number): string | undefined {
+  return voters
+    .split(",")
+    .map((voter) => voter.trim().split("@"))
+    .find(([id]) => Number(id) === voterId)?.[1];
 }
