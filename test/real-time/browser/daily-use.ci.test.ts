@@ -163,6 +163,11 @@ test("a replay starts with the partition and range of the page, and says what it
   await dialog.getByText("The search on the page does not apply here.").waitFor();
   const command = `moldau replay archive part --create --keep-partitions --from s@${fromMs} --text x --where 'offset>17'`;
   await dialog.getByText(command).waitFor();
+  const isInside = await dialog
+    .getByRole("note")
+    .first()
+    .evaluate((note) => note.scrollWidth <= note.clientWidth);
+  assert.ok(isInside, "the command fits into its notice");
   await assertCopies(4);
 
   for (const [query, text] of [

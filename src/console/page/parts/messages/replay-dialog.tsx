@@ -103,7 +103,7 @@ export function ReplayDialog({
           ))}
         </datalist>
       </Field>
-      <div class="fields">
+      <div class={kind === "time" ? "fields times" : "fields"}>
         <Field
           label="Partition"
           options={partitionOptions(partitions)}
