@@ -21,9 +21,19 @@ export function binaryKeyOf(bytes: Uint8Array): BinaryKey | undefined {
     return { type: "int64", text: String(view.getBigInt64(0)) };
   }
   if (bytes.length !== 16) return undefined;
-  const hex = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-  const parts = /^(.{8})(.{4})([1-8].{3})([89ab].{3})(.{12})$/.exec(hex);
+  const parts = /^(.{8})(.{4})([1-8].{3})([89ab].{3})(.{12})$/.exec(hexOf(bytes));
   return parts === null ? undefined : { type: "uuid", text: parts.slice(1).join("-") };
+}
+
+/** A binary key in the form in which a search finds it: a number, a UUID or 0xff0102. */
+export function binaryKeyText(bytes: Uint8Array): string {
+  return binaryKeyOf(bytes)?.text ?? `0x${hexOf(bytes)}`;
+}
+
+function hexOf(bytes: Uint8Array): string {
+  let hex = "";
+  for (const byte of bytes) hex += byte.toString(16).padStart(2, "0");
+  return hex;
 }
 
 /** Only `long`s beyond 4e18 have the bytes of such a number, and fewer than one in a million of them do. */

@@ -4,6 +4,7 @@ import type { FieldType } from "../schemas/value-outline.ts";
 import { holds, type Comparison, type Constant } from "./comparison.ts";
 import { compareDecimals, decimalOf, nearestFloat, type Decimal } from "./decimal.ts";
 import { FieldReader, recordsText } from "./field-reader.ts";
+import { isBinary, KeyPattern } from "./key-pattern.ts";
 import { UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
 import { isSameJson, jsonIn } from "./same-json.ts";
 import type { SelectableRecord } from "./selection.ts";
@@ -36,6 +37,8 @@ export class FieldCondition {
   readonly #instant: Decimal | undefined;
   readonly #json: unknown;
   readonly #keyword: string | undefined;
+  /** A binary key also equals the constants that find it as an exact key, such as 1.5 for a `float`. */
+  readonly #key: KeyPattern | undefined;
   readonly #times = new Map<string, Decimal | undefined>();
   /** The records in which the field cannot be compared with the constant, by what the field is there. */
   readonly #misfits = new Map<string, number>();
@@ -56,6 +59,8 @@ export class FieldCondition {
     this.#instant = timeOf(text, "timestamp-nanos");
     this.#json = /^\s*[[{]/.test(text) ? jsonIn(text) : undefined;
     this.#keyword = !isQuoted && KEYWORD.test(text) ? text.toLowerCase() : undefined;
+    const isKey = field.text === "key" && this.#isEquality;
+    this.#key = isKey ? new KeyPattern(Buffer.from(text)) : undefined;
   }
 
   /**
@@ -68,6 +73,8 @@ export class FieldCondition {
     const value = this.#reader.read(record) ?? null;
     if (value === UNREADABLE) return false;
     if (constant === null) return holds(operator, value === null ? 0 : undefined);
+    if (this.#key !== undefined && this.#isBinaryForm(record, this.#key))
+      return holds(operator, this.#fit(0));
     return holds(operator, this.#orderOf(value, constant, record));
   }
 
@@ -96,6 +103,12 @@ export class FieldCondition {
   get #unlikeNote(): string {
     const { field, constant } = this.#comparison;
     return `The constant ${constant?.text} fits none of the values of ${field.text} that were checked. Look at a record for their form.`;
+  }
+
+  #isBinaryForm(record: SelectableRecord, pattern: KeyPattern): boolean {
+    const { key } = this.#decoder.shown(record);
+    if (key === null || !pattern.isBinaryForm(key)) return false;
+    return isBinary(key) && !this.#decoder.lacksSchema(record, "key");
   }
 
   #orderOf(value: unknown, constant: Constant, record: SelectableRecord): Order {

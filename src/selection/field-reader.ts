@@ -1,6 +1,6 @@
 import { countText } from "../core/quantity-text.ts";
 import type { Field } from "./field.ts";
-import { HIDDEN, UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
+import { HIDDEN, longKeyNote, UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
 import { selectionRefusal } from "./refusal.ts";
 import type { SelectableRecord } from "./selection.ts";
 
@@ -12,6 +12,7 @@ export class FieldReader {
   #present = 0;
   #unreadable = 0;
   #mayHaveSchema = false;
+  readonly #withLongKeys = new Set<string>();
 
   constructor(field: Field, decoder: RecordDecoder) {
     this.#field = field;
@@ -36,6 +37,8 @@ export class FieldReader {
     else if (value !== undefined) this.#present++;
     if (this.#field.text === "key" && value !== UNREADABLE)
       this.#mayHaveSchema ||= record.key?.length === 8 && this.#decoder.lacksSchema(record, "key");
+    if (this.#field.root === "key" && !this.#withLongKeys.has(record.topic))
+      if (this.#decoder.mayBeLong(record)) this.#withLongKeys.add(record.topic);
     return value;
   }
 
@@ -47,6 +50,7 @@ export class FieldReader {
     }
     if (this.#mayHaveSchema)
       yield "Keys of 8 bytes were read as 64-bit integers. If they have a schema instead, name their schema registry, as with --registry.";
+    for (const topic of this.#withLongKeys) yield longKeyNote(topic);
     if (this.#present === 0 && this.#read > this.#unreadable) yield this.#absenceNote;
   }
 

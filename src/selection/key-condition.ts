@@ -14,7 +14,7 @@ export class KeyCondition {
   readonly #undecoded = new Set<string>();
   /** The topics with keys of 8 bytes that begin like a schema id, as most `long`s from 2^24 on do. */
   readonly #perhapsUndecoded = new Set<string>();
-  /** The topics in which such a number has matched. */
+  /** The topics with a key of 8 bytes that is certainly a number: it has matched, or is too small for a schema id. */
   readonly #withNumbers = new Set<string>();
   /** The topics with a key that is text, but also has the bytes of the wanted number. */
   readonly #ambiguous = new Set<string>();
@@ -36,6 +36,7 @@ export class KeyCondition {
 
   /** The topics with keys that might have matched if their schema were known. */
   undecodedTopics(): string[] {
+    if (!this.#pattern.fitsThreeBytes) return [...this.#undecoded];
     const unclear = [...this.#perhapsUndecoded].filter((topic) => !this.#withNumbers.has(topic));
     return [...this.#undecoded, ...unclear];
   }
@@ -69,9 +70,9 @@ export class KeyCondition {
     if (this.#type !== undefined) return false;
     if (decoder.lacksSchema(record, "key")) {
       (key.length === 8 ? this.#perhapsUndecoded : this.#undecoded).add(record.topic);
-    } else if (this.#isInDoubt && looksBinary(key) && !decoder.isMasked(record)) {
-      this.#hasOtherForm = !pattern.hasShapeOfBinary(key);
-    }
+    } else if (key.length === 8 && key[0] === 0) this.#withNumbers.add(record.topic);
+    if (this.#isInDoubt && looksBinary(key) && !decoder.isMasked(record))
+      this.#hasOtherForm = !this.#undecoded.has(record.topic) && !pattern.hasShapeOfBinary(key);
     return false;
   }
 

@@ -20,6 +20,11 @@ export function isBinary(bytes: Buffer): boolean {
   return !isAscii && !isUtf8(bytes);
 }
 
+/** Whether a key is text, perhaps with control characters between its parts. */
+export function isTextKey(key: Buffer): boolean {
+  return !isBinary(key) || (key[0]! >= SPACE && key.at(-1)! >= SPACE && isUtf8(key));
+}
+
 /** A key to find, in each form in which a producer may have written it. */
 export class KeyPattern {
   readonly #text: string;
@@ -72,6 +77,12 @@ export class KeyPattern {
       return wanted !== undefined && isObject(decoded) === isObject(wanted);
     const names = Object.keys(decoded);
     return names.length === Object.keys(wanted).length && names.every((name) => name in wanted);
+  }
+
+  /** Whether the key could be encoded in the 3 bytes that follow a schema id in a key of 8 bytes. */
+  get fitsThreeBytes(): boolean {
+    const isCompound = this.#fingerprints.length > 0;
+    return isCompound || this.#textBytes.length <= 3 || Math.abs(Number(this.#text)) <= 2 ** 20;
   }
 
   /** Whether a binary key could be written like this one. */

@@ -1,16 +1,16 @@
 import { isUtf8 } from "node:buffer";
 import { parseExactJson } from "../core/exact-json.ts";
 import { jsonForm } from "../schemas/json-form.ts";
-import { isRegistryOutage } from "../schemas/registry-client.ts";
+import { isRegistryOutage, orMissing } from "../schemas/registry-client.ts";
 import type { MessageSchema } from "../schemas/schema-format.ts";
 import { SchemaProblem } from "../schemas/schema-problem.ts";
 import type { SchemaSerde } from "../schemas/schema-serde.ts";
 import { subjectName } from "../schemas/subject-names.ts";
 import { schemaHeaderOf, schemaNameOf } from "../schemas/wire-format.ts";
 import type { FieldType } from "../schemas/value-outline.ts";
-import { binaryKeyOf, type BinaryKey } from "./binary-key.ts";
+import { binaryKeyOf, binaryKeyText, type BinaryKey } from "./binary-key.ts";
 import type { Field } from "./field.ts";
-import { isBinary } from "./key-pattern.ts";
+import { isBinary, isTextKey } from "./key-pattern.ts";
 import type { RecordContent, SelectableRecord } from "./selection.ts";
 import { MASK_TEXT, valueAt } from "./value-at.ts";
 
@@ -45,6 +45,8 @@ export class RecordDecoder {
   readonly #masks: RecordMasks | undefined;
   /** For each subject, the ids and GUIDs as JSON. */
   readonly #missing = new Map<string, Set<string>>();
+  /** Whether a topic has a subject for its keys. It is looked up only if a key of 8 bytes names a known schema. */
+  readonly #hasKeySubject = new Map<string, boolean>();
   #subjects: Readonly<Record<"topic" | Part, string>> | undefined;
   /** Several conditions, and then a count, read the fields of the same record. */
   #last: { readonly record: SelectableRecord; key?: unknown; value?: unknown } | undefined;
@@ -70,7 +72,16 @@ export class RecordDecoder {
       if (missing?.has(id) === true) continue;
       return this.#loadSchema(record, part, id).then(() => this.load(record, parts));
     }
-    return undefined;
+    if (!parts.includes("key") || record.key?.length !== 8) return undefined;
+    if (this.#hasKeySubject.has(record.topic) || !this.schemaOf(record, "key")) return undefined;
+    return this.#lookUpKeySubject(record, this.#serde);
+  }
+
+  /** Whether a decoded key may be a `long` that only happens to begin like a schema id. */
+  mayBeLong(record: SelectableRecord): boolean {
+    if (this.#hasKeySubject.get(record.topic) !== false || record.key?.length !== 8) return false;
+    if (schemaHeaderIn(record, "key") || this.isMasked(record)) return false;
+    return this.decoded(record, "key") !== undefined;
   }
 
   schemaOf(record: SelectableRecord, part: Part): MessageSchema | undefined {
@@ -151,7 +162,13 @@ export class RecordDecoder {
     const decoded = this.decoded(record, part);
     if (decoded !== undefined) return decoded;
     const shown = this.shown(record);
-    return (part === "key" ? binaryKeyIn(shown)?.text : undefined) ?? textIn(shown[part]);
+    const bytes = shown[part];
+    if (part === "value" || bytes === null) return textIn(bytes);
+    if (!isBinary(bytes)) return bytes.toString("utf8");
+    const binary = binaryKeyIn(shown);
+    if (binary !== undefined) return binary.text;
+    const hasSchema = this.schemaOf(record, part) !== undefined || this.lacksSchema(record, part);
+    return hasSchema || isTextKey(bytes) ? textIn(bytes) : binaryKeyText(bytes);
   }
 
   #content(record: SelectableRecord, part: Part): unknown {
@@ -171,6 +188,13 @@ export class RecordDecoder {
     if (this.#schemaState(record, part) !== "not loaded") return;
     const subject = this.#subjectOf(record, part);
     this.#missing.set(subject, (this.#missing.get(subject) ?? new Set<string>()).add(id));
+  }
+
+  /** The answer decides only about a warning, so a registry that refuses it does not end the search. */
+  async #lookUpKeySubject(record: SelectableRecord, { client }: SchemaSerde): Promise<void> {
+    const subject = this.#subjectOf(record, "key");
+    const versions = orMissing(() => client.versions(subject, { withDeleted: true }));
+    this.#hasKeySubject.set(record.topic, (await versions.catch(() => [])) !== undefined);
   }
 
   #decode(record: SelectableRecord, part: Part): unknown {
@@ -194,6 +218,11 @@ export class RecordDecoder {
     }
     return this.#subjects[part];
   }
+}
+
+/** Such keys stay decoded, because a copy of a topic has no subject either. */
+export function longKeyNote(topic: string): string {
+  return `Keys of 8 bytes in ${topic} were decoded with a schema that is not registered for its keys. If they are 64-bit integers instead, read them without the registry, as with --registry ''.`;
 }
 
 /** The parts whose schemas these fields need. */

@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import type { LogPosition } from "../client/admin/log-positions.ts";
 import { PartitionIndex } from "../client/admin/requests/partition-index.ts";
 import { startsOf } from "../client/consumer/read-ranges.ts";
@@ -19,13 +20,17 @@ import { checkArgument, declareOptions, oneField } from "../client/options/optio
 import type { ConsumerRecord } from "../client/reading/consumer-record.ts";
 import type { Headers } from "../client/topics/headers.ts";
 import { registryOptions, serdeForClient } from "../client/topics/schema-codecs.ts";
+import { binaryKeyText } from "./binary-key.ts";
 import { parseComparisons } from "./comparison.ts";
 import { valueText } from "./field.ts";
+import { isTextKey } from "./key-pattern.ts";
 import { resolveRanges } from "./partition-ranges.ts";
-import { RecordDecoder, type Part } from "./record-decoder.ts";
+import { longKeyNote, RecordDecoder, type Part } from "./record-decoder.ts";
 import { RecordFilter } from "./record-filter.ts";
 import { SelectionScan } from "./selection-scan.ts";
-import type { SelectableRecord, Selection } from "./selection.ts";
+import type { Selection } from "./selection.ts";
+
+const PARTS = ["key", "value"] as const;
 
 const position = anyOf(
   oneOf("earliest", "latest"),
@@ -62,11 +67,15 @@ export interface SelectedRecord {
   readonly partition: number;
   readonly offset: number;
   readonly timestamp: number;
-  /** The key as text. With a schema, that is its JSON, or the string that it encodes. */
+  /** The key as text. With a schema, that is its JSON, or the string that it encodes. A binary key is a number, a UUID or `0x…`, as the option `key` takes it. */
   readonly key: string | null;
-  /** The value as text, like the key. Null is a tombstone. */
+  /** The value as text, or the JSON of its schema. Null is a tombstone. If it is binary, the client logs a warning; use `valueBytes` then. */
   readonly value: string | null;
   readonly headers: Headers;
+  /** The bytes of the key. Like `valueBytes`, they are left out of JSON and of a spread, and keep the broker's whole response in memory. */
+  readonly keyBytes: Buffer | null;
+  /** The bytes of the value. */
+  readonly valueBytes: Buffer | null;
 }
 
 /**
@@ -100,23 +109,31 @@ export async function* selectRecords(
     from: logPositionOf(from),
     until: logPositionOf(until === "never" ? "latest" : until),
   };
+  const warned = new Set<string>();
+  const warn = (note: string): void => {
+    if (!warned.has(note)) cluster.logger.warn(note);
+    warned.add(note);
+  };
   if (until === "never") {
     const filter = new RecordFilter(conditions, decoder);
-    const warned = new Set<string>();
     for await (const records of awaitRecords(kafka, selection, from, signal)) {
-      for (const record of records)
-        if (await filter.matches(record)) yield await selected(record, decoder);
-      for (const note of filter.notes({ isCounted: false })) {
-        if (!warned.has(note)) cluster.logger.warn(note);
-        warned.add(note);
+      for (const record of records) {
+        if (!(await filter.matches(record))) continue;
+        await decoder.load(record, PARTS);
+        yield selected(record, decoder, warn);
       }
+      for (const note of filter.notes({ isCounted: false })) warn(note);
     }
     return;
   }
   const scan = new SelectionScan(cluster, selection, { decoder, signal });
   for await (const records of scan.batches())
-    for (const record of records) yield await selected(record, decoder);
-  if (signal?.aborted !== true) for (const note of scan.notes()) cluster.logger.warn(note);
+    for (const record of records) {
+      const loading = decoder.load(record, PARTS);
+      if (loading !== undefined) await loading;
+      yield selected(record, decoder, warn);
+    }
+  if (signal?.aborted !== true) for (const note of scan.notes()) warn(note);
 }
 
 /** Yields the records of a selection and all later ones, until the signal or the end of the client. */
@@ -154,16 +171,43 @@ async function* awaitRecords(
   }
 }
 
-async function selected(record: ConsumerRecord, decoder: RecordDecoder): Promise<SelectedRecord> {
+type Warn = (note: string) => void;
+
+function selected(record: ConsumerRecord, decoder: RecordDecoder, warn: Warn): SelectedRecord {
   const { topic, partition, offset, timestamp, headers } = record;
-  await decoder.load(record, ["key", "value"]);
-  const [key, value] = [textOf(record, "key", decoder), textOf(record, "value", decoder)];
-  return { topic, partition, offset, timestamp, key, value, headers };
+  if (decoder.mayBeLong(record)) warn(longKeyNote(topic));
+  const key = textOf(record, "key", decoder, warn);
+  const value = textOf(record, "value", decoder, warn);
+  const found = { topic, partition, offset, timestamp, key, value, headers };
+  // The bytes are not enumerable, so that a record that is printed or compared has only its text.
+  Object.defineProperty(found, "keyBytes", { value: record.key });
+  Object.defineProperty(found, "valueBytes", { value: record.value });
+  return found as SelectedRecord;
 }
 
-function textOf(record: SelectableRecord, part: Part, decoder: RecordDecoder): string | null {
+function textOf(
+  record: ConsumerRecord,
+  part: Part,
+  decoder: RecordDecoder,
+  warn: Warn,
+): string | null {
+  const bytes = record[part];
+  if (bytes === null) return null;
   const decoded = decoder.decoded(record, part);
-  return decoded === undefined ? (record[part]?.toString("utf8") ?? null) : valueText(decoded);
+  if (decoded !== undefined) return valueText(decoded);
+  if (part === "key") {
+    if (isTextKey(bytes)) return bytes.toString("utf8");
+    if (bytes.length !== 8 && decoder.lacksSchema(record, part)) warn(notTextNote(record, part));
+    return binaryKeyText(bytes);
+  }
+  const text = bytes.toString("utf8");
+  if (bytes[0] === 0 || (text.includes("\ufffd") && !isUtf8(bytes)))
+    warn(notTextNote(record, part));
+  return text;
+}
+
+function notTextNote({ topic }: ConsumerRecord, part: Part): string {
+  return `Some ${part}s in ${topic} are not text. Read them from ${part}Bytes, or pass the option registry if they have a schema.`;
 }
 
 function logPositionOf(place: NonNullable<SelectOptions["from"]>): LogPosition {

@@ -65,15 +65,14 @@ test("a key is found as Java's serializers write it, and text is never taken for
     "AB",
     "17.0",
   ];
-  const registry = /seem to have a schema/;
   await check(keys, byKey, [
     ["17", [0, 1, 2, 3, 4]],
     ["-17", [5]],
     ["9007199254740993", [6]],
-    ["9007199254740992", [], registry],
+    ["9007199254740992", [], /^No key matches[^\n]*$/],
     ["1.5", [7, 8]],
-    [uuid.toUpperCase(), [9], registry],
-    ["0xff0102", [10], registry],
+    [uuid.toUpperCase(), [9]],
+    ["0xff0102", [10]],
     ["16706", [], /but are text too/],
   ]);
   await check(keys, (digits) => ({ key: hex(digits) }), [["00000011", [0, 1, 2, 3, 4]]]);
@@ -81,6 +80,14 @@ test("a key is found as Java's serializers write it, and text is never taken for
     ["key = 17", [0, 1, 2, 3, 4]],
     ["key < 0", [5]],
   ]);
+  await check([...["3fc00000", "ff0102", "010203", "00000011"].map(hex), "a\u001fb"], byWhere, [
+    ["key = 1.5", [0]],
+    ["key = 0xFF0102", [1]],
+    ["key != 0x010203", [0, 1, 3, 4]],
+    ["key = 0x00000011", [3]],
+    [String.raw`key = "a\u001fb"`, [4]],
+  ]);
+  await check([hex("000000000102")], byWhere, [["key != a", [], /cannot be read/]]);
   await check([hex("0000000001020304")], byWhere, [["key > 0", [0], /read as 64-bit integers/]]);
   await check([hex("ff0102"), "a"], byKey, [["b", [], /some keys have another form/]]);
   const masked = new RecordDecoder(undefined, new Masks(["key"]));
@@ -94,6 +101,17 @@ test("a key is found as Java's serializers write it, and text is never taken for
     ],
     masked,
   );
+});
+
+test("long keys ask for a registry only if they could be the wanted key with a schema", async () => {
+  const [small, large] = [hex("0000000000000011"), hex("0000000001808001")];
+  await check([large], byKey, [
+    ["8192", [], /seem to have a schema/],
+    ['{"id":8192}', [], /seem to have a schema/],
+    ["25198594", []],
+    ["order-17", [], /^No key matches[^\n]*$/],
+  ]);
+  await check([large, small], byKey, [["8192", []]]);
 });
 
 test("the type of --decode replaces the guess", async () => {

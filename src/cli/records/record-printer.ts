@@ -10,8 +10,8 @@ import { NO_DECODERS, recordToJson, utf8Text, type Decoders } from "./record-jso
 import { compileTemplate } from "./record-template.ts";
 import { schemaOf, type Decoder } from "./types.ts";
 import { longLabel, shortLabel } from "../../console/shared/schema-label.ts";
-import { binaryKeyOf, type BinaryKey } from "../../selection/binary-key.ts";
-import { isBinary } from "../../selection/key-pattern.ts";
+import { binaryKeyOf, binaryKeyText } from "../../selection/binary-key.ts";
+import { isBinary, isTextKey } from "../../selection/key-pattern.ts";
 import { Problem } from "../terminal/problem.ts";
 
 export type RecordFormat = (typeof RECORD_FORMATS)[number];
@@ -40,6 +40,7 @@ export interface PrinterOptions {
 }
 
 const CSV_HEADER = "topic,partition,offset,timestamp,key,value,headers\r\n";
+const KEY_COLUMN = 4;
 const NEWLINE = Buffer.from("\n");
 
 export async function makePrinter(
@@ -69,10 +70,10 @@ export async function makePrinter(
       return plain((record) => stringifyYaml([recordToJson(record, decoders)]));
     }
     case "csv":
-      return { ...plain((record) => csvLine(record, decoders, csvField)), begin: CSV_HEADER };
+      return { ...plain((record) => csvLine(record, decoders, format)), begin: CSV_HEADER };
     case "spreadsheet":
       return {
-        ...plain((record) => csvLine(record, decoders, spreadsheetField)),
+        ...plain((record) => csvLine(record, decoders, format)),
         begin: BYTE_ORDER_MARK + CSV_HEADER,
       };
     case "id":
@@ -116,7 +117,7 @@ function makeLine(
     return `${marked} ${dim(`(${printable(isWide ? longLabel(schema) : shortLabel(schema))})`)}`;
   };
   const keyContent = (key: Buffer): string => {
-    const binary = undecodedKeyOf(key, decoders.key);
+    const binary = isUndecoded(key, decoders.key) ? binaryKeyOf(key) : undefined;
     return binary
       ? `${cyan(binary.text)} ${dim(`(${binary.type})`)}`
       : cyan(content(key, decoders.key));
@@ -139,15 +140,14 @@ function makeLine(
 
 const PLACE_WIDTH_MIN = 6;
 
-/** A binary number or UUID that neither a schema nor `--decode` has explained. */
-function undecodedKeyOf(key: Buffer, decoder: Decoder | undefined): BinaryKey | undefined {
-  if (!isBinary(key)) return undefined;
+/** Whether a key is binary, and neither a schema nor `--decode` has explained it. */
+function isUndecoded(key: Buffer, decoder: Decoder | undefined): boolean {
+  if (!isBinary(key)) return false;
   try {
-    if (decoder !== undefined && decoder(key).text !== utf8Text(key)) return undefined;
+    return decoder === undefined || decoder(key).text === utf8Text(key);
   } catch (thrown) {
-    if (!(thrown instanceof SchemaProblem) || isRegistryOutage(thrown)) return undefined;
+    return thrown instanceof SchemaProblem && !isRegistryOutage(thrown);
   }
-  return binaryKeyOf(key);
 }
 
 /** The local time, with the date unless it is today; in wide tables UTC. */
@@ -181,7 +181,11 @@ function hexOf(bytes: Buffer): string {
 
 const SHOWN_BYTES_MAX = 64;
 
-function csvLine(record: PrintableRecord, decoders: Decoders, formatCell: typeof csvField): string {
+function csvLine(
+  record: PrintableRecord,
+  decoders: Decoders,
+  format: "csv" | "spreadsheet",
+): string {
   const { topic, partition, offset, timestamp, key, value, headers } = record;
   const text = (bytes: Buffer | null, decoder: Decoder | undefined): string | null => {
     if (bytes === null) return null;
@@ -198,5 +202,9 @@ function csvLine(record: PrintableRecord, decoders: Decoders, formatCell: typeof
     text(value, decoders.value),
     tail,
   ];
-  return `${cells.map(formatCell).join(",")}\r\n`;
+  const fields = cells.map(format === "csv" ? csvField : spreadsheetField);
+  // Programs read the bytes from CSV. The text of a binary key is never a formula.
+  if (format === "spreadsheet" && key !== null && !isTextKey(key) && isUndecoded(key, decoders.key))
+    fields[KEY_COLUMN] = binaryKeyText(key);
+  return `${fields.join(",")}\r\n`;
 }

@@ -5,6 +5,7 @@ import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import type { SchemaSerde } from "../../schemas/schema-serde.ts";
 import { schemaHeaderOf } from "../../schemas/wire-format.ts";
 import { isRegistryOutage } from "../../schemas/registry-client.ts";
+import { longKeyNote } from "../../selection/record-decoder.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { PrintableRecord } from "./printable.ts";
 import { throwUndecodable } from "./record-choice.ts";
@@ -22,6 +23,9 @@ export class SchemaDecoder {
   readonly #serde: SchemaSerde;
   readonly #labels: SchemaLabels;
   readonly #results = new WeakMap<Buffer, Decoded | Error>();
+  /** The keys that may be `long`s, with their topics. A warning waits until one is printed, because `--decode` may replace it. */
+  readonly #longKeys = new WeakMap<Buffer, string>();
+  readonly #warnedTopics = new Set<string>();
   #hasWarned = false;
 
   constructor(terminal: Terminal, serde: SchemaSerde) {
@@ -73,6 +77,11 @@ export class SchemaDecoder {
   #result(bytes: Buffer, withoutRegistry: (problem: SchemaProblem) => void): Decoded {
     const result = this.#results.get(bytes);
     if (result === undefined) throw new Error("it was not decoded");
+    const topic = bytes.length === 8 ? this.#longKeys.get(bytes) : undefined;
+    if (topic !== undefined && !this.#warnedTopics.has(topic)) {
+      this.#warnedTopics.add(topic);
+      this.#terminal.stderr.write(`warning: ${longKeyNote(topic)}\n`);
+    }
     if (!(result instanceof Error)) return result;
     if (isRegistryOutage(result)) withoutRegistry(result);
     throw result;
@@ -90,6 +99,13 @@ export class SchemaDecoder {
       const format = typeof loaded === "object" ? loaded.schemaType : "";
       const schema = await this.#labels.of({ topic, part, bytes, header, format });
       this.#results.set(bytes, { text, json, schema });
+      if (
+        part === "key" &&
+        bytes.length === 8 &&
+        !header &&
+        (schema.subject ?? subject) !== subject
+      )
+        this.#longKeys.set(bytes, topic);
     } catch (thrown) {
       const text = isUnnamed(thrown) ? utf8Text(bytes) : undefined;
       const problem = thrown instanceof Error ? thrown : new Error(messageOf(thrown));

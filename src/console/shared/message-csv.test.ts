@@ -52,3 +52,11 @@ test("a column is found below objects, lists and names with dots", () => {
   const odd = ["value.a,b", "value.100%", "value.%2C"];
   assert.deepEqual(readColumns(writeColumns(odd)), odd);
 });
+
+test("a binary key is written as lists show it", () => {
+  const keys = { "AAAAAAAAABE=": "17", "//////////8=": "-1", "/wEC": "0xff0102" };
+  for (const [base64, shown] of Object.entries(keys)) {
+    const message = messageOf(payload("v"), payload(base64, "binary"));
+    assert.equal(csvLine("t", message, { columns: [] }, parseExactJson).split(",")[5], shown);
+  }
+});

@@ -1,4 +1,5 @@
 import { BYTE_ORDER_MARK, csvField, escapeFormula } from "../../core/csv.ts";
+import { binaryKeyText } from "../../selection/binary-key.ts";
 import type { MessageRow, Payload } from "./message-api.ts";
 import { fieldsOf, fieldText, type ParseJson } from "./message-fields.ts";
 
@@ -30,7 +31,7 @@ export function csvHead({ columns, hasTransactions = false }: CsvLayout): string
   return `${BYTE_ORDER_MARK}${heads.map(csvField).join(",")}\r\n`;
 }
 
-/** A message as a line of CSV, with the chosen fields as columns. Bytes that are not text are Base64. */
+/** A message as a line of CSV, with the chosen fields as columns. A binary key is written as lists show it, and other bytes as Base64. */
 export function csvLine(
   topic: string,
   message: MessageRow,
@@ -44,7 +45,7 @@ export function csvLine(
     offset,
     timestamp,
     timestamp < 0 ? "" : new Date(timestamp).toISOString().replace("T", " ").slice(0, -1),
-    escapeFormula(textOf(key)),
+    keyCell(key),
     escapeFormula(textOf(value)),
     escapeFormula(headers.map((header) => `${header.key}=${textOf(header.value)}`).join("&")),
     ...fieldsOf(message, columns, parse).map((field) => {
@@ -54,6 +55,11 @@ export function csvLine(
     ...(hasTransactions ? [message.transaction ?? "committed"] : []),
   ];
   return `${cells.map(csvField).join(",")}\r\n`;
+}
+
+function keyCell(key: Payload): string {
+  if (key.kind !== "binary" || key.decoded !== undefined) return escapeFormula(textOf(key));
+  return binaryKeyText(Uint8Array.from(atob(key.text), (character) => character.charCodeAt(0)));
 }
 
 function textOf({ kind, text, decoded }: Payload): string {
