@@ -104,7 +104,8 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
     if (!["", "last", "only"].includes(withNotes))
       throw new BadRequest(`"${withNotes}" is not a valid place for notes.`, "Use last or only.");
     const columns = readColumns(context.req.query("columns") ?? "");
-    const layout = { columns, hasTransactions: asked.withUncommitted === true };
+    const showsKeys = context.req.query("showKeys") === "1";
+    const layout = { columns, hasTransactions: asked.withUncommitted === true, showsKeys };
     const lineOf = (message: MessageRow): string =>
       format === "csv"
         ? csvLine(request.topic, message, layout, parseExactJson)

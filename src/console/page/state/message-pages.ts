@@ -242,7 +242,7 @@ export async function readMatches(
 }
 
 function layoutOf({ columns, uncommitted }: Wanted): CsvLayout {
-  return { columns: readColumns(columns), hasTransactions: uncommitted !== "" };
+  return { columns: readColumns(columns), hasTransactions: uncommitted !== "", showsKeys: true };
 }
 
 /** Whether a cursor has reached the given end offset of each of its partitions. */
@@ -274,6 +274,7 @@ async function lineOf(
     partition,
     columns: wanted.columns,
     uncommitted: wanted.uncommitted,
+    showKeys: 1,
     until: `${partition}:${offset + 1}`,
   });
   const text = await (await fetch(path, { signal })).text();

@@ -42,7 +42,7 @@ export function DownloadMessages({
     },
     href: apiPath(["topics", topic, `messages.${file}`], {
       ...choiceOf(wanted),
-      ...(file === "csv" ? { columns } : {}),
+      ...(file === "csv" ? { columns, showKeys: 1 } : {}),
     }),
     download: `${topic}.${file}`,
   });
