@@ -13,6 +13,8 @@ import type {
 import { configWithAlias } from "../client/topics/config-alias.ts";
 import { pushAll } from "../core/lists.ts";
 
+const MARKERS_WAIT_MS = 100;
+
 /** Runs a function with a client that faults do not affect, while time passes. */
 export type Observer = <T>(look: (kafka: Kafka) => Promise<T>) => Promise<T>;
 
@@ -69,11 +71,25 @@ export class TopicView<T extends TopicLike> {
   /** The committed records before any open transaction, as a consumer gets them. They are ordered by partition and offset, and decoded if the topic has codecs. */
   records(): Promise<readonly RecordOf<T>[]> {
     return this.#observe(async (kafka) => {
+      await awaitMarkers(kafka);
       const found: RecordOf<T>[] = [];
       for await (const records of readRanges(kafka.cluster, this.#topic, {}, READ_LARGE_BATCHES))
         pushAll<unknown>(found, records);
       return found.sort(byPlace);
     });
+  }
+}
+
+/** A commit is answered before its markers are written, and a test expects its records at once. A fault must not hold the test up. */
+async function awaitMarkers({ admin, cluster }: Kafka): Promise<void> {
+  const deadline = cluster.deadline({ timeoutMs: MARKERS_WAIT_MS });
+  const states = ["PrepareCommit", "PrepareAbort"] as const;
+  while (deadline.remainingMs() > 0) {
+    const ending = await admin
+      .listTransactions({ states, timeoutMs: MARKERS_WAIT_MS })
+      .catch(() => []);
+    if (ending.length === 0) return;
+    await deadline.wait(1);
   }
 }
 

@@ -112,3 +112,13 @@ test("transactions and three brokers: a copier writes each order once although a
   const copies = await scene.broker.topic(target).records();
   assert.deepEqual(sorted(copies.map(({ value }) => value.id)), numbers(12));
 });
+
+test("transactions and three brokers: the test kit has the records of a commit that has just returned", async () => {
+  await kafka.admin.createTopic({ name: "receipts", partitions: 3 });
+  for (const round of numbers(12)) {
+    await kafka.transaction("cashier", (transaction) =>
+      transaction.send("receipts", { value: "", partition: round % 3 }),
+    );
+    assert.equal((await scene.broker.topic("receipts").records()).length, round + 1);
+  }
+});
