@@ -316,7 +316,9 @@ const READERS: readonly FrontEnd[] = [
     isVariant: true,
     covers: ["replay"],
     takes: "key text where",
-    accepts: ({ topic }) => !["offline", "pending"].includes(topic),
+    // The records of a file have no place in a log, so the command refuses to compare one.
+    accepts: ({ topic, where = "" }) =>
+      !["offline", "pending"].includes(topic) && !where.startsWith("offset "),
     meaning: "selects",
     async ask(cluster, question) {
       const { stdout } = await cluster.moldau(["replay", question.topic, "--to-file=-"]);

@@ -19,7 +19,7 @@ export function judge(frontEnd: FrontEnd, question: Question, answer: Answer): s
     return `does not say that it lacks records of partition ${unnamed.partition}, but: ${said}`;
   if (isRefused === true) return cut.length > 0 ? undefined : `refuses: ${said}`;
   return frontEnd.meaning === "locates" || frontEnd.meaning === "deletes"
-    ? judgeOffsets(question, answer)
+    ? judgeOffsets(frontEnd, question, answer)
     : judgeRecords(frontEnd, question, answer);
 }
 
@@ -60,6 +60,7 @@ function judgeRecords(
 }
 
 function judgeOffsets(
+  { isConsumer }: FrontEnd,
   question: Question,
   { offsets, count, countMax }: Answer,
 ): string | undefined {
@@ -67,7 +68,7 @@ function judgeOffsets(
   let before = 0;
   let held = 0;
   for (const log of logsOf(question).filter((one) => hasLeader(one, topic))) {
-    const right = offsetIn(log, from);
+    const right = Math.min(offsetIn(log, from), isConsumer ? log.stable : Infinity);
     const given = offsets === undefined ? right : offsets.get(log.partition);
     if (given === undefined) return `has no offset for partition ${log.partition}`;
     // Kafka answers with no offset if no record has reached a time.

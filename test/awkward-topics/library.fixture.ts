@@ -194,6 +194,8 @@ export const LIBRARY: readonly FrontEnd[] = [
     takes: "from.minute",
     accepts: (question) => hasStart(question) && canBeCopied(question),
     meaning: "locates",
+    // The admin of kafkajs asks with read_committed.
+    isConsumer: true,
     async ask({ kit }, { topic, from }) {
       const admin = new KafkaJs(
         { brokers: kit.bootstrap.split(",") },
