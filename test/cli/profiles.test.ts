@@ -36,6 +36,17 @@ test("every command uses the profile in use, unless it has an address", async ()
   assert.equal((await run(["topic", "list", "--profile", "nowhere"])).code, 1);
   assert.equal((await run(["topic", "list"], { MOLDAU_PROFILE: "nowhere" })).code, 1);
   assert.equal((await run(["topic", "list", "--profile", "nowhere", "-b", bootstrap])).code, 0);
+  const redirected = await run(["topic", "list", "--profile", "nowhere"], {
+    MOLDAU_BOOTSTRAP: bootstrap,
+  });
+  assert.match(
+    redirected.stderr,
+    /address of profile nowhere has no effect with \$MOLDAU_BOOTSTRAP/,
+  );
+  assert.equal(
+    (await run(["topic", "list", "--profile", "here"], { MOLDAU_BOOTSTRAP: bootstrap })).stderr,
+    "",
+  );
   await run(["profile", "use", "nowhere"]);
   assert.equal((await run(["topic", "list"])).code, 1);
   assert.equal((await run(["topic", "list"], { MOLDAU_BOOTSTRAP: bootstrap })).code, 0);

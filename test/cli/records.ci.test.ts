@@ -131,6 +131,9 @@ test("produce sends tombstones and null markers, and can create the topic", asyn
     ],
   );
   await moldau.fails(["produce", topic, "--tombstone"], 2);
+  await moldau.fails(["produce", topic, "-k", "gone", "--tombstone", "value"], 2);
+  await moldau.ok(["produce", topic, "-k", "gone", "--tombstone", ""]);
+  await moldau.fails(["replay", topic, `${topic}-missing`, "--dry-run"], 3);
 });
 
 test("numbers are encoded and decoded", async () => {

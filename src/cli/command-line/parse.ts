@@ -237,6 +237,7 @@ class Reading {
   readonly args: string[] = [];
   readonly warnings: string[] = [];
   wants: "help" | "version" | undefined;
+  #hasNamedArgument = false;
   readonly #spec: CommandSpec;
   readonly #argv: readonly string[];
   readonly #byFlag = new Map<string, KnownOption>();
@@ -352,6 +353,10 @@ class Reading {
     if (spec?.hasNoEffect) this.warnings.push(`--${option.flags.name} has no effect`);
     if (means === "nothing") return;
     if (means === "argument") {
+      // The second name would become another argument, such as a value of `produce`.
+      if (this.#hasNamedArgument && !this.#spec.args?.[0]?.name.includes("..."))
+        throw usageProblem(`--${option.flags.name} can be given only once`);
+      this.#hasNamedArgument = true;
       this.args.unshift(String(given));
       return;
     }

@@ -33,12 +33,23 @@ export function connectionSettings(
   const profile = profileOf(terminal, options, store);
   layers.add("the default", [["bootstrap.servers", DEFAULT_BOOTSTRAP]]);
   if (profile !== undefined) layers.add(`profile ${profile}`, store.read(profile).properties);
+  const addressOfProfile =
+    layers.sources.get("bootstrap.servers") === "the default"
+      ? undefined
+      : layers.properties.get("bootstrap.servers");
   for (const [variable, name] of ENVIRONMENT) {
     const value = terminal.env[variable];
     if (value !== undefined && value !== "") layers.add(`$${variable}`, [[name, value]]);
   }
   layers.addOptions(options);
   const { properties, sources } = layers;
+  const isRedirected =
+    sources.get("bootstrap.servers") === "$MOLDAU_BOOTSTRAP" &&
+    ![undefined, properties.get("bootstrap.servers")].includes(addressOfProfile);
+  if (isRedirected)
+    layers.overridden.push(
+      `the address of profile ${profile} has no effect with $MOLDAU_BOOTSTRAP`,
+    );
   for (const [name, value] of referredValues(terminal, properties, sources))
     properties.set(name, value);
   layers.addSwitches(options);
@@ -82,7 +93,7 @@ const FLAGS = [
 class Layers {
   readonly properties = new Map<string, string>();
   readonly sources = new Map<string, string>();
-  /** Warnings about the properties of `-X` that a flag has replaced. */
+  /** Warnings about the settings that the user has named, and that something else has replaced. */
   readonly overridden: string[] = [];
 
   add(source: string, entries: Iterable<readonly [string, string]>): void {

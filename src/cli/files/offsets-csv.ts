@@ -69,9 +69,10 @@ export function parseOffsetsCsv(text: string, file: string, group: string): Part
 }
 
 /** The problem of a file without offsets. */
-export function noOffsets(file: string, group?: string): Error {
+export function noOffsets(file: string, group?: string, topics: readonly string[] = []): Error {
   const of = group === undefined ? "" : ` of ${group}`;
-  return usageProblem(`${file} has no offsets${of}`, "write lines such as orders,0,120");
+  const within = topics.length === 0 ? "" : ` in ${topics.join(" or ")}`;
+  return usageProblem(`${file} has no offsets${of}${within}`, "write lines such as orders,0,120");
 }
 
 /**

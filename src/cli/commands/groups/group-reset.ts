@@ -112,7 +112,7 @@ export async function resetGroup(
     file === undefined
       ? await targetsFor(cluster, group, sources, options.topic, target)
       : await wantedInFile(terminal, cluster, group, file, options.topic);
-  if (wanted.length === 0 && file !== undefined) throw noOffsets(file, group);
+  if (wanted.length === 0 && file !== undefined) throw noOffsets(file, group, options.topic);
   const plan = await planOffsetReset(cluster, [{ group: found, wanted, deletedTopics }], {
     clearsFailures: options["clear-failures"] === true,
   });

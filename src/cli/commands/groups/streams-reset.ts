@@ -68,7 +68,7 @@ async function moveProgram(
   const file = options["from-file"];
   const named =
     file === undefined ? [] : await wantedInFile(terminal, cluster, name, file, options.topic);
-  if (file !== undefined && named.length === 0) throw noOffsets(file, name);
+  if (file !== undefined && named.length === 0) throw noOffsets(file, name, options.topic);
   if (target !== undefined && options.topic.length > 0) {
     for (const place of await partitionsOf(cluster, options.topic))
       named.push({ ...place, target });

@@ -84,6 +84,8 @@ const sentShape = shape("Sent", "one record that was written", {
   timestamp: field.integer("milliseconds since 1970"),
 });
 
+const SEVERAL_KEYS = "to delete the keys of several lines, use -K with -Z";
+
 export const produceCommand = command({
   name: "produce",
   about: "Send records: arguments, lines of stdin, files, CSV, or the ndjson that consume prints",
@@ -232,11 +234,7 @@ export const produceCommand = command({
     refuseWith("--key-separator", "--format=ndjson"),
     refuseWith("--key-separator --delimiter --from-line", "--format=whole"),
     refuseWith("--file --delimiter --from-line", "[value...]"),
-    refuseWith(
-      "[value...] --file",
-      "--tombstone",
-      "to delete the keys of several lines, use -K with -Z",
-    ),
+    refuseWith("--file", "--tombstone", SEVERAL_KEYS),
     refuseWith("--schema", "[value...] --file", "to write with a schema, use --value-schema"),
     warnWith("--key-separator --delimiter --from-line --format --count", "--tombstone"),
     warnWithout("--transaction-timeout", "--transactional-id"),
@@ -470,6 +468,8 @@ function givenRecords(
   input: InputOptions,
 ): RecordRuns | undefined {
   if (options.tombstone) {
+    if (values.some((value) => value !== ""))
+      throw usageProblem("a value cannot be used with --tombstone", SEVERAL_KEYS);
     const { key } = input.fixed;
     if (key === undefined || key === null)
       throw usageProblem("--tombstone needs the --key to delete");

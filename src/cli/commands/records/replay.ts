@@ -228,6 +228,7 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
     ? undefined
     : await MovedKeys.of(cluster, source, target);
   if (options["dry-run"]) {
+    if (!options.create) await cluster.topic(target);
     let count = 0;
     await readSource(replay, {
       take(records) {
