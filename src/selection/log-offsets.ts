@@ -16,9 +16,10 @@ import { topicPartitionName } from "../core/topic-partition.ts";
 /** While it counts records backwards, each step covers this many times the offsets of the one before. */
 const STEP_GROWTH = 4;
 const STEP_OFFSETS_MAX = 4_000_000;
-/** An offset is taken for a mistaken time if it is this many times the end of its log, and within 15 years of now. */
+/** An offset is taken for a mistaken time if it is this many times the end of its log, and not far from now. */
 const FAR_BEYOND = 10;
-const RECENT_MS = 15 * 365 * 86_400_000;
+const PAST_MS = 15 * 365 * 86_400_000;
+const FUTURE_MS = 31 * 86_400_000;
 
 export interface PositionOptions extends ListOffsetsOptions {
   /** Counts the records of open and aborted transactions among the last ones. */
@@ -75,14 +76,14 @@ export async function offsetsWithin(
 /** Such an offset would stand for the end of the log, so a deletion of old records would delete them all. */
 function refuseTimeAsOffset({ topic, partition, at, end }: Lookup, nowMs: number): void {
   if (at.kind !== "offset" || at.offset < end * FAR_BEYOND) return;
-  const isRecent = (ms: number): boolean => Math.abs(nowMs - ms) < RECENT_MS;
+  const isRecent = (ms: number): boolean => ms > nowMs - PAST_MS && ms < nowMs + FUTURE_MS;
   const timeMs = [at.offset, at.offset * 1000].find(isRecent);
   if (timeMs === undefined) return;
   throw new MoldauError(
     `the offset ${at.offset} looks like a time, and ${topicPartitionName(topic, partition)} ends at ${end}`,
     {
       code: "OFFSET_OUT_OF_RANGE",
-      remedy: `For a timestamp use s@${timeMs}, which is ${new Date(timeMs).toISOString()}.`,
+      remedy: `Give it as the time ${new Date(timeMs).toISOString()}. The commands of Moldau also take s@${timeMs}.`,
     },
   );
 }

@@ -70,7 +70,7 @@ test("a second value of a flag is refused if the flag selects something, and els
   }
   assert.deepEqual(wrong, []);
   for (const line of ["produce --topic a --topic b v", "produce -t a -t b v"])
-    assert.match(await messagesOf(line), /^refused: --topic can be given only once/);
+    assert.match(await messagesOf(line), /^refused: <topic> can be given only once/);
   assert.equal(await messagesOf("consume --topic a --topic b"), "");
   assert.equal(await messagesOf("topic list -o id -o id"), "");
   assert.match(await messagesOf("consume a --from-beginning --from 5"), /^--from is given twice/);

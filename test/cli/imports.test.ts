@@ -72,7 +72,7 @@ test("Ctrl-C ends a slow replay without waiting for the other records", async ()
   const values = Array.from({ length: 100 }, (_, index) => `${index}`);
   const [source, target] = [await moldau.topic(1, values), await moldau.topic()];
   const replay = ["replay", source, target, "--rate", "1"];
-  assert.equal((await cutOff(moldau, target, replay, pressCtrlC)).code, 0);
+  assert.equal((await cutOff(moldau, target, replay, pressCtrlC)).code, 5);
   assert.ok((await countIn(moldau, target)) < 50);
 });
 
@@ -97,7 +97,7 @@ test("an earlier file survives a replay that is refused or fails, but not one th
   await hasBegun();
   assert.equal(text(), "earlier\n");
   pressCtrlC();
-  assert.equal((await stopped).code, 0);
+  assert.equal((await stopped).code, 5);
   assert.match(text(), /"value":"a"/);
   assert.deepEqual(names(), ["file", "link"]);
   assert.ok(fs.lstatSync(link).isSymbolicLink());

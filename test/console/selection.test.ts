@@ -8,7 +8,7 @@ import type {
   MessagePage,
   MessageRow,
 } from "../../src/console/shared/message-api.ts";
-import type { ConsoleClient } from "./console-client.fixture.ts";
+import { jsonRequest, type ConsoleClient } from "./console-client.fixture.ts";
 import { Features } from "./pairs/features.fixture.ts";
 
 const ORDERS = "/api/topics/orders";
@@ -174,4 +174,44 @@ test("a download has the notes of its search only on request", async () => {
   assert.equal(records.length, 1);
   assert.match(notes.join(), /^\{"notes":\["The answer leaves out records in which value.x/);
   assert.deepEqual(await linesOf(client, `${path}&notes=last`), [...records, ...notes]);
+});
+
+test("a route refuses a parameter that would choose records, if it would ignore it", async () => {
+  await using features = await Features.start();
+  await features.write(["a"]);
+  const client = await features.console();
+  const ignored = [
+    "text=a",
+    "grep=a",
+    "key-is=a",
+    "where=key=a&where=key=b",
+    "partition=0&partition=1",
+  ];
+  for (const route of [
+    "messages",
+    "messages.ndjson",
+    "messages.csv",
+    "count",
+    "tail",
+    "messages/0/0/trail",
+  ]) {
+    for (const query of ignored)
+      assert.equal(
+        (await client.fetch(`${ORDERS}/${route}?${query}`)).status,
+        400,
+        `${route}?${query}`,
+      );
+  }
+  await client.get(`${ORDERS}/messages?_=1&text=&partition=0&partition=0`);
+  const body = { target: "copy", from: "earliest", to: "end" };
+  for (const [query, fields] of [
+    ["?key=a", {}],
+    ["", { where: "key = a" }],
+  ] as const) {
+    const response = await client.fetch(
+      `${ORDERS}/replay${query}`,
+      jsonRequest("POST", { ...body, ...fields }),
+    );
+    assert.equal(response.status, 400, await response.text());
+  }
 });

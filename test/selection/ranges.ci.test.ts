@@ -156,7 +156,7 @@ test("a time that is given as an offset is refused, and deletes nothing", async 
       assert.deepEqual(await field(`consume orders -e --from ${remedy}`, "value"), ["20"]);
     }
   }
-  assert.deepEqual(await field("consume orders -e", "value"), ["90", "20"]);
+  assert.deepEqual(await field(`consume orders --until ${2 ** 31 - 1}`, "value"), ["90", "20"]);
 });
 
 test("an offset beyond the end of only some partitions selects from the others", async () => {

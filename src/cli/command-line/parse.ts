@@ -355,7 +355,7 @@ class Reading {
     if (means === "argument") {
       // The second name would become another argument, such as a value of `produce`.
       if (this.#hasNamedArgument && !this.#spec.args?.[0]?.name.includes("..."))
-        throw usageProblem(`--${option.flags.name} can be given only once`);
+        throw usageProblem(`${this.#spec.args?.[0]?.name} can be given only once`);
       this.#hasNamedArgument = true;
       this.args.unshift(String(given));
       return;

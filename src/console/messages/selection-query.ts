@@ -1,4 +1,5 @@
 /** Reads the query parameters with which all routes choose records. */
+import type { Context } from "hono";
 import type { LogPosition } from "../../client/admin/log-positions.ts";
 import { parseComparisons } from "../../selection/comparison.ts";
 import type { RangeRequest } from "../../selection/partition-ranges.ts";
@@ -18,6 +19,33 @@ export interface RecordChoice extends Conditions {
   readonly to?: LogPosition | undefined;
   /** Includes the records of open and aborted transactions. */
   readonly withUncommitted?: boolean;
+}
+
+/** The names by which this API or the command line chooses records. */
+const CHOOSING = ["from", "to", "partition", "key", "search", "where", "uncommitted"];
+const GUESSED = ["until", "partitions", "key-is", "text", "grep"];
+
+/** Refuses a parameter or a field that would choose records if the route took it. Other unknown names change no answer. */
+export function refuseUnusedChoices(given: object, taken: readonly string[]): void {
+  for (const [name, value] of Object.entries(given)) {
+    if (value === "" || taken.includes(name) || ![...CHOOSING, ...GUESSED].includes(name)) continue;
+    const remedy = taken.length === 0 ? "Leave it out." : `Use ${taken.join(", ")}.`;
+    throw new BadRequest(`This request does not take "${name}".`, remedy);
+  }
+}
+
+/** The parameters of a request that chooses records. */
+export function queryOf(
+  { req }: Context,
+  taken: readonly string[] = CHOOSING,
+  more: readonly string[] = [],
+): Query {
+  const names = [...taken, ...more];
+  refuseUnusedChoices(req.query(), names);
+  const repeated = names.find((name) => new Set(req.queries(name)).size > 1);
+  if (repeated === undefined) return req.query();
+  const remedy = repeated === "where" ? 'Join the comparisons with "and".' : undefined;
+  throw new BadRequest(`"${repeated}" can be given only once.`, remedy);
 }
 
 /** @throws MoldauError if a parameter is not understood */

@@ -16,7 +16,12 @@ import type { PageRequest } from "../messages/message-reader.ts";
 import { decoded, decodedRow } from "../messages/decoded-rows.ts";
 import type { RawRecord } from "../messages/message-row.ts";
 import type { FinishRows } from "../messages/page-rows.ts";
-import { rangeOf, readRecordChoice } from "../messages/selection-query.ts";
+import {
+  queryOf,
+  rangeOf,
+  readRecordChoice,
+  refuseUnusedChoices,
+} from "../messages/selection-query.ts";
 import { rangesOf } from "../messages/topic-bounds.ts";
 import { heldRanges, openTransactionNotes } from "../../selection/partition-ranges.ts";
 import { Tail } from "../messages/tail.ts";
@@ -78,7 +83,7 @@ export function messageRoutes(app: Hono, state: ConsoleState): void {
     const tail = await new Tail(
       state,
       req.param("name"),
-      req.query(),
+      queryOf(context),
       req.header("last-event-id"),
     ).open();
     const out = state.streams.open();
@@ -91,7 +96,7 @@ export function messageRoutes(app: Hono, state: ConsoleState): void {
 /** All messages of a request as a file: a JSON object per line for programs, or CSV for spreadsheets. */
 function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv"): void {
   app.get(`/api/topics/:name/messages.${format}`, async (context) => {
-    const asked = pageRequestOf(context, context.req.param("name"));
+    const asked = pageRequestOf(context, context.req.param("name"), ["until"]);
     // Fetching the offsets first fails for a missing topic while the response can still have an error status.
     const { ranges } = await rangesOf(state.kafka, rangeOf(asked.topic, asked), true);
     const held = heldRanges(ranges);
@@ -156,6 +161,8 @@ function writingRoutes(app: Hono, state: ConsoleState): void {
 
   app.post("/api/topics/:name/replay", async (context) => {
     const request = await readBody<ReplayRequest>(context, "target", "from", "to");
+    refuseUnusedChoices(context.req.query(), []);
+    refuseUnusedChoices(request, ["from", "to", "partition"]);
     const target = text(request.target, "The target");
     checkCopyStaysHidden(state.masks, { source: context.req.param("name"), target });
     if (request.perSecond !== undefined) numberIn(request.perSecond, 1, 1_000_000, "The rate");
@@ -213,8 +220,8 @@ function streamReplay(
   });
 }
 
-function pageRequestOf(context: Context, topic: string): PageRequest {
-  const query = context.req.query();
+function pageRequestOf(context: Context, topic: string, more?: readonly string[]): PageRequest {
+  const query = queryOf(context, undefined, more);
   const { limit, order = "time", complete, before, after, bytes, span } = query;
   if (order !== "time" && order !== "any") {
     throw new BadRequest(`"${order}" is not a valid order.`, "Use time or any.");

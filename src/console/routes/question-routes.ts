@@ -9,7 +9,7 @@ import { decodedRow } from "../messages/decoded-rows.ts";
 import { HIDDEN_ERROR } from "../messages/masks.ts";
 import { releaseRecord, type RawRecord } from "../messages/message-row.ts";
 import { beginningOf, LINE_BYTES_MAX, payloadOf, WHOLE_BYTES_MAX } from "../messages/payload.ts";
-import { readRecordChoice, selectionOf } from "../messages/selection-query.ts";
+import { queryOf, readRecordChoice, selectionOf } from "../messages/selection-query.ts";
 import { BadRequest } from "../shared/checks.ts";
 import type { MessageRow } from "../shared/message-api.ts";
 import type { CountAnswer, TrailAnswer, TrailRow } from "../shared/question-api.ts";
@@ -21,7 +21,7 @@ const ERROR_CHARACTERS_MAX = 300;
 export function questionRoutes(app: Hono, state: ConsoleState): void {
   const { cluster } = state.kafka;
   app.get("/api/topics/:name/count", (context) => {
-    const query = context.req.query();
+    const query = queryOf(context);
     const choice = readRecordChoice(query);
     const [by, sum] = [query["by"], query["sum"]].map((text) =>
       text ? parseField(text) : undefined,
@@ -35,7 +35,7 @@ export function questionRoutes(app: Hono, state: ConsoleState): void {
   });
 
   app.get("/api/topics/:name/messages/:partition/:offset/trail", async (context) => {
-    const { by = "", ...query } = context.req.query();
+    const { by = "", ...query } = queryOf(context, ["from", "to"]);
     if (!["", "key", "trace"].includes(by))
       throw new BadRequest(`A record cannot be followed by "${by}".`, "Use key or trace.");
     const { from, until } = selectionOf("", readRecordChoice(query));

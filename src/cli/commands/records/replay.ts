@@ -29,7 +29,7 @@ import type { Reading } from "../../records/reading.ts";
 import { bothOf, choiceOf } from "../../records/record-choice.ts";
 import { recordToJson } from "../../records/record-json.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { usageProblem } from "../../terminal/problem.ts";
+import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
@@ -216,7 +216,17 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
   const what = `${countText(count, "record")} of ${replay.source}`;
   const done = isDry ? `would write ${what} to ${file}` : `wrote ${what} to ${file}`;
   await write(terminal.stderr, `${paintFor(terminal, terminal.stderr).dim(done)}\n`);
+  const stopped = interruptionOf(replay);
+  if (stopped !== undefined) throw stopped;
   return ExitCode.ok;
+}
+
+/** Only a copy that follows its source is complete when a signal ends it. */
+function interruptionOf({ signal, options, source }: Replay): Problem | undefined {
+  if (!signal.aborted || options.follow) return undefined;
+  return new Problem("MLD3006", `stopped before the end of ${source}, so the copy lacks records`, {
+    exitCode: ExitCode.partial,
+  });
 }
 
 /** Copies the records, and reports the target topic as a change. */
@@ -259,7 +269,7 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
       await writer.close();
       await printWarnings(terminal, expiring.warnings());
       const differences = [difference("records", null, `+${writer.written}`)];
-      const failure = error ?? writer.error;
+      const failure = error ?? writer.error ?? interruptionOf(replay);
       return [failure === undefined ? { differences } : { differences, error: failure }];
     },
   });
