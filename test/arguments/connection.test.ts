@@ -29,6 +29,10 @@ const COMBINATIONS: readonly (readonly [added: string, beside: string, Verdict])
   ["--password-file @/password", "--tls", "refused"],
   ["--password-file @/password", "--cert @/ec.pem", "warned"],
   ["--password-file @/password", "-X security.protocol=PLAINTEXT", "warned"],
+  ["--password-file @/password", "--command-config @/plain.properties", "warned"],
+  ["--key k1", "--command-config @/plain.properties", "refused"],
+  ["-X sasl.mechanism=PLAIN", "", "warned"],
+  ["-X sasl.jaas.config=x", "", "refused"],
   ["--password-file @/password", "--user ada", "effect"],
   ["--password-file @/password", OAUTH, "warned"],
   ["-X sasl.password=other", "--user ada --password-file @/password", "warned"],
@@ -92,7 +96,7 @@ test("--key without a certificate names the flag that selects records", async ()
     assert.equal(facts.get("state"), "");
   }
   const { stderr } = await observer.observe("topic list --key k1".split(" "), "");
-  assert.match(stderr, /fix: add --cert/);
+  assert.match(stderr, /fix: add --cert, or leave it out/);
 });
 
 test("settings of a file or of the environment that do not apply cause no message", async () => {

@@ -71,9 +71,17 @@ test("a second value of a flag is refused if the flag selects something, and els
   assert.deepEqual(wrong, []);
   for (const line of ["produce --topic a --topic b v", "produce -t a -t b v"])
     assert.match(await messagesOf(line), /^refused: <topic> can be given only once/);
+  assert.match(await messagesOf("consume a -g b -g c"), /^--group is given twice/);
   assert.equal(await messagesOf("consume --topic a --topic b"), "");
   assert.equal(await messagesOf("topic list -o id -o id"), "");
   assert.match(await messagesOf("consume a --from-beginning --from 5"), /^--from is given twice/);
+});
+
+test("produce reports an argument before the flag that names its topic", async () => {
+  assert.match(await messagesOf("produce a -t b v"), /^"a" is sent as a value to the topic b/);
+  assert.match(await messagesOf("produce a --topic a v"), /^refused: the topic a is given twice/);
+  for (const line of ["produce -t a v", "produce -t a a", "consume b --topic a"])
+    assert.equal(await messagesOf(line), "", line);
 });
 
 test("a surplus argument is refused", () => {

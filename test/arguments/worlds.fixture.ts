@@ -51,6 +51,7 @@ const FILES: Readonly<Record<string, string>> = {
   "certificate.properties": "security.protocol=SSL\nssl.certificate.location=@/ec.crt",
   "oauth.properties":
     "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token=t",
+  "plain.properties": "security.protocol=PLAINTEXT",
   "unused.properties": "acks=1\nsasl.password=secret\nssl.key.location=none",
   password: "other\n",
 };

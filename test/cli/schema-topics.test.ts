@@ -43,7 +43,7 @@ test("consume | produce copies every byte, and never turns a record with a schem
   const edited = lines.split("\n")[1]!.replace('"note":"é"', '"note":"x"');
   assert.match(
     (await run("produce edited -f ndjson", edited)).stderr,
-    /it was changed, and no schema is known/,
+    /it was changed, and this command has no schema/,
   );
   await ok(`produce edited -f ndjson --value-schema ${second.id}`, edited);
   await ok("produce edited -f ndjson --encode value=json", edited);

@@ -357,6 +357,7 @@ class Reading {
       if (this.#hasNamedArgument && !this.#spec.args?.[0]?.name.includes("..."))
         throw usageProblem(`${this.#spec.args?.[0]?.name} can be given only once`);
       this.#hasNamedArgument = true;
+      if (this.#spec.args?.[1]?.name === "[value...]") this.#checkValueBefore(String(given));
       this.args.unshift(String(given));
       return;
     }
@@ -370,6 +371,15 @@ class Reading {
     }
     if (typeof before === "string" && before !== value) this.#replace(target);
     this.values.set(name, value);
+  }
+
+  /** An argument before the flag that names the topic is a value, but it may be meant as the topic. */
+  #checkValueBefore(topic: string): void {
+    const [first] = this.args;
+    if (first === undefined) return;
+    const advice = "name the topic once, and put the values after it";
+    if (first === topic) throw usageProblem(`the topic ${topic} is given twice`, advice);
+    this.warnings.push(`"${first}" is sent as a value to the topic ${topic}; ${advice}`);
   }
 
   /** A later value may replace an earlier one, as after a shell alias, but a selection would lose a part. */

@@ -15,11 +15,16 @@ export const KAFKA_PROPERTY = "the command line";
 
 const CLIENT_CERTIFICATE = /^ssl\.(?:certificate|keystore)\.(?:location|certificate\.chain)$/;
 
+const SASL_CREDENTIAL = /\.(?:username|password|jaas\.config|token|secret)$/;
+
 /** The properties with PEM text that take precedence over files. */
 const AS_TEXT: Readonly<Record<string, string>> = {
   "ssl.truststore.location": "ssl.truststore.certificates",
   "ssl.certificate.location": "ssl.keystore.certificate.chain",
 };
+
+/** Settings that a command fulfils even if it does not read them. */
+const HOLDS_ANYWAY = new Set(["isolation.level=read_committed", "schema.registry.url="]);
 
 interface Report {
   readonly warnings: Set<string>;
@@ -59,7 +64,8 @@ export function watchSettings(
     const label = source.startsWith("--") ? source : `${source === "-X" ? "-X " : ""}${name}`;
     const unused = whyUnused(name, properties, sources);
     if (unused === undefined) {
-      if (source === KAFKA_PROPERTY) continue;
+      if (source === KAFKA_PROPERTY || HOLDS_ANYWAY.has(`${name}=${properties.get(name)}`))
+        continue;
       if (name.startsWith("schema.registry.")) report.given.set(label, "schema.registry.url");
       else if (name === "https.ca.location") report.given.set(label, name);
       else if (name in recordProperties && !options["dry-run"]) report.given.set(label, name);
@@ -68,7 +74,7 @@ export function watchSettings(
     const isOfRecords = source === "--cert-key" && "key-is" in options;
     const shown = source === "--cert-key" ? "--cert-key (or --key)" : label;
     const message = `${shown} has no effect ${unused.reason}`;
-    const advice = `${isOfRecords ? "to select records by key, use --key-is; to log in, " : ""}${unused.advice}`;
+    const advice = `${isOfRecords ? "to select records by key, use --key-is; to log in, " : ""}${unused.advice}${unused.advice.startsWith("add") ? ", or leave it out" : ""}`;
     if (source === KAFKA_PROPERTY) report.warnings.add(message);
     else if (unused.changesLogin) throw usageProblem(message, advice);
     else report.warnings.add(`${message}; ${advice}`);
@@ -104,8 +110,9 @@ function whyUnused(name: string, properties: Properties, sources: Properties): U
   const [hasTls, hasSasl] = [protocol.endsWith("SSL"), protocol.startsWith("SASL")];
   const hasCertificate = [...properties.keys()].some((other) => CLIENT_CERTIFICATE.test(other));
   const hasLogin = hasSasl || (hasTls && hasCertificate);
-  // A command line that names the protocol gets the login that it asks for.
-  const changesLogin = !hasLogin && sources.get("security.protocol") !== "-X";
+  // A protocol from -X, a file or a profile is intended. A flag such as --tls only adds to it.
+  const isNamed = sources.get("security.protocol")?.startsWith("--") === false;
+  const changesLogin = !hasLogin && !isNamed;
   if (name === "ssl.key.location" && !(hasTls && properties.has("ssl.certificate.location"))) {
     // If no file has that name, it is meant as the key of a record.
     const isFile = existsSync(properties.get(name) ?? "");
@@ -122,8 +129,11 @@ function whyUnused(name: string, properties: Properties, sources: Properties): U
     return { reason: `with ${text}`, advice: "remove one of them", changesLogin: isLogin };
   }
   if (!name.startsWith("sasl.")) return undefined;
-  if (!hasSasl)
-    return { reason: "without SASL", advice: "add --user or --sasl-mechanism", changesLogin };
+  const isCredential = SASL_CREDENTIAL.test(name);
+  if (!hasSasl) {
+    const advice = "add --user or --sasl-mechanism";
+    return { reason: "without SASL", advice, changesLogin: changesLogin && isCredential };
+  }
   const byDefault = properties.has("sasl.username") ? "SCRAM-SHA-512" : undefined;
   const mechanism = properties.get("sasl.mechanism")?.toUpperCase() ?? byDefault;
   if (mechanism === undefined) return undefined;
@@ -135,6 +145,6 @@ function whyUnused(name: string, properties: Properties, sources: Properties): U
   return {
     reason: `with ${mechanism}`,
     advice: "change --sasl-mechanism",
-    changesLogin: !isChosen,
+    changesLogin: isCredential && !isChosen,
   };
 }

@@ -69,8 +69,10 @@ export class OutputFile {
     try {
       if (this.#error !== undefined) throw this.#error;
       if (this.#draft === undefined) return;
-      fs.chmodSync(this.#draft.path, this.#draft.mode);
-      fs.renameSync(this.#draft.path, this.#draft.replaces);
+      const { path, replaces, mode, gid } = this.#draft;
+      if (fs.statSync(path).gid !== gid) fs.chownSync(path, -1, gid);
+      fs.chmodSync(path, mode);
+      fs.renameSync(path, replaces);
     } catch (thrown) {
       throw unwritable(this.#file, thrown);
     }
@@ -84,7 +86,7 @@ export class OutputFile {
 
   #open(): fs.WriteStream {
     return (this.#stream ??= fs
-      .createWriteStream(this.#draft?.path ?? this.#file, { mode: this.#draft?.mode })
+      .createWriteStream(this.#draft?.path ?? this.#file, { mode: this.#draft && 0o600 })
       .on("error", (error) => (this.#error = error)));
   }
 
@@ -100,12 +102,13 @@ interface Draft {
   readonly path: string;
   readonly replaces: string;
   readonly mode: number;
+  readonly gid: number;
 }
 
 /** Names such as /dev/stdout can lead to a file that the shell keeps open. */
 const DESCRIPTOR_NAME = /^\/(?:dev\/std|dev\/fd\/|proc\/)/;
 
-/** Returns `undefined` unless the file exists, and a rename would keep its owner and its file system. */
+/** Returns `undefined` unless the file exists, and a rename would keep its owner, group, hard links and file system. */
 function draftFor(file: string): Draft | undefined {
   if (DESCRIPTOR_NAME.test(resolve(file))) return undefined;
   try {
@@ -114,11 +117,14 @@ function draftFor(file: string): Draft | undefined {
     const status = fs.statSync(replaces);
     const isOwn = status.uid === (process.getuid?.() ?? status.uid);
     if (!status.isFile() || !isOwn || status.dev !== fs.statSync(folder).dev) return undefined;
+    const maySetGroup = status.uid === 0 || process.getgroups?.().includes(status.gid) === true;
+    if (!maySetGroup || status.nlink > 1) return undefined;
     for (const path of [replaces, folder]) fs.accessSync(path, fs.constants.W_OK);
     return {
       path: join(folder, `moldau-${randomUUID()}.tmp`),
       replaces,
       mode: status.mode & 0o777,
+      gid: status.gid,
     };
   } catch {
     return undefined;

@@ -2,6 +2,7 @@ import type { Options } from "../command-line/command.ts";
 import { dryRunOption, groupDryRunOption } from "../command-line/common-options.ts";
 import { flag, oneOf, optionalText, pairs, text, texts, whole } from "../command-line/option.ts";
 import { refuseWith, refuseWithout, warnWith } from "../command-line/flag-rules.ts";
+import { knownNames } from "../connection/properties.ts";
 import { nearestProperty } from "../connection/property-file.ts";
 import { readProperties } from "../files/read-file.ts";
 import { COMPRESSIONS } from "../parsing/choices.ts";
@@ -14,6 +15,7 @@ import { decoderOf, type Decoder } from "../records/types.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write } from "../terminal/terminal.ts";
+import { printWarnings } from "../terminal/warnings.ts";
 import type { SendingOptions } from "../commands/records/produce.ts";
 import {
   clientProperties,
@@ -151,6 +153,14 @@ export const kafkaConsoleProducer = kafkaCommand({
       create: true,
       "dry-run": options["dry-run"],
     } satisfies SendingOptions;
+    const known = new Set(knownNames());
+    const unknown = [...(sending.properties?.keys() ?? [])].filter(
+      (name) => !known.has(name) && !name.startsWith("config.providers"),
+    );
+    await printWarnings(
+      terminal,
+      unknown.map((name) => `the property ${name} has no effect`),
+    );
     const { produce } = await import("../commands/records/produce.ts");
     const position = new InputPosition();
     const runs = recordRunsIn(terminal, [], readerOptions(reader), position);

@@ -17,6 +17,7 @@ import { write, type Terminal } from "../terminal/terminal.ts";
 import { printWarnings } from "../terminal/warnings.ts";
 import { deleteAll } from "./group-deletion.ts";
 import {
+  checkGroupFlags,
   deleteOffsets,
   groupRules,
   offsetResets,
@@ -30,7 +31,6 @@ import {
   kafkaTable,
   oneAction,
   onlyOne,
-  refuseFlags,
   warn,
   type KafkaColumn,
 } from "./options.ts";
@@ -93,7 +93,7 @@ export const kafkaConsumerGroups = kafkaCommand({
     const action = oneAction(options, ACTIONS);
     if (action === "validate-regex")
       return validateRegex(terminal, options["validate-regex"] ?? "");
-    if (action !== "list" && action !== "describe") refuseFlags(options, "all-groups", ["group"]);
+    await checkGroupFlags(terminal, action, options);
     const cluster = await connect();
     if (action === "list") {
       await list(terminal, cluster, options);

@@ -15,7 +15,7 @@ import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { printWarnings } from "../terminal/warnings.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { needed, column, kafkaTable, oneAction, warn } from "./options.ts";
+import { needed, column, kafkaTable, oneAction, refuseFlags, warn } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
 import {
   isShareGroup,
@@ -85,7 +85,6 @@ export function groupRules(topics: string, allTopics: string): FlagRule[] {
   return [
     refuseWith(topics, "--delete", "remove one of them"),
     warnWith("--group --all-groups", "--list --validate-regex"),
-    warnWith("--group", "--all-groups"),
     warnWithout("--members --offsets --verbose", "--describe"),
     warnWith("--offsets --members", "--state --members"),
     warnWithout("--state", "--list --describe --all-groups"),
@@ -94,6 +93,18 @@ export function groupRules(topics: string, allTopics: string): FlagRule[] {
     warnWith(`${topics} ${allTopics}`, "--from-file"),
     warnWith("--execute", "--list --describe --validate-regex"),
   ];
+}
+
+/** `--group` beside `--all-groups` is refused, unless the action only reads. */
+export async function checkGroupFlags(
+  terminal: Terminal,
+  action: string,
+  options: { readonly group: readonly string[]; readonly "all-groups": boolean },
+): Promise<void> {
+  if (action === "list") return;
+  if (action !== "describe") refuseFlags(options, "all-groups", ["group"]);
+  else if (options["all-groups"] && options.group.length > 0)
+    await printWarnings(terminal, ["--group has no effect with --all-groups"]);
 }
 
 /** Deletes committed offsets of topics. */

@@ -20,6 +20,7 @@ import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { deleteAll } from "./group-deletion.ts";
 import {
+  checkGroupFlags,
   deleteOffsets,
   groupRules,
   offsetResets,
@@ -33,7 +34,6 @@ import {
   kafkaTable,
   oneAction,
   onlyOne,
-  refuseFlags,
   warn,
 } from "./options.ts";
 
@@ -84,7 +84,7 @@ export const kafkaStreamsGroups = kafkaCommand({
   ],
   async run({ terminal, options, connect }): Promise<ExitCode> {
     const action = oneAction(options, ACTIONS);
-    if (action !== "list" && action !== "describe") refuseFlags(options, "all-groups", ["group"]);
+    await checkGroupFlags(terminal, action, options);
     const cluster = await connect();
     if (action === "list") {
       await list(terminal, cluster, options);

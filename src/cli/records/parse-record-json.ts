@@ -126,8 +126,8 @@ function originalOf(
   if (encode !== undefined || fields[name] === null) return undefined;
   const why = base64 === undefined ? "the line does not have its bytes" : "it was changed";
   throw wrong(
-    `the ${name} was decoded with a schema, but ${why}, and no schema is known for the topic`,
-    `encode it with --registry and --${name}-schema ID, or write plain JSON with --encode ${name}=json`,
+    `the ${name} was decoded with a schema, but ${why}, and this command has no schema to encode it`,
+    `use moldau produce -f ndjson: with --registry and --${name}-schema ID, or with --encode ${name}=json for plain JSON`,
   );
 }
 

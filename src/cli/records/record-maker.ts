@@ -29,6 +29,8 @@ export interface InputOptions {
   readonly lenient: boolean;
   /** Also use the partition of an ndjson line that was consumed, which is where the record came from. */
   readonly keepPartitions?: boolean;
+  /** Called for each ndjson line whose key is replaced by the key of all records. */
+  readonly onKeyReplaced?: () => void;
   /** Skip the lines of the first file before this one. */
   readonly fromLine?: number | undefined;
 }
@@ -128,6 +130,7 @@ export class RecordMaker {
     // The partition in another topic does not matter here, unless the option says so.
     const partition = wasRead && !keepPartitions ? undefined : parsed.partition;
     const pairs = headers.map((header) => [header.key, header.value] as const);
+    if (key !== null && fixed.key?.equals(key) === false) this.#options.onKeyReplaced?.();
     const made = this.#record(
       fixed.key === undefined ? this.#orNull(key) : fixed.key,
       this.#orNull(value),

@@ -9,7 +9,7 @@ import {
   shownRegistry,
   type ConnectionOptions,
 } from "../../command-line/common-options.ts";
-import { selector, choice, flag, givenOf, text, texts } from "../../command-line/option.ts";
+import { choice, flag, givenOf, text, texts } from "../../command-line/option.ts";
 import { refuseWith, warnWith } from "../../command-line/flag-rules.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { isCsvFormat, RECORD_FORMATS } from "../../parsing/choices.ts";
@@ -93,7 +93,7 @@ export const consumeCommand = command({
   args: [{ name: "<topic...>", about: "topics to read", completes: "topics" }],
   options: {
     from: text({ takes: "position", about: `${POSITIONS_HELP} (default: earliest)` }),
-    group: selector({
+    group: text({
       short: "g",
       takes: "group",
       about: "read as a member of this group, which commits its offsets",

@@ -84,7 +84,7 @@ const sentShape = shape("Sent", "one record that was written", {
   timestamp: field.integer("milliseconds since 1970"),
 });
 
-const SEVERAL_KEYS = "to delete the keys of several lines, use -K with -Z";
+const SEVERAL_KEYS = 'to delete several keys, use -K : -Z with a line "key:" for each';
 
 export const produceCommand = command({
   name: "produce",
@@ -94,7 +94,11 @@ export const produceCommand = command({
     { name: "[value...]", about: "values (default: one for each line of stdin)" },
   ],
   options: {
-    key: text({ short: "k", takes: "key", about: "key of every record without a key of its own" }),
+    key: text({
+      short: "k",
+      takes: "key",
+      about: "key of every record without a key of its own; with -f ndjson, of every record",
+    }),
     "key-separator": text({
       short: "K",
       takes: "text",
@@ -246,7 +250,9 @@ export const produceCommand = command({
       const { withSchemas } = await import("../../records/schema-encoder.ts");
       encoders = await withSchemas(terminal, topic, options, encoders);
     }
-    const input = inputOptions(options, encoders);
+    const keyWarnings = ["--key replaces the keys that the ndjson lines have"];
+    const onKeyReplaced = (): void => void printWarnings(terminal, keyWarnings.splice(0));
+    const input = { ...inputOptions(options, encoders), onKeyReplaced };
     const ofSchemas = encoders.value?.keeps === undefined ? givenOf(options, ["message"]) : [];
     const hasTypes = (encoders.value?.schema ?? encoders.key?.schema) !== undefined;
     const unused = [...ofSchemas, ...(hasTypes ? [] : givenOf(options, ["decimal"]))];

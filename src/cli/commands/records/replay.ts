@@ -105,7 +105,8 @@ export const replay = changeCommand({
     warnWith("--follow", "--until"),
     refuseWith("--new-timestamps", "--to-file", "give it to the replay from the file"),
     warnWith(
-      "--keep-partitions --create --compression --output --template",
+      `--keep-partitions --create --compression --template
+      --output=table --output=json --output=yaml --output=csv --output=spreadsheet --output=id`,
       "--to-file",
       "the file is always plain ndjson",
     ),
