@@ -44,8 +44,6 @@ export class ProducerMetrics {
   }
 }
 
-const isNever = (): boolean => false;
-
 /** Counters of one consumer. Totals never decrease. */
 export class ConsumerMetrics {
   readonly kind = "consumer";
@@ -57,8 +55,8 @@ export class ConsumerMetrics {
   bytesConsumed = 0;
   /** The largest lag of an assigned partition as of the last response, in records. */
   recordsLagMax = 0;
-  /** Whether `recordsLagMax` is current. It is not while brokers do not answer, and never for a share group. */
-  knowsLag = isNever;
+  /** Whether `recordsLagMax` is current. It is not while brokers do not answer. A share group lacks this function. */
+  knowsLag?: () => boolean;
   assignedPartitions = 0;
   /** `throttleTimeMs` of Fetch responses. */
   readonly fetchThrottleTimeMs = new Distribution();

@@ -91,7 +91,8 @@ export class Measurer {
     list.sum("coordinator.rebalance.total", consumer.rebalanceLatencyMs.count);
     list.distribution("fetch.manager.fetch.latency", consumer.fetchLatencyMs);
     list.distribution("fetch.manager.fetch.throttle.time", consumer.fetchThrottleTimeMs);
-    if (consumer.knowsLag()) list.gauge("fetch.manager.records.lag.max", consumer.recordsLagMax);
+    if (consumer.knowsLag?.() === true)
+      list.gauge("fetch.manager.records.lag.max", consumer.recordsLagMax);
     list.total("fetch.manager.records.consumed", consumer.recordsConsumed);
     list.total("fetch.manager.bytes.consumed", consumer.bytesConsumed, "By");
     const labels = {
