@@ -20,7 +20,8 @@ test("without brokers no lag is known, also after the partitions are lost", () =
     app.stream(input).count("counts");
     const running = await app.start(kafka, { folder: new MemoryFolder("a").open() });
     const lags = () => [consumer.lag().current, worker.status().lag, running.status().figures.lag];
-    const gauges = () => [...kafka.cluster.metrics.consumers].filter((one) => one.knowsLag());
+    const gauges = () =>
+      [...kafka.cluster.metrics.consumers].filter((one) => one.knowsLag?.() === true);
     await scene.within(10_000, "all lags are 0", () => lags().every((lag) => lag === 0));
     assert.ok(consumer.atEnd && gauges().length > 0);
     scene.cut("service", [1, 2, 3]);

@@ -66,15 +66,13 @@ const quoted = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 const sometimes = (part: fc.Arbitrary<Part>) =>
   fc.oneof({ arbitrary: fc.constant(NO_PART), weight: 2 }, part);
 
-/** A time stands for the offset of the first record that has reached it, committed or not. */
+/** A time is compared with the timestamp of each record. */
 function position(operator: string, seconds: fc.Arbitrary<number>, offsets: fc.Arbitrary<number>) {
   return fc.oneof(
     offsets.map((offset): Part => [`offset:${offset}`, `offset ${operator} ${offset}`]),
     seconds.map((second): Part => {
       const ms = BEGAN_MS + second * 1000;
-      const first = `SELECT coalesce(min(offset), 1e9) FROM written
-        WHERE topic = c.topic AND partition = c.partition AND ts >= ${ms}`;
-      return [`time:${ms}`, `offset ${operator} (${first})`];
+      return [`time:${ms}`, `ts ${operator} ${ms}`];
     }),
   );
 }

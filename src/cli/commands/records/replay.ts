@@ -13,6 +13,7 @@ import { copyOfRecord } from "../../../client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../../client/producer/copying/topic-writer.ts";
 import { Producer } from "../../../client/producer/producer.ts";
 import { countText } from "../../../core/quantity-text.ts";
+import { ErrorCode } from "../../../protocol/error-code.ts";
 import { hasConditions } from "../../../selection/selection.ts";
 import { alias, type Options } from "../../command-line/command.ts";
 import { selector, choice, flag, text, whole } from "../../command-line/option.ts";
@@ -239,7 +240,9 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
     ? undefined
     : await MovedKeys.of(cluster, source, target);
   if (options["dry-run"]) {
-    if (!options.create) await cluster.topic(target);
+    const [found] = await cluster.metadataOf([target]);
+    if (found?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && !options.create)
+      await printWarnings(terminal, [`There is no topic ${target}, so the replay needs --create.`]);
     let count = 0;
     await readSource(replay, {
       take(records) {
