@@ -2,7 +2,7 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Deadline } from "../../client/cluster/deadline.ts";
 import { isKafkaError } from "../../client/errors.ts";
 import { sleep } from "../../platform/waiting.ts";
-import { noAnswer } from "./database-fault.ts";
+import { DatabaseFault, noAnswer } from "./database-fault.ts";
 import type { Database, Values } from "./database.ts";
 import { MARK } from "./sessions.ts";
 
@@ -33,15 +33,18 @@ export class PoolShare {
   #queue: Promise<unknown> = Promise.resolve();
   #waiting: AbortController | undefined;
   #hasTrouble = false;
+  /** The last cause that a turn has found for a blocked statement. */
+  #lastFault: DatabaseFault | undefined;
 
   constructor(cluster: Cluster, database: Database) {
     this.#cluster = cluster;
     this.#database = database;
   }
 
-  /** Rejects with `TIMED_OUT` at the deadline, which includes the wait for the turn. */
+  /** Rejects at the deadline, which includes the wait for the turn: with the cause if another turn has found it meanwhile, else with `TIMED_OUT`. */
   async inTurn<T>(limit: Limit, work: (turn: Turn) => Promise<T>): Promise<T> {
     const deadline = this.#cluster.deadline(limit);
+    const earlierFault = this.#lastFault;
     const run = async <Row>(statement: string, values?: Values): Promise<readonly Row[]> => {
       deadline.check();
       return await this.#database.run<Row>(MARK + statement, values);
@@ -55,8 +58,10 @@ export class PoolShare {
     try {
       return await deadline.within(starting.then(({ working }) => working));
     } catch (error) {
+      if (error instanceof DatabaseFault) this.#lastFault = error;
       // The client's error would blame the brokers.
       if (!isKafkaError(error) || error.code !== "TIMED_OUT") throw error;
+      if (this.#lastFault !== undefined && this.#lastFault !== earlierFault) throw this.#lastFault;
       throw noAnswer(limit.timeoutMs, this.#open.length >= CONNECTIONS_MAX);
     }
   }

@@ -217,6 +217,15 @@ describe("a blocked outbox", { concurrency: true, timeout: 300_000 }, () => {
     assert.ok(instance.connectionsMax <= 2, `${instance.connectionsMax} connections`);
   });
 
+  test("names the session in a call of status() that has itself run into the lock", async () => {
+    await using shop = await Shop.open();
+    const { outbox } = await shop.instance({});
+    await (await shop.session()).query("BEGIN; LOCK shop.relay");
+    const first = assert.rejects(outbox.status(), { code: "LOCKED" });
+    await until("the first call waits", 60_000, async () => (await shop.waiting()) > 0);
+    await Promise.all([first, assert.rejects(outbox.status(), { code: "LOCKED" })]);
+  });
+
   test("names a session that had locked its row before the start", async () => {
     await using shop = await Shop.open();
     const instance = await shop.instance({});
