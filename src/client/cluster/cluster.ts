@@ -45,6 +45,7 @@ import {
   type PartitionMetadata,
   type TopicMetadata,
 } from "./metadata-cache.ts";
+import { internals } from "./cluster-internals.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 import { MetadataRefresher, requestTopics } from "./metadata-refresher.ts";
 import { OutageWarnings } from "./outage-warnings.ts";
@@ -79,17 +80,8 @@ export interface CoordinatorOptions {
   readonly type?: CoordinatorType | undefined;
 }
 
-/** The error of the last request for metadata, if it has failed. */
-export let metadataErrorOf: (cluster: Cluster) => unknown;
-
 /** The user of a cluster's connections, for the warnings about changes that lock this user out. */
 export let ownLoginOf: (cluster: Cluster) => OwnLogin | undefined;
-
-/** Producers, consumers and members of groups keep the watch running while they work. */
-export let leaderWatchOf: (cluster: Cluster) => LeaderWatch;
-
-/** When a broker last failed to answer in time, by the monotonic clock. */
-export let lastSilenceMsOf: (cluster: Cluster) => number;
 
 /**
  * A client's view of a cluster: brokers, leaders and coordinators, and the connections to them. Producers, consumers
@@ -122,9 +114,6 @@ export class Cluster {
   #closed = false;
 
   static {
-    metadataErrorOf = (cluster) => cluster.#metadataError;
-    leaderWatchOf = (cluster) => cluster.#watch;
-    lastSilenceMsOf = (cluster) => cluster.#pool.lastSilenceMs;
     ownLoginOf = (cluster) => cluster.#login;
   }
 
@@ -188,7 +177,7 @@ export class Cluster {
   }
 
   #newWatch(): LeaderWatch {
-    return new LeaderWatch({
+    const watch = new LeaderWatch({
       clock: this.platform.clock,
       logger: this.logger,
       brokers: () =>
@@ -197,6 +186,12 @@ export class Cluster {
           : this.#pool.candidates().flatMap(({ nodeId }) => this.brokers.get(nodeId) ?? []),
       ask: (nodeId) => this.#askForElections(nodeId),
     });
+    internals.set(this, {
+      watch,
+      metadataError: () => this.#metadataError,
+      lastSilenceMs: () => this.#pool.lastSilenceMs,
+    });
+    return watch;
   }
 
   async #askForElections(nodeId: number): Promise<MetadataResponse> {

@@ -4,7 +4,8 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import type { ShareAcknowledgeResponse } from "../../protocol/messages/share-acknowledge.ts";
 import type { ShareFetchResponse } from "../../protocol/messages/share-fetch.ts";
 import type { ElementOf } from "../../protocol/schema.ts";
-import { leaderWatchOf, type Cluster } from "../cluster/cluster.ts";
+import { leaderWatchOf } from "../cluster/cluster-internals.ts";
+import type { Cluster } from "../cluster/cluster.ts";
 import type { BrokerConnection } from "../../wire/connection.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { leaderOf } from "../reading/leaders.ts";
@@ -155,7 +156,7 @@ export class ShareFetcher {
     if (this.#isClosed) return;
     const nowMs = this.#nowMs();
     const { cluster, room, options } = this.#context;
-    this.#stopWatching ??= leaderWatchOf(cluster).subscribe(() => this.wake());
+    this.#stopWatching ??= leaderWatchOf(cluster)?.subscribe(() => this.wake());
     const wanted = room > 0 ? this.#wanted(nowMs) : new Map<number, SharePartition[]>();
     const leaders = [...wanted.keys()].map((nodeId) => this.#broker(nodeId));
     let waitMs = options.fetchWaitMs;

@@ -1,5 +1,5 @@
 import { shortKey } from "../../client/admin/stream-programs/rebuild-offsets.ts";
-import { lastSilenceMsOf } from "../../client/cluster/cluster.ts";
+import { lastSilenceMsOf } from "../../client/cluster/cluster-internals.ts";
 import { KafkaError, kafkaError } from "../../client/errors.ts";
 import { fetchOffsets } from "../../client/group/group-offsets.ts";
 import type { GroupMetadata } from "../../client/group/membership.ts";

@@ -147,7 +147,7 @@ test("a replay starts with the partition and range of the page, and says what it
   };
   const assertCopies = async (count: number): Promise<void> => {
     await dialog.getByRole("button", { name: "Replay", exact: true }).click();
-    await dialog.getByText(`${count} records copied to part.`).waitFor();
+    await dialog.getByText(new RegExp(`^${count} records? copied to part`)).waitFor();
     await page.keyboard.press("Escape");
   };
   await openReplay("partition=0&from=offset:5&to=offset:8");
@@ -168,7 +168,7 @@ test("a replay starts with the partition and range of the page, and says what it
     .first()
     .evaluate((note) => note.scrollWidth <= note.clientWidth);
   assert.ok(isInside, "the command fits into its notice");
-  await assertCopies(4);
+  await assertCopies(times.filter((time) => time >= fromMs).length);
 
   for (const [query, text] of [
     [`from=offset:2&to=time:${fromMs}`, "The range on the page does not fit these fields."],

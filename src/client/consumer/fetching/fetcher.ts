@@ -4,7 +4,8 @@ import { inMicrotask } from "../../../core/ticks.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { FetchWithAdviceResponse } from "../../../protocol/damage-advice.ts";
 import { consumerFetchChannel, type ConsumerFetchTrace } from "../../diagnostics/channels.ts";
-import { leaderWatchOf, type TopicMetadata } from "../../cluster/cluster.ts";
+import { leaderWatchOf } from "../../cluster/cluster-internals.ts";
+import type { TopicMetadata } from "../../cluster/cluster.ts";
 import { hooksOf } from "../../cluster/connection-hooks.ts";
 import { brokerError, isRetriableError } from "../../errors.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
@@ -131,7 +132,7 @@ export class Fetcher {
   #fetchAll(): void {
     const { closing, cluster, isFailing } = this.#context;
     if (closing.aborted || isFailing || this.#isSuspended) return;
-    this.#stopWatching ??= leaderWatchOf(cluster).subscribe((topics) => this.#onWatched(topics));
+    this.#stopWatching ??= leaderWatchOf(cluster)?.subscribe((topics) => this.#onWatched(topics));
     const nowMs = cluster.platform.clock.monotonicMs();
     const fetchable = Array.from(
       this.#fetchable(nowMs),

@@ -1,6 +1,6 @@
 import { largest } from "../../../core/lists.ts";
 import type { Clock, Timer } from "../../../platform/clock.ts";
-import { lastSilenceMsOf } from "../../cluster/cluster.ts";
+import { lastSilenceMsOf } from "../../cluster/cluster-internals.ts";
 import { clientError } from "../../errors.ts";
 import { remedyFor } from "../../failures/failure-text.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";

@@ -1,6 +1,7 @@
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import { leaderWatchOf, type Cluster } from "../../cluster/cluster.ts";
+import { leaderWatchOf } from "../../cluster/cluster-internals.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { brokerError, clientError, type KafkaError } from "../../errors.ts";
 import { forgetCoordinator } from "../coordinator.ts";
@@ -58,7 +59,7 @@ export abstract class GroupMember<
   readonly #polls: PollWatch;
   readonly #session: SessionWatch;
   /** A former coordinator can hold a JoinGroup for minutes, and only the other brokers know that it was replaced. */
-  readonly #stopWatching: () => void;
+  readonly #stopWatching: (() => void) | undefined;
   #isReleased = false;
   #losses = 0;
 
@@ -78,7 +79,7 @@ export abstract class GroupMember<
     this.#polls = new PollWatch(clock, options.maxPollIntervalMs, () =>
       this.dispatch({ kind: "pollExpired" }),
     );
-    this.#stopWatching = leaderWatchOf(cluster).subscribe(() => undefined);
+    this.#stopWatching = leaderWatchOf(cluster)?.subscribe(() => undefined);
     this.#session = new SessionWatch(clock, () => this.dispatch({ kind: "sessionExpired" }));
   }
 
@@ -202,7 +203,7 @@ export abstract class GroupMember<
 
   #release(): void {
     this.#isReleased = true;
-    this.#stopWatching();
+    this.#stopWatching?.();
     this.heartbeats.stop();
     this.#polls.stop();
     this.#session.stop();

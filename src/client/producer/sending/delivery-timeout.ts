@@ -1,5 +1,6 @@
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import { metadataErrorOf, type Cluster } from "../../cluster/cluster.ts";
+import { metadataErrorOf } from "../../cluster/cluster-internals.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
 import { retryLimitsOf } from "../../cluster/connection-hooks.ts";
 import { Patience, type RetryLimits } from "../../cluster/patience.ts";
 import { brokerError } from "../../errors.ts";

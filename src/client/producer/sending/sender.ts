@@ -3,7 +3,8 @@ import type { Clock, Timer } from "../../../platform/clock.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { ProduceResponse } from "../../../protocol/messages/produce.ts";
 import { backoffMs } from "../../../wire/backoff.ts";
-import { leaderWatchOf, type Cluster, type NodeEndpoint } from "../../cluster/cluster.ts";
+import { leaderWatchOf } from "../../cluster/cluster-internals.ts";
+import type { Cluster, NodeEndpoint } from "../../cluster/cluster.ts";
 import type { BrokerConnection } from "../../../wire/connection.ts";
 import type { ProducerMetrics } from "../../diagnostics/client-metrics.ts";
 import { brokerError, isRetriableError, KafkaError, refusalOf } from "../../errors.ts";
@@ -336,7 +337,7 @@ export class Sender {
     const request = new ProduceRequest(batches, connection, this.#parameters());
     if (this.#expireAtMs === Infinity) this.#expireAtMs = nowMs + this.#timeout.checkMs;
     // Without acks=all, a former leader takes records without an error, and they are lost.
-    leaderWatchOf(this.#parts.cluster).extend(nowMs);
+    leaderWatchOf(this.#parts.cluster)?.extend(nowMs);
     if (acks === 0) {
       this.#post(link, connection, request);
       return;

@@ -1,4 +1,5 @@
-import { leaderWatchOf, type Cluster } from "../../../client/cluster/cluster.ts";
+import { leaderWatchOf } from "../../../client/cluster/cluster-internals.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { listOffsets, OffsetSpec } from "../../../client/consumer/positions/list-offsets.ts";
 import { assert } from "../../../core/assert.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
@@ -16,7 +17,7 @@ export async function highWatermarks(
   partitions: readonly TopicPartition[],
   signal: AbortSignal,
 ): Promise<OffsetOf> {
-  if (partitions.length > 0) await leaderWatchOf(cluster).catchUp(cluster.deadline({ signal }));
+  if (partitions.length > 0) await leaderWatchOf(cluster)?.catchUp(cluster.deadline({ signal }));
   return await listed(cluster, partitions, OffsetSpec.latest, signal);
 }
 
