@@ -3,6 +3,7 @@ import { kind, type Kind, type Named, type TypeOf } from "../client/options/kind
 import {
   abortSignal,
   callback,
+  count,
   date,
   duration,
   listOf,
@@ -55,6 +56,9 @@ export const outboxOptions = declareOptions({
   name: text().required(),
   database: driverHandle.required(),
   query: callback<OutboxQuery<never>>().required(),
+  transaction: callback<OutboxTransaction<unknown>>(),
+  /** The most connections that the pool opens. Workers warn if they would leave too few of them. An adapter sets it. */
+  poolSize: count(),
   /** Topics that the relay creates if they are missing, so that the start of the service needs no broker. */
   topics: listOf(typedTopic),
   /** The PostgreSQL schema of the tables. Services that share a database each choose one. Default `moldau_outbox`. */
@@ -72,13 +76,21 @@ export type OutboxQuery<Database> = (
   values: (string | null)[],
 ) => PromiseLike<readonly unknown[]>;
 
+/**
+ * Runs `work` in a transaction. It commits if `work` resolves, and otherwise rolls back and rejects. The connection must not return
+ * to the pool while `work` runs.
+ */
+export type OutboxTransaction<Tx> = <T>(work: (tx: Tx) => Promise<T>) => PromiseLike<T>;
+
 /** Options of {@link postgresOutbox}. */
-export interface OutboxOptions<Database extends object = object>
+export interface OutboxOptions<Database extends object = object, Tx = unknown>
   extends TypeOf<typeof outboxOptions>, Named {
   /** The pool, on which the relay runs its statements. */
   readonly database: Database;
   /** The only contact with the driver. It gets `database`, or the transaction that a call was given. */
   readonly query: OutboxQuery<Database>;
+  /** Opens the transactions of `outbox.worker` and `outbox.transaction`. An adapter such as `fromPg` sets it. */
+  readonly transaction?: OutboxTransaction<Tx> | undefined;
 }
 
 export type OutboxSettings = ReturnType<typeof outboxOptions.read>;
