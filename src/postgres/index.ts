@@ -1,10 +1,19 @@
 /** `moldau/postgres`: an outbox, which writes events in the application's own PostgreSQL transaction. */
 import "../client/shared-classes.ts";
 
+export type { OutboxAdapter } from "./adapters/adapter.ts";
+export { fromDrizzle, type DrizzleDatabase, type DrizzleSql } from "./adapters/drizzle.ts";
+export { fromKysely, type KyselyDatabase } from "./adapters/kysely.ts";
+export { fromPg, type PgClient, type PgPool } from "./adapters/pg.ts";
+export { fromPglite, type PgliteDatabase } from "./adapters/pglite.ts";
+export { fromPostgresJs, type PostgresJsSql } from "./adapters/postgres-js.ts";
+export { fromPrisma, type PrismaDatabase } from "./adapters/prisma.ts";
+export { fromTypeOrm, type TypeOrmDataSource } from "./adapters/typeorm.ts";
 export { OutboxError, type OutboxErrorCode } from "./outbox-error.ts";
 export type {
   OutboxOptions,
   OutboxQuery,
+  OutboxTransaction,
   RelayOptions,
   ScheduleOptions,
 } from "./outbox-options.ts";
