@@ -141,6 +141,8 @@ export interface MembershipOptions {
   readonly remoteAssignor?: string | undefined;
   readonly sessionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
+  /** New protocol: the interval of heartbeats if the coordinator asks for Kafka's default. Any other interval is the operator's choice. */
+  readonly preferredIntervalMs?: number | undefined;
   readonly rebalanceTimeoutMs: number;
   readonly maxPollIntervalMs: number;
   /**

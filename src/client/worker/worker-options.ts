@@ -10,6 +10,7 @@ import {
   flag,
   oneOf,
   text,
+  wireDuration,
   wrongType,
 } from "../options/kinds.ts";
 import { declareOptions, invalidArgument, without } from "../options/options.ts";
@@ -18,6 +19,9 @@ import { batchesOptions } from "../reading/batch-loop.ts";
 const off: Kind<false> = kind("`false`", (value, path) =>
   value === false ? undefined : wrongType(path, value, "`false`"),
 );
+
+/** A member learns of a rebalance only by a heartbeat, so this bounds the pause when an instance starts or stops. */
+export const WORKER_HEARTBEAT_MS = 1_000;
 
 export const workerOptions = declareOptions({
   /** The consumer group, which divides the partitions among the instances of a service. */
@@ -54,7 +58,10 @@ export const workerOptions = declareOptions({
     "signal",
     "retry",
     "deadLetter",
+    "heartbeatIntervalMs",
   ),
+  /** The interval between heartbeats in the classic protocol. Default 1,000. */
+  heartbeatIntervalMs: wireDuration().or(WORKER_HEARTBEAT_MS),
 });
 
 /** Options of a worker. Times are in milliseconds, sizes in bytes. */

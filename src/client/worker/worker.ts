@@ -15,6 +15,7 @@ import { checkWorkerFunction, guardedWork } from "./guarded-work.ts";
 import { warnIfNothingMatches, warnOfOtherTopics } from "./topic-warnings.ts";
 import { WorkerCalls } from "./worker-calls.ts";
 import { workerGauges } from "./worker-gauges.ts";
+import { workerMembership } from "./worker-membership.ts";
 import { workerSettingsOf, type WorkerOptions, type WorkerSettings } from "./worker-options.ts";
 import { WorkerBacklog, type WorkerStatus } from "./worker-status.ts";
 import { WorkerTransactions } from "./worker-transactions.ts";
@@ -61,7 +62,10 @@ export class Worker implements AsyncDisposable {
     const settings = workerSettingsOf(options);
     checkWorkerFunction(work);
     this.#settings = settings;
-    this.#consumer = new Consumer(cluster, topics, settings.consume, parts);
+    this.#consumer = new Consumer(cluster, topics, settings.consume, {
+      ...parts,
+      createMembership: workerMembership(parts),
+    });
     const { core, decoding } = insideOf(this.#consumer);
     decoding.warnsOfRerun = false;
     core.history.expectsCommits = true;

@@ -31,8 +31,8 @@ import {
 } from "./epoch-state.ts";
 import { TopicNames, type TopicIdPartitions } from "./topic-names.ts";
 
-/** Interval of heartbeats until the coordinator sets it. */
-const FIRST_INTERVAL_MS = 5_000;
+/** Kafka's default interval of heartbeats, which also applies until the coordinator has answered. */
+const DEFAULT_INTERVAL_MS = 5_000;
 
 /** How long a request that was refused for its epoch waits for a new epoch before it is sent again. */
 const EPOCH_RETRY_MS = 1_000;
@@ -64,7 +64,7 @@ export class EpochMember extends GroupMember<EpochState, EpochEvent, EpochEffect
   ) {
     const { group, sessionTimeoutMs, subscription } = options;
     const state: EpochState = newEpochMember(subscription);
-    super(cluster, options, listener, { state, heartbeatIntervalMs: FIRST_INTERVAL_MS });
+    super(cluster, options, listener, { state, heartbeatIntervalMs: DEFAULT_INTERVAL_MS });
     this.#config = {
       group,
       memberId: randomUuid(cluster.platform.random),
@@ -191,12 +191,19 @@ export class EpochMember extends GroupMember<EpochState, EpochEvent, EpochEffect
       return;
     }
     const { errorCode, errorMessage, epoch, intervalMs, assignment } = answer;
-    if (errorCode === ErrorCode.NONE && intervalMs > 0) this.heartbeats.intervalMs = intervalMs;
+    if (errorCode === ErrorCode.NONE && intervalMs > 0) this.#setInterval(intervalMs);
     const isCurrent = sentEpoch === this.state.data.epoch;
     const event = { sentEpoch, sentAtMs, errorCode, errorMessage, epoch };
     this.dispatch({ kind: "heartbeatAnswered", ...event });
     const isTaken = isCurrent && errorCode === ErrorCode.NONE && this.state.data.epoch === epoch;
     if (isTaken && assignment !== null) this.#resolveTarget(assignment);
+  }
+
+  #setInterval(askedMs: number): void {
+    const ownMs = askedMs === DEFAULT_INTERVAL_MS ? this.options.preferredIntervalMs : undefined;
+    this.heartbeats.intervalMs = ownMs ?? askedMs;
+    // The coordinator assigns at most once a second, so a heartbeat that is slightly early would have to wait for the next one.
+    this.heartbeats.countsFromResponse = ownMs !== undefined;
   }
 
   #heartbeatFailed(thrown: unknown): void {
