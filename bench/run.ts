@@ -32,6 +32,10 @@ if (process.argv[2] === "client") {
   await bundleBroker();
   const { measureIdleConsumers } = await import("./client/idle-consumers.ts");
   await measureIdleConsumers(process.argv.slice(3));
+} else if (process.argv[2] === "pauses" && process.argv[3] === "transactions") {
+  await bundleBroker();
+  const { measureTransactions } = await import("./pauses/transactions.ts");
+  await measureTransactions(process.argv.slice(4));
 } else if (process.argv[2] === "outbox") {
   await bundleBroker();
   const { compareOutbox } = await import("./outbox/compare.ts");
