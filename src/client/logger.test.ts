@@ -80,6 +80,23 @@ test("a level creates a logger, a Moldau logger is used unchanged, and the defau
   assert.match(lines[0]!, /"reason":"busy".*"msg":"slow"/);
 });
 
+test("a logger with log in place of info gets each line as its only argument", () => {
+  const calls: unknown[][] = [];
+  const method =
+    (name: string) =>
+    (...all: unknown[]) =>
+      void calls.push([name, ...all]);
+  const given = { error: method("error"), warn: method("warn"), log: method("log") };
+  writeAll(given);
+  loggerOf(given).warn("retried", { error: new Error("a\nb", { cause: new Error("reset") }) });
+  assert.match(calls[0]!.join(), /^error,failed group=billing error=Error: no disk\n +at /);
+  assert.deepEqual(calls.slice(1), [
+    ["warn", "slow group=billing reason=busy"],
+    ["log", "joined group=billing"],
+    ["warn", 'retried error="a\\nb: reset"'],
+  ]);
+});
+
 test("a value that is no logger is refused with the accepted kinds", () => {
   const wrong: unknown[] = ["loud", {}, { error: console.error, warn: console.warn }, 3];
   for (const given of wrong) {

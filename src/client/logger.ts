@@ -2,6 +2,7 @@ import { toConsole, toStandardError } from "../core/standard-error.ts";
 import {
   createLogger as createLineLogger,
   LOG_LEVELS,
+  messageWithFields,
   parseLogLevel,
   type LogFields,
   type Logger,
@@ -9,6 +10,7 @@ import {
 } from "../logging/logger.ts";
 import { DefaultLogger } from "./default-logger.ts";
 import { clientError, type KafkaError } from "./errors.ts";
+import { messageWithCausesOf } from "./failures/cause.ts";
 import type { Named, TypeOf } from "./options/kind.ts";
 import { callback, flag, oneOf, unchecked } from "./options/kinds.ts";
 import { declareOptions } from "./options/options.ts";
@@ -21,8 +23,16 @@ export interface LogMethods {
   debug(message: string, fields?: LogFields): void;
 }
 
+/** The `Logger` of NestJS. It takes a further argument for a context, so it gets each line as one string. */
+export interface NestLogger {
+  error(message: string): unknown;
+  warn(message: string): unknown;
+  log(message: string): unknown;
+  debug?(message: string): unknown;
+}
+
 /** Where a client logs: to a logger, or to standard error from this level on. */
-export type LoggerLike = Logger | LogMethods | LogLevel;
+export type LoggerLike = Logger | LogMethods | NestLogger | LogLevel;
 
 export const createLoggerOptions = declareOptions({
   /** The lowest level that is logged. */
@@ -56,6 +66,7 @@ export function loggerOf(given: LoggerLike | undefined, nowMs: () => number = no
   if (given === undefined) return defaultLogger(nowMs);
   if (typeof given === "string") return createLogger({ level: given, nowMs });
   if (isLogger(given)) return given;
+  if (isNestLogger(given)) return new MethodLogger(nestWriter(given), {});
   const missing = ["error", "warn", "info", "debug"].find((name) => !hasMethod(given, name));
   if (missing !== undefined) throw noLogger(`the logger has no function ${missing}`);
   return new MethodLogger(isPino(given) ? pinoWriter(given) : plainWriter(given), {});
@@ -140,6 +151,26 @@ function plainWriter(given: LogMethods): Writer {
   };
 }
 
+function nestWriter(given: NestLogger): Writer {
+  return {
+    isEnabled: (level) => level !== "silent" && level !== "trace",
+    write(level, message, fields = {}) {
+      if (level === "silent" || level === "trace") return;
+      // Only a line of the level `error` has the stack, which must come last.
+      const { error, ...rest } = fields;
+      const shown = level === "error" || error === undefined ? error : messageWithCausesOf(error);
+      const line = messageWithFields(message, { ...rest, error: shown });
+      given[level === "info" ? "log" : level]?.(line);
+    },
+  };
+}
+
+function isNestLogger(given: object): given is NestLogger {
+  return (
+    !hasMethod(given, "info") && ["error", "warn", "log"].every((name) => hasMethod(given, name))
+  );
+}
+
 /** pino takes the fields first, and writes an error in `err` with its stack. */
 interface Pino {
   isLevelEnabled(level: string): boolean;
@@ -184,7 +215,7 @@ function levelOf(text: string): LogLevel {
 
 function noLogger(message: string): KafkaError {
   const levels = LOG_LEVELS.map((level) => `"${level}"`).join(", ");
-  const remedy = `Give console, pino, an object with error, warn, info and debug, or a level: ${levels}.`;
+  const remedy = `Give console, pino, NestJS's Logger, an object with error, warn, info and debug, or a level: ${levels}.`;
   return clientError("INVALID_ARGUMENT", message, { remedy });
 }
 

@@ -192,6 +192,11 @@ function timeOfDay(nowMs: number): string {
   );
 }
 
+/** A line of text without its time and level, for a logger that adds them. */
+export function messageWithFields(message: string, fields: LogFields): string {
+  return `${printable(message)} ${describeFields(fields)}`.trimEnd();
+}
+
 function describeFields(fields: LogFields): string {
   const parts: string[] = [];
   for (const [name, value] of Object.entries(fields)) {

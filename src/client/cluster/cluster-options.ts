@@ -94,7 +94,7 @@ export const clusterOptions = declareOptions({
   /** The timeout of one connection attempt, and of one response. Default 30,000. */
   requestTimeoutMs: timeout().or(30_000),
   /**
-   * Where the client logs: `console`, pino, an object with `error`, `warn`, `info` and `debug`, or a level such as
+   * Where the client logs: `console`, pino, NestJS's `Logger`, an object with `error`, `warn`, `info` and `debug`, or a level such as
    * `"info"`, which logs to standard error. `"silent"` logs nothing. Default: warnings and errors go to standard error, at
    * most 10 lines a minute for each message.
    */
