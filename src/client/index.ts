@@ -233,6 +233,7 @@ export { Worker } from "./worker/worker.ts";
 export type {
   TransactionalWorkerCall,
   WorkerCall,
+  WorkerDeadLetter,
   WorkerFunction,
 } from "./worker/worker-function.ts";
 export type { WorkerOptions } from "./worker/worker-options.ts";
@@ -248,6 +249,7 @@ export {
   type CreateLoggerOptions,
   type LoggerLike,
   type LogMethods,
+  type NestLogger,
 } from "./logger.ts";
 export type { LogFields, Logger, LogLevel } from "../logging/logger.ts";
 export {

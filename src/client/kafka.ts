@@ -5,7 +5,7 @@ import { consumerCloseOptions, type ConsumerCloseOptions } from "./reading/consu
 import type { ConsumeOptions } from "./consumer/consumer-options.ts";
 import { Consumer } from "./consumer/consumer.ts";
 import { dependentsOf } from "./dependents.ts";
-import type { TopicsToRead } from "./reading/topic-selection.ts";
+import type { RecordOf, TopicsToRead } from "./reading/topic-selection.ts";
 import type { ProducerOptions } from "./producer/producer-options.ts";
 import { errorOf } from "./producer/records/producer-error.ts";
 import { Producer } from "./producer/producer.ts";
@@ -19,7 +19,7 @@ import { TransactionalProducers } from "./producer/transactional-producers.ts";
 import type { Transaction } from "./producer/transactions/transaction.ts";
 import { ShareConsumer, type TopicsToShare } from "./share/share-consumer.ts";
 import type { ShareOptions } from "./share/share-options.ts";
-import type { WorkerFunction } from "./worker/worker-function.ts";
+import type { WorkerCall, WorkerDeadLetter, WorkerFunction } from "./worker/worker-function.ts";
 import type { WorkerOptions } from "./worker/worker-options.ts";
 import { Worker } from "./worker/worker.ts";
 
@@ -88,10 +88,16 @@ export class Kafka implements AsyncDisposable {
     Transactional extends boolean | undefined = false,
   >(
     topics: T,
-    options: WorkerOptions & { readonly batch?: Batch; readonly transactional?: Transactional },
+    options: Omit<WorkerOptions, "onDeadLetter"> & {
+      readonly batch?: Batch;
+      readonly transactional?: Transactional;
+      readonly onDeadLetter?:
+        | ((letter: WorkerDeadLetter<NoInfer<RecordOf<T>>>, call: WorkerCall) => unknown)
+        | undefined;
+    },
     work: NoInfer<WorkerFunction<T, Batch, Transactional>>,
   ): Worker {
-    return this.#keep(new Worker(this.cluster, topics, options, work));
+    return this.#keep(new Worker(this.cluster, topics, options as WorkerOptions, work));
   }
 
   /**

@@ -21,6 +21,8 @@ import {
   refusalOf,
 } from "../errors.ts";
 import { loggerOf } from "../logger.ts";
+import { missingTopicRemedy, type TopicShape } from "../topics/create-command.ts";
+import type { AnyTopic } from "../topics/topic.ts";
 import { addressOf, addressText, type BrokerAddress } from "../../wire/address.ts";
 import type { ApiCall } from "../../wire/api-call.ts";
 import { ConnectionSecurity } from "../../wire/authentication.ts";
@@ -371,7 +373,11 @@ export class Cluster {
    */
   async topic(
     name: string,
-    options: CallOptions & { readonly create?: boolean } = {},
+    options: CallOptions & {
+      readonly create?: boolean;
+      /** The remedy for a missing topic creates it like this. */
+      readonly declared?: AnyTopic | undefined;
+    } = {},
   ): Promise<TopicMetadata> {
     const known = this.#cache.freshTopic(name);
     if (known !== undefined && hasLeader(known)) return known;
@@ -381,7 +387,7 @@ export class Cluster {
       const [topic] = await this.metadataOf([name], bounds);
       const code = topic?.errorCode ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       if (code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && options.create !== true) {
-        throw unknownTopic(name);
+        throw unknownTopic(options.declared ?? { name });
       }
       const needs = { topic: options.create === true ? "describe,create" : "describe" };
       throwOnError(code, { topic: name, needs });
@@ -756,13 +762,14 @@ function isGone(errorCode: number): boolean {
 }
 
 /** The error for a topic that does not exist. Not retriable, because that would not create it. */
-function unknownTopic(topic: string): KafkaError {
+function unknownTopic(declared: TopicShape): KafkaError {
+  const topic = declared.name;
   return kafkaError(`there is no topic ${topic}`, {
     code: "UNKNOWN_TOPIC_OR_PARTITION",
     errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
     retriable: false,
     context: { topic },
-    remedy: `Create it with: moldau topic create ${topic}`,
+    remedy: missingTopicRemedy(declared),
   });
 }
 

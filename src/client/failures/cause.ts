@@ -85,6 +85,20 @@ export function messageWithCausesOf(thrown: unknown): string {
   return text;
 }
 
+/** The first remedy in the chain of an error's causes. Never throws. */
+export function remedyIn(thrown: unknown): string | undefined {
+  try {
+    for (let error = thrown, depth = 0; depth <= CHAIN_LENGTH_MAX; depth++) {
+      const remedy = textPropertyOf(error, "remedy");
+      if (remedy !== undefined) return remedy;
+      error = innerErrorOf(error);
+    }
+  } catch {
+    // A getter of the program's error has thrown, so the chain ends here.
+  }
+  return undefined;
+}
+
 /** If a host has several addresses, Node.js reports a refused connection as an `AggregateError` without a message. */
 function innerErrorOf(error: unknown): unknown {
   if (error instanceof AggregateError) return error.cause ?? error.errors[0];

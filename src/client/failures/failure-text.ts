@@ -1,6 +1,7 @@
 import { countText, durationText } from "../../core/quantity-text.ts";
 import { commandFor, shellWord } from "../../core/shell-word.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
+import { remedyIn } from "./cause.ts";
 import type { FailureNote } from "./commit-note.ts";
 
 const HELD_BY: Readonly<Record<NonNullable<FailureNote["heldBy"]>, string>> = {
@@ -74,6 +75,12 @@ export function remedyFor(
         `which makes a dead letter if the group has a deadLetter topic. ${skip}`
       );
   }
+}
+
+/** The remedy of the error that has made a dead letter, and the way to the letter. */
+export function letterRemedy(group: string, error: unknown): string {
+  const list = `List the letters with: ${commandFor("group failures", group, [])}`;
+  return [remedyIn(error), list].filter(Boolean).join(" ");
 }
 
 function recordName({ topic, partition, offset }: TopicPartition & FailureNote): string {

@@ -1,10 +1,11 @@
 import { describeError } from "../../logging/json-line.ts";
 import type { Cluster } from "../cluster/cluster.ts";
+import type { ConsumerRecord } from "../reading/consumer-record.ts";
 import { RecordDecodeError } from "../reading/topic-decoder.ts";
 import { errorMessageOf } from "./cause.ts";
 import { DeadLetterTopic, failureFacts, isRerun, type LetterSource } from "./dead-letter-topic.ts";
 import type { FailureNote } from "./commit-note.ts";
-import { remedyFor } from "./failure-text.ts";
+import { letterRemedy, remedyFor } from "./failure-text.ts";
 import { retryLaterIn } from "./handler-errors.ts";
 import type { PartitionFailures } from "./partition-failures.ts";
 import { attemptsMaxFor, retryDelayMs, type RetryPolicy } from "./retry-policy.ts";
@@ -17,7 +18,7 @@ export type Recovery = "retry" | "dead" | "cancelled";
 
 /** A record whose handler has thrown, as its loop passes it on. */
 export interface FailedRecord {
-  readonly record: LetterSource;
+  readonly record: ConsumerRecord;
   readonly failures: PartitionFailures;
   /** Aborted when the record must wait no longer, because of a revocation, a seek or a shutdown. */
   readonly signal: AbortSignal;
@@ -27,8 +28,20 @@ export interface FailedRecord {
   readonly onWriting: (isWriting: boolean) => void;
 }
 
+/** A record whose dead letter is acknowledged. */
+export interface WrittenLetter {
+  readonly record: ConsumerRecord;
+  readonly error: unknown;
+  readonly attempts: number;
+}
+
+/** The record is unfinished until this resolves. It never rejects. */
+export type LetterListener = (letter: WrittenLetter) => Promise<void>;
+
 /** Applies the options `retry` and `deadLetter` to the records of a consumer group. It knows neither loops nor commits. */
 export class RecordRetries {
+  /** Set by a worker, whose letters are logged as errors. */
+  onLetter: LetterListener | undefined;
   readonly #cluster: Cluster;
   readonly #group: string;
   readonly #policy: RetryPolicy;
@@ -123,11 +136,18 @@ export class RecordRetries {
     if (isWritten !== true) return "cancelled";
     if (isCounted) failures.gaveUp(record.offset);
     else failures.forget(record.offset);
-    const message =
-      thrown instanceof RecordDecodeError
-        ? "a record cannot be decoded, and went to the dead letter topic"
-        : "a record went to the dead letter topic";
-    logger.warn(message, { ...fields, error: loggable(thrown) });
+    const isUndecodable = thrown instanceof RecordDecodeError;
+    const message = isUndecodable
+      ? "a record cannot be decoded, and went to the dead letter topic"
+      : "a record went to the dead letter topic";
+    // The remedy of a RecordDecodeError itself is to use a dead letter topic.
+    const remedy = letterRemedy(this.#group, isUndecodable ? thrown.cause : thrown);
+    const level = this.onLetter === undefined ? "warn" : "error";
+    logger[level](message, { ...fields, error: loggable(thrown), remedy });
+    if (this.onLetter === undefined) return "dead";
+    onWriting(true);
+    await this.onLetter({ record, error: thrown, attempts: note.attempts });
+    onWriting(false);
     return "dead";
   }
 

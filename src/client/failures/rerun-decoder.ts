@@ -3,7 +3,7 @@ import { setOrigin, type ConsumerRecord } from "../reading/consumer-record.ts";
 import { RecordDecodeError, type RecordDecoder } from "../reading/topic-decoder.ts";
 import { canRunAgain, readLetterEntry } from "./letter-headers.ts";
 
-export const SAME_TOPICS_REMEDY =
+const SAME_TOPICS_REMEDY =
   "Give all members of a group the same list of topics, or give each topic its own group.";
 
 /** The source topics of a group. */

@@ -2,6 +2,7 @@ import type { ClientPlatform } from "../cluster/cluster-options.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { clientError, type KafkaError } from "../errors.ts";
 import type { Subscription } from "../group/membership.ts";
+import { missingTopicRemedy } from "../topics/create-command.ts";
 import { checkTopicName, type AnyTopic, type Topic } from "../topics/topic.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 import { TopicDecoder, type Warn } from "./topic-decoder.ts";
@@ -25,6 +26,8 @@ export type RecordOf<T> = T extends readonly (infer Each)[]
 export class TopicSelection {
   /** `undefined` for a pattern. */
   readonly names: readonly string[] | undefined;
+  /** The topics that were given as declarations. */
+  readonly declared: AnyTopic[] = [];
   readonly #pattern: RegExp | undefined;
   readonly #decoders = new Map<string, TopicDecoder>();
 
@@ -52,11 +55,17 @@ export class TopicSelection {
       const name = typeof topic === "string" ? topic : topic.name;
       if (typeof topic === "string") checkTopicName(name);
       else this.#decoders.set(name, new TopicDecoder(topic, platform, warn));
+      if (typeof topic !== "string") this.declared.push(topic);
       if (names.includes(name)) throw invalid(`topic ${name} is listed twice`);
       names.push(name);
     }
     if (names.length === 0) throw invalid("no topic is given");
     this.names = names;
+  }
+
+  /** The remedy for a selected topic that does not exist. */
+  remedyForMissing(name: string): string {
+    return missingTopicRemedy(this.declared.find((one) => one.name === name) ?? { name });
   }
 
   decoderOf(topic: string): TopicDecoder | undefined {

@@ -230,7 +230,7 @@ export class ShareCore
     await this.isolation.prepare();
     await this.start.prepare();
     if (this.isEnding) return;
-    warnOfMissingTopics(cluster, this.selection.names ?? [], closing);
+    warnOfMissingTopics(cluster, this.selection, closing);
     this.membership = new EpochMember(cluster, this.#membershipOptions(), this, shareGroups);
     await this.membership.join(cluster.deadline({ timeoutMs: Infinity, signal: closing }));
   }

@@ -1,4 +1,3 @@
-import { commandFor, shellWord } from "../../core/shell-word.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { describeConfigs } from "../admin/configs.ts";
 import { createTopics } from "../admin/topics.ts";
@@ -6,6 +5,7 @@ import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
 import { brokerError, isKafkaError, kafkaError } from "../errors.ts";
 import { MIB } from "../options/kinds.ts";
 import { RECORD_BYTES_MAX } from "../options/topic-limits.ts";
+import { createCommandFor } from "../topics/create-command.ts";
 import type { AnyTopic } from "../topics/topic.ts";
 
 /** A letter has more headers than its record, which may also have been compressed. */
@@ -35,8 +35,7 @@ export async function createDeadLetterTopic(
   const cause = outcome?.error;
   if (!isKafkaError(cause) || cause.code === "TOPIC_ALREADY_EXISTS")
     return await untilListed(core, name);
-  const flags = Object.entries(config).map(([key, value]) => `-c ${shellWord(`${key}=${value}`)}`);
-  const create = commandFor("topic create", name, [`--partitions ${partitions}`, ...flags]);
+  const create = createCommandFor({ name, partitions, replicationFactor, config });
   const allow = `moldau acl create USER read,write,describe-configs topic:${name}`;
   throw kafkaError(
     `the worker can neither find nor create its dead letter topic ${name}: ${cause.message}`,

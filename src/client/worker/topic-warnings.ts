@@ -1,30 +1,41 @@
 import type { Cluster } from "../cluster/cluster.ts";
 import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
-import { SAME_TOPICS_REMEDY } from "../failures/rerun-decoder.ts";
 
-const running = new WeakMap<Cluster, Set<ConsumerCore>>();
+/** A program that replaces a worker has stopped the former one by then. */
+const OVERLAP_MS = 5_000;
 
-/** One member gets all reruns of a group, and cannot run those of a topic that it does not read. */
-export function warnOfOtherTopics(core: ConsumerCore): void {
-  const { cluster, options, deadLetter } = core;
-  if (deadLetter === undefined) return;
-  const others = running.get(cluster) ?? new Set();
-  const topicsOf = ({ selection }: ConsumerCore): unknown => selection.names?.toSorted().join();
-  const differs = (other: ConsumerCore): boolean =>
-    other.options.group === options.group &&
-    other.deadLetter === deadLetter &&
-    topicsOf(other) !== topicsOf(core);
-  if ([...others].some(differs)) {
-    cluster.logger.warn(
-      "two workers of a group read different topics, so some dead letters cannot run again",
-      {
-        group: options.group,
-        remedy: SAME_TOPICS_REMEDY,
-      },
-    );
-  }
-  running.set(cluster, others.add(core));
-  core.closing.addEventListener("abort", () => others.delete(core));
+/** The source text of the function of each running worker. Closures of one function are alike in it. */
+const running = new WeakMap<Cluster, Map<ConsumerCore, string>>();
+
+/** Two members of a group divide the records of a topic, although their program may expect each function to get all. Never rejects. */
+export async function warnOfOtherFunction(core: ConsumerCore, work: unknown): Promise<void> {
+  const { cluster, options, selection, closing: signal } = core;
+  const workers = running.get(cluster) ?? new Map<ConsumerCore, string>();
+  const source = String(work);
+  const rivals = [...workers].filter(
+    ([other, text]) => other.options.group === options.group && text !== source,
+  );
+  running.set(cluster, workers.set(core, source));
+  signal.addEventListener("abort", () => workers.delete(core));
+  if (rivals.length === 0) return;
+  await cluster.deadline({ timeoutMs: Infinity, signal }).wait(OVERLAP_MS);
+  const topic = rivals
+    .filter(([other]) => !other.isStopping)
+    .flatMap(([{ selection: other }]) =>
+      [...(selection.names ?? other.names ?? [])].filter(
+        (name) => selection.includes(name, false) && other.includes(name, false),
+      ),
+    )
+    .at(0);
+  if (topic === undefined || core.isStopping) return;
+  cluster.logger.warn(
+    "two workers with different functions share a group and a topic, so each gets only a part of the records",
+    {
+      group: options.group,
+      topic,
+      remedy: "If both functions need every record, call them from one worker.",
+    },
+  );
 }
 
 /** The consumer itself warns only of missing names. Never rejects. */

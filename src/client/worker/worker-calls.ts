@@ -121,7 +121,7 @@ export class WorkerCalls {
 }
 
 /** The record of a request in the dead letter topic, with its first position and without the headers of its letter. */
-function asFirstDelivered(request: ConsumerRecord): ConsumerRecord {
+export function asFirstDelivered(request: ConsumerRecord): ConsumerRecord {
   const headerBytes = encodeHeaderList(splitLetterHeaders(request.headers).own);
   const record = copyRecord(request, { position: request.origin, headerBytes });
   record.decoded(request.key, request.value, request.header);

@@ -13,6 +13,20 @@ export interface TransactionalWorkerCall extends WorkerCall {
   readonly send: Transaction["send"];
 }
 
+/** The argument of `onDeadLetter`, where `R` is the type of the records. The position is that in the source topic, also for a rerun. */
+export interface WorkerDeadLetter<R = unknown> {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  /** The record as the function got it. It is `undefined` if the record cannot be decoded. */
+  readonly record: R | undefined;
+  readonly keyBytes: Buffer | null;
+  readonly valueBytes: Buffer | null;
+  /** What the last attempt has thrown, or a `RecordDecodeError`. */
+  readonly error: unknown;
+  readonly attempts: number;
+}
+
 /** The function of a worker. `Batch` and `Transactional` are the types of these two options. */
 export type WorkerFunction<T, Batch = false, Transactional = false> = (
   given: Batch extends false | undefined ? RecordOf<T> : RecordOf<T>[],

@@ -22,6 +22,12 @@ export function workerGauges(clock: Pick<Clock, "nowMs">): Gauge<WorkerStatus>[]
       valueOf: ({ lag }) => lag,
     },
     {
+      name: "moldau.worker.dead_letters",
+      description: "The dead letters that this instance has written since its start",
+      unit: "{record}",
+      valueOf: ({ deadLetters }) => deadLetters,
+    },
+    {
       name: "moldau.worker.failure.age",
       description: "How long the oldest failing record has been failing, or 0",
       unit: "s",

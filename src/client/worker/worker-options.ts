@@ -5,6 +5,7 @@ import { kind, type Kind, type Named, type TypeOf } from "../options/kind.ts";
 import {
   abortSignal,
   anyOf,
+  callback,
   count,
   duration,
   flag,
@@ -15,6 +16,7 @@ import {
 } from "../options/kinds.ts";
 import { declareOptions, invalidArgument, without } from "../options/options.ts";
 import { batchesOptions } from "../reading/batch-loop.ts";
+import type { WorkerCall, WorkerDeadLetter } from "./worker-function.ts";
 
 const off: Kind<false> = kind("`false`", (value, path) =>
   value === false ? undefined : wrongType(path, value, "`false`"),
@@ -39,6 +41,11 @@ export const workerOptions = declareOptions({
    * succeeds. Default: the group's name with `-dead`.
    */
   deadLetter: anyOf(deadLetterOption, off),
+  /**
+   * Is called after a dead letter is written, and before its record is committed, so it can run twice for one record. If it throws
+   * or takes longer than `timeoutMs`, the worker logs that and continues.
+   */
+  onDeadLetter: callback<(letter: WorkerDeadLetter, call: WorkerCall) => unknown>(),
   /** Gives the function a list of records of one partition. After an error, it gets these records again in lists of one. */
   batch: anyOf(flag(), batchesOptions),
   /** Gives the function `send`, whose records are committed together with the offset. Default false. */
@@ -72,9 +79,18 @@ type Given = ReturnType<typeof workerOptions.read>;
 /** {@link WorkerOptions} with defaults, divided between the worker and its consumer. */
 export interface WorkerSettings extends Pick<
   Given,
-  "group" | "order" | "concurrency" | "timeoutMs" | "transactional" | "maxAtWork" | "signal"
+  | "group"
+  | "order"
+  | "concurrency"
+  | "timeoutMs"
+  | "transactional"
+  | "maxAtWork"
+  | "signal"
+  | "onDeadLetter"
 > {
   readonly batches: BatchLimits | undefined;
+  /** Whether the program has set `from`, and so knows where a new group begins. */
+  readonly hasChosenStart: boolean;
   readonly consume: ConsumeOptions;
 }
 
@@ -93,6 +109,7 @@ export function workerSettingsOf(options: WorkerOptions): WorkerSettings {
     transactional,
     maxAtWork,
     signal,
+    onDeadLetter,
     batch = false,
     ...rest
   } = given;
@@ -113,6 +130,8 @@ export function workerSettingsOf(options: WorkerOptions): WorkerSettings {
     transactional,
     maxAtWork,
     signal,
+    onDeadLetter,
+    hasChosenStart: options.from !== undefined,
     batches: batch === false ? undefined : batchesOptions.read(batch === true ? {} : batch),
     consume: {
       ...rest,

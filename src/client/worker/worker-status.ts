@@ -20,6 +20,8 @@ export interface WorkerStatus {
   readonly lag: number | undefined;
   /** The record that has been failing for the longest time. */
   readonly oldestFailure: (TopicPartition & FailureNote) | undefined;
+  /** How many dead letters this instance has written since its start. `status()` always sets it. */
+  readonly deadLetters?: number;
 }
 
 /** Measures the records that a worker has not finished. */

@@ -1,5 +1,6 @@
 import { sleep } from "../../platform/waiting.ts";
 import { backoffMs } from "../../wire/backoff.ts";
+import { warnIfNotAsDeclared } from "../admin/declaration-warnings.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { Consumer, insideOf, type ConsumerParts } from "../consumer/consumer.ts";
 import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
@@ -12,10 +13,12 @@ import type { TopicsToRead } from "../reading/topic-selection.ts";
 import { CodecWatch } from "./codec-watch.ts";
 import { createDeadLetterTopic } from "./create-dead-letter-topic.ts";
 import { checkWorkerFunction, guardedWork } from "./guarded-work.ts";
-import { warnIfNothingMatches, warnOfOtherTopics } from "./topic-warnings.ts";
+import { warnOfReplay } from "./replay-warning.ts";
+import { warnIfNothingMatches, warnOfOtherFunction } from "./topic-warnings.ts";
 import { WorkerCalls } from "./worker-calls.ts";
 import { workerGauges } from "./worker-gauges.ts";
 import { workerMembership } from "./worker-membership.ts";
+import { WorkerLetters } from "./worker-letters.ts";
 import { workerSettingsOf, type WorkerOptions, type WorkerSettings } from "./worker-options.ts";
 import { WorkerBacklog, type WorkerStatus } from "./worker-status.ts";
 import { WorkerTransactions } from "./worker-transactions.ts";
@@ -42,6 +45,7 @@ export class Worker implements AsyncDisposable {
   readonly #calls: WorkerCalls;
   readonly #transactions: WorkerTransactions | undefined;
   readonly #backlog: WorkerBacklog;
+  readonly #letters: WorkerLetters;
   readonly #codecs: CodecWatch;
   readonly #stopRequest = new AbortController();
   readonly #stopped = Promise.withResolvers<void>();
@@ -66,7 +70,7 @@ export class Worker implements AsyncDisposable {
       ...parts,
       createMembership: workerMembership(parts),
     });
-    const { core, decoding } = insideOf(this.#consumer);
+    const { core, decoding, retries } = insideOf(this.#consumer);
     decoding.warnsOfRerun = false;
     core.history.expectsCommits = true;
     this.#core = core;
@@ -75,11 +79,14 @@ export class Worker implements AsyncDisposable {
       : undefined;
     this.#calls = new WorkerCalls(core, settings, guardedWork(core, work), this.#transactions);
     this.#backlog = new WorkerBacklog(core);
+    this.#letters = new WorkerLetters(core, settings);
+    decoding.onLetter = (letter) => this.#letters.written(letter);
+    if (retries !== undefined) retries.onLetter = decoding.onLetter;
     this.#codecs = new CodecWatch(core, settings.timeoutMs);
     this.done = this.#stopped.promise.then(() => {
       if (this.#failure !== undefined) throw this.#failure.thrown;
     });
-    warnOfOtherTopics(core);
+    void warnOfOtherFunction(core, work);
     settings.signal?.addEventListener("abort", this.#onSignal);
     if (settings.signal?.aborted === true) this.#onSignal();
     void this.#followRebalances();
@@ -98,6 +105,7 @@ export class Worker implements AsyncDisposable {
       stuck: stuckAgeMs >= 0,
       lag: ready ? this.#backlog.lag : undefined,
       oldestFailure: this.#backlog.oldestFailure,
+      deadLetters: this.#letters.count,
     };
   }
 
@@ -154,6 +162,8 @@ export class Worker implements AsyncDisposable {
     const { order, concurrency, maxAtWork, batches, timeoutMs, consume } = this.#settings;
     if (consume.deadLetter !== undefined)
       await createDeadLetterTopic(this.#core, consume.deadLetter);
+    if (this.#loop === undefined && !this.#settings.hasChosenStart)
+      await warnOfReplay(this.#core, this.#settings.group);
     this.#loop = insideOf(this.#consumer).loop({
       order,
       slots: concurrency,
@@ -183,12 +193,14 @@ export class Worker implements AsyncDisposable {
     const { signal } = this.#stopRequest;
     const attributes = { "messaging.consumer.group.name": this.#settings.group };
     const gauges = new Gauges(workerGauges(clock), attributes, () => this.status());
+    let toCompare = this.#core.selection.declared;
     for (let round = 0; !signal.aborted; round++) {
       gauges.register();
       if (this.#loop !== undefined) this.#codecs.check(this.#loop.decodings);
       // By then, a topic that is created at the same time exists.
       if (round === 1) await warnIfNothingMatches(this.#core);
       await this.#backlog.refreshEnds();
+      toCompare = await warnIfNotAsDeclared(this.#core.cluster, toCompare, signal);
       await sleep(clock, REFRESH_MS, signal);
     }
     await this.#stopped.promise;

@@ -3,9 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { isKafkaError, RetryLater, Unprocessable, type Worker } from "../../../src/index.ts";
-import { commandPlatform, moldauHere } from "../../cli/moldau.fixture.ts";
-import { SimHttp } from "../../../src/platform/simulated/http.ts";
 import { runWith } from "../documented-program.fixture.ts";
+import { runCommand } from "./command.fixture.ts";
 import { dead, group, invoices, openShop, orders, refunds } from "./shop.fixture.ts";
 
 type Shop = Awaited<ReturnType<typeof openShop>>;
@@ -17,22 +16,6 @@ async function runRecipe({ kafka, scene }: Shop, name: string, names: object): P
     `return ${markedBlock(name)}`,
   )) as Worker;
   await scene.pause(30_000);
-}
-
-/** Runs a command line as the administrator. */
-async function runCommand({ broker }: Shop, line: string): Promise<void> {
-  const [program, ...words] = line.split(" ").map((word) => word.replaceAll("'", ""));
-  const platform = broker.platform();
-  const { code, stderr } = await moldauHere(words, {
-    platform: commandPlatform(platform, new SimHttp(platform.clock)),
-    env: {
-      MOLDAU_BOOTSTRAP: broker.bootstrap,
-      XDG_CONFIG_HOME: "/nonexistent",
-      MOLDAU_USER: "root",
-      MOLDAU_PASSWORD: "secret",
-    },
-  });
-  assert.deepEqual([program, code], ["moldau", 0], stderr);
 }
 
 function idUnlessSecond({ id }: Order): number {

@@ -81,7 +81,7 @@ for (const batch of [false, true]) {
   });
 }
 
-test("a pattern without a match, and other topics in one group, cause a warning", async () => {
+test("a pattern without a match causes a warning", async () => {
   await using shop = await openShop("");
   for (const [name, topics] of [
     ["a", orders],
@@ -95,7 +95,7 @@ test("a pattern without a match, and other topics in one group, cause a warning"
   await shop.scene.pause(15_000);
   assert.deepEqual(
     shop.warned(/./).map((warning) => warning["group"]),
-    ["b", "d"],
+    ["d"],
   );
   await shop.kafka.close();
 });

@@ -40,6 +40,7 @@ export async function openShop(keys: Iterable<string | number>, options: TestBro
     broker,
     kafka,
     connect,
+    hasUsers: options.users !== undefined,
     fill,
     warned: (pattern: RegExp) => warnings.filter(({ message }) => pattern.test(message)),
     until: (holds: () => boolean) => scene.until(String(holds), () => holds() || undefined),

@@ -23,7 +23,7 @@ test("a healthy worker creates its dead letter topic, keeps its limits, and warn
     let running = 0;
     const worker = shop.kafka.worker(
       orders,
-      { ...JOB, group: `by ${order}`, order, maxAtWork: 15 },
+      { ...JOB, group: `by ${order}`, order, maxAtWork: 15, from: "earliest" },
       async () => {
         counts.push(++running);
         await shop.scene.pause(500);
@@ -181,6 +181,7 @@ test("a call that ignores its signal holds its key, bounds its partition, and sh
     stuck: false,
     lag: 0,
     oldestFailure: undefined,
+    deadLetters: 0,
   });
 });
 
@@ -321,8 +322,8 @@ test("the lag of a blocked partition keeps growing, in the status and in the met
   for (const callback of callbacks)
     await callback({ observe: (name, value) => values.set(name, value) });
   assert.deepEqual(
-    ["ready", "stuck", "lag"].map((name) => values.get(`moldau.worker.${name}`)),
-    [1, 0, 5],
+    ["ready", "stuck", "lag", "dead_letters"].map((name) => values.get(`moldau.worker.${name}`)),
+    [1, 0, 5, 0],
   );
   assert.ok(values.get("moldau.worker.failure.age")! > 5);
   await worker.stop();

@@ -40,9 +40,8 @@ export async function assignTopics(
  * topic has no end. Otherwise logs that the member waits for the topic.
  */
 export async function checkGroupTopics(core: ConsumerCore): Promise<void> {
-  const { names } = core.selection;
   if (!core.options.untilEnd) {
-    if (names !== undefined) warnOfMissingTopics(core.cluster, names, core.closing);
+    warnOfMissingTopics(core.cluster, core.selection, core.closing);
     return;
   }
   core.groupEnd.begin(await topicsToFinish(core));
@@ -87,7 +86,7 @@ async function readableTopics(
       deadline.check();
       continue;
     }
-    if (names !== undefined) checkReadable(topics);
+    if (names !== undefined) checkReadable(core, topics);
     return topics.filter(
       ({ name, isInternal, errorCode }) =>
         errorCode === ErrorCode.NONE && name !== null && core.selection.includes(name, isInternal),
@@ -95,14 +94,14 @@ async function readableTopics(
   }
 }
 
-function checkReadable(topics: readonly TopicMetadata[]): void {
+function checkReadable({ selection }: ConsumerCore, topics: readonly TopicMetadata[]): void {
   for (const { name, errorCode } of topics) {
     const topic = name ?? "";
     if (errorCode === ErrorCode.LEADER_NOT_AVAILABLE) continue;
     if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
       throw brokerError(errorCode, { topic }, `there is no topic ${topic}`, {
         retriable: false,
-        remedy: `Create it with: moldau topic create ${topic}`,
+        remedy: selection.remedyForMissing(topic),
       });
     }
     throwOnError(errorCode, { api: "Metadata", topic, needs: CONSUMER_NEEDS });

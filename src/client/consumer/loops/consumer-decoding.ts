@@ -1,6 +1,8 @@
 import { messageOf } from "../../../core/errors.ts";
 import { batchOf, type ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { DeadLetterTopic } from "../../failures/dead-letter-topic.ts";
+import { remedyIn } from "../../failures/cause.ts";
+import type { LetterListener } from "../../failures/record-retries.ts";
 import { RetryLater, retryLaterIn } from "../../failures/handler-errors.ts";
 import { copyRecord } from "../../reading/record-copy.ts";
 import { outageIn } from "../../topics/registry-wait.ts";
@@ -14,6 +16,8 @@ import type { AssignedPartition } from "../state/assigned-partition.ts";
 export class ConsumerDecoding extends RecordDecoding<AssignedPartition, ConsumerRecord> {
   /** Whether the next rerun causes a warning. */
   warnsOfRerun: boolean;
+  /** Set by a worker. It gets the letters in a topic that only `onDecodeError` names. */
+  onLetter: LetterListener | undefined;
   /** The copies that an asynchronous codec is decoding. */
   readonly pendingCopies = new Map<ConsumerRecord, Promise<unknown>>();
   readonly #core: ConsumerCore;
@@ -123,13 +127,15 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
       this.#core.putBack(partition, record.offset);
       throw thrown;
     }
-    this.#core.cluster.logger.warn("a record cannot be decoded", {
+    const isOfWorker = this.onLetter !== undefined && onDecodeError !== "skip";
+    this.#core.cluster.logger[isOfWorker ? "error" : "warn"]("a record cannot be decoded", {
       topic: partition.topic,
       partition: partition.partition,
       offset: record.offset,
       part: thrown.part,
       reason: messageOf(thrown.cause),
       goesTo: onDecodeError === "skip" ? "nowhere" : onDecodeError.deadLetter,
+      ...(isOfWorker && { remedy: remedyIn(thrown.cause) }),
     });
     if (onDecodeError === "skip" || this.#deadLetters === undefined) return false;
     return this.#sendTo(this.#deadLetters, partition, thrown);
@@ -146,6 +152,7 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
       this.#core.putBack(partition, error.offset);
       throw thrown;
     }
+    await this.onLetter?.({ record: error.record, error, attempts: 1 });
     return false;
   }
 }

@@ -2,6 +2,7 @@ import type { MoldauError } from "../../../core/errors.ts";
 import { assert } from "../../../core/assert.ts";
 import type { Random } from "../../../platform/random.ts";
 import type { TopicMetadata } from "../../cluster/cluster.ts";
+import type { AnyTopic } from "../../topics/topic.ts";
 import type { DoubtfulBatch } from "./doubtful-batch.ts";
 import { Fifo } from "./fifo.ts";
 import type { ProducerIdentity } from "./identity.ts";
@@ -279,6 +280,8 @@ export class ProducerTopic {
    */
   readonly parked = new Fifo<ParkedRecord | ParkedBarrier>();
   readonly sticky: StickyPartitioner;
+  /** The declaration with which the program has last sent, for the remedy if the topic is missing. */
+  declared: AnyTopic | undefined = undefined;
   isLookingUp = false;
   /** No lookup before this time of the monotonic clock. */
   lookUpAfterMs = 0;

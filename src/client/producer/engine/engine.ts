@@ -427,6 +427,7 @@ export class ProducerEngine {
 
   #stateOf(topic: TopicLike): ProducerTopic {
     const state = this.#topicOf(typeof topic === "string" ? topic : topic.name);
+    if (typeof topic !== "string") state.declared = topic;
     if (state.metadata === undefined) this.#lookup.takeKnown(state);
     this.#lastTopic = topic;
     this.#lastState = state;

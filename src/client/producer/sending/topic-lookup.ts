@@ -109,7 +109,7 @@ export class TopicLookup {
     const options = { create, timeoutMs, signal: this.#stop.signal };
     const isFound = topic.missingSinceMs !== undefined && (await this.#askAnotherBroker(topic));
     if (refresh && !isFound) await this.#cluster.metadataOf([name], options);
-    return this.#cluster.topic(name, options);
+    return this.#cluster.topic(name, { ...options, declared: topic.declared });
   }
 
   /** The broker that answers for metadata may be cut off from the controller. Each retry asks the next one. */

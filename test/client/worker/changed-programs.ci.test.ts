@@ -1,0 +1,138 @@
+/** Workers whose topics or groups are not what their program expects. */
+import assert from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { isKafkaError, topic } from "../../../src/index.ts";
+import { runCommand } from "./command.fixture.ts";
+import { group, openShop, orders, refunds } from "./shop.fixture.ts";
+
+const positions = topic("positions", {
+  key: "string",
+  partitions: 3,
+  replicationFactor: 1,
+  config: { "cleanup.policy": "compact,delete", "retention.ms": 1_000_000 },
+});
+const ignore = (): void => undefined;
+
+test("each remedy for a missing topic creates it as it is declared", async () => {
+  await using shop = await openShop("");
+  const { kafka } = shop;
+  const remedyOf = (thrown: unknown): unknown => isKafkaError(thrown) && thrown.remedy;
+  await using _worker = kafka.worker(positions, { group }, ignore);
+  await using jobs = kafka.share(positions, { group: "jobs" });
+  await jobs.ready();
+  await shop.scene.pause(5_000);
+  const remedies = [
+    await kafka.producer().send(positions, { key: "a", value: null }).catch(remedyOf),
+    await kafka.consume(positions).ready().catch(remedyOf),
+    await kafka.worker(positions, { group: "job", until: "end" }, ignore).done.catch(remedyOf),
+    ...shop.warned(/does not exist yet/).map((line) => line["remedy"]),
+  ];
+  assert.deepEqual([remedies.length, new Set(remedies).size], [5, 1]);
+  await runCommand(shop, String(remedies[0]).replace("Create it with: ", ""));
+  assert.equal((await kafka.admin.ensure(positions)).result, "unchanged");
+  await shop.scene.pause(30_000);
+  assert.deepEqual(shop.warned(/differs/), []);
+});
+
+test("the remedy keeps a declaration's text from the shell and from the flags", async () => {
+  await using shop = await openShop("");
+  const odd = topic("-odd", { config: { "a b": "$(x)'" } });
+  await assert.rejects(shop.kafka.consume(odd).ready(), {
+    remedy: String.raw`Create it with: moldau topic create -c 'a b=$(x)'\''' -- -odd`,
+  });
+});
+
+test("a topic that differs causes one warning, also if it is created later, and the remedy corrects it", async () => {
+  await using shop = await openShop("");
+  await using _worker = shop.kafka.worker([positions, orders, topic("refunds")], { group }, ignore);
+  await shop.scene.pause(15_000);
+  await shop.kafka.admin.createTopic({ name: "positions", config: { "retention.ms": 1_000_000 } });
+  await shop.scene.pause(60_000);
+  const warnings = shop.warned(/differs/);
+  assert.deepEqual(
+    warnings.map((line) => line["differences"]),
+    ["partitions 1 instead of 3; cleanup.policy delete instead of compact,delete"],
+  );
+  for (const command of commandsIn(warnings[0]?.["remedy"])) await runCommand(shop, command);
+  assert.equal((await shop.kafka.admin.ensure(positions)).result, "unchanged");
+});
+
+test("a worker is silent about what it may not describe", async () => {
+  const users = { root: "secret", ada: { password: "secret", acls: [] } };
+  await using shop = await openShop("a", { users });
+  await shop.kafka.worker(orders, { group: "former", until: "end" }, ignore).done;
+  await runCommand(shop, "moldau acl create ada consumer topic:orders group:billing");
+  const compacted = topic("orders", { partitions: 2, config: { "cleanup.policy": "compact" } });
+  const ada = await shop.connect("ada");
+  await using worker = ada.worker(compacted, { group, deadLetter: false }, ignore);
+  await shop.scene.pause(30_000);
+  assert.deepEqual([shop.warned(/./), worker.status().lag], [[], 0]);
+});
+
+test("a renamed group is warned before its first call, and the remedy prevents the repeats", async (t) => {
+  await using shop = await openShop("ab");
+  const warningsAtCalls: number[] = [];
+  const run = (name: string): Promise<void> =>
+    shop.kafka.worker(orders, { group: name, until: "end" }, () =>
+      warningsAtCalls.push(shop.warned(/new group repeats/).length),
+    ).done;
+  for (const name of ["payments", "payments", group, group]) await run(name);
+  assert.deepEqual(warningsAtCalls, [0, 0, 1, 1]);
+  const [warning, ...others] = shop.warned(/./);
+  assert.deepEqual([warning?.["stoppedGroup"], others], ["payments", []]);
+
+  const folder = await mkdtemp(join(tmpdir(), "moldau-rename-"));
+  t.after(() => rm(folder, { recursive: true }));
+  for (const command of commandsIn(warning?.["remedy"])) {
+    const line = command.replace("offsets.csv", join(folder, "offsets.csv"));
+    await runCommand(shop, `${line.replace(`reset ${group}`, "reset invoicing")} --yes`);
+  }
+  await run("invoicing");
+  assert.deepEqual([warningsAtCalls.length, shop.warned(/./).length], [4, 1]);
+});
+
+test("a new group is not warned if it has chosen its start, or while the other group runs", async () => {
+  await using shop = await openShop("a");
+  const { kafka, scene } = shop;
+  const former = kafka.worker(orders, { group: "payments" }, ignore);
+  await scene.pause(10_000);
+  await using _renamed = kafka.worker(/^ord/, { group }, ignore);
+  await scene.pause(60_000);
+  assert.deepEqual(shop.warned(/./), []);
+  await former.stop();
+  await kafka.worker(orders, { group: "archive", from: "earliest", until: "end" }, ignore).done;
+  await kafka.worker(refunds, { group: "refunding", until: "end" }, ignore).done;
+  await scene.pause(120_000);
+  assert.deepEqual(
+    shop.warned(/./).map((line) => line["group"]),
+    [group],
+  );
+});
+
+test("only different functions that keep sharing a group and a topic cause a warning", async () => {
+  await using shop = await openShop("");
+  const { kafka } = shop;
+  const seen: unknown[] = [];
+  const note = (record: unknown): number => seen.push(record);
+  for (const name of ["a", "b"]) kafka.worker(orders, { group: "copies" }, () => seen.push(name));
+  kafka.worker(orders, { group: "topics" }, ignore);
+  kafka.worker(refunds, { group: "topics" }, note);
+  const replaced = kafka.worker(orders, { group: "replaced" }, ignore);
+  kafka.worker(orders, { group: "replaced" }, note);
+  kafka.worker([refunds, orders], { group: "split" }, ignore);
+  kafka.worker(/^ord/, { group: "split" }, note);
+  await replaced.stop();
+  await shop.scene.pause(15_000);
+  assert.deepEqual(
+    shop.warned(/./).map((line) => [line["group"], line["topic"]]),
+    [["split", "orders"]],
+  );
+  await kafka.close();
+});
+
+function commandsIn(remedy: unknown): string[] {
+  return String(remedy).match(/(?<=`)moldau [^`]*/g) ?? [];
+}

@@ -1,0 +1,21 @@
+import assert from "node:assert/strict";
+import { SimHttp } from "../../../src/platform/simulated/http.ts";
+import { commandPlatform, moldauHere } from "../../cli/moldau.fixture.ts";
+import type { openShop } from "./shop.fixture.ts";
+
+type Shop = Awaited<ReturnType<typeof openShop>>;
+
+/** Runs a command line as the administrator. */
+export async function runCommand({ broker, hasUsers }: Shop, line: string): Promise<void> {
+  const [program, ...words] = line.split(" ").map((word) => word.replaceAll("'", ""));
+  const platform = broker.platform();
+  const { code, stderr } = await moldauHere(words, {
+    platform: commandPlatform(platform, new SimHttp(platform.clock)),
+    env: {
+      MOLDAU_BOOTSTRAP: broker.bootstrap,
+      XDG_CONFIG_HOME: "/nonexistent",
+      ...(hasUsers && { MOLDAU_USER: "root", MOLDAU_PASSWORD: "secret" }),
+    },
+  });
+  assert.deepEqual([program, code], ["moldau", 0], stderr);
+}
