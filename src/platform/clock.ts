@@ -22,6 +22,18 @@ export interface Clock {
   processorWaitMs?(): number;
   /** A virtual clock stands still until work of the real machine has settled, such as the loading of a module. */
   standStillFor?(work: Promise<unknown>): void;
+  /** Only the test kit's virtual and manual clocks have this. All clients of one broker share it. */
+  readonly virtual?: VirtualActivity | undefined;
+}
+
+/** Lets a loop that polls something outside a virtual clock, such as a database, poll less often while nothing happens. */
+export interface VirtualActivity {
+  /** The time since the last {@link wake}. */
+  idleMs(): number;
+  /** Is aborted by the next {@link wake}. */
+  nextWake(): AbortSignal;
+  /** Says that a poll may find something new. */
+  wake(): void;
 }
 
 /** Sets a timer that limits the wait of a request, and is usually cancelled. It need not keep the process alive. */

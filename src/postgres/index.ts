@@ -18,6 +18,6 @@ export type {
   ScheduleOptions,
 } from "./outbox-options.ts";
 export type { OutboxStatus } from "./outbox-status.ts";
-export { postgresOutbox, type Outbox } from "./outbox.ts";
+export { Outbox, postgresOutbox } from "./outbox.ts";
 export { outboxSql } from "./tables/outbox-sql.ts";
 export type { EventIdentity } from "./writing/event-id.ts";

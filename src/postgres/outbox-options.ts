@@ -65,6 +65,11 @@ export const outboxOptions = declareOptions({
   schema: schemaName.or(DEFAULT_SCHEMA),
   /** How long `isNew` remembers an id. The relay deletes older ones, by default after 30 days. Default 2,592,000,000. */
   keepIdsMs: timeout().or(30 * DAY_MS),
+  /**
+   * How long an idle relay pauses between two looks for events. After a batch, it collects events for twice as long. With 10, an event
+   * arrives after about 20 ms, for more CPU time. Default 100.
+   */
+  pollEveryMs: duration({ min: 1, max: 10_000 }).or(100),
   /** Compression of the relay's batches. Default `none`. */
   compression: producerOptions.fields.compression,
 });

@@ -1,6 +1,8 @@
 import type { Gauge } from "../client/diagnostics/gauges.ts";
 import { assert } from "../core/assert.ts";
+import type { Clock } from "../platform/clock.ts";
 import { READ_ONLY_REMEDY } from "./tables/database-fault.ts";
+import { dueNow, virtualNow } from "./tables/due-time.ts";
 import type { PoolShare, Turn } from "./tables/pool-share.ts";
 import { findLocker, findWait } from "./tables/sessions.ts";
 
@@ -32,12 +34,11 @@ export interface OutboxStatus {
 
 const READ_STATUS = `
   SELECT last_error AS error, (lease_until > now())::text AS leased, lease_token AS token,
-    (1000 * extract(epoch FROM now() - least(
-      now(),
-      (SELECT created_at FROM moldau_outbox.events ORDER BY number LIMIT 1),
-      (SELECT min(due_at) FROM moldau_outbox.scheduled)
+    (1000 * extract(epoch FROM greatest(
+      now() - least(now(), (SELECT created_at FROM moldau_outbox.events ORDER BY number LIMIT 1)),
+      due.now - least(due.now, (SELECT min(due_at) FROM moldau_outbox.scheduled))
     )))::text AS age
-  FROM (SELECT) AS always LEFT JOIN moldau_outbox.relay ON true`;
+  FROM (SELECT ${dueNow("$1")} AS now) AS due LEFT JOIN moldau_outbox.relay ON true`;
 
 /** Calls that wait for a turn share it. Otherwise frequent calls would form a queue in front of the relay's statements. */
 export function statusReader(
@@ -52,7 +53,7 @@ export function statusReader(
     const reading: Promise<OutboxStatus> = share
       .inTurn({ timeoutMs }, (turn) => {
         close();
-        return statusOf(turn);
+        return statusOf(turn, share.clock);
       })
       .finally(close);
     return reading;
@@ -67,11 +68,13 @@ export function metricReader(share: PoolShare): () => Promise<OutboxStatus | und
 }
 
 /** A relay that the database blocks cannot store its error, so the status looks for such a cause itself. */
-async function statusOf(turn: Turn): Promise<OutboxStatus> {
+async function statusOf(turn: Turn, clock: Clock): Promise<OutboxStatus> {
   const wait = await findWait(turn);
   if (wait.fault !== undefined && wait.blocksReads) throw wait.fault;
-  const [row] =
-    await turn.run<Record<"error" | "leased" | "token" | "age", string | null>>(READ_STATUS);
+  const [row] = await turn.run<Record<"error" | "leased" | "token" | "age", string | null>>(
+    READ_STATUS,
+    [virtualNow(clock)],
+  );
   assert(row !== undefined, "the status must have a row");
   const oldestAgeMs = Math.ceil(Number(row.age));
   const hasRelay = row.leased === "true";

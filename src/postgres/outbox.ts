@@ -12,6 +12,7 @@ import type {
   UntypedRecord,
 } from "../client/producer/records/producer-record.ts";
 import { checkTopicName } from "../client/topics/topic.ts";
+import { shareClasses } from "../core/package-copies.ts";
 import {
   outboxOptions,
   relayOptions,
@@ -23,9 +24,11 @@ import {
   type ScheduleOptions,
 } from "./outbox-options.ts";
 import { outboxGauges, metricReader, statusReader, type OutboxStatus } from "./outbox-status.ts";
+import { RelayWatch } from "./relay/relay-watch.ts";
 import { Relay } from "./relay/relay.ts";
 import { claimTables } from "./tables/claim-tables.ts";
 import { Database } from "./tables/database.ts";
+import { dueBy } from "./tables/due-time.ts";
 import { outboxSql } from "./tables/outbox-sql.ts";
 import { PoolShare } from "./tables/pool-share.ts";
 import { EventEncoder } from "./writing/event-encoder.ts";
@@ -72,10 +75,16 @@ export class Outbox {
   readonly #sharedConnection: SharedConnectionCheck;
   readonly #writer: TransactionWriter;
   readonly #gauges: Gauges<OutboxStatus | undefined>;
+  readonly #watch: RelayWatch;
   #hasWarnedOfIds = false;
 
-  /** Use {@link postgresOutbox}. */
+  /** Use {@link postgresOutbox}. The class is exported as a token for dependency injection. */
   constructor(kafka: Kafka, settings: OutboxSettings) {
+    if (!isObject(settings) || settings.pollEveryMs === undefined)
+      throw invalidOption(
+        "an Outbox cannot be created with new",
+        "Call postgresOutbox(kafka, options). Under NestJS, do that in a provider with provide: Outbox and useFactory.",
+      );
     this.#kafka = kafka;
     this.#settings = settings;
     this.#database = new Database(settings);
@@ -88,7 +97,9 @@ export class Outbox {
     const attributes = { "moldau.outbox.name": settings.name };
     this.#gauges = new Gauges(outboxGauges, attributes, metricReader(this.#share));
     this.#gauges.register();
+    this.#watch = new RelayWatch(kafka.cluster, settings.name, this.#readStatus);
     dependentsOf(kafka.cluster).add({ close: () => Promise.resolve(this.#gauges.close()) });
+    dependentsOf(kafka.cluster).add({ close: () => Promise.resolve(this.#watch.close()) });
   }
 
   /** Creates the tables, or updates those of an earlier version. Several instances may call it at the same time. */
@@ -105,9 +116,11 @@ export class Outbox {
   async send(transaction: object, topic: TopicLike, record: UntypedRecord): Promise<string> {
     this.#writer.check(transaction);
     this.#gauges.register();
-    return await this.#encoder.store(topic, record, (event) =>
+    const id = await this.#encoder.store(topic, record, (event) =>
       this.#writer.send(transaction, event),
     );
+    this.#watch.stored({ isScheduled: false });
+    return id;
   }
 
   /** Like {@link send}, but the event appears when it is due. Its timestamp is the time of its appearance, not that of `record`. */
@@ -128,9 +141,12 @@ export class Outbox {
     if ((due.at === undefined) === (due.inMs === undefined))
       throw invalidOption("a scheduled event needs exactly one time", "Give either at or inMs.");
     this.#gauges.register();
-    return await this.#encoder.store(topic, record, (event) =>
-      this.#writer.schedule(transaction, event, due),
+    const { clock } = this.#kafka.cluster.platform;
+    const id = await this.#encoder.store(topic, record, (event) =>
+      this.#writer.schedule(transaction, event, dueBy(clock, due)),
     );
+    this.#watch.stored({ isScheduled: true });
+    return id;
   }
 
   /**
@@ -185,7 +201,7 @@ export class Outbox {
       },
     };
     dependentsOf(cluster).add(dependent);
-    await running.finally(() => dependentsOf(cluster).delete(dependent));
+    await this.#watch.during(running).finally(() => dependentsOf(cluster).delete(dependent));
   }
 
   /**
@@ -196,6 +212,8 @@ export class Outbox {
     return this.#readStatus();
   }
 }
+
+shareClasses({ Outbox });
 
 /** Without the warning, this mistake would show only at a restart during an outage. */
 function warnUnlessLazy(cluster: Cluster): void {

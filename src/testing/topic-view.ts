@@ -9,11 +9,17 @@ import type {
   RecordFor,
   RecordMetadata,
   TopicLike,
+  UntypedRecord,
 } from "../client/producer/records/producer-record.ts";
 import { configWithAlias } from "../client/topics/config-alias.ts";
+import { headersToWrite, type HeaderValue } from "../client/topics/headers.ts";
 import { pushAll } from "../core/lists.ts";
+import { newUuid } from "../platform/uuid-v4.ts";
 
 const MARKERS_WAIT_MS = 100;
+/** The headers that the relay of an outbox adds. */
+const ID_HEADER = "id";
+const TOPIC_HEADER = "moldau.outbox.topic";
 
 /** Runs a function with a client that faults do not affect, while time passes. */
 export type Observer = <T>(look: (kafka: Kafka) => Promise<T>) => Promise<T>;
@@ -66,6 +72,27 @@ export class TopicView<T extends TopicLike> {
         await producer.close();
       }
     });
+  }
+
+  /**
+   * Like {@link produce}, but each record gets the headers of an outbox's event, which `outbox.isNew` needs. A record keeps its own
+   * header `id`, so two records with the same one are a repeated event.
+   */
+  async produceEvents(...records: readonly RecordFor<T>[]): Promise<RecordMetadata[]> {
+    const topic: TopicLike = this.#topic;
+    const sentTo = typeof topic === "string" ? topic : topic.name;
+    const random = await this.#observe(({ cluster }) => Promise.resolve(cluster.platform.random));
+    const events = records.map((record) => {
+      const given = headersToWrite((record as UntypedRecord).headers);
+      const headers = given.map(({ key, value }): [string, HeaderValue] => [
+        Buffer.from(key).toString(),
+        value,
+      ]);
+      if (!given.some(({ key }) => key === ID_HEADER)) headers.push([ID_HEADER, newUuid(random)]);
+      headers.push([TOPIC_HEADER, sentTo]);
+      return { ...record, headers } as unknown as RecordFor<T>;
+    });
+    return await this.produce(...events);
   }
 
   /** The committed records before any open transaction, as a consumer gets them. They are ordered by partition and offset, and decoded if the topic has codecs. */

@@ -1,8 +1,9 @@
 import process from "node:process";
-import type { Timer } from "../platform/clock.ts";
+import type { Timer, VirtualActivity } from "../platform/clock.ts";
 import { nodeClock } from "../platform/node/clock.ts";
 import { promisesSettled, SimClock, TIMER } from "../platform/simulated/clock.ts";
 import { sleep } from "../platform/waiting.ts";
+import { TestActivity } from "./test-activity.ts";
 import type { TestTime } from "./test-time.ts";
 
 /** Node's names of pending calls to files and name servers. */
@@ -38,6 +39,7 @@ export interface VirtualTimeOptions {
  * next event.
  */
 export class VirtualTime implements TestTime {
+  readonly virtual: VirtualActivity = new TestActivity(this);
   readonly #clock: SimClock;
   readonly #waiters = new Set<Waiter>();
   readonly #flows: boolean;
@@ -118,6 +120,7 @@ export class VirtualTime implements TestTime {
 
   async passDuring<T>(work: () => Promise<T>): Promise<T> {
     this.#hurrying++;
+    this.virtual.wake();
     this.#wakeUp();
     try {
       return await work();
@@ -135,6 +138,7 @@ export class VirtualTime implements TestTime {
 
   #wait(untilMs: number | undefined): Promise<void> {
     if (this.#isClosed) return Promise.resolve();
+    this.virtual.wake();
     return new Promise((resolve) => {
       this.#waiters.add({ untilMs, resolve });
       this.#wakeUp();

@@ -57,7 +57,10 @@ export class OutboxScene implements AsyncDisposable {
     const warn = (message: string, fields?: object): void =>
       void this.warnings.push(`${message} ${JSON.stringify(fields)}`);
     const logger = { warn, error: warn, info: () => undefined, debug: () => undefined };
-    const kafka = await this.kit.connect({ lazy: true, logger, ...client });
+    // The outbox takes this clock for a real one, so that it pauses and finds due events as in production.
+    const platform = this.kit.broker.platform(client.clientId);
+    Object.assign(platform.clock, { virtual: undefined });
+    const kafka = await this.kit.connect({ lazy: true, logger, platform, ...client });
     const outbox = postgresOutbox(kafka, {
       name: "shop.outbox",
       topics: [orders],

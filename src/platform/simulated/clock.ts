@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "../clock.ts";
+import type { Clock, Timer, VirtualActivity } from "../clock.ts";
 import { nodeClock } from "../node/clock.ts";
 import { yieldToEventLoop } from "../waiting.ts";
 import { SimProcessLife } from "./process-life.ts";
@@ -231,6 +231,7 @@ function worldSettled(): Promise<void> {
  * The clock of one process. After the process is killed its timers never fire, and new ones have no effect.
  */
 export class SimProcessClock implements Clock {
+  readonly virtual: VirtualActivity | undefined;
   readonly #clock: WorldClock;
   readonly #life: SimProcessLife;
   readonly #wallShiftMs: () => number;
@@ -241,6 +242,7 @@ export class SimProcessClock implements Clock {
     life: SimProcessLife = new SimProcessLife(),
     wallShiftMs: () => number = () => 0,
   ) {
+    this.virtual = clock.virtual;
     this.#clock = clock;
     this.#life = life;
     this.#wallShiftMs = wallShiftMs;

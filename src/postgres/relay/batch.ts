@@ -10,6 +10,11 @@ export const BATCH_BYTES_MIN = MIB / 16;
 /** The relay cannot renew its lease while it reads a batch, so a read must take much less time than the lease lasts. */
 const READ_MS = 3_000;
 
+/** A result of this size fits into the send buffer of a TCP socket, so PostgreSQL commits even if the relay has vanished. */
+export const SMALL_RESULT_BYTES = 16_384;
+/** What a row of a result has besides its topic, key, value and headers. */
+export const ROW_BYTES = 120;
+
 /** A row of the table `events`, with its bytes in hexadecimal. */
 export interface EventRow {
   readonly id: string;
@@ -38,10 +43,19 @@ export interface BatchChoice {
 
 /** Whether more events may be waiting. */
 export function isFull({ events, bytesMax }: Batch, { eventsMax }: BatchChoice): boolean {
+  return events.length === eventsMax || digitsOf(events) / 2 >= bytesMax;
+}
+
+/** Whether a somewhat larger batch would still be a small result. */
+export function isSmall(events: readonly EventRow[]): boolean {
+  return digitsOf(events) + events.length * ROW_BYTES <= 0.75 * SMALL_RESULT_BYTES;
+}
+
+function digitsOf(events: readonly EventRow[]): number {
   let digits = 0;
   for (const { key, value, headers } of events)
     digits += (key?.length ?? 0) + (value?.length ?? 0) + (headers?.length ?? 0);
-  return events.length === eventsMax || digits / 2 >= bytesMax;
+  return digits;
 }
 
 /** The size of the next batch follows the speed of the link to the database. */

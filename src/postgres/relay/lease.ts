@@ -3,13 +3,17 @@ import { newUuid } from "../../platform/uuid-v4.ts";
 import { INTERVAL_MS_MAX, type OutboxSettings } from "../outbox-options.ts";
 import { claimTables } from "../tables/claim-tables.ts";
 import type { Values } from "../tables/database.ts";
+import { dueNow, virtualNow } from "../tables/due-time.ts";
 import type { PoolShare, Turn } from "../tables/pool-share.ts";
 import { endLostSessions, findLocker, findWait } from "../tables/sessions.ts";
 import {
   BATCH_BYTES,
   BATCH_BYTES_MIN,
   BATCH_EVENTS_MAX,
+  isSmall,
   nextBytesMax,
+  ROW_BYTES,
+  SMALL_RESULT_BYTES,
   type Batch,
   type BatchChoice,
   type EventRow,
@@ -20,6 +24,8 @@ const LEASE = "interval '10 seconds'";
 const STEP_TIMEOUT_MS = 30_000;
 const CLAIM_LOCK_TIMEOUT = "2s";
 const EXPIRED_IDS_MAX = 5_000;
+/** After so many small batches in a row, the relay expects another one. */
+const STEADY_BATCHES = 2;
 
 /** A lease that ends too far ahead was taken before the database's clock was set back. */
 const IS_FREE = `(lease_token = $1::text OR lease_until NOT BETWEEN now() AND clock_timestamp() + ${LEASE})`;
@@ -42,7 +48,8 @@ const RENEW = `
   WITH renewed AS (
     UPDATE moldau_outbox.relay SET lease_until = now() + ${LEASE}, last_error = $2::text WHERE lease_token = $1::text RETURNING 1
   )
-  SELECT ((SELECT min(due_at) FROM moldau_outbox.scheduled) <= now())::text AS due FROM renewed`;
+  SELECT date_part('epoch', (SELECT min(due_at) FROM moldau_outbox.scheduled))::text AS due, date_part('epoch', now())::text AS now
+  FROM renewed`;
 
 const RELEASE = `
   WITH released AS (
@@ -51,28 +58,39 @@ const RELEASE = `
   )
   SELECT '' AS nothing`;
 
-/** PostgreSQL commits only after it has sent the result. So a statement that locks rows returns no events, which could fill the socket. */
-const NEXT_BATCH = `
-  SELECT count(*)::text AS count
-  FROM moldau_outbox.next_batch($1::text, $2::text, $3::text, $4::text, $5::text::text[], $6::text::integer, $7::text::integer)`;
+const STORE_BATCH =
+  "moldau_outbox.next_batch($1::text, $2::text, $3::text, $4::text, $5::text::text[], $6::text::integer, $7::text::integer)";
+const EVENT_COLUMNS = `
+  id::text, topic, partition::text, encode(key, 'hex') AS key, encode(value, 'hex') AS value, encode(headers, 'hex') AS headers,
+  coalesce(timestamp_ms, floor(1000 * date_part('epoch', created_at))::bigint)::text AS timestamp`;
+
+/** PostgreSQL commits only after it has sent the result. So a statement that locks rows must not return events that could fill the socket. */
+const NEXT_BATCH = `SELECT count(*)::text AS count FROM ${STORE_BATCH}`;
+
+/** Saves the second statement in a steady flow. It returns all events of the batch, or none if they are too large. */
+const NEXT_SMALL_BATCH = `
+  SELECT ${EVENT_COLUMNS} FROM (
+    SELECT *, sum(
+      ${ROW_BYTES} + octet_length(topic) + 2 * (coalesce(length(key), 0) + coalesce(length(value), 0) + coalesce(length(headers), 0))
+    ) OVER () AS bytes FROM ${STORE_BATCH}
+  ) AS batch WHERE bytes <= ${SMALL_RESULT_BYTES} ORDER BY number`;
 
 const READ_BATCH = `
-  SELECT id::text, topic, partition::text, encode(key, 'hex') AS key, encode(value, 'hex') AS value, encode(headers, 'hex') AS headers,
-    coalesce(timestamp_ms, floor(1000 * date_part('epoch', created_at))::bigint)::text AS timestamp
+  SELECT ${EVENT_COLUMNS}
   FROM moldau_outbox.events
   WHERE number = ANY ((SELECT batch_numbers FROM moldau_outbox.relay WHERE lease_token = $1::text AND batch_id = $2::text)::bigint[])
   ORDER BY number`;
 
-/** A locked row is being cancelled or replaced, and waiting for that transaction would hold all other events. */
+/** A locked row is being cancelled or replaced, and waiting for that transaction would hold all other events. `$1` is the time of a virtual clock, or null. */
 const MOVE_DUE = `
   WITH due AS (
     DELETE FROM moldau_outbox.scheduled WHERE name = ANY (ARRAY(
-      SELECT name FROM moldau_outbox.scheduled WHERE due_at <= now()
+      SELECT name FROM moldau_outbox.scheduled WHERE due_at <= ${dueNow("$1")}
       ORDER BY due_at, number LIMIT ${BATCH_EVENTS_MAX} FOR UPDATE SKIP LOCKED
     )) RETURNING *
   ), moved AS (
-    INSERT INTO moldau_outbox.events (id, topic, partition, key, value, headers)
-    SELECT id, topic, partition, key, value, headers FROM due ORDER BY due_at, number
+    INSERT INTO moldau_outbox.events (id, topic, partition, key, value, headers, timestamp_ms)
+    SELECT id, topic, partition, key, value, headers, $1::text::bigint FROM due ORDER BY due_at, number
   )
   SELECT count(*)::text AS count FROM due`;
 
@@ -96,6 +114,12 @@ export interface TakenLease {
   readonly error: string | null;
 }
 
+export interface RenewedLease {
+  readonly hasDueEvents: boolean;
+  /** The due time of the first scheduled event, or infinity. */
+  readonly nextDueAtMs: number;
+}
+
 /**
  * The statements of a relay. They run one at a time, so they cannot conflict with each other. The token decides
  * who may store a batch; the lease's time decides only when another relay tries.
@@ -107,6 +131,7 @@ export class Lease {
   readonly #abandoned: AbortSignal;
   #token: string | null = null;
   #bytesMax = BATCH_BYTES;
+  #smallBatches = 0;
   #lastStep: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -139,9 +164,13 @@ export class Lease {
   }
 
   /** Resolves with `undefined` if another relay has taken the lease. */
-  async renew(lastError: string | null): Promise<{ readonly hasDueEvents: boolean } | undefined> {
-    const [renewed] = await this.#run<{ due: string | null }>(RENEW, [this.#token, lastError]);
-    return renewed && { hasDueEvents: renewed.due === "true" };
+  async renew(lastError: string | null): Promise<RenewedLease | undefined> {
+    const values = [this.#token, lastError];
+    const [row] = await this.#run<{ due: string | null; now: string }>(RENEW, values);
+    if (row === undefined) return undefined;
+    const nextDueAtMs = Math.round(1_000 * Number(row.due ?? Infinity));
+    const nowMs = Number(virtualNow(this.#cluster.platform.clock) ?? 1_000 * Number(row.now));
+    return { hasDueEvents: nextDueAtMs <= nowMs, nextDueAtMs };
   }
 
   /** Never rejects, because the lease also ends by itself. */
@@ -167,21 +196,34 @@ export class Lease {
       `${eventsMax}`,
       `${bytesMax}`,
     ];
-    const [stored] = await this.#run<{ count: string }>(NEXT_BATCH, values);
-    if (stored?.count === "0") return { id, events: [], bytesMax };
+    let events: readonly EventRow[] = [];
+    if (this.#smallBatches >= STEADY_BATCHES && eventsMax > 0) {
+      events = await this.#run<EventRow>(NEXT_SMALL_BATCH, values);
+      if (events.length === 0) events = await this.#readBatch(id);
+    } else {
+      const [stored] = await this.#run<{ count: string }>(NEXT_BATCH, values);
+      if (stored?.count !== "0") events = await this.#readBatch(id);
+    }
+    this.#smallBatches = events.length > 0 && isSmall(events) ? this.#smallBatches + 1 : 0;
+    return { id, events, bytesMax };
+  }
+
+  async #readBatch(id: string): Promise<readonly EventRow[]> {
     const { clock } = this.#cluster.platform;
+    const bytesMax = this.#bytesMax;
     const beganMs = clock.monotonicMs();
     // This size stays if the read fails.
     this.#bytesMax = BATCH_BYTES_MIN;
     const events = await this.#run<EventRow>(READ_BATCH, [this.#token, id]);
     this.#bytesMax = nextBytesMax(bytesMax, clock.monotonicMs() - beganMs);
-    return { id, events, bytesMax };
+    return events;
   }
 
-  /** Moves some scheduled events into the outbox. Resolves with whether more may be due. */
-  async moveDueEvents(): Promise<boolean> {
-    const [moved] = await this.#run<{ count: string }>(MOVE_DUE);
-    return Number(moved?.count) === BATCH_EVENTS_MAX;
+  /** Moves some scheduled events into the outbox. Resolves with their number. */
+  async moveDueEvents(): Promise<number> {
+    const now = virtualNow(this.#cluster.platform.clock);
+    const [moved] = await this.#run<{ count: string }>(MOVE_DUE, [now]);
+    return Number(moved?.count);
   }
 
   /** Deletes some old ids of `isNew`. Resolves with whether more may have expired. */

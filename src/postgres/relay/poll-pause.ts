@@ -1,7 +1,9 @@
-const IDLE_PAUSE_MS = 100;
-/** A Kafka transaction costs as much as some hundreds of events, so a steady flow is collected for longer. */
-const BATCH_PAUSE_MS = 200;
-const PAUSE_MAX_MS = 2_000;
+/** A Kafka transaction costs as much as some hundreds of events, so a steady flow is collected for this many usual pauses. */
+const COLLECT_FACTOR = 2;
+/** So many empty polls let one batch do without collecting. The cheap empty polls pay for the additional one. */
+const POLLS_PER_BURST_BATCH = 10;
+const BURST_BATCHES_MAX = 5;
+const SLOW_PAUSE_MAX_MS = 2_000;
 /** A pause is this many times as long as a poll, which limits the relay's share of a busy database. */
 const PAUSE_FACTOR = 5;
 const SLOW_POLL_MS = 100;
@@ -11,9 +13,12 @@ const POLLS = 10;
 /** The pause after a batch that was not full. Polls become slow while an old snapshot keeps the deleted rows. */
 export class PollPause {
   readonly #recentMs = Array.from({ length: POLLS }, () => 0);
+  readonly #everyMs: number;
   readonly #onSlow: (tookMs: number) => void;
+  #emptyPolls = 0;
 
-  constructor(onSlow: (tookMs: number) => void) {
+  constructor(everyMs: number, onSlow: (tookMs: number) => void) {
+    this.#everyMs = everyMs;
     this.#onSlow = onSlow;
   }
 
@@ -22,7 +27,17 @@ export class PollPause {
     this.#recentMs.push(pollMs);
     const fastestMs = this.#recentMs.reduce((a, b) => Math.min(a, b));
     if (fastestMs >= SLOW_POLL_MS) this.#onSlow(fastestMs);
-    const leastMs = hadEvents ? BATCH_PAUSE_MS : IDLE_PAUSE_MS;
-    return Math.min(Math.max(leastMs, PAUSE_FACTOR * fastestMs), PAUSE_MAX_MS);
+    const slowMs = Math.min(PAUSE_FACTOR * fastestMs, SLOW_PAUSE_MAX_MS);
+    return Math.max(this.#usualMs(hadEvents), slowMs);
+  }
+
+  #usualMs(hadEvents: boolean): number {
+    if (!hadEvents) {
+      this.#emptyPolls = Math.min(this.#emptyPolls + 1, BURST_BATCHES_MAX * POLLS_PER_BURST_BATCH);
+      return this.#everyMs;
+    }
+    if (this.#emptyPolls < POLLS_PER_BURST_BATCH) return COLLECT_FACTOR * this.#everyMs;
+    this.#emptyPolls -= POLLS_PER_BURST_BATCH;
+    return this.#everyMs;
   }
 }

@@ -7,9 +7,10 @@ import type { OutboxSettings } from "../outbox-options.ts";
 import type { PoolShare } from "../tables/pool-share.ts";
 import { BatchNote } from "./batch-note.ts";
 import { BatchSender, NO_BATCH } from "./batch-sender.ts";
-import { isFull } from "./batch.ts";
+import { BATCH_EVENTS_MAX, isFull } from "./batch.ts";
 import { createMissingTopics } from "./create-topics.ts";
 import { HeldTopics } from "./held-topics.ts";
+import { idlePause } from "./idle-pause.ts";
 import { Lease, type TakenLease } from "./lease.ts";
 import { PollPause } from "./poll-pause.ts";
 import { RelayProblems } from "./relay-problems.ts";
@@ -32,7 +33,7 @@ export class Relay {
   readonly #lease: Lease;
   readonly #held: HeldTopics;
   readonly #problems: RelayProblems;
-  readonly #pause = new PollPause((tookMs) => this.#problems.slowPolls(tookMs));
+  readonly #pause: PollPause;
   #deleteIdsAtMs = -Infinity;
 
   constructor(kafka: Kafka, share: PoolShare, settings: OutboxSettings, stop: AbortSignal) {
@@ -43,6 +44,7 @@ export class Relay {
     this.#lease = new Lease(kafka.cluster, share, settings, this.#abandon.signal);
     this.#held = new HeldTopics(this.#clock);
     this.#problems = new RelayProblems(kafka.cluster, settings);
+    this.#pause = new PollPause(settings.pollEveryMs, (tookMs) => this.#problems.slowPolls(tookMs));
   }
 
   async run(): Promise<void> {
@@ -56,6 +58,7 @@ export class Relay {
       await this.#lease.release(this.#problems.lastError);
       this.#stop.removeEventListener("abort", limitStop);
       timer?.cancel();
+      this.#clock.virtual?.wake();
     }
   }
 
@@ -63,7 +66,7 @@ export class Relay {
     while (!this.#stop.aborted) {
       try {
         const taken = await this.#lease.take();
-        if (taken === undefined) await sleep(this.#clock, LEASE_EVERY_MS, this.#stop);
+        if (taken === undefined) await idlePause(this.#clock, LEASE_EVERY_MS, this.#stop);
         else await this.#attempt(taken);
       } catch (error) {
         if (error instanceof OutboxError) {
@@ -73,6 +76,7 @@ export class Relay {
         if (this.#stop.aborted || (isKafkaError(error) && error.code === "CLOSED")) return;
         this.#problems.failed(error);
         await this.#lease.release(this.#problems.lastError);
+        this.#clock.virtual?.wake();
         await sleep(this.#clock, RETRY_MS, this.#stop);
       }
     }
@@ -99,12 +103,16 @@ export class Relay {
     while (!over.aborted) {
       const renewed = await this.#lease.renew(this.#problems.lastError);
       if (renewed === undefined) return;
-      let hasMore = renewed.hasDueEvents && (await this.#lease.moveDueEvents());
+      const moved = renewed.hasDueEvents ? await this.#lease.moveDueEvents() : 0;
+      if (moved > 0) this.#clock.virtual?.wake();
+      // On a virtual clock, the next due time is needed at once, because the pause ends at it.
+      let hasMore = moved >= (this.#clock.virtual === undefined ? BATCH_EVENTS_MAX : 1);
       if (this.#clock.monotonicMs() >= this.#deleteIdsAtMs) {
         if (await this.#lease.deleteIds(this.#settings.keepIdsMs)) hasMore = true;
         else this.#deleteIdsAtMs = this.#clock.monotonicMs() + DELETE_IDS_EVERY_MS;
       }
-      await (hasMore ? yieldToEventLoop(this.#clock) : sleep(this.#clock, LEASE_EVERY_MS, over));
+      if (hasMore) await yieldToEventLoop(this.#clock);
+      else await idlePause(this.#clock, LEASE_EVERY_MS, over, renewed.nextDueAtMs);
     }
   }
 
@@ -141,12 +149,17 @@ export class Relay {
         this.#problems.held(first, failure.error);
         return this.#held.failedAlone(failure.topic, this.#clock.monotonicMs() - polledMs);
       }
-      if (first !== undefined) sentId = batch.id;
+      if (first !== undefined) {
+        sentId = batch.id;
+        this.#clock.virtual?.wake();
+      }
       const hasMore = isFull(batch, choice);
       this.#problems.solved(choice.onlyTopic);
       if (choice.onlyTopic !== undefined) this.#held.succeeded(choice.onlyTopic, hasMore);
-      else if (!hasMore)
-        await sleep(this.#clock, this.#pause.after(polledMs - beganMs, first !== undefined), over);
+      else if (!hasMore) {
+        const pauseMs = this.#pause.after(polledMs - beganMs, first !== undefined);
+        await idlePause(this.#clock, pauseMs, over);
+      }
     }
     // The last batch is deleted now, because its note may expire before the next start.
     await this.#lease.nextBatch(sentId, { eventsMax: 0 });

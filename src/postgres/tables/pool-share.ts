@@ -1,6 +1,7 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Deadline } from "../../client/cluster/deadline.ts";
 import { isKafkaError } from "../../client/errors.ts";
+import type { Clock } from "../../platform/clock.ts";
 import { sleep } from "../../platform/waiting.ts";
 import { DatabaseFault, noAnswer } from "./database-fault.ts";
 import type { Database, Values } from "./database.ts";
@@ -39,6 +40,10 @@ export class PoolShare {
   constructor(cluster: Cluster, database: Database) {
     this.#cluster = cluster;
     this.#database = database;
+  }
+
+  get clock(): Clock {
+    return this.#cluster.platform.clock;
   }
 
   /** Rejects at the deadline, which includes the wait for the turn: with the cause if another turn has found it meanwhile, else with `TIMED_OUT`. */

@@ -64,6 +64,7 @@ test("the block about the client runs", async () => {
 test("the block about the test kit runs", async () => {
   assert.match(await runProgram(blocks.text("testing"), ["--test"]), /pass 1\b/);
   assert.match(await runProgram(blocks.text("testing-worker"), ["--test"]), /pass 1\b/);
+  assert.match(await runProgram(blocks.text("testing-outbox"), ["--test"]), /pass 1\b/);
   assert.match(await runProgram(blocks.text("own-connect"), ["--test"]), /pass 1\b/);
   assert.match(await runProgram(blocks.text("schemas-and-logins"), ["--test"]), /pass 1\b/);
 });
