@@ -84,13 +84,15 @@ export function onOneConnection<Client extends PgClient, Tx>(
 function lend<Client extends PgClient>(connection: Client): { client: Client; end(): void } {
   let hasEnded = false;
   const query = (...parts: [string | { text?: string }, ...unknown[]]): unknown => {
+    const [statement] = parts;
+    const text = typeof statement === "string" ? statement : statement.text;
+    // Drizzle rolls back after a failed commit, and an error here would replace that of the commit.
+    if (hasEnded && text === "rollback") return Promise.resolve({ rows: [] });
     if (hasEnded)
       throw new OutboxError("NO_TRANSACTION", "a statement came after its transaction had ended", {
         remedy: "Await each statement before the function returns.",
       });
     const result = connection.query(...(parts as [string]));
-    const [statement] = parts;
-    const text = typeof statement === "string" ? statement : statement.text;
     hasEnded = text === "commit" || text === "rollback";
     return text === "commit" ? result.then(requireCommit) : result;
   };
