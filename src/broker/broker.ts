@@ -55,7 +55,8 @@ import { BrokerPeers, type BrokerPeersOptions } from "./peers/broker-peers.ts";
 import { ClientTelemetry } from "./telemetry/client-telemetry.ts";
 import type { BrokerTiering } from "./tiering/broker-tiering.ts";
 import type { FillListener } from "./topic-restore/partition-fills.ts";
-import { TransactionPeers } from "./transactions/transaction-peers.ts";
+import { ExclusivePeers } from "./transactions/exclusive-peers.ts";
+import { JOINER_PURPOSE, TransactionPeers } from "./transactions/transaction-peers.ts";
 import { ShareStateClient } from "./share/share-state-client.ts";
 import { TurnQueue } from "./turns/turn-queue.ts";
 import { TaskLimit } from "./turns/task-limit.ts";
@@ -217,11 +218,11 @@ export class Broker implements BrokerParts {
     this.shareCoordinator = shareCoordinatorOf(this);
     const { metadata, replicas, shareCoordinator: coordinator, topicCreator } = this;
     this.#peers = peersOf({ ...options, metadata, listenerName });
-    const [peers, markerPeers, metricsPeers, leaderPeers, letterPeers] = this.#peers;
+    const [peers, markerPeers, metricsPeers, leaderPeers, letterPeers, joins, ends] = this.#peers;
     [this.metricsPeers, this.letterPeers] = [metricsPeers, letterPeers];
     const ofTransactions = (): TransactionCoordinator => this.transactions;
-    const forTransactions = { metadata, peers, markerPeers, ofTransactions };
-    this.transactionPeers = new TransactionPeers({ ...options, ...forTransactions });
+    const via = { peers, markerPeers, exclusiveJoins: joins, exclusiveMarkers: ends };
+    this.transactionPeers = new TransactionPeers({ ...options, ...via, metadata, ofTransactions });
     const forShares = { metadata, replicas, topicCreator, coordinator, peers };
     this.shareState = new ShareStateClient({ ...options, ...forShares, leaderPeers });
     this.tiering = options.makeTiering?.(this);
@@ -446,16 +447,25 @@ function peersOf(
   metrics: BrokerPeers,
   epochs: BrokerPeers,
   letters: BrokerPeers,
+  exclusiveJoins: ExclusivePeers,
+  exclusiveMarkers: ExclusivePeers,
 ] {
+  const forMarkers = { ...options, purpose: "txn-marker-sender", requestTimeoutMs: MARKER_MS_MAX };
   return [
     new BrokerPeers({
       ...options,
       purpose: "coordinators",
       requestTimeoutMs: COORDINATOR_MS_MAX,
     }),
-    new BrokerPeers({ ...options, purpose: "txn-marker-sender", requestTimeoutMs: MARKER_MS_MAX }),
+    new BrokerPeers(forMarkers),
     new BrokerPeers({ ...options, purpose: "metrics", requestTimeoutMs: METRICS_REQUEST_MS_MAX }),
     new BrokerPeers({ ...options, purpose: "epochs", requestTimeoutMs: COORDINATOR_MS_MAX }),
     new BrokerPeers({ ...options, purpose: "letters", requestTimeoutMs: LETTERS_REQUEST_MS_MAX }),
+    new ExclusivePeers({
+      ...options,
+      purpose: JOINER_PURPOSE,
+      requestTimeoutMs: COORDINATOR_MS_MAX,
+    }),
+    new ExclusivePeers(forMarkers),
   ];
 }

@@ -9,6 +9,7 @@ import {
 } from "../../protocol/messages/add-partitions-to-txn.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { EPOCH_PER_TRANSACTION } from "../transactions/join-transaction.ts";
+import { isExclusiveJoin } from "../transactions/transaction-peers.ts";
 import { route, type Uses } from "./route.ts";
 
 type Parts = Uses<"metadata" | "transactions">;
@@ -32,11 +33,14 @@ async function handle(
   broker: Parts,
 ): Promise<AddPartitionsToTxnResponseInput> {
   if (context.apiVersion >= BROKERS_VERSION) {
+    // On a connection that producers share, a request that waits would delay the others.
+    const mayWait = isExclusiveJoin(context.clientId);
+    const adding = { clientVersion: EPOCH_PER_TRANSACTION, mayWait };
     const resultsByTransaction = request.transactions.map(async (transaction) => ({
       transactionalId: transaction.transactionalId,
       topicResults: transaction.verifyOnly
         ? verify(broker, transaction, transaction.topics)
-        : await add(broker, transaction, transaction.topics, EPOCH_PER_TRANSACTION),
+        : await add(broker, transaction, transaction.topics, adding),
     }));
     return { resultsByTransaction: await Promise.all(resultsByTransaction) };
   }
@@ -45,7 +49,8 @@ async function handle(
     producerId: request.v3AndBelowProducerId,
     producerEpoch: request.v3AndBelowProducerEpoch,
   };
-  const results = await add(broker, writer, request.v3AndBelowTopics, 0, (error) =>
+  const adding = { clientVersion: 0, mayWait: true };
+  const results = await add(broker, writer, request.v3AndBelowTopics, adding, (error) =>
     error === ErrorCode.PRODUCER_FENCED && context.apiVersion < FENCED_VERSION
       ? ErrorCode.INVALID_PRODUCER_EPOCH
       : error,
@@ -57,7 +62,7 @@ async function add(
   { metadata, transactions }: Parts,
   { transactionalId, producerId, producerEpoch }: TransactionalWriter,
   topics: Topics,
-  clientVersion: number,
+  { clientVersion, mayWait }: { readonly clientVersion: number; readonly mayWait: boolean },
   nameError = (error: ErrorCode): ErrorCode => error,
 ): Promise<TopicResults> {
   if (transactionalId === "") return answer(topics, () => ErrorCode.INVALID_REQUEST);
@@ -72,7 +77,10 @@ async function add(
     );
   }
   const writer = { transactionalId, producerId, producerEpoch };
-  const error = await transactions.addPartitions({ ...writer, partitions, clientVersion });
+  const error = await transactions.addPartitions(
+    { ...writer, partitions, clientVersion },
+    { mayWait },
+  );
   return answer(topics, () => nameError(error));
 }
 

@@ -16,8 +16,9 @@ export interface JoiningParts {
 export const EPOCH_PER_TRANSACTION = 2;
 
 /**
- * Adds partitions to a transaction for a producer that sends no AddPartitionsToTxn (KIP-890). While the
- * previous transaction is being completed it tries again, up to `add.partitions.to.txn.retry.backoff.max.ms`.
+ * Adds partitions to a transaction for a producer that sends no AddPartitionsToTxn (KIP-890). The coordinator waits for the markers
+ * of the previous transaction. If it cannot, or if they take too long, this tries again, up to
+ * `add.partitions.to.txn.retry.backoff.max.ms`.
  */
 export async function joinTransaction(
   { clock, config, transactionPeers }: JoiningParts,

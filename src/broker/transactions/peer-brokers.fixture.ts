@@ -13,8 +13,9 @@ import { silentLogger } from "../../logging/logger.ts";
 import { FakeBroker } from "../../wire/fake-broker.fixture.ts";
 import { TRANSACTION_STATE_TOPIC } from "../metadata/internal-topics.ts";
 import { MetadataView } from "../metadata/metadata-view.ts";
-import { BrokerPeers } from "../peers/broker-peers.ts";
-import { TransactionPeers } from "./transaction-peers.ts";
+import { BrokerPeers, type BrokerPeersOptions } from "../peers/broker-peers.ts";
+import { ExclusivePeers } from "./exclusive-peers.ts";
+import { JOINER_PURPOSE, TransactionPeers } from "./transaction-peers.ts";
 
 /** Ids in the partitions 0 and 1 of `__transaction_state`. */
 export const LOCAL_ID = "b";
@@ -28,6 +29,7 @@ export class PeerBrokers {
   readonly transactionPeers: TransactionPeers;
   /** The transactions in the AddPartitionsToTxn requests that broker 0 has got. */
   readonly asked: AddPartitionsToTxnRequest["transactions"][number][] = [];
+  readonly optionsFor: (purpose: string) => BrokerPeersOptions;
   other!: FakeBroker;
 
   private constructor(settings: readonly string[]) {
@@ -42,15 +44,15 @@ export class PeerBrokers {
       },
       features: () => ({ supported: [], finalized: [], finalizedEpoch: 0 }),
     });
-    const peersFor = (purpose: string): BrokerPeers =>
-      new BrokerPeers({
-        ...platform,
-        nodeId: 1,
-        metadata,
-        listenerName: "PLAINTEXT",
-        purpose,
-        requestTimeoutMs: 1000,
-      });
+    const optionsFor = (purpose: string): BrokerPeersOptions => ({
+      ...platform,
+      nodeId: 1,
+      metadata,
+      listenerName: "PLAINTEXT",
+      purpose,
+      requestTimeoutMs: 1000,
+    });
+    this.optionsFor = optionsFor;
     this.coordinator = new TransactionCoordinator({
       clock,
       logger: silentLogger,
@@ -65,8 +67,10 @@ export class PeerBrokers {
       nodeId: 1,
       clock,
       metadata,
-      peers: peersFor("transactions"),
-      markerPeers: peersFor("markers"),
+      peers: new BrokerPeers(optionsFor("transactions")),
+      exclusiveJoins: new ExclusivePeers(optionsFor(JOINER_PURPOSE)),
+      exclusiveMarkers: new ExclusivePeers(optionsFor("markers")),
+      markerPeers: new BrokerPeers(optionsFor("markers")),
       ofTransactions: () => this.coordinator,
     });
   }

@@ -7,6 +7,7 @@ import {
   writeTxnMarkersResponse,
   type WriteTxnMarkersRequest,
 } from "../../protocol/messages/write-txn-markers.ts";
+import { EXCLUSIVE_CONNECTIONS_MAX } from "./exclusive-peers.ts";
 import { LOCAL_ID, PeerBrokers, REMOTE_ID } from "./peer-brokers.fixture.ts";
 
 const orders = (partition: number) => ({ topic: "orders", partition });
@@ -103,7 +104,7 @@ const abort = {
   transactionVersion: 0,
 };
 
-test("the markers of one turn go to a broker in one request, and each partition gets its own answer", async () => {
+test("the markers of a transaction go to a broker in one request, and each partition gets its own answer", async () => {
   const brokers = await PeerBrokers.start();
   const requests: WriteTxnMarkersRequest["markers"][] = [];
   const answers = (name: string, ...errors: readonly ErrorCode[]) => ({
@@ -152,11 +153,29 @@ test("the markers of one turn go to a broker in one request, and each partition 
       { name: "invoices", partitionIndexes: [0] },
     ],
   });
-  assert.deepEqual(requests, [[sent(commit, [0, 1]), sent(abort, [0])]]);
+  assert.deepEqual(requests, [[sent(commit, [0, 1])], [sent(abort, [0])]]);
   await brokers.done(brokers.transactionPeers.writeMarker(0, orders(0), commit));
   assert.deepEqual(
     requests.map(({ length }) => length),
-    [2, 1],
+    [1, 1, 1],
+  );
+});
+
+test("the transactions that find no free connection share one request", async () => {
+  const brokers = await PeerBrokers.start();
+  const sizes: number[] = [];
+  brokers.other.serve(writeTxnMarkersRequest, writeTxnMarkersResponse, ({ markers }) => {
+    sizes.push(markers.length);
+    const topics = [{ name: "orders", partitions: [{ partitionIndex: 0, errorCode: 0 }] }];
+    return { markers: markers.map(({ producerId }) => ({ producerId, topics })) };
+  });
+  const writes = Array.from({ length: EXCLUSIVE_CONNECTIONS_MAX + 3 }, (_, producerId) =>
+    brokers.transactionPeers.writeMarker(0, orders(0), { ...commit, producerId }),
+  );
+  assert.deepEqual(new Set(await brokers.done(Promise.all(writes))), new Set([ErrorCode.NONE]));
+  assert.deepEqual(
+    [sizes.length, sizes.filter((size) => size > 1)],
+    [EXCLUSIVE_CONNECTIONS_MAX + 1, [3]],
   );
 });
 

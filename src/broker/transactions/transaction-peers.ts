@@ -14,12 +14,14 @@ import {
 import {
   writeTxnMarkersRequest,
   writeTxnMarkersResponse,
+  type WriteTxnMarkersResponse,
 } from "../../protocol/messages/write-txn-markers.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import { WireError } from "../../wire/wire-error.ts";
 import { TRANSACTION_STATE_TOPIC } from "../metadata/internal-topics.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { BrokerPeers } from "../peers/broker-peers.ts";
+import type { ExclusivePeers } from "./exclusive-peers.ts";
 
 const addPartitionsCall = {
   ...apiCall(ApiKey.ADD_PARTITIONS_TO_TXN, addPartitionsToTxnRequest, addPartitionsToTxnResponse),
@@ -32,6 +34,14 @@ const writeMarkersCall = apiCall(
   writeTxnMarkersResponse,
 );
 
+/** The end of the client id of {@link TransactionPeersOptions.exclusiveJoins}. */
+export const JOINER_PURPOSE = "txn-joiner";
+
+/** Whether a broker's AddPartitionsToTxn has its connection to itself. That is not so for Apache Kafka. */
+export function isExclusiveJoin(clientId: string | null): boolean {
+  return clientId?.endsWith(`-${JOINER_PURPOSE}`) === true;
+}
+
 /** A producer and the partitions that it writes to. */
 export interface WriterPartitions extends TransactionalWriter {
   readonly partitions: readonly TransactionPartition[];
@@ -41,7 +51,13 @@ export interface TransactionPeersOptions {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly metadata: MetadataView;
+  /** For requests that the coordinator answers without waiting for markers. */
   readonly peers: BrokerPeers;
+  /** For requests that add partitions. The coordinator lets them wait for the markers of the previous transaction. */
+  readonly exclusiveJoins: ExclusivePeers;
+  /** For the markers of one transaction, which wait for the followers of their partitions. */
+  readonly exclusiveMarkers: ExclusivePeers;
+  /** For the markers that find no free exclusive connection. */
   readonly markerPeers: BrokerPeers;
   /** The coordinator of this broker. */
   readonly ofTransactions: () => TransactionCoordinator;
@@ -50,7 +66,8 @@ export interface TransactionPeersOptions {
 /** The markers of one turn for one broker. */
 interface Batch {
   readonly markers: Map<TransactionMarker, TransactionPartition[]>;
-  readonly answer: Promise<MarkerErrors>;
+  /** Resolves at the end of the turn. */
+  readonly answers: Promise<(marker: TransactionMarker) => Promise<MarkerErrors>>;
 }
 
 /** The error for a partition in the answer to a marker. */
@@ -100,7 +117,8 @@ export class TransactionPeers {
     const partitions = batch.markers.get(marker);
     if (partitions === undefined) batch.markers.set(marker, [partition]);
     else partitions.push(partition);
-    return (await batch.answer)(marker, partition);
+    const errorOf = await (await batch.answers)(marker);
+    return errorOf(marker, partition);
   }
 
   #coordinatorOf(transactionalId: string): number {
@@ -124,7 +142,11 @@ export class TransactionPeers {
     };
     try {
       const request = { transactions: [transaction] };
-      const response = await this.#options.peers.request(coordinator, addPartitionsCall, request);
+      const { peers, exclusiveJoins } = this.#options;
+      const joining = verifyOnly
+        ? undefined
+        : exclusiveJoins.request(coordinator, addPartitionsCall, request);
+      const response = await (joining ?? peers.request(coordinator, addPartitionsCall, request));
       // It is this broker that lacks a right, not the producer.
       if (response.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
         return ErrorCode.INVALID_TXN_STATE;
@@ -140,47 +162,63 @@ export class TransactionPeers {
     }
   }
 
-  /** The markers of one turn go to a broker in one request. */
   #batchFor(leader: number): Batch {
     const open = this.#batches.get(leader);
     if (open !== undefined) return open;
     const markers: Batch["markers"] = new Map();
-    const answer = yieldToEventLoop(this.#options.clock).then(() => {
+    const answers = yieldToEventLoop(this.#options.clock).then(() => {
       this.#batches.delete(leader);
       return this.#send(leader, markers);
     });
-    const batch = { markers, answer };
+    const batch = { markers, answers };
     this.#batches.set(leader, batch);
     return batch;
   }
 
-  async #send(leader: number, markers: Batch["markers"]): Promise<MarkerErrors> {
-    const request = {
-      markers: Array.from(markers, ([marker, partitions]) => ({
-        producerId: marker.producerId,
-        producerEpoch: marker.producerEpoch,
-        transactionResult: marker.commit,
-        coordinatorEpoch: marker.coordinatorEpoch,
-        transactionVersion: marker.transactionVersion,
-        topics: byTopic(partitions).map(([name, partitionIndexes]) => ({ name, partitionIndexes })),
-      })),
-    };
-    try {
-      const response = await this.#options.markerPeers.request(leader, writeMarkersCall, request);
-      const errors = new Map<string, ErrorCode>();
-      for (const { producerId, topics } of response.markers) {
-        for (const { name, partitions } of topics) {
-          for (const { partitionIndex, errorCode } of partitions) {
-            errors.set(keyOf(producerId, name, partitionIndex), errorCode as ErrorCode);
-          }
+  /** Each transaction gets its own request, so that stuck markers delay no others. Those that find no free connection share one. */
+  #send(leader: number, markers: Batch["markers"]): Awaited<Batch["answers"]> {
+    const { exclusiveMarkers, markerPeers } = this.#options;
+    const answers = new Map<TransactionMarker, Promise<MarkerErrors>>();
+    const rest: ReturnType<typeof entryOf>[] = [];
+    for (const [marker, partitions] of markers) {
+      const entry = entryOf(marker, partitions);
+      const response = exclusiveMarkers.request(leader, writeMarkersCall, { markers: [entry] });
+      if (response === undefined) rest.push(entry);
+      else answers.set(marker, errorsIn(response));
+    }
+    let shared: Promise<MarkerErrors> | undefined;
+    return (marker) =>
+      answers.get(marker) ??
+      (shared ??= errorsIn(markerPeers.request(leader, writeMarkersCall, { markers: rest })));
+  }
+}
+
+function entryOf(marker: TransactionMarker, partitions: readonly TransactionPartition[]) {
+  return {
+    producerId: marker.producerId,
+    producerEpoch: marker.producerEpoch,
+    transactionResult: marker.commit,
+    coordinatorEpoch: marker.coordinatorEpoch,
+    transactionVersion: marker.transactionVersion,
+    topics: byTopic(partitions).map(([name, partitionIndexes]) => ({ name, partitionIndexes })),
+  };
+}
+
+async function errorsIn(response: Promise<WriteTxnMarkersResponse>): Promise<MarkerErrors> {
+  try {
+    const errors = new Map<string, ErrorCode>();
+    for (const { producerId, topics } of (await response).markers) {
+      for (const { name, partitions } of topics) {
+        for (const { partitionIndex, errorCode } of partitions) {
+          errors.set(keyOf(producerId, name, partitionIndex), errorCode as ErrorCode);
         }
       }
-      return ({ producerId }, { topic, partition }) =>
-        errors.get(keyOf(producerId, topic, partition)) ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-    } catch (thrown) {
-      if (!(thrown instanceof WireError)) throw thrown;
-      return () => ErrorCode.NETWORK_EXCEPTION;
     }
+    return ({ producerId }, { topic, partition }) =>
+      errors.get(keyOf(producerId, topic, partition)) ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+  } catch (thrown) {
+    if (!(thrown instanceof WireError)) throw thrown;
+    return () => ErrorCode.NETWORK_EXCEPTION;
   }
 }
 

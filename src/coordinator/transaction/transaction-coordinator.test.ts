@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { buildBatch } from "../../records/build.ts";
 import { SimClock } from "../../platform/simulated/clock.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { MemoryLog } from "../runtime/memory-log.fixture.ts";
 import type { TransactionMarker } from "./marker-sender.ts";
@@ -14,6 +15,7 @@ import { encodeTransactionRecord } from "./transaction-records.ts";
 const START_MS = 1_700_000_000_000;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
+const WAIT_MS = 100;
 const LAST_EPOCH = 32_766;
 
 /** A coordinator of one partition, and the markers that it sends. */
@@ -25,6 +27,8 @@ class Setting {
   readonly markers: TransactionMarker[] = [];
   /** Errors of the next markers. */
   readonly markerErrors: ErrorCode[] = [];
+  /** How long a partition takes for a marker. */
+  markerMs = 0;
   /** Allocates a producer id. */
   allocate = (): number | undefined => this.#nextProducerId++;
   #nextProducerId = 1000;
@@ -42,6 +46,7 @@ class Setting {
           writeTimeoutMs: 5000,
           loadBufferBytes: 1 << 20,
         },
+        completionWaitMs: WAIT_MS,
         timeoutMaxMs: 900_000,
         timeoutCheckIntervalMs: 10_000,
         idExpirationMs: 2 * HOUR_MS,
@@ -51,7 +56,9 @@ class Setting {
       writeMarker: (_partition, marker) => {
         const error = this.markerErrors.shift() ?? ErrorCode.NONE;
         if (error === ErrorCode.NONE) this.markers.push(marker);
-        return Promise.resolve(error);
+        return this.markerMs === 0
+          ? Promise.resolve(error)
+          : sleep(this.clock, this.markerMs).then(() => error);
       },
     });
     if (!isElected) return;
@@ -184,15 +191,62 @@ test("the next transaction can be aborted while the markers of the last one are 
   assert.deepEqual(await setting.end(1000, 1, { commit: false }), ["NONE", 1000, 2]);
 });
 
+const nextRequests: Record<string, (setting: Setting) => Promise<string>> = {
+  "adds a partition": (setting) => setting.add(1000, 1),
+  "aborts without partitions": async (setting) =>
+    (await setting.end(1000, 1, { commit: false }))[0],
+  "repeats the commit": async (setting) => (await setting.end(1000, 0))[0],
+  "is from a new producer": async (setting) => (await setting.init())[0],
+};
+for (const [name, request] of Object.entries(nextRequests)) {
+  test(`a request that ${name} waits for the markers of the last transaction, but only at first`, async () => {
+    for (const [markerMs, answer, answeredAtMs] of [
+      [7, "NONE", 7],
+      [500, "CONCURRENT_TRANSACTIONS", WAIT_MS],
+    ] as const) {
+      const setting = await inTransaction();
+      setting.markerMs = markerMs;
+      await setting.end(1000, 0);
+      await setting.pass(5);
+      assert.deepEqual(
+        [await request(setting), setting.clock.nowMs() - START_MS],
+        [answer, answeredAtMs],
+      );
+    }
+  });
+}
+
+test("a late copy of a commit before KIP-890 does not wait, because it would commit the next transaction", async () => {
+  const setting = await inTransaction();
+  setting.markerMs = 7;
+  await setting.end(1000, 0, { hasEpochs: false });
+  const writer = { transactionalId: ID, producerId: 1000, producerEpoch: 0 };
+  const added = setting.coordinator.addPartitions({
+    ...writer,
+    partitions: [ORDERS],
+    clientVersion: 0,
+  });
+  assert.equal((await setting.end(1000, 0, { hasEpochs: false }))[0], "CONCURRENT_TRANSACTIONS");
+  assert.deepEqual([await setting.done(() => added), setting.state], [ErrorCode.NONE, "Ongoing"]);
+});
+
+test("a request that has waited is decided by the state after its wait", async () => {
+  const setting = await inTransaction();
+  setting.markerMs = 7;
+  await setting.end(1000, 0);
+  const init = { transactionalId: ID, timeoutMs: TIMEOUT_MS, producerId: -1, producerEpoch: -1 };
+  const initialized = setting.coordinator.initProducerId(init);
+  assert.equal(await setting.add(1000, 1), "PRODUCER_FENCED");
+  assert.equal((await initialized).producerEpoch, 2);
+});
+
 test("a new producer aborts the transaction of the old one and fences it", async () => {
   const setting = await inTransaction();
-  assert.deepEqual(await setting.init(), ["CONCURRENT_TRANSACTIONS", -1, -1]);
-  await setting.pass(0);
+  assert.deepEqual(await setting.init(), ["NONE", 1000, 2]);
   assert.deepEqual(
     setting.markers.map(({ producerEpoch, commit }) => [producerEpoch, commit]),
     [[1, false]],
   );
-  assert.deepEqual(await setting.init(), ["NONE", 1000, 2]);
   assert.deepEqual(await setting.end(1000, 0), ["PRODUCER_FENCED", -1, -1]);
   assert.equal(await setting.add(1000, 0), "PRODUCER_FENCED");
 });
@@ -495,10 +549,7 @@ for (const isOpen of [false, true]) {
     const log = logWith(newTransactionalId(ID, 900, TIMEOUT_MS, START_MS));
     const setting = new Setting(log, { isUnclean: true });
     assert.deepEqual(await setting.init(900, 0), ["NONE", 900, 1]);
-    if (isOpen) {
-      assert.equal(await setting.add(900, 1), "NONE");
-      assert.equal((await setting.init())[0], "CONCURRENT_TRANSACTIONS");
-    }
+    if (isOpen) assert.equal(await setting.add(900, 1), "NONE");
     assert.deepEqual(await setting.init(), ["NONE", 1000, 0]);
     assert.deepEqual(
       setting.markers.map(({ producerId, commit }) => [producerId, commit]),

@@ -17,6 +17,7 @@ import {
   type TransactionalWriter,
 } from "./add-partitions.ts";
 import { CommitGate } from "./commit-gate.ts";
+import { Completion } from "./completion.ts";
 import { decideCompletion, NEEDS_PRODUCER_ID } from "./decide-outcome.ts";
 import {
   decideEndTransaction,
@@ -77,7 +78,7 @@ export class TransactionCoordinator {
    * The attempt that writes the markers of each transactional id. A second one would go on after the first has completed
    * the transaction, and its markers would end the next.
    */
-  readonly #completing = new Map<string, symbol>();
+  readonly #completing = new Map<string, Completion>();
   #isClosed = false;
 
   constructor(options: TransactionCoordinatorOptions) {
@@ -136,6 +137,7 @@ export class TransactionCoordinator {
     for (const timer of this.#timers) timer.cancel();
     this.#leaderEpochs.clear();
     this.#runtime.close();
+    for (const completion of this.#completing.values()) completion.release();
   }
 
   /** Gives the producer of a transactional id its next epoch. */
@@ -146,14 +148,26 @@ export class TransactionCoordinator {
     if (timeoutMs <= 0 || timeoutMs > this.#options.settings.timeoutMaxMs) {
       return failed(ErrorCode.INVALID_TRANSACTION_TIMEOUT);
     }
-    const reply = await this.#withProducerId(transactionalId, (machine, newProducerId) =>
-      decideInitProducerId(machine, { ...init, newProducerId, nowMs: this.#nowMs }),
-    );
-    return reply.value ?? failed(reply.error);
+    const attempt = async (): Promise<InitializedProducer> => {
+      const completed = this.#completed(transactionalId);
+      if (completed !== undefined) await completed;
+      const reply = await this.#withProducerId(transactionalId, (machine, newProducerId) =>
+        decideInitProducerId(machine, { ...init, newProducerId, nowMs: this.#nowMs }),
+      );
+      return reply.value ?? failed(reply.error);
+    };
+    const first = await attempt();
+    // The first attempt may have begun to abort an open transaction.
+    return first.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS ? attempt() : first;
   }
 
-  /** Adds partitions to a transaction. */
-  async addPartitions(add: Omit<AddPartitions, "nowMs">): Promise<ErrorCode> {
+  /** Adds partitions to a transaction. Waits for the markers of the previous one, unless `mayWait` is false. */
+  async addPartitions(
+    add: Omit<AddPartitions, "nowMs">,
+    { mayWait } = { mayWait: true },
+  ): Promise<ErrorCode> {
+    const completed = mayWait ? this.#completed(add.transactionalId) : undefined;
+    if (completed !== undefined) await completed;
     const reply = await this.#write(add.transactionalId, (machine) =>
       decideAddPartitions(machine, { ...add, nowMs: this.#nowMs }),
     );
@@ -171,6 +185,9 @@ export class TransactionCoordinator {
   async endTransaction(
     end: Omit<EndTransaction, "newProducerId" | "nowMs">,
   ): Promise<EndedTransaction> {
+    // Without an epoch for each transaction, a late copy of the previous request could end the next transaction after the wait.
+    const completed = end.hasEpochs ? this.#completed(end.transactionalId) : undefined;
+    if (completed !== undefined) await completed;
     if (end.commit && this.commits.opened !== undefined) await this.commits.opened;
     const reply = await this.#withProducerId(end.transactionalId, (machine, newProducerId) => {
       if (end.commit) this.commits.noteDecision();
@@ -202,6 +219,11 @@ export class TransactionCoordinator {
 
   get #nowMs(): number {
     return this.#options.clock.nowMs();
+  }
+
+  /** Resolves when the decided transaction of an id has its markers, or has taken too long. A request is decided only afterwards. */
+  #completed(transactionalId: string): Promise<void> | undefined {
+    return this.#completing.get(transactionalId)?.wait();
   }
 
   #loadedMachines(): Map<TransactionMachine, number> {
@@ -262,7 +284,8 @@ export class TransactionCoordinator {
     const leaderEpoch = this.#leaderEpochs.get(partition);
     if (leaderEpoch === undefined) return;
     const { transactionalId } = transaction;
-    const attempt = Symbol(transactionalId);
+    const { clock, settings } = this.#options;
+    const attempt = new Completion(clock, settings.completionWaitMs);
     this.#completing.set(transactionalId, attempt);
     const isLatest = (): boolean => this.#completing.get(transactionalId) === attempt;
     const isCurrent = (): boolean =>
@@ -270,11 +293,12 @@ export class TransactionCoordinator {
     const run = async (): Promise<void> => {
       if (!(await this.#markers.send(transaction, leaderEpoch, isCurrent))) return;
       while (isCurrent()) {
-        const { error } = await this.#writeTo(partition, (machine) =>
+        const written = this.#writeTo(partition, (machine) =>
           decideCompletion(machine, transaction, this.#nowMs),
         );
-        if (error === ErrorCode.NONE) return;
-        const { clock } = this.#options;
+        // The records of the waiting requests follow this one in the log, so they are replicated together.
+        attempt.release();
+        if ((await written).error === ErrorCode.NONE) return;
         await sleep(clock, COMPLETION_RETRY_MS);
       }
     };
@@ -283,6 +307,7 @@ export class TransactionCoordinator {
         this.#options.logger.error("a transaction cannot be completed", { error });
       })
       .finally(() => {
+        attempt.release();
         if (isLatest()) this.#completing.delete(transactionalId);
       });
   }
