@@ -68,3 +68,23 @@ test("keys and values are encoded with the given types", () => {
   });
   assert.deepEqual([key, value], [Buffer.from([0, 0, 0, 7]), Buffer.from([0xc0, 0xff])]);
 });
+
+test("a JSON key has the bytes that 0.5.0 gave it, and so its partition, unless that release rounded it", () => {
+  const short = [
+    ["1.0", "1"],
+    ["12.50", "12.5"],
+    ["1E3", "1000"],
+    ["-0.0", "0"],
+    ["-0", "0"],
+    ["0.0000001", "1e-7"],
+    ["12345678.5000000000", "12345678.5"],
+  ] as const;
+  const rounded = ["99999999.999999999", "1e400", "1e-400"].map((one) => [one, one] as const);
+  for (const [written, stored] of [...short, ...rounded]) {
+    for (const shape of ["N", '{"id":N,"text":"1.0"}', "[[N]]"]) {
+      const key = shape.replace("N", written);
+      assert.deepEqual(read(`{"key":${key},"value":2.50}`), [shape.replace("N", stored), "2.50"]);
+      assert.equal(read(`{"key":${key},"value":"1234567890123456"}`)[0], key);
+    }
+  }
+});

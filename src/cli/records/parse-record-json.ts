@@ -1,6 +1,12 @@
 import { isUtf8 } from "node:buffer";
 import { messageOf } from "../../core/errors.ts";
-import { isRawNumber, parseExactJson, parseJsonAsWritten } from "../../core/exact-json.ts";
+import {
+  isRawNumber,
+  parseExactJson,
+  parseJsonAsWritten,
+  parseWithNumbers,
+  significantDigits,
+} from "../../core/exact-json.ts";
 import { reasonOf } from "../files/json-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { nearest } from "../../core/nearest-name.ts";
@@ -55,6 +61,8 @@ const FIELD_NAMES = [...Object.keys(new Fields()), "payload", "ts"];
 /** Fields of kcat with decoded Avro: the line does not have the original bytes. */
 const DECODED_FIELDS = /^(?:key|payload|value)_(?:schema_id|error)$/;
 
+const SIXTEEN_DIGITS = /\d{16}/;
+
 /** Parses one line; throws a usage problem that begins with its position. */
 export function parseRecordJson(
   line: string | Buffer,
@@ -72,23 +80,18 @@ export function parseRecordJson(
     encode: Encoder | undefined,
   ): Buffer | null | undefined => {
     const base64 = fields[`${name}Base64`];
+    const given = name === "key" ? stableKey(fields.key, text) : fields.value;
     const isDecoded = (fields[`${name}Schema`] ?? fields[`${name}Checksum`]) !== undefined;
     if (isDecoded && fields[name] !== undefined) {
       const original = originalOf(fields, name, encode, wrong);
       if (original !== undefined) return original;
     } else if (base64 !== undefined || encode?.keeps === undefined) {
-      return bytesOf(fields[name], base64, name, encode, wrong);
+      return bytesOf(given, base64, name, encode, wrong);
     }
     // The new bytes name their schema themselves.
     outdated.push(schemaHeaderOf(name));
     const isText = isDecoded && encode?.keeps !== undefined && typeof fields[name] === "string";
-    return bytesOf(
-      isText ? JSON.stringify(fields[name]) : fields[name],
-      undefined,
-      name,
-      encode,
-      wrong,
-    );
+    return bytesOf(isText ? JSON.stringify(given) : given, undefined, name, encode, wrong);
   };
   const value = partOf("value", options.encodeValue);
   if (value === undefined) {
@@ -102,6 +105,19 @@ export function parseRecordJson(
     headers: headersOf(fields.headers, wrong).filter(({ key }) => !outdated.includes(key)),
     wasRead: offset !== undefined,
   };
+}
+
+/**
+ * Spells the numbers of a JSON key as all releases have done, because its bytes decide the partition and what compaction
+ * replaces. So 12.50 becomes 12.5, unless the line has 16 digits in a row. No number is rounded.
+ */
+function stableKey(key: unknown, line: string): unknown {
+  if (key === undefined || key === null || typeof key === "string") return key;
+  if (SIXTEEN_DIGITS.test(line)) return (parseWithNumbers(line) as { readonly key: unknown }).key;
+  return parseWithNumbers(JSON.stringify(key), (number) => {
+    const printed = String(Number(number));
+    return significantDigits(printed) === significantDigits(number) ? printed : number;
+  });
 }
 
 /**
