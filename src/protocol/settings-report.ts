@@ -19,7 +19,7 @@ export const settingsReport = struct("SettingsReport", {
     nullableVersions: "0+",
     default: null,
   }),
-  /** Those of `hiding` whose hidden value was not given by the operator, but chosen by Moldau. */
+  /** The settings in `hiding` whose hidden value was not given by the operator, but chosen by Moldau. */
   hidingDefaults: array("0+", "string", { tag: 1, taggedVersions: "0+" }),
 });
 export type SettingsReport = ValueOf<typeof settingsReport>;

@@ -31,7 +31,7 @@ export class KeyPattern {
   readonly #textBytes: Buffer;
   readonly #json: unknown;
   readonly #binaryForms: readonly Buffer[];
-  /** It is empty unless the key is an object or an array. */
+  /** The fingerprints of the key's spellings. The list is empty unless the key is an object or an array. */
   readonly #fingerprints: readonly (number | undefined)[];
 
   /** The key is text, or the bytes of a record's key. A binary number stands for its digits. */

@@ -33,9 +33,9 @@ export interface Described {
   readonly sameAs?: string;
   /** The value that a switch gives to the option of `sameAs`. */
   readonly implies?: string;
-  /** It selects what the command works on, so a second value is refused. Otherwise the last value counts, with a warning. */
+  /** The option selects what the command works on, so a second value is refused. Otherwise the last value counts, with a warning. */
   readonly selects?: boolean;
-  /** It is accepted, with a warning, only because Kafka's tool has it. */
+  /** The option is accepted, with a warning, only because Kafka's tool has it. */
   readonly hasNoEffect?: boolean;
   /** The rules of an option that several commands share. */
   readonly rules?: readonly FlagRule[];

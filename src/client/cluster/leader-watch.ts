@@ -43,7 +43,7 @@ export class LeaderWatch {
   #failedId: number | undefined;
   #failures = 0;
   #untilMs = -Infinity;
-  /** It stays set while a request is under way. */
+  /** The timer stays set while a request is under way. */
   #timer: Timer | undefined;
   #isAsking = false;
   /** Set while a caller waits for the end of the next request. */
