@@ -61,6 +61,17 @@ test("the recipes for batches and transactions leave out only the bad record", a
   assert.deepEqual(await shop.invoiced(), [0, 2]);
 });
 
+test("the recipe for transactional batches keeps the order, and leaves out only the bad record", async () => {
+  await using shop = await openShop("aaaaa");
+  await runRecipe(shop, "worker-transactional-batches", {
+    async invoice(order: Order) {
+      await shop.scene.pause(10 - order.id);
+      return `${idUnlessSecond(order)}`;
+    },
+  });
+  assert.deepEqual(await shop.invoiced(), [0, 2, 3, 4]);
+});
+
 test("after the two advised commands, a worker that may not create topics writes and reruns letters", async () => {
   const users = { root: "secret", ada: { password: "secret", acls: [] } };
   await using shop = await openShop("a", { users });

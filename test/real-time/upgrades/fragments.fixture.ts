@@ -238,5 +238,6 @@ await kafka.producer().sendAll(prices, [10, 12].map((value) => ({ key: "kettle",
   ),
   "worker-batches": asBilling("const insertAll = (values) => values.map(bill);", "archive-dead"),
   "worker-transactions": asBilling(`await write("invoices");`, "invoices"),
+  "worker-transactional-batches": asBilling(`await write("invoices");`, "invoices"),
   "streams-time": withInput("orders", "ordersPerMinute"),
 };
