@@ -66,6 +66,7 @@ export class TransactionalProducers {
   }
 
   #closeIdle(): void {
+    if (this.#entries.size <= this.#idleMax) return;
     const idle = [...this.#entries].filter(([, { running }]) => running === 0);
     for (const [transactionalId] of idle.slice(0, -this.#idleMax)) void this.close(transactionalId);
   }

@@ -24,8 +24,6 @@ import type { WorkerSettings } from "./worker-options.ts";
 /** A transaction may last this much longer than its call, up to the brokers' default of `transaction.max.timeout.ms`. */
 const COMMIT_MS = 30_000;
 const TRANSACTION_MS_MAX = 900_000;
-/** Each producer has its own connections. With more busy partitions than this, a transaction first initialises its id again. */
-const IDLE_PRODUCERS_MAX = 64;
 
 /**
  * Runs each call of a worker in a transaction. **Each partition has its own transactional id**, so instances share none, and a new
@@ -52,7 +50,8 @@ export class WorkerTransactions {
     this.#onFatal = onFatal;
     this.#producers = new TransactionalProducers(
       (id) => new TransactionalProducer(core.cluster, id, { transactionTimeoutMs }),
-      IDLE_PRODUCERS_MAX,
+      // A producer is closed with its partition. Under any limit, busy partitions would evict each other's in turn.
+      Infinity,
     );
   }
 

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { test } from "node:test";
-import type { Kafka, WorkerOptions } from "../../../src/index.ts";
+import type { RequestTrace } from "../../../src/client/diagnostics/channels.ts";
+import { topic, type Kafka, type WorkerOptions } from "../../../src/index.ts";
 import { numbers, sorted } from "../kit-scene.fixture.ts";
 import { dead, forever, group, invoices, openShop, orders } from "./shop.fixture.ts";
 
@@ -147,4 +149,40 @@ test("the group reports a call that hangs before the worker's first commit", asy
   await shop.scene.pause(40_000);
   const { failing } = await shop.kafka.admin.deadLetters({ group });
   assert.partialDeepStrictEqual(failing, [{ offset: 0, name: "StuckCall" }]);
+});
+
+test("a worker with 200 busy partitions initialises no id again, and keeps a producer until its partition is revoked", async (t) => {
+  await using shop = await openShop("");
+  const wide = topic("wide", { partitions: 200 });
+  await shop.kafka.admin.ensure(wide);
+  const kafka = await shop.connect("wide");
+  let inits = 0;
+  const count = (message: unknown): void => {
+    const { api, clientId } = message as RequestTrace;
+    if (api === "InitProducerId" && clientId === "wide") inits++;
+  };
+  subscribe("tracing:moldau:client:request:start", count);
+  t.after(() => unsubscribe("tracing:moldau:client:request:start", count));
+  let calls = 0;
+  await using worker = kafka.worker(wide, { group, transactional: true }, (_, { send }) => {
+    calls++;
+    return send(invoices, { value: 1 });
+  });
+  const costs = [];
+  for (const round of [1, 2]) {
+    const records = numbers(200).map((partition) => ({ partition, value: "order" }));
+    await shop.kafka.producer().sendAll(wide, records);
+    await shop.until(() => calls === round * 200);
+    await shop.scene.pause(1_000);
+    costs.push({ inits, connections: kafka.cluster.metrics.connectionsCreated });
+  }
+  assert.deepEqual(costs[1], costs[0]);
+  assert.equal((await shop.invoiced()).length, 400);
+
+  await using _second = shop.kafka.worker(wide, { group, transactional: true }, () => undefined);
+  await shop.scene.pause(20_000);
+  const producers = () => kafka.cluster.metrics.producers.size;
+  assert.ok(producers() >= 100 && producers() <= 101, "half of the producers must be closed");
+  await worker.stop();
+  assert.equal(producers(), 0);
 });
