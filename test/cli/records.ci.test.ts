@@ -508,3 +508,18 @@ test("replay copies a record above 1 MiB to a topic that takes it, also through 
     [true, true],
   );
 });
+
+test("consume prints records of every size whole and in order", async () => {
+  const topic = await moldau.topic(1);
+  // Around the sizes at which a record no longer fits into a chunk of the output.
+  const lengths = [1, 7_000, 7_000, 3_000, 3_000, 20_000, 20_000, 2, 44_000, 70_000, 3, 3_000];
+  const values = lengths.flatMap((length) => ["€", "\u0001"].map((one) => one.repeat(length)));
+  const input = `${values.join("\n")}\n`;
+  await moldau.ok(["produce", topic], { input });
+  const lines = await moldau.lines(["consume", topic, "-e"]);
+  assert.deepEqual(
+    lines.map((line) => line["value"]),
+    values,
+  );
+  assert.equal(await moldau.ok(["consume", topic, "-e", "-o", "raw"]), input);
+});

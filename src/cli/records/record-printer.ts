@@ -3,6 +3,7 @@ import { stringifyJson } from "../output/listing.ts";
 import type { RECORD_FORMATS } from "../parsing/choices.ts";
 import { BYTE_ORDER_MARK, csvField, spreadsheetField } from "../../core/csv.ts";
 import { paintFor, type Terminal } from "../terminal/terminal.ts";
+import { NdjsonLine } from "./ndjson-line.ts";
 import { headerText, type PrintableRecord } from "./printable.ts";
 import { isRegistryOutage } from "../../schemas/registry-client.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
@@ -23,6 +24,8 @@ export interface RecordPrinter {
   readonly prepare?: (records: readonly PrintableRecord[]) => Promise<readonly PrintableRecord[]>;
   /** The text of one record; `index` counts from 0. */
   readonly text: (record: PrintableRecord, index: number) => string | Buffer;
+  /** A quicker way to the bytes of `text`: writes them at `start` and returns their end, or `undefined` if they might not fit. */
+  readonly write?: (record: PrintableRecord, out: Buffer, start: number) => number | undefined;
   readonly end: string;
   /** The text has escape sequences of its own, and those of the records are already escaped. */
   readonly isEscaped?: true;
@@ -63,8 +66,12 @@ export async function makePrinter(
           `${index === 0 ? "" : ","}\n${stringifyJson(recordToJson(record, decoders), 2)}`,
         end: "\n]\n",
       };
-    case "ndjson":
-      return plain((record) => `${stringifyJson(recordToJson(record, decoders))}\n`);
+    case "ndjson": {
+      const printer = plain((record) => `${stringifyJson(recordToJson(record, decoders))}\n`);
+      if ((decoders.key ?? decoders.value) !== undefined) return printer;
+      const line = new NdjsonLine();
+      return { ...printer, write: (record, out, start) => line.write(record, out, start) };
+    }
     case "yaml": {
       const { stringifyYaml } = await import("../output/yaml.ts");
       return plain((record) => stringifyYaml([recordToJson(record, decoders)]));

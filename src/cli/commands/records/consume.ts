@@ -34,6 +34,10 @@ import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
 
 /** Output is written in chunks of this size. */
 const WRITE_BYTES = 64 * 1024;
+/** A chunk has room for the record that takes it beyond {@link WRITE_BYTES}. */
+const CHUNK_BYTES = 2 * WRITE_BYTES;
+/** For each unit of a string. */
+const UTF8_BYTES_MAX = 3;
 
 /** The options that select records. Each command that reads has some of them. */
 type ReadingOptions = Partial<
@@ -304,19 +308,25 @@ class RecordOutput {
   async print(received: readonly PrintableRecord[]): Promise<void> {
     const records = (await this.#printer.prepare?.(received)) ?? received;
     const writeChunks = this.#printer.isEscaped === true ? writeUnescaped : write;
-    let chunks: Buffer[] = [];
+    const { stdout } = this.#terminal;
+    let chunk = Buffer.allocUnsafe(CHUNK_BYTES);
     let size = 0;
     for (const record of records) {
-      const chunk = Buffer.from(this.#printer.text(record, this.count));
-      this.count++;
-      chunks.push(chunk);
-      size += chunk.length;
-      if (size < WRITE_BYTES) continue;
-      await writeChunks(this.#terminal.stdout, Buffer.concat(chunks));
-      chunks = [];
+      const index = this.count++;
+      const end = this.#printer.write?.(record, chunk, size);
+      const text = end === undefined ? this.#printer.text(record, index) : "";
+      const isLarge = size + UTF8_BYTES_MAX * text.length > CHUNK_BYTES;
+      if (end !== undefined) size = end;
+      else if (!isLarge)
+        size += typeof text === "string" ? chunk.write(text, size) : text.copy(chunk, size);
+      if (size < WRITE_BYTES && !isLarge) continue;
+      if (size > 0) await writeChunks(stdout, chunk.subarray(0, size));
+      if (isLarge) await writeChunks(stdout, Buffer.from(text));
+      // The stream may still hold the last one.
+      if (size > 0) chunk = Buffer.allocUnsafe(CHUNK_BYTES);
       size = 0;
     }
-    if (size > 0) await writeChunks(this.#terminal.stdout, Buffer.concat(chunks));
+    if (size > 0) await writeChunks(stdout, chunk.subarray(0, size));
   }
 }
 
