@@ -6,7 +6,8 @@ export const transactionsSettings = settings(
   setting("add.partitions.to.txn.retry.backoff.max.ms", int32({ default: 100, min: 0 }), {
     importance: "high",
     implemented: true,
-    about: "How long the broker itself retries adding a partition to a transaction.",
+    about:
+      "How long the broker itself retries adding a partition to a transaction, and waits for the markers of the previous one.",
   }),
   setting("add.partitions.to.txn.retry.backoff.ms", int32({ default: 20, min: 1 }), {
     importance: "high",
