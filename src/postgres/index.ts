@@ -20,4 +20,10 @@ export type {
 export type { OutboxStatus } from "./outbox-status.ts";
 export { Outbox, postgresOutbox } from "./outbox.ts";
 export { outboxSql } from "./tables/outbox-sql.ts";
+export type {
+  OutboxCall,
+  OutboxWorkerCall,
+  OutboxWorkerFunction,
+  OutboxWorkerOptions,
+} from "./worker/worker-options.ts";
 export type { EventIdentity } from "./writing/event-id.ts";

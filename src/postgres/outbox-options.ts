@@ -9,6 +9,7 @@ import {
   listOf,
   text,
   timeout,
+  whole,
   wrongType,
 } from "../client/options/kinds.ts";
 import { declareOptions } from "../client/options/options.ts";
@@ -57,13 +58,15 @@ export const outboxOptions = declareOptions({
   database: driverHandle.required(),
   query: callback<OutboxQuery<never>>().required(),
   transaction: callback<OutboxTransaction<unknown>>(),
+  /** How many connections of the pool all workers of this outbox hold at most. Default 5. */
+  connections: whole({ min: 1 }).or(5),
   /** The most connections that the pool opens. Workers warn if they would leave too few of them. An adapter sets it. */
   poolSize: count(),
   /** Topics that the relay creates if they are missing, so that the start of the service needs no broker. */
   topics: listOf(typedTopic),
   /** The PostgreSQL schema of the tables. Services that share a database each choose one. Default `moldau_outbox`. */
   schema: schemaName.or(DEFAULT_SCHEMA),
-  /** How long `isNew` remembers an id. The relay deletes older ones, by default after 30 days. Default 2,592,000,000. */
+  /** How long workers and `isNew` remember an id. The relay deletes older ones, by default after 30 days. Default 2,592,000,000. */
   keepIdsMs: timeout().or(30 * DAY_MS),
   /**
    * How long an idle relay pauses between two looks for events. After a batch, it collects events for twice as long. With 10, an event

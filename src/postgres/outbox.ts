@@ -11,7 +11,10 @@ import type {
   TopicLike,
   UntypedRecord,
 } from "../client/producer/records/producer-record.ts";
+import type { RecordOf, TopicsToRead } from "../client/reading/topic-selection.ts";
 import { checkTopicName } from "../client/topics/topic.ts";
+import type { WorkerCall, WorkerDeadLetter } from "../client/worker/worker-function.ts";
+import type { Worker } from "../client/worker/worker.ts";
 import { shareClasses } from "../core/package-copies.ts";
 import {
   outboxOptions,
@@ -31,6 +34,13 @@ import { Database } from "./tables/database.ts";
 import { dueBy } from "./tables/due-time.ts";
 import { outboxSql } from "./tables/outbox-sql.ts";
 import { PoolShare } from "./tables/pool-share.ts";
+import { OutboxWorkers } from "./worker/outbox-workers.ts";
+import { SharedRelay } from "./worker/shared-relay.ts";
+import type {
+  OutboxCall,
+  OutboxWorkerFunction,
+  OutboxWorkerOptions,
+} from "./worker/worker-options.ts";
 import { EventEncoder } from "./writing/event-encoder.ts";
 import {
   DOUBTFUL_ID_WARNING,
@@ -38,6 +48,7 @@ import {
   sharedIdError,
   type EventIdentity,
 } from "./writing/event-id.ts";
+import { OpenTransaction } from "./writing/open-transaction.ts";
 import { SharedConnectionCheck } from "./writing/shared-connection.ts";
 import { TransactionWriter } from "./writing/transaction-writer.ts";
 
@@ -47,10 +58,10 @@ import { TransactionWriter } from "./writing/transaction-writer.ts";
  *
  * @throws KafkaError `INVALID_ARGUMENT` for invalid options
  */
-export function postgresOutbox<Pool extends object>(
+export function postgresOutbox<Pool extends object, Tx = unknown>(
   kafka: Kafka,
-  options: OutboxOptions<Pool>,
-): Outbox {
+  options: OutboxOptions<Pool, Tx>,
+): Outbox<Tx> {
   if (!isObject(kafka) || !isObject(kafka.cluster))
     throw invalidOption(
       "the first argument is not a client",
@@ -65,7 +76,7 @@ export function postgresOutbox<Pool extends object>(
  * Stores events in the application's database transaction. If that commits, each event appears in its topic exactly once and in
  * the order of its key. The calls that take a `transaction` reject with `NO_TRANSACTION` if they get anything else.
  */
-export class Outbox {
+export class Outbox<Tx = unknown> {
   readonly #kafka: Kafka;
   readonly #settings: OutboxSettings;
   readonly #database: Database;
@@ -76,6 +87,8 @@ export class Outbox {
   readonly #writer: TransactionWriter;
   readonly #gauges: Gauges<OutboxStatus | undefined>;
   readonly #watch: RelayWatch;
+  readonly #relay = new SharedRelay((signal) => this.#runRelay(signal));
+  readonly #workers: OutboxWorkers;
   #hasWarnedOfIds = false;
 
   /** Use {@link postgresOutbox}. The class is exported as a token for dependency injection. */
@@ -98,6 +111,9 @@ export class Outbox {
     this.#gauges = new Gauges(outboxGauges, attributes, metricReader(this.#share));
     this.#gauges.register();
     this.#watch = new RelayWatch(kafka.cluster, settings.name, this.#readStatus);
+    const parts = { kafka, database: this.#database, relay: this.#relay };
+    this.#workers = new OutboxWorkers(this, settings, parts);
+    dependentsOf(kafka.cluster).add({ close: () => Promise.resolve(this.#relay.close()) });
     dependentsOf(kafka.cluster).add({ close: () => Promise.resolve(this.#gauges.close()) });
     dependentsOf(kafka.cluster).add({ close: () => Promise.resolve(this.#watch.close()) });
   }
@@ -109,11 +125,43 @@ export class Outbox {
   }
 
   /**
+   * Starts a worker whose function gets an open transaction. A record's rows, its events and the mark that it is done commit together,
+   * once. An outage of the database uses up no attempt. The worker also starts the relay, which runs until the client is closed.
+   *
+   * @throws KafkaError `INVALID_ARGUMENT` for invalid options, and if the outbox has no option `transaction`
+   */
+  worker<const T extends TopicsToRead, Batch extends OutboxWorkerOptions["batch"] = false>(
+    topics: T,
+    options: Omit<OutboxWorkerOptions, "id" | "onDeadLetter"> & {
+      readonly batch?: Batch;
+      readonly id?: ((record: NoInfer<RecordOf<T>>) => string) | undefined;
+      readonly onDeadLetter?:
+        | ((letter: WorkerDeadLetter<NoInfer<RecordOf<T>>>, call: WorkerCall) => unknown)
+        | undefined;
+    },
+    work: NoInfer<OutboxWorkerFunction<T, Tx, Batch>>,
+  ): Worker {
+    return this.#workers.start(topics, options as OutboxWorkerOptions, work);
+  }
+
+  /**
+   * Runs a function in a transaction, and resolves with its result after the commit. Rejects with `TRANSACTION_ABORTED` if the function
+   * has swallowed the error of a statement. It does not start the relay, and does not count towards `connections`.
+   */
+  transaction<T>(work: (call: OutboxCall<Tx>) => T): Promise<Awaited<T>> {
+    return this.#workers.transaction(work as (call: OutboxCall) => T);
+  }
+
+  /**
    * Stores an event, and resolves with the UUID that becomes its header `id`. This needs no broker, but a codec may need its
    * schema registry. Rejects with `ENCODE_FAILED` for an invalid value, and with `MESSAGE_TOO_LARGE`.
    */
   send<T extends TopicLike>(transaction: object, topic: T, record: RecordFor<T>): Promise<string>;
-  async send(transaction: object, topic: TopicLike, record: UntypedRecord): Promise<string> {
+  send(transaction: object, topic: TopicLike, record: UntypedRecord): Promise<string> {
+    return tracked(transaction, () => this.#send(transaction, topic, record));
+  }
+
+  async #send(transaction: object, topic: TopicLike, record: UntypedRecord): Promise<string> {
     this.#writer.check(transaction);
     this.#gauges.register();
     const id = await this.#encoder.store(topic, record, (event) =>
@@ -130,7 +178,16 @@ export class Outbox {
     record: RecordFor<T>,
     options: ScheduleOptions,
   ): Promise<string>;
-  async schedule(
+  schedule(
+    transaction: object,
+    topic: TopicLike,
+    record: UntypedRecord,
+    options: ScheduleOptions,
+  ): Promise<string> {
+    return tracked(transaction, () => this.#schedule(transaction, topic, record, options));
+  }
+
+  async #schedule(
     transaction: object,
     topic: TopicLike,
     record: UntypedRecord,
@@ -153,10 +210,12 @@ export class Outbox {
    * Removes a scheduled event. If this resolves with true and the transaction commits, the event never appears. Resolves with
    * false if no event with this name is scheduled, as after a relay has taken it. While no relay runs, that is later than its due time.
    */
-  async cancel(transaction: object, name: string): Promise<boolean> {
-    this.#writer.check(transaction);
-    checkArgument(storedName, name, "name");
-    return await this.#writer.cancel(transaction, name);
+  cancel(transaction: object, name: string): Promise<boolean> {
+    return tracked(transaction, async () => {
+      this.#writer.check(transaction);
+      checkArgument(storedName, name, "name");
+      return await this.#writer.cancel(transaction, name);
+    });
   }
 
   /**
@@ -187,6 +246,10 @@ export class Outbox {
    */
   async relay(options?: RelayOptions): Promise<void> {
     const { signal } = relayOptions.read(options);
+    await this.#relay.yieldTo(() => this.#runRelay(signal));
+  }
+
+  async #runRelay(signal: AbortSignal | undefined): Promise<void> {
     const { cluster } = this.#kafka;
     this.#gauges.register();
     this.#sharedConnection.relayStarts();
@@ -214,6 +277,11 @@ export class Outbox {
 }
 
 shareClasses({ Outbox });
+
+/** In a transaction of a worker or of `transaction`, the commit waits for the call. */
+function tracked<T>(transaction: object, call: () => Promise<T>): Promise<T> {
+  return OpenTransaction.of(transaction)?.track(call) ?? call();
+}
 
 /** Without the warning, this mistake would show only at a restart during an outage. */
 function warnUnlessLazy(cluster: Cluster): void {

@@ -31,7 +31,7 @@ export function guardedWork(core: ConsumerCore, work: Work): Work {
 }
 
 /** `records.map(async …)` without `Promise.all` would be committed before it has run. */
-function settleList(result: unknown): Promise<unknown> | undefined {
+export function settleList(result: unknown): Promise<unknown> | undefined {
   if (!Array.isArray(result) || !result.some(isThenable)) return undefined;
   const all = result.map((one: unknown) => Promise.resolve(one));
   // A retry must not begin while a part of the failed call is running.

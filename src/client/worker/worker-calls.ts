@@ -8,6 +8,7 @@ import { batchOf, setAttempt, type ConsumerRecord } from "../reading/consumer-re
 import { copyRecord } from "../reading/record-copy.ts";
 import type { SourceBatch } from "../reading/source-batch.ts";
 import type { Given, Work } from "./guarded-work.ts";
+import type { ExtendedCall } from "./worker-extension.ts";
 import type { WorkerSettings } from "./worker-options.ts";
 import type { WorkerTransactions } from "./worker-transactions.ts";
 
@@ -15,6 +16,8 @@ import type { WorkerTransactions } from "./worker-transactions.ts";
 export class WorkerCalls {
   /** The calls of the running loop. */
   all: readonly HandlerCalls[] = [];
+  /** Whether the function gets an `ExtendedCall`. */
+  isExtended = false;
   readonly #core: ConsumerCore;
   readonly #settings: WorkerSettings;
   readonly #work: Work;
@@ -75,10 +78,21 @@ export class WorkerCalls {
     return this.#call(calls, given, controller.signal);
   }
 
-  #call({ partition, supervised }: HandlerCalls, given: Given, signal: AbortSignal): unknown {
+  #call(calls: HandlerCalls, given: Given, signal: AbortSignal): unknown {
+    const { partition, supervised } = calls;
     const work = this.#work;
+    if (this.isExtended) return work(given, this.#extended(calls, signal));
     if (this.#transactions === undefined) return work(given, { signal });
     return this.#transactions.run(partition, supervised!, (call) => work(given, call));
+  }
+
+  #extended(calls: HandlerCalls, signal: AbortSignal): ExtendedCall {
+    const { clock } = this.#core.cluster.platform;
+    return {
+      signal,
+      pauseTimeout: () => (calls.beganMs = Infinity),
+      restartTimeout: () => (calls.beganMs = clock.monotonicMs()),
+    };
   }
 
   /** **A worker never runs two calls of one key**, or of one partition if that is its order. */

@@ -16,6 +16,7 @@ import { checkWorkerFunction, guardedWork } from "./guarded-work.ts";
 import { warnOfReplay } from "./replay-warning.ts";
 import { warnIfNothingMatches, warnOfOtherFunction } from "./topic-warnings.ts";
 import { WorkerCalls } from "./worker-calls.ts";
+import { workerExtensions, type WorkerExtension } from "./worker-extension.ts";
 import { workerGauges } from "./worker-gauges.ts";
 import { workerMembership } from "./worker-membership.ts";
 import { WorkerLetters } from "./worker-letters.ts";
@@ -50,6 +51,7 @@ export class Worker implements AsyncDisposable {
   readonly #stopRequest = new AbortController();
   readonly #stopped = Promise.withResolvers<void>();
   readonly #onSignal = (): void => this.#beginStop(DRAIN_MS);
+  readonly #extension: WorkerExtension | undefined;
   #loop: ForEach | undefined;
   #hasJoined = false;
   #isClosed = false;
@@ -78,6 +80,9 @@ export class Worker implements AsyncDisposable {
       ? new WorkerTransactions(this.#consumer, core, settings, (error) => this.#fail(error))
       : undefined;
     this.#calls = new WorkerCalls(core, settings, guardedWork(core, work), this.#transactions);
+    this.#extension = workerExtensions.get(work);
+    this.#extension?.attach((error) => this.#fail(error));
+    this.#calls.isExtended = this.#extension !== undefined;
     this.#backlog = new WorkerBacklog(core);
     this.#letters = new WorkerLetters(core, settings);
     decoding.onLetter = (letter) => this.#letters.written(letter);
@@ -160,6 +165,10 @@ export class Worker implements AsyncDisposable {
 
   async #consume(): Promise<void> {
     const { order, concurrency, maxAtWork, batches, timeoutMs, consume } = this.#settings;
+    if (this.#extension !== undefined) {
+      await this.#extension.prepare(this.#stopRequest.signal);
+      if (this.#stopRequest.signal.aborted) return;
+    }
     if (consume.deadLetter !== undefined)
       await createDeadLetterTopic(this.#core, consume.deadLetter);
     if (this.#loop === undefined && !this.#settings.hasChosenStart)

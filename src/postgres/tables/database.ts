@@ -75,13 +75,18 @@ export class Database {
   }
 }
 
-/** Prisma has the driver's error in `meta`, Sequelize in `parent`, and other libraries in `cause`. */
-export function hasSqlState(error: unknown, states: readonly unknown[], depth = 0): boolean {
-  if (!isObject(error) || depth > CAUSES_MAX) return false;
-  if (states.includes(error["code"]) || states.includes(error["originalCode"])) return true;
-  return hasSqlState(
-    error["cause"] ?? error["meta"] ?? error["parent"] ?? error["driverAdapterError"],
-    states,
-    depth + 1,
+/** An error and those that it wraps. Prisma has the driver's error in `meta`, Sequelize in `parent`, and other libraries in `cause`. */
+export function errorsIn(thrown: unknown): Readonly<Record<string, unknown>>[] {
+  const errors = [];
+  for (let error = thrown; isObject(error) && errors.length <= CAUSES_MAX;) {
+    errors.push(error);
+    error = error["cause"] ?? error["meta"] ?? error["parent"] ?? error["driverAdapterError"];
+  }
+  return errors;
+}
+
+export function hasSqlState(thrown: unknown, states: readonly unknown[]): boolean {
+  return errorsIn(thrown).some(
+    (error) => states.includes(error["code"]) || states.includes(error["originalCode"]),
   );
 }

@@ -19,7 +19,9 @@ export type EventIdentity = string | { readonly headers: Headers };
 
 /** What `isNew` knows about an event. */
 export interface EventId {
-  readonly bytes: Uint8Array;
+  readonly bytes: Buffer;
+  /** Whether an outbox has made the id. */
+  readonly isOfOutbox: boolean;
   /** The position of a record that has inherited its id in another topic. Other records there may have the same id. */
   readonly copyAt: string | undefined;
   /** Whether another producer has set the header, to something that other records are likely to have too. */
@@ -30,30 +32,38 @@ export interface EventId {
 export function eventIdOf(event: EventIdentity): EventId {
   if (typeof event === "string") {
     checkArgument(storedName, event, "id");
-    return { bytes: Buffer.from(event), copyAt: undefined, isDoubtful: false };
+    return { bytes: Buffer.from(event), copyAt: undefined, isOfOutbox: false, isDoubtful: false };
   }
   const remedy = `Pass a record that an outbox has sent, or ${OWN_ID}`;
   if (!isObject(event) || encodedHeadersOf(event.headers) === undefined)
     throw invalidOption("isNew got neither a consumed record nor a string", remedy);
+  const id = headerIdOf(event);
+  if (id !== undefined) return id;
+  throw invalidOption(
+    `the record has no header "${ID_HEADER}" of 1 to ${NAME_BYTES_MAX} bytes`,
+    remedy,
+  );
+}
+
+/** The header `id`, if the record has one that can be stored. */
+export function headerIdOf(event: { readonly headers: Headers }): EventId | undefined {
   const headers = headersToWrite(event.headers);
   const header = (name: string): Buffer =>
     Buffer.from(headers.findLast(({ key }) => key === name)?.value ?? []);
   const bytes = header(ID_HEADER);
-  if (bytes.length === 0 || bytes.length > NAME_BYTES_MAX) {
-    throw invalidOption(
-      `the record has no header "${ID_HEADER}" of 1 to ${NAME_BYTES_MAX} bytes`,
-      remedy,
-    );
-  }
+  if (bytes.length === 0 || bytes.length > NAME_BYTES_MAX) return undefined;
   const sentTo = header(TOPIC_HEADER).toString();
-  if (sentTo === "") return { bytes, copyAt: undefined, isDoubtful: !UUID.test(bytes.toString()) };
+  if (sentTo === "")
+    return {
+      bytes,
+      copyAt: undefined,
+      isOfOutbox: false,
+      isDoubtful: !UUID.test(bytes.toString()),
+    };
   // A rerun comes from the dead letter topic.
   const isOriginal = header(LETTER_HEADERS.topic).toString() === sentTo;
-  return {
-    bytes,
-    copyAt: isOriginal ? undefined : positionOutside(sentTo, event),
-    isDoubtful: false,
-  };
+  const copyAt = isOriginal ? undefined : positionOutside(sentTo, event);
+  return { bytes, copyAt, isOfOutbox: true, isDoubtful: false };
 }
 
 function positionOutside(

@@ -2,10 +2,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { OutboxError } from "../outbox-error.ts";
 import type { Database } from "../tables/database.ts";
 import type { PoolShare } from "../tables/pool-share.ts";
-
-const ASSIGNED_ID = "SELECT pg_current_xact_id_if_assigned()::text AS id";
-
-type Answer = readonly { readonly id: string | null }[];
+import { ASSIGNED_ID, type IdRows } from "./open-transaction.ts";
 
 /**
  * Refuses a transaction that is open on the relay's own connection, as with an ORM that was given a client in place of a pool. The
@@ -29,15 +26,15 @@ export class SharedConnectionCheck {
   }
 
   /** Runs until one transaction has passed. It never waits for the pool, which may have no other connection. */
-  async check(transaction: object, id: string | undefined): Promise<void> {
+  async check(transaction: object, id: string | null | undefined): Promise<void> {
     if (this.#inRelayContext === undefined || this.#isAsking || this.#isSeparate) return;
-    const answering = this.#inRelayContext(() => this.#share.tryNow<Answer[number]>(ASSIGNED_ID));
+    const answering = this.#inRelayContext(() => this.#share.tryNow<IdRows[number]>(ASSIGNED_ID));
     if (answering === undefined) return;
     this.#isAsking = true;
-    let ofPool: Answer | undefined;
+    let ofPool: IdRows | undefined;
     const askingPool = answering.then((answer) => (ofPool = answer));
     // One connection answers in order, so a shared one has answered the pool's statement before this one.
-    const asking = this.#database.runIn<Answer[number]>(transaction, ASSIGNED_ID);
+    const asking = this.#database.runIn<IdRows[number]>(transaction, ASSIGNED_ID);
     void Promise.all([askingPool, asking])
       .then(([[other], [own]]) => (this.#isSeparate = own?.id === id && other?.id !== id))
       .catch(() => undefined)

@@ -2,9 +2,9 @@ import { OutboxError } from "../outbox-error.ts";
 import type { ScheduleOptions } from "../outbox-options.ts";
 import type { Database, Values } from "../tables/database.ts";
 import type { EncodedEvent } from "./event-encoder.ts";
+import { OpenTransaction, TRANSACTION_ID, type IdRows } from "./open-transaction.ts";
 import type { SharedConnectionCheck } from "./shared-connection.ts";
 
-const TRANSACTION_ID = "SELECT pg_current_xact_id()::text AS id";
 const IS_SAME_TRANSACTION = "pg_current_xact_id()::text = $1::text";
 
 /** The statement returns a row only within the transaction `$1`. */
@@ -73,7 +73,12 @@ export class TransactionWriter {
   }
 
   addId(transaction: object, group: string, id: Uint8Array): Promise<boolean> {
-    return this.#change(transaction, ADD_ID, [group, hexOf(id)]);
+    const hex = hexOf(id)!;
+    const open = OpenTransaction.of(transaction);
+    // Otherwise a function that has kept its `isNew` under `outbox.worker` would skip each record.
+    if (open?.database === this.#database && open.claimed.get(group)?.delete(hex) === true)
+      return Promise.resolve(true);
+    return this.#change(transaction, ADD_ID, [group, hex]);
   }
 
   /** Throws `NO_TRANSACTION` for what cannot be a transaction. */
@@ -104,7 +109,9 @@ export class TransactionWriter {
     statement: string,
     values: Values | Promise<Values>,
   ): Promise<boolean> {
-    const asking = this.#database.runIn<{ id: string }>(transaction, TRANSACTION_ID);
+    const asking =
+      OpenTransaction.of(transaction)?.id() ??
+      this.#database.runIn<IdRows[number]>(transaction, TRANSACTION_ID);
     const change = async (): Promise<boolean> => {
       // Even a call that fails leaves no statement running.
       await Promise.allSettled([asking, values, this.#lastCalls.get(transaction)]);

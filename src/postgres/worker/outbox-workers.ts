@@ -1,0 +1,146 @@
+import { clientError } from "../../client/errors.ts";
+import type { Kafka } from "../../client/kafka.ts";
+import { checkArgument } from "../../client/options/options.ts";
+import { invalidOption } from "../../client/producer/records/producer-error.ts";
+import { TopicSelection, type TopicsToRead } from "../../client/reading/topic-selection.ts";
+import { checkWorkerFunction, settleList, type Given } from "../../client/worker/guarded-work.ts";
+import { workerExtensions, type ExtendedCall } from "../../client/worker/worker-extension.ts";
+import type { Worker } from "../../client/worker/worker.ts";
+import { storedName, type OutboxSettings, type OutboxTransaction } from "../outbox-options.ts";
+import type { Database } from "../tables/database.ts";
+import { OpenTransaction } from "../writing/open-transaction.ts";
+import { ConnectionLimit } from "./connection-limit.ts";
+import { DatabaseWorker, type WorkerContext } from "./database-worker.ts";
+import { hasRows } from "./group-rows.ts";
+import type { SharedRelay } from "./shared-relay.ts";
+import {
+  outboxWorkerOptions,
+  type OutboxCall,
+  type OutboxWorkerOptions,
+} from "./worker-options.ts";
+
+/** The relay and `status()` use up to this many connections. */
+const OTHER_CONNECTIONS = 2;
+
+/** The calls of the outbox, which take the transaction first. */
+interface Calls {
+  send(tx: object, ...rest: Parameters<OutboxCall["send"]>): Promise<string>;
+  schedule(tx: object, ...rest: Parameters<OutboxCall["schedule"]>): Promise<string>;
+  cancel(tx: object, name: string): Promise<boolean>;
+}
+
+/** Starts the workers of an outbox, and runs its transactions. */
+export class OutboxWorkers {
+  readonly #outbox: Calls;
+  readonly #settings: OutboxSettings;
+  readonly #context: WorkerContext;
+  #hadRows: Promise<boolean> | undefined;
+  #hasWorker = false;
+
+  constructor(
+    outbox: Calls,
+    settings: OutboxSettings,
+    parts: { readonly kafka: Kafka; readonly database: Database; readonly relay: SharedRelay },
+  ) {
+    this.#outbox = outbox;
+    this.#settings = settings;
+    this.#context = {
+      ...parts,
+      keepIdsMs: settings.keepIdsMs,
+      connections: new ConnectionLimit(settings.connections),
+      transact: (work) => OpenTransaction.run(parts.database, this.#option("worker"), work),
+      hadRows: () =>
+        (this.#hadRows ??= hasRows(parts.database, null).catch((thrown: unknown) => {
+          this.#hadRows = undefined;
+          throw thrown;
+        })),
+    };
+  }
+
+  start(topics: TopicsToRead, given: OutboxWorkerOptions, work: unknown): Worker {
+    const { kafka } = this.#context;
+    this.#option("worker");
+    outboxWorkerOptions.check(given);
+    checkArgument(storedName, given.group, "group");
+    checkWorkerFunction(work);
+    // Without defaults, because it matters whether the program has chosen `from`.
+    const names = Object.keys(outboxWorkerOptions.fields);
+    const options = { ...given };
+    for (const name of names) Reflect.set(options, name, Reflect.get(given, name));
+    const extension = new DatabaseWorker(
+      this.#context,
+      new TopicSelection(topics),
+      options,
+      async (records, open, signal) =>
+        await settleList(await work(records, { ...this.#callsOf(open), signal })),
+    );
+    const run = (records: Given, call: ExtendedCall): unknown => extension.run(records, call);
+    // The client compares the functions of two workers that share a group and a topic.
+    run.toString = () => String(work);
+    workerExtensions.set(run, extension);
+    const { id: _id, idsOf: _idsOf, ...others } = options;
+    // With `idsOf`, a replay repeats nothing, so the client must not warn of it.
+    const from = options.from ?? (options.idsOf === undefined ? undefined : "earliest");
+    const worker = kafka.worker(topics, { ...others, from }, run as never);
+    if (!extension.isAttached) {
+      void worker.stop({ drainMs: 0 });
+      throw clientError("INVALID_ARGUMENT", "the client is older than the outbox's worker", {
+        remedy: "Install the same version of all packages of Moldau.",
+      });
+    }
+    if (!this.#hasWorker) this.#warnOfSmallPool();
+    this.#hasWorker = true;
+    return worker;
+  }
+
+  async transaction<T>(work: (call: OutboxCall) => T): Promise<Awaited<T>> {
+    const { database, kafka } = this.#context;
+    const transaction = this.#option("transaction");
+    checkWorkerFunction(work);
+    const complete = async (call: OutboxCall): Promise<Awaited<T>> => {
+      const result = await work(call);
+      await settleList(result);
+      return result;
+    };
+    return await OpenTransaction.run(database, transaction, (open) => {
+      open.onLateCall = (error) =>
+        kafka.cluster.logger.error("a call has missed its transaction", { error });
+      return open.complete(() => complete(this.#callsOf(open)));
+    });
+  }
+
+  /** After the function, the handle may belong to another transaction, so `open` itself refuses the call. */
+  #callsOf(open: OpenTransaction): OutboxCall {
+    const { tx } = open;
+    const outbox = this.#outbox;
+    const inTime = <T>(call: () => Promise<T>): Promise<T> =>
+      open.isRunning ? call() : open.track(call);
+    return {
+      tx,
+      send: (topic, record) => inTime(() => outbox.send(tx, topic, record)),
+      schedule: (topic, record, due) => inTime(() => outbox.schedule(tx, topic, record, due)),
+      cancel: (name) => inTime(() => outbox.cancel(tx, name)),
+    };
+  }
+
+  #option(method: string): OutboxTransaction<unknown> {
+    if (this.#settings.transaction !== undefined) return this.#settings.transaction;
+    throw invalidOption(
+      `outbox.${method} needs the outbox's option transaction`,
+      "Create the outbox with an adapter, as in postgresOutbox(kafka, { name, ...fromPg(pool) }).",
+    );
+  }
+
+  #warnOfSmallPool(): void {
+    const { poolSize = Infinity, connections } = this.#settings;
+    if (poolSize >= connections + OTHER_CONNECTIONS) return;
+    this.#context.kafka.cluster.logger.warn(
+      "the workers can fill the pool, so that the relay and other statements must wait",
+      {
+        poolSize,
+        connections,
+        remedy: `Give the pool at least ${connections + OTHER_CONNECTIONS} connections, or lower the outbox's option connections.`,
+      },
+    );
+  }
+}
