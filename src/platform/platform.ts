@@ -2,6 +2,7 @@ import type { Clock } from "./clock.ts";
 import type { ComputeThreads } from "./compute-threads.ts";
 import type { Disk } from "./disk.ts";
 import type { Http } from "./http.ts";
+import type { MachineLocks } from "./machine-locks.ts";
 import type { ServerNetwork } from "./network-threads.ts";
 import type { ObjectStores } from "./object-store.ts";
 import type { Random } from "./random.ts";
@@ -22,6 +23,8 @@ export interface Platform {
   ) =>
     | (Record<"host" | "path" | "file", string> & { readonly isInContainer?: boolean })
     | undefined;
+  /** Without them a restarted worker cannot tell that its predecessor has ended. */
+  readonly locks?: MachineLocks | undefined;
   /** Without them the event loop does their work. */
   readonly computeThreads?: ComputeThreads;
 }

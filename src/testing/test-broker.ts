@@ -552,6 +552,7 @@ export class TestBroker implements AsyncDisposable {
       clock: new SimProcessClock(time, life),
       network: throughMemory(own, machines),
       random: random.fork(clientId),
+      locks: network.locks.forProcess(clientId, life),
       registryHttp: registry?.httpFor(clientId === OBSERVER_CLIENT_ID ? "kit" : "program"),
     };
   }

@@ -18,7 +18,7 @@ import {
 import { declareOptions, unionOf } from "../options/options.ts";
 
 /** The parts of the platform that a client needs. */
-export interface ClientPlatform extends Pick<Platform, "clock" | "network" | "random"> {
+export interface ClientPlatform extends Pick<Platform, "clock" | "network" | "random" | "locks"> {
   /** Carries the requests of codecs to schema registries instead of the machine's network. The test kit sets it. */
   readonly registryHttp?: HttpCaller | undefined;
   /** Calls a function when the process exits, so that the client can warn of unsent records. The result cancels that. */

@@ -2,6 +2,7 @@ import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import type { KafkaError } from "../errors.ts";
+import type { InstanceLock } from "./epoch/instance-lock.ts";
 
 /** An offset in a partition, as groups store it. */
 export interface OffsetToCommit extends TopicPartition {
@@ -143,6 +144,8 @@ export interface MembershipOptions {
   readonly heartbeatIntervalMs: number;
   /** New protocol: the interval of heartbeats if the coordinator asks for Kafka's default. Any other interval is the operator's choice. */
   readonly preferredIntervalMs?: number | undefined;
+  /** New protocol: with a lock, a member that is not static removes its crashed predecessors, and its successor can remove it. */
+  readonly lock?: InstanceLock | undefined;
   readonly rebalanceTimeoutMs: number;
   readonly maxPollIntervalMs: number;
   /**

@@ -55,6 +55,11 @@ export const workerOptions = declareOptions({
    * Default 1,000.
    */
   maxAtWork: count().or(1_000),
+  /**
+   * Whether a worker that starts removes the members of its group that have crashed on the same machine, so that their partitions
+   * need not wait for the session timeout. It works on Linux. Default true.
+   */
+  removePredecessors: flag().or(true),
   /** Stops the worker when aborted, as `stop` does. */
   signal: abortSignal(),
   ...without(
@@ -85,6 +90,7 @@ export interface WorkerSettings extends Pick<
   | "timeoutMs"
   | "transactional"
   | "maxAtWork"
+  | "removePredecessors"
   | "signal"
   | "onDeadLetter"
 > {
@@ -108,6 +114,7 @@ export function workerSettingsOf(options: WorkerOptions): WorkerSettings {
     timeoutMs,
     transactional,
     maxAtWork,
+    removePredecessors,
     signal,
     onDeadLetter,
     batch = false,
@@ -129,6 +136,7 @@ export function workerSettingsOf(options: WorkerOptions): WorkerSettings {
     timeoutMs,
     transactional,
     maxAtWork,
+    removePredecessors,
     signal,
     onDeadLetter,
     hasChosenStart: options.from !== undefined,

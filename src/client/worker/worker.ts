@@ -8,6 +8,7 @@ import type { ForEach } from "../consumer/loops/for-each.ts";
 import { Gauges } from "../diagnostics/gauges.ts";
 import { isRetriableError } from "../errors.ts";
 import { loggable } from "../failures/record-retries.ts";
+import { InstanceLock } from "../group/epoch/instance-lock.ts";
 import { consumerCloseOptions, type ConsumerCloseOptions } from "../reading/consumer-arguments.ts";
 import type { TopicsToRead } from "../reading/topic-selection.ts";
 import { CodecWatch } from "./codec-watch.ts";
@@ -53,6 +54,8 @@ export class Worker implements AsyncDisposable {
   readonly #onSignal = (): void => this.#beginStop(DRAIN_MS);
   readonly #extension: WorkerExtension | undefined;
   #loop: ForEach | undefined;
+  /** Never rejects. */
+  #partsClosed: Promise<void> | undefined;
   #hasJoined = false;
   #isClosed = false;
   #failure: { readonly thrown: unknown } | undefined;
@@ -68,9 +71,11 @@ export class Worker implements AsyncDisposable {
     const settings = workerSettingsOf(options);
     checkWorkerFunction(work);
     this.#settings = settings;
+    const { locks } = cluster.platform;
+    const lock = settings.removePredecessors && locks ? new InstanceLock(locks) : undefined;
     this.#consumer = new Consumer(cluster, topics, settings.consume, {
       ...parts,
-      createMembership: workerMembership(parts),
+      createMembership: workerMembership(parts, lock),
     });
     const { core, decoding, retries } = insideOf(this.#consumer);
     decoding.warnsOfRerun = false;
@@ -96,7 +101,10 @@ export class Worker implements AsyncDisposable {
     if (settings.signal?.aborted === true) this.#onSignal();
     void this.#followRebalances();
     void this.#refreshStatus();
-    void this.#run();
+    // A stop may give up on a call or on the brokers, but the lock must outlast both the calls and the membership.
+    void this.#run()
+      .then(() => this.#partsClosed)
+      .then(() => lock?.release());
   }
 
   /** Answers a probe, without a request to the brokers. */
@@ -236,6 +244,7 @@ export class Worker implements AsyncDisposable {
   async #close(drainMs: number): Promise<void> {
     const core = this.#core;
     const closing = this.#closeParts(drainMs);
+    this.#partsClosed = closing.catch(() => undefined);
     try {
       await Promise.race([closing, core.drained(drainMs)]);
       await core.cluster.deadline({ timeoutMs: LAST_COMMIT_MS }).within(closing);

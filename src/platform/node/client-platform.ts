@@ -1,16 +1,18 @@
 import process from "node:process";
 import type { Platform } from "../platform.ts";
 import { nodeClock } from "./clock.ts";
+import { nodeMachineLocks } from "./machine-locks.ts";
 import { nodeNetwork } from "./network.ts";
 import { nodeRandom } from "./random.ts";
 
 /** The part of the machine that a client uses. It has no disk, because bundlers cannot follow the disk's native addon. */
-export const nodeClientPlatform: Pick<Platform, "clock" | "network" | "random"> & {
+export const nodeClientPlatform: Pick<Platform, "clock" | "network" | "random" | "locks"> & {
   readonly onExit: typeof onProcessExit;
 } = {
   clock: nodeClock,
   network: nodeNetwork,
   random: nodeRandom,
+  locks: nodeMachineLocks,
   onExit: onProcessExit,
 };
 

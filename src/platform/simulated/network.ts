@@ -6,6 +6,7 @@ import {
   type Network,
 } from "../network.ts";
 import type { WorldClock } from "./clock.ts";
+import { SimMachineLocks } from "./machine-locks.ts";
 import { SimProcessLife } from "./process-life.ts";
 import type { SimRandom } from "./random.ts";
 import type { SimTrace } from "./trace.ts";
@@ -89,6 +90,8 @@ export class SimNetwork {
   readonly requestWatchers = new Set<RequestWatcher>();
   /** By host. */
   readonly machineNames = new Map<string, MachineName>();
+  /** As on Linux, locks belong to a host of the network. */
+  readonly locks = new SimMachineLocks();
   readonly #refusals = new Set<Refusal>();
   readonly #listeners = new Map<string, SimListener>();
   readonly #connections = new Set<SimConnection>();

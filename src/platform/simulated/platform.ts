@@ -1,5 +1,6 @@
 import type { Clock } from "../clock.ts";
 import type { Disk } from "../disk.ts";
+import type { MachineLocks } from "../machine-locks.ts";
 import type { ObjectStores } from "../object-store.ts";
 import type { Platform } from "../platform.ts";
 import { SimClock, SimProcessClock } from "./clock.ts";
@@ -118,6 +119,7 @@ export class SimHost {
       clock,
       computeThreads: new SimComputeThreads(clock, new SimRandom(world.seed, `${stream} threads`)),
       disk: this.disk.forProcess(life),
+      locks: world.network.locks.forProcess(this.name, life),
       objectStores: world.objectStore.forProcess(this.name, life),
       random: new SimRandom(world.seed, stream),
     });
@@ -164,6 +166,7 @@ export class SimProcess {
       readonly disk: Disk;
       readonly random: SimRandom;
       readonly computeThreads?: SimComputeThreads;
+      readonly locks?: MachineLocks;
       readonly objectStores?: ObjectStores;
     },
   ) {

@@ -7,6 +7,7 @@ import { clientSharePart } from "../parts/client-share.ts";
 import { clientTelemetryPart } from "../parts/client-telemetry.ts";
 import { ownClientPart } from "../parts/client.ts";
 import { olderKafkaPart } from "../parts/older-kafka.ts";
+import { successorsPart } from "../parts/successors.ts";
 import { adminMethodsPart } from "../parts/test-files.ts";
 
 /** Moldau's client uses Apache Kafka's brokers. */
@@ -17,6 +18,7 @@ export const ownClient: Group = [
   formerLeaderPart,
   clientSharePart,
   clientRestartPart,
+  successorsPart,
   clientTelemetryPart,
   olderKafkaPart,
   adminMethodsPart,

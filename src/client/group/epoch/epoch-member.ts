@@ -29,6 +29,7 @@ import {
   type EpochState,
   type EpochStep,
 } from "./epoch-state.ts";
+import { Predecessors } from "./predecessors.ts";
 import { TopicNames, type TopicIdPartitions } from "./topic-names.ts";
 
 /** Kafka's default interval of heartbeats, which also applies until the coordinator has answered. */
@@ -55,6 +56,8 @@ export class EpochMember extends GroupMember<EpochState, EpochEvent, EpochEffect
   readonly #config: EpochConfig;
   readonly #requests: MemberHeartbeats;
   readonly #names: TopicNames;
+  /** Set until the first join. */
+  #predecessors: Predecessors | undefined;
 
   constructor(
     cluster: Cluster,
@@ -65,12 +68,15 @@ export class EpochMember extends GroupMember<EpochState, EpochEvent, EpochEffect
     const { group, sessionTimeoutMs, subscription } = options;
     const state: EpochState = newEpochMember(subscription);
     super(cluster, options, listener, { state, heartbeatIntervalMs: DEFAULT_INTERVAL_MS });
+    const lock = options.instanceId === undefined ? options.lock : undefined;
+    const uuid = randomUuid(cluster.platform.random);
     this.#config = {
       group,
-      memberId: randomUuid(cluster.platform.random),
+      memberId: lock?.memberIdFrom(uuid) ?? uuid,
       instanceId: options.instanceId ?? null,
       sessionTimeoutMs,
     };
+    if (lock?.isHeld === true) this.#predecessors = new Predecessors(cluster, group, lock);
     this.protocol = kind.protocol;
     this.#requests = kind.heartbeats(cluster, this.#config, options);
     this.#names = new TopicNames(cluster);
@@ -85,6 +91,13 @@ export class EpochMember extends GroupMember<EpochState, EpochEvent, EpochEffect
 
   async join(deadline: Deadline): Promise<void> {
     this.checkOpen();
+    const predecessors = this.#predecessors;
+    this.#predecessors = undefined;
+    if (predecessors !== undefined) {
+      await predecessors.remove(deadline.signal);
+      this.checkOpen();
+      deadline.check();
+    }
     await this.waiters.untilJoined(deadline, () => this.dispatch({ kind: "join" }));
   }
 
