@@ -22,6 +22,7 @@ import { LostWrites } from "./lost-writes.ts";
 import { TopicMetadata } from "./cluster/metadata.ts";
 import { OffsetValues } from "./offset-values.ts";
 import { OffsetsByTime } from "./offsets-by-time.ts";
+import { OneInstance } from "./groups/one-instance.ts";
 import { OneLeader } from "./cluster/one-leader.ts";
 import { OneOwner } from "./groups/one-owner.ts";
 import { Polls } from "./client/polls.ts";
@@ -69,6 +70,7 @@ export interface Checkers {
   readonly replayedState: ReplayedState;
   readonly polls: Polls;
   readonly groupProgress: GroupProgress;
+  readonly oneInstance: OneInstance;
   readonly clientPromises: ClientPromises;
   readonly clientErrors: ClientErrors;
   readonly sharedRecords: SharedRecords;
@@ -113,6 +115,7 @@ export function addCheckers(history: History, plan: SeedPlan, run: CheckedRun): 
     replayedState: history.add((fail) => new ReplayedState(fail)),
     polls: history.add((fail) => new Polls(fail)),
     groupProgress: history.add((fail) => new GroupProgress(fail, plan.isStrict)),
+    oneInstance: history.add((fail) => new OneInstance(fail)),
     clientPromises: history.add((fail) => new ClientPromises(fail, () => run.nowMs())),
     clientErrors: history.add((fail) => new ClientErrors(fail, run.excuses)),
     sharedRecords: history.add(

@@ -47,6 +47,8 @@ export interface ClientsPlan {
   readonly transactionVersions: readonly TransactionVersion[];
   /** Members of a share group. */
   readonly sharers: number;
+  /** Programs with workers of one group. */
+  readonly workers: number;
   /** Members of a streams group. */
   readonly streamers: number;
   /** Whether the members of the streams group miss some of the responses that have tasks, as after a timeout. */
@@ -93,6 +95,7 @@ export function planClients(random: SimRandom): ClientsPlan {
     bookkeepers: 0,
     transactionVersions: [2],
     sharers: random.pick([0, 0, 0, 2]),
+    workers: 0,
     streamers: 0,
     losesTasks: false,
   };

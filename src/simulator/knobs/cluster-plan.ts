@@ -89,7 +89,11 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
   const plan = planCommonParts(seed, nodeCount);
   const incidents = planIncidents(plan);
   const losesUnsynced = incidents.includes("absent node") && !plan.isStrict;
-  return { ...plan, incidents, powerLosses: losesUnsynced ? "one" : plan.powerLosses };
+  const clients = {
+    ...plan.clients,
+    workers: new SimRandom(seed, "workers").pick([0, 0, 0, 0, 0, 0, 2, 3]),
+  };
+  return { ...plan, clients, incidents, powerLosses: losesUnsynced ? "one" : plan.powerLosses };
 }
 
 function planCommonParts(seed: number, nodeCount: number): ClusterPlan {

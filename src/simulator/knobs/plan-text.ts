@@ -36,6 +36,7 @@ export function linesOfPlan(
     `${clients.bookkeepers} writers of transactions to a compacted topic`,
     `transaction version ${clients.transactionVersions.join(" and ")}`,
     `${clients.sharers} members of a share group`,
+    `${clients.workers} programs with workers`,
     `${clients.streamers} members of a streams group${clients.losesTasks ? " that lose responses" : ""}`,
   ];
   const programsText =

@@ -1,3 +1,4 @@
+import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
 import { Kafka } from "../../client/kafka.ts";
 import { sleep } from "../../platform/waiting.ts";
 import type { Scene } from "./scene.ts";
@@ -42,6 +43,11 @@ export abstract class ClientActor {
     this.random = scene.random(name);
   }
 
+  /** The machines on which the program may run. */
+  get hosts(): readonly string[] {
+    return [this.name];
+  }
+
   /** Starts new work until the scene is over. */
   async run(): Promise<void> {
     this.#live().catch((thrown: unknown) => {
@@ -53,7 +59,7 @@ export abstract class ClientActor {
       const session = this.#session;
       if (session === undefined || this.#closing !== undefined) continue;
       scene.step(this.name);
-      if (random.chance(CRASH_PROBABILITY)) this.#crash();
+      if (random.chance(CRASH_PROBABILITY)) this.crash();
       else if (random.chance(RENEW_PROBABILITY)) void this.#close(session);
       else this.act(session);
     }
@@ -75,6 +81,15 @@ export abstract class ClientActor {
   /** Called when the process has ended. */
   protected ended(): void {}
 
+  /** The machine of the current process, or of the next one. */
+  protected get host(): string {
+    return this.name;
+  }
+
+  protected platformOf(process: SimProcess): ClientPlatform {
+    return process.platform;
+  }
+
   /** The current session. */
   protected get session(): ClientSession | undefined {
     return this.#session;
@@ -93,7 +108,7 @@ export abstract class ClientActor {
   async #live(): Promise<void> {
     const { scene, random } = this;
     while (!this.#isOver) {
-      const process = scene.world.host(this.name).start((thrown) => {
+      const process = scene.world.host(this.host).start((thrown) => {
         scene.checkers.clientErrors.thrown(this.name, thrown, []);
       });
       const session = await Promise.race([this.#connect(process), process.life.ended]);
@@ -117,7 +132,7 @@ export abstract class ClientActor {
     void process.life.ended.then(() => scene.checkers.clientPromises.ended(ask));
     try {
       const kafka = await Kafka.connect({
-        platform: process.platform,
+        platform: this.platformOf(process),
         bootstrap: scene.cluster.bootstrap,
         clientId: this.name,
         requestTimeoutMs,
@@ -133,9 +148,9 @@ export abstract class ClientActor {
   }
 
   /** Kills the process. */
-  #crash(): void {
+  protected crash(): void {
     this.scene.world.trace.milestone("client killed", this.name);
-    this.scene.world.host(this.name).kill();
+    this.scene.world.host(this.host).kill();
   }
 
   #close(session: ClientSession): Promise<void> {
@@ -152,6 +167,6 @@ export abstract class ClientActor {
       clientErrors.thrown(`close of ${this.name}`, thrown, []);
     }
     clientPromises.ended(ask);
-    if (process.life.isAlive) this.scene.world.host(this.name).kill();
+    if (process.life.isAlive) this.scene.world.host(this.host).kill();
   }
 }

@@ -13,6 +13,7 @@ import { ClientMover } from "./client-mover.ts";
 import { ClientProducer } from "./client-producer.ts";
 import { ClientSharer, SHARE_GROUP } from "./client-sharer.ts";
 import { ClientStreamer } from "./client-streamer.ts";
+import { ClientWorker } from "./client-worker.ts";
 import { createSourceTopic, streamsTasks } from "./streams-application.ts";
 import type { ClientGroup } from "../checkers/groups/group-progress.ts";
 import type { ClientPartition, ClientTopic } from "../history/client-history.ts";
@@ -46,6 +47,7 @@ export class ClientPrograms implements Workload {
   readonly #streamers: ClientStreamer[] = [];
   readonly #compacted: CompactedTopic;
   readonly #bookkeepers: ClientBookkeeper[] = [];
+  readonly #workers: ClientWorker[] = [];
   readonly #accounts: Accounts;
 
   constructor(scene: Scene) {
@@ -66,11 +68,12 @@ export class ClientPrograms implements Workload {
       ...this.#sharers,
       ...this.#streamers,
       ...this.#bookkeepers,
+      ...this.#workers,
     ];
   }
 
   get hosts(): readonly string[] {
-    return this.actors.map(({ name }) => name);
+    return this.actors.flatMap(({ hosts }) => hosts);
   }
 
   async run(): Promise<void> {
@@ -135,7 +138,7 @@ export class ClientPrograms implements Workload {
     const scene = this.#scene;
     const { plan, history } = scene;
     const { producers, groups, readers, admins, copiers, movers, tableWriters } = plan.clients;
-    const { sharers, streamers, bookkeepers, transactionVersions } = plan.clients;
+    const { sharers, streamers, bookkeepers, workers, transactionVersions } = plan.clients;
     const versionOf = (turn: number): TransactionVersion =>
       transactionVersions[turn % transactionVersions.length]!;
     const all = history.clients.topics;
@@ -172,6 +175,9 @@ export class ClientPrograms implements Workload {
     }
     for (let i = 0; i < sharers; i++) {
       this.#sharers.push(new ClientSharer(scene, `client-sharer-${i}`, names));
+    }
+    for (let i = 0; i < workers; i++) {
+      this.#workers.push(new ClientWorker(scene, `client-worker-${i}`, names));
     }
     for (let i = 0; i < streamers; i++) {
       // The first and the third have the same instance id by mistake.
