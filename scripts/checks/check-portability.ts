@@ -9,6 +9,7 @@ const PROC_READERS = [
   "src/cli/records/pipe-reader.ts",
   "src/cli/start/owner-process.ts",
   "src/platform/node/disk.ts",
+  "src/platform/node/locks/machine-locks.ts",
   "src/platform/node/open-files.ts",
   "src/platform/node/process-meter.ts",
   "src/platform/node/timing/processor-wait.ts",

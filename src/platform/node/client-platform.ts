@@ -1,7 +1,7 @@
 import process from "node:process";
 import type { Platform } from "../platform.ts";
 import { nodeClock } from "./clock.ts";
-import { nodeMachineLocks } from "./machine-locks.ts";
+import { nodeMachineLocks } from "./locks/machine-locks.ts";
 import { nodeNetwork } from "./network.ts";
 import { nodeRandom } from "./random.ts";
 

@@ -5,7 +5,8 @@ import type { MachineLocks } from "../../../src/platform/machine-locks.ts";
 import { SimNetwork, type SimProcessNetwork } from "../../../src/platform/simulated/network.ts";
 import { sleep } from "../../../src/platform/waiting.ts";
 import type { TestBrokerOptions } from "../../../src/testing/index.ts";
-import { group, openShop, orders, untilAbort } from "./shop.fixture.ts";
+import type { KitScene } from "../kit-scene.fixture.ts";
+import { group, openShop, orders } from "./shop.fixture.ts";
 
 export const SESSION_MS = 45_000;
 const PRODUCTION = {
@@ -25,50 +26,69 @@ export interface ClientProcess {
   readonly network: SimProcessNetwork;
 }
 
-/** A shop with production's timers, whose clients are processes on named machines. */
-export async function openMachines(options: TestBrokerOptions = {}) {
-  const shop = await openShop("", { ...options, settings: { ...PRODUCTION, ...options.settings } });
-  const { scene, broker } = shop;
-  const networks: SimProcessNetwork[] = [];
-  const running = new Set<{ readonly partition: number; readonly process: ClientProcess }>();
-  const counts = { removals: 0, overlaps: 0, aborts: 0 };
-  const done: string[] = [];
-  const info = (message: string): void => {
-    if (/was removed from its group/.test(message)) counts.removals++;
-  };
+/** Client processes with workers, and what their calls have done. */
+class Processes {
+  readonly counts = { removals: 0, overlaps: 0, aborts: 0 };
+  readonly done: string[] = [];
+  readonly #scene: KitScene;
+  readonly #hasUsers: boolean;
+  readonly #networks: SimProcessNetwork[] = [];
+  readonly #running = new Set<{ readonly partition: number; readonly process: ClientProcess }>();
 
-  async function spawn(machine: string, given: ProcessOptions = {}): Promise<ClientProcess> {
+  constructor(scene: KitScene, hasUsers: boolean) {
+    this.#scene = scene;
+    this.#hasUsers = hasUsers;
+  }
+
+  async spawn(machine: string, given: ProcessOptions = {}): Promise<ClientProcess> {
+    const { broker } = this.#scene;
     const { locks = (own) => own, username = "root" } = given;
     // The kit cannot kill a client, but the client's network can.
     const spy = mock.method(SimNetwork.prototype, "processOn").mock;
     const platform = broker.platform(machine);
     const network = spy.calls[0]!.result!;
     spy.restore();
-    networks.push(network);
+    this.#networks.push(network);
+    const info = (message: string): void => {
+      if (message.includes("was removed from its group")) this.counts.removals++;
+    };
     const kafka = await connect(broker.bootstrap, {
       platform: { ...platform, locks: locks(platform.locks!) },
       clientId: machine,
       logger: { ...silentLogger, info },
-      ...(options.users && { sasl: { mechanism: "PLAIN", username, password: "secret" } }),
+      ...(this.#hasUsers && { sasl: { mechanism: "PLAIN", username, password: "secret" } }),
     });
     return { kafka, network };
   }
 
   /** Each call takes `callMs`, and honours its signal. */
-  function work(process: ClientProcess, more: Partial<WorkerOptions> = {}, callMs = 0): Worker {
+  work(process: ClientProcess, more: Partial<WorkerOptions> = {}, callMs = 0): Worker {
     const all = { group, ...more, batch: false, transactional: false } as const;
     return process.kafka.worker(orders, all, async ({ partition, offset }, { signal }) => {
       const call = { partition, process };
-      for (const other of running)
-        if (other.partition === partition && other.process.network.isAlive) counts.overlaps++;
-      running.add(call);
-      await Promise.race([sleep(scene.clock, callMs), untilAbort(signal)])
-        .catch((thrown: unknown) => (counts.aborts++, Promise.reject(thrown)))
-        .finally(() => running.delete(call));
-      if (process.network.isAlive) done.push(`${partition}@${offset}`);
+      for (const other of this.#running)
+        if (other.partition === partition && other.process.network.isAlive) this.counts.overlaps++;
+      this.#running.add(call);
+      await sleep(this.#scene.clock, callMs, signal);
+      this.#running.delete(call);
+      if (signal.aborted) this.counts.aborts++;
+      signal.throwIfAborted();
+      if (process.network.isAlive) this.done.push(`${partition}@${offset}`);
     });
   }
 
+  killAll(): void {
+    for (const network of this.#networks) network.kill();
+  }
+}
+
+/** A shop with production's timers, whose clients are processes on named machines. */
+export async function openMachines(options: TestBrokerOptions = {}) {
+  const shop = await openShop("", { ...options, settings: { ...PRODUCTION, ...options.settings } });
+  const { scene } = shop;
+  const processes = new Processes(shop.scene, options.users !== undefined);
+  const { counts, done } = processes;
+  const [spawn, work] = [processes.spawn.bind(processes), processes.work.bind(processes)];
   return {
     ...shop,
     counts,
@@ -92,7 +112,7 @@ export async function openMachines(options: TestBrokerOptions = {}) {
     },
     members: async () => (await shop.kafka.admin.describeGroup(group)).members,
     async [Symbol.asyncDispose]() {
-      for (const network of networks) network.kill();
+      processes.killAll();
       await shop[Symbol.asyncDispose]();
     },
   };

@@ -3,7 +3,7 @@ import { readFileSync, readlinkSync } from "node:fs";
 import { createServer } from "node:net";
 import { hostname } from "node:os";
 import process from "node:process";
-import type { MachineLocks } from "../machine-locks.ts";
+import type { MachineLocks } from "../../machine-locks.ts";
 
 /** Some versions of Node pad a shorter address with zeros and others do not, which would give one name two locks. */
 const ADDRESS_BYTES = 108;
