@@ -2,39 +2,59 @@
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempDisposableSync } from "node:fs";
+import { existsSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import pg from "pg";
 import { connect, type Consumer } from "../../src/client/index.ts";
 import { startMoldau } from "../../test/interop/moldau.ts";
 import { startPostgres } from "../../test/interop/postgres.ts";
 import { median, printConditions, printTable, saveTable, valueText } from "../report.ts";
-import { NAMES, openContestant, TOPIC, type Name } from "./contestants.ts";
+import { isOutbox, NAMES, openContestant, schemaOf, TOPIC, type Name } from "./contestants.ts";
 import { Loads, type Cost, type Servers } from "./loads.ts";
 
 export async function compareOutbox(args: string[]): Promise<void> {
   const flag = { type: "boolean", default: false } as const;
-  const { quick, save } = parseArgs({ args, options: { quick: flag, save: flag } }).values;
+  const options = {
+    quick: flag,
+    save: flag,
+    "without-pg-boss": flag,
+    baseline: { type: "string" },
+  } as const;
+  const given = parseArgs({ args, options }).values;
+  const { quick, save } = given;
+  const baseline = given.baseline === undefined ? undefined : resolve(given.baseline);
+  assert(
+    baseline === undefined || existsSync(join(baseline, "src", "postgres")),
+    "--baseline must be a checkout with an outbox",
+  );
+  assert(!save || !given["without-pg-boss"], "the manual's table must have pg-boss");
+  const names = NAMES.filter((name) =>
+    name === "baseline" ? baseline !== undefined : isOutbox(name) || !given["without-pg-boss"],
+  );
   printConditions();
   await using cleanup = new AsyncDisposableStack();
-  const figures = await measure(await startAll(cleanup), quick);
-  const table = [
-    ["figure", ...NAMES],
+  const figures = await measure(await startAll(cleanup, names, baseline), quick);
+  const tableOf = (columns: readonly Name[]): string[][] => [
+    ["figure", ...columns],
     ...[...figures].map(([row, values]) => [
       row,
-      ...NAMES.map((name) => valueText(median(values[name] ?? []))),
+      ...columns.map((name) => valueText(median(values[name] ?? []))),
     ]),
   ];
-  printTable(table);
+  printTable(tableOf(names));
   if (save && !quick)
-    saveTable("outbox", table, {
+    saveTable("outbox", tableOf(names.filter((name) => name !== "baseline")), {
       method: "Medians of three rounds after a warm-up; the larger sizes ran once.",
     });
 }
 
-async function startAll(cleanup: AsyncDisposableStack): Promise<ReadonlyMap<Name, Loads>> {
+async function startAll(
+  cleanup: AsyncDisposableStack,
+  names: readonly Name[],
+  baseline: string | undefined,
+): Promise<ReadonlyMap<Name, Loads>> {
   const { path } = cleanup.use(mkdtempDisposableSync(join(tmpdir(), "moldau-bench-outbox-")));
   const settings = { fsync: "on", wal_level: "replica" };
   const postgres = cleanup.use(await startPostgres(join(path, "postgres.log"), { settings }));
@@ -60,17 +80,18 @@ async function startAll(cleanup: AsyncDisposableStack): Promise<ReadonlyMap<Name
     receive: (count) => receive(consumer, count),
   };
   const all = new Map<Name, Loads>();
-  for (const name of NAMES) {
-    const contestant = await openContestant(name, kafka, pool);
-    cleanup.defer(() => contestant.close?.());
+  for (const name of names) {
+    const contestant = await openContestant(name, { bootstrap, baseline }, pool);
+    cleanup.defer(() => contestant.close());
     const relay = fork(join(import.meta.dirname, "relay-process.ts"), [
       name,
       bootstrap,
       postgres.url,
+      ...(baseline === undefined ? [] : [baseline]),
     ]);
     cleanup.defer(() => void relay.kill());
     await once(relay, "message");
-    all.set(name, new Loads(servers, contestant, relay, name === "outbox"));
+    all.set(name, new Loads(servers, contestant, relay, isOutbox(name)));
   }
   return all;
 }
@@ -101,7 +122,8 @@ async function measure(all: ReadonlyMap<Name, Loads>, isQuick: boolean): Promise
   };
   const backlog = isQuick ? 5_000 : 20_000;
   for (let round = 0; round <= (isQuick ? 1 : 3); round++) {
-    for (const [name, loads] of all) {
+    // The order alternates, because the broker keeps warming up.
+    for (const [name, loads] of round % 2 === 0 ? all : [...all].reverse()) {
       console.log(`# ${name}, round ${round}`);
       const steady = await loads.steady(300);
       const cost = await loads.backlog(backlog);
@@ -122,13 +144,15 @@ async function measure(all: ReadonlyMap<Name, Loads>, isQuick: boolean): Promise
     note(name, "transaction with one row: ms", median(withoutMs));
     note(name, "the same with one event: ms", median(withMs));
   }
-  const outbox = all.get("outbox")!;
-  noteCost("outbox", `backlog of ${valueText(10 * backlog)}`, await outbox.backlog(10 * backlog));
-  for (const count of [backlog, 50 * backlog])
-    noteCost(
-      "outbox",
-      `${valueText(backlog)} of ${valueText(count)} scheduled events are due`,
-      await outbox.scheduled({ count, due: backlog }),
-    );
+  for (const [name, loads] of all) {
+    if (name !== "outbox" && name !== "baseline") continue;
+    noteCost(name, `backlog of ${valueText(10 * backlog)}`, await loads.backlog(10 * backlog));
+    for (const count of [backlog, 50 * backlog])
+      noteCost(
+        name,
+        `${valueText(backlog)} of ${valueText(count)} scheduled events are due`,
+        await loads.scheduled(schemaOf(name), { count, due: backlog }),
+      );
+  }
   return figures;
 }

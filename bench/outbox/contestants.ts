@@ -1,15 +1,36 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
 import type pg from "pg";
-import type { Kafka } from "../../src/client/index.ts";
-import { postgresOutbox } from "../../src/postgres/index.ts";
-import { installedCopy } from "../../test/interop/cache.ts";
+import type * as Client from "../../src/client/index.ts";
+import type * as Postgres from "../../src/postgres/index.ts";
+import { installedCopy, root } from "../../test/interop/cache.ts";
 
 export const TOPIC = "events";
-export const NAMES = ["outbox", "pg-boss, 100 ms", "pg-boss, 500 ms"] as const;
+export const NAMES = [
+  "outbox",
+  "outbox, pollEveryMs 10",
+  "baseline",
+  "pg-boss, 100 ms",
+  "pg-boss, 500 ms",
+] as const;
 export type Name = (typeof NAMES)[number];
 const BATCH = 500;
+
+export function isOutbox(name: Name): boolean {
+  return !name.startsWith("pg-boss");
+}
+
+export function schemaOf(name: Name): string {
+  return `contestant${NAMES.indexOf(name)}`;
+}
+
+/** `baseline` is the checkout whose sources the contestant of that name uses. */
+export interface Setup {
+  readonly bootstrap: string;
+  readonly baseline: string | undefined;
+}
 
 export interface Event {
   readonly key: string;
@@ -21,7 +42,7 @@ export interface Contestant {
   send(tx: pg.ClientBase, event: Event): Promise<unknown>;
   sendMany(tx: pg.ClientBase, events: readonly Event[]): Promise<unknown>;
   relay(signal: AbortSignal): Promise<void>;
-  close?(): Promise<void>;
+  close(): Promise<void>;
 }
 
 type Jobs = readonly { readonly id: string; readonly data: Event }[];
@@ -30,28 +51,48 @@ type PgBoss = Record<
   (...args: unknown[]) => Promise<Jobs>
 >;
 
-export function openContestant(name: Name, kafka: Kafka, pool: pg.Pool): Promise<Contestant> {
-  return name === "outbox" ? openOutbox(kafka, pool) : openPgBoss(name, kafka, pool);
+export async function openContestant(
+  name: Name,
+  { bootstrap, baseline }: Setup,
+  pool: pg.Pool,
+): Promise<Contestant> {
+  const checkout = name === "baseline" && baseline !== undefined ? baseline : root;
+  const load = (part: string): Promise<unknown> =>
+    import(pathToFileURL(join(checkout, "src", part, "index.ts")).href);
+  const { connect } = (await load("client")) as typeof Client;
+  // The writer's outbox would warn that no relay runs while it makes a backlog.
+  const kafka = await connect(bootstrap, { lazy: true, logger: "error" });
+  if (!isOutbox(name)) return await openPgBoss(name, kafka, pool);
+  return await openOutbox(name, (await load("postgres")) as typeof Postgres, kafka, pool);
 }
 
-async function openOutbox(kafka: Kafka, pool: pg.Pool): Promise<Contestant> {
+async function openOutbox(
+  name: Name,
+  { postgresOutbox }: typeof Postgres,
+  kafka: Client.Kafka,
+  pool: pg.Pool,
+): Promise<Contestant> {
+  const schema = schemaOf(name);
   const outbox = postgresOutbox(kafka, {
-    name: "bench.outbox",
+    name: `${schema}.outbox`,
+    schema,
+    ...(name === "outbox, pollEveryMs 10" && { pollEveryMs: 10 }),
     database: pool,
     query: async (db, text, values) => (await db.query<object>(text, values)).rows,
   });
   await outbox.install();
-  const insert = `INSERT INTO moldau_outbox.events (topic, key, value)
+  const insert = `INSERT INTO ${schema}.events (topic, key, value)
     SELECT $1, key::bytea, value::bytea FROM json_to_recordset($2) AS events (key text, value text)`;
   return {
     send: (tx, event) => outbox.send(tx, TOPIC, event),
     sendMany: (tx, events) => tx.query(insert, [TOPIC, JSON.stringify(events)]),
     relay: (signal) => outbox.relay({ signal }),
+    close: () => kafka.close(),
   };
 }
 
 /** Its maintenance is off, so its figures lack the later deletion of completed jobs. */
-async function openPgBoss(name: Name, kafka: Kafka, pool: pg.Pool): Promise<Contestant> {
+async function openPgBoss(name: Name, kafka: Client.Kafka, pool: pg.Pool): Promise<Contestant> {
   const folder = await installedCopy("bench-outbox", import.meta.dirname);
   const library = createRequire(join(folder, "package.json"))("pg-boss") as {
     PgBoss: new (options: object) => PgBoss;
@@ -61,7 +102,7 @@ async function openPgBoss(name: Name, kafka: Kafka, pool: pg.Pool): Promise<Cont
   });
   const boss = new library.PgBoss({
     ...on(pool),
-    schema: `pgboss${NAMES.indexOf(name)}`,
+    schema: schemaOf(name),
     supervise: false,
     schedule: false,
   });
@@ -102,6 +143,6 @@ async function openPgBoss(name: Name, kafka: Kafka, pool: pg.Pool): Promise<Cont
         on(tx),
       ),
     relay: name === "pg-boss, 100 ms" ? loop : work,
-    close: async () => void (await boss.stop()),
+    close: async () => void (await Promise.all([boss.stop(), kafka.close()])),
   };
 }

@@ -71,10 +71,10 @@ export class Loads {
   }
 
   /** Schedules events, of which the first `due` are due. */
-  async scheduled({ count, due }: Record<"count" | "due", number>): Promise<Cost> {
+  async scheduled(schema: string, { count, due }: Record<"count" | "due", number>): Promise<Cost> {
     const { writer } = this.#servers;
     await writer.query(
-      `INSERT INTO moldau_outbox.scheduled (name, due_at, topic, key, value)
+      `INSERT INTO ${schema}.scheduled (name, due_at, topic, key, value)
        SELECT n, now() + (n >= $2)::int * interval '1 day', 'events', n::text::bytea, $3::text::bytea FROM generate_series(0, $1 - 1) n`,
       [count, due, eventOf(0).value],
     );

@@ -1,14 +1,12 @@
 /** Starts its relay at one message and stops it at the next. It reports each time that it is idle. */
 import { once } from "node:events";
 import pg from "pg";
-import { connect } from "../../src/client/index.ts";
 import { openContestant, type Name } from "./contestants.ts";
 
-const [name, bootstrap = "", connectionString] = process.argv.slice(2);
-const kafka = await connect(bootstrap, { lazy: true });
+const [name, bootstrap = "", connectionString, baseline] = process.argv.slice(2);
 const contestant = await openContestant(
   name as Name,
-  kafka,
+  { bootstrap, baseline },
   new pg.Pool({ connectionString, idleTimeoutMillis: 0 }),
 );
 process.on("disconnect", () => process.exit());
