@@ -25,6 +25,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
     "errors.deadletterqueue.context.headers.enable plugin.path key.converter offset.flush.interval.ms offset.storage.file.filename config.storage.replication.factor offset.storage.replication.factor",
   kafkajs: "resolveOffset fromBeginning requestQueue",
   MirrorMaker: "config.properties.exclude replication.policy.class offset.lag.max",
+  NestJS: "enableShutdownHooks",
   Node: "--jitless --max-old-space-size --max-semi-space-size createRequire process.exit",
   OpenSSL: "emailAddress",
   Testcontainers: "withWaitStrategy forLogMessage asCompatibleSubstituteFor",
