@@ -41,7 +41,7 @@ export function eventIdOf(event: EventIdentity): EventId {
   if (id !== undefined) return id;
   throw invalidOption(
     `the record has no header "${ID_HEADER}" of 1 to ${NAME_BYTES_MAX} bytes`,
-    remedy,
+    `${remedy} In a test, write the record with broker.topic(…).produceEvents.`,
   );
 }
 

@@ -7,10 +7,10 @@ import type { SharedConnectionCheck } from "./shared-connection.ts";
 
 const IS_SAME_TRANSACTION = "pg_current_xact_id()::text = $1::text";
 
-/** The statement returns a row only within the transaction `$1`. */
-function reporting(change: string): string {
-  return `WITH changed AS (${change} RETURNING 1)
-    SELECT (EXISTS (SELECT FROM changed))::text AS changed WHERE ${IS_SAME_TRANSACTION}`;
+/** The statement returns a row only within the transaction `$1`. That has the text `report`, or null if nothing was changed. */
+function reporting(change: string, report = "''"): string {
+  return `WITH changed AS (${change} RETURNING ${report}::text AS report)
+    SELECT (SELECT report FROM changed) AS report WHERE ${IS_SAME_TRANSACTION}`;
 }
 
 const EVENT_COLUMNS = "id, topic, partition, key, value, headers";
@@ -21,13 +21,22 @@ const SEND = reporting(`
   INSERT INTO moldau_outbox.events (${EVENT_COLUMNS}, timestamp_ms)
   SELECT ${EVENT_VALUES}, $8::text::bigint WHERE ${IS_SAME_TRANSACTION}`);
 
-const SCHEDULE = reporting(`
+/**
+ * Reports the topic of a replaced event if it is another one. A setting carries that topic, behind the new event's id, because
+ * `RETURNING` has no old values and a read of the table would cause conflicts under `SERIALIZABLE`.
+ */
+const SCHEDULE = reporting(
+  `
   INSERT INTO moldau_outbox.scheduled (${EVENT_COLUMNS}, name, due_at)
   SELECT ${EVENT_VALUES}, $8::text,
     coalesce(to_timestamp($9::text::float8 / 1000), clock_timestamp() + $10::text::float8 * interval '1 millisecond')
   WHERE ${IS_SAME_TRANSACTION}
   ON CONFLICT (name) DO UPDATE SET number = DEFAULT, (due_at, ${EVENT_COLUMNS}) =
-    (excluded.due_at, excluded.id, excluded.topic, excluded.partition, excluded.key, excluded.value, excluded.headers)`);
+    (excluded.due_at, excluded.id, excluded.topic, excluded.partition, excluded.key, excluded.value, excluded.headers)
+  WHERE CASE WHEN scheduled.topic = excluded.topic THEN true
+    ELSE set_config('moldau.replaced_topic', excluded.id::text || scheduled.topic, true) IS NOT NULL END`,
+  "split_part(coalesce(current_setting('moldau.replaced_topic', true), ''), id::text, 2)",
+);
 
 const CANCEL = reporting(
   `DELETE FROM moldau_outbox.scheduled WHERE name = $2::text AND ${IS_SAME_TRANSACTION}`,
@@ -40,7 +49,7 @@ const ADD_ID = reporting(`
 /**
  * Writes in the application's transaction. Each call first asks for the transaction's id, and its change has an effect only under that
  * id. So no event outlives a rollback, whether the program passes a pool or ends the transaction while a call is still running.
- * Each method resolves with whether a row was changed.
+ * Unless it says otherwise, each method resolves with whether a row was changed.
  */
 export class TransactionWriter {
   readonly #database: Database;
@@ -58,14 +67,15 @@ export class TransactionWriter {
     return this.#change(transaction, SEND, values);
   }
 
-  schedule(
+  /** Resolves with the topic of the replaced event, if that had another one. */
+  async schedule(
     transaction: object,
     encoding: Promise<EncodedEvent>,
     { name, at, inMs }: ScheduleOptions,
-  ): Promise<boolean> {
+  ): Promise<string | undefined> {
     const due = [decimalOf(at?.getTime()), decimalOf(inMs)];
     const values = encoding.then((event) => [...eventValues(event), name ?? event.id, ...due]);
-    return this.#change(transaction, SCHEDULE, values);
+    return (await this.#report(transaction, SCHEDULE, values)) || undefined;
   }
 
   cancel(transaction: object, name: string): Promise<boolean> {
@@ -104,24 +114,33 @@ export class TransactionWriter {
     });
   }
 
-  #change(
+  async #change(
     transaction: object,
     statement: string,
     values: Values | Promise<Values>,
   ): Promise<boolean> {
+    return (await this.#report(transaction, statement, values)) !== null;
+  }
+
+  #report(
+    transaction: object,
+    statement: string,
+    values: Values | Promise<Values>,
+  ): Promise<string | null> {
     const asking =
       OpenTransaction.of(transaction)?.id() ??
       this.#database.runIn<IdRows[number]>(transaction, TRANSACTION_ID);
-    const change = async (): Promise<boolean> => {
+    const change = async (): Promise<string | null> => {
       // Even a call that fails leaves no statement running.
       await Promise.allSettled([asking, values, this.#lastCalls.get(transaction)]);
       const [current] = await asking;
       await this.#sharedConnection.check(transaction, current?.id);
-      const [result] = await this.#database.runIn<{ changed: string }>(transaction, statement, [
-        current?.id ?? null,
-        ...(await values),
-      ]);
-      if (result !== undefined) return result.changed === "true";
+      const [result] = await this.#database.runIn<{ report: string | null }>(
+        transaction,
+        statement,
+        [current?.id ?? null, ...(await values)],
+      );
+      if (result !== undefined) return result.report;
       throw new OutboxError(
         "NO_TRANSACTION",
         "the outbox was called outside a transaction, and has stored nothing",

@@ -42,6 +42,7 @@ export const PROGRAMS: readonly string[] = [
 export const TESTS: readonly string[] = [
   "testing",
   "testing-worker",
+  "testing-outbox",
   "own-connect",
   "schemas-and-logins",
   "vitest",

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { topic } from "../../src/client/index.ts";
 import { Outbox } from "../../src/postgres/index.ts";
 import { SMALL_RESULT_BYTES } from "../../src/postgres/relay/batch.ts";
 import { numbers, sorted } from "../client/kit-scene.fixture.ts";
@@ -103,6 +104,45 @@ test("there is no warning if another instance relays, also after a handover, or 
   void other.outbox.relay();
   await scene.kit.pause(5_000);
   assert.deepEqual([await scene.delivered(), scene.warnings], [["1"], []]);
+});
+
+test("a relay warns once of a topic that differs from its declaration, and sends its events", async () => {
+  await using scene = await OutboxScene.open();
+  await scene.kit.broker.topic("positions").create({ partitions: 1 });
+  const config = { "cleanup.policy": "compact" };
+  const topics = [orders, topic("positions", { partitions: 3, config })];
+  const { kafka, outbox } = await scene.relaying({ topics });
+  await commit(outbox, ["1"], "positions");
+  await scene.delivered("positions");
+  await kafka.admin.fenceProducers(["shop.outbox"]);
+  await commit(outbox, ["2"], "positions");
+  assert.deepEqual(await scene.delivered("positions"), ["1", "2"]);
+  assert.equal(scene.warnings.filter((line) => line.includes("declaration")).length, 1);
+  scene.assertWarned(
+    /positions.*partitions 1 instead of 3; cleanup.policy delete instead of compact/,
+  );
+});
+
+test("a scheduled event that replaces one of another topic warns once, and no other one does", async () => {
+  await using scene = await OutboxScene.open();
+  const { outbox } = await scene.relaying();
+  await database.transaction(async (tx) => {
+    const schedule = (to: string, name: string): Promise<string> =>
+      outbox.schedule(tx, to, { value: "v" }, { name, inMs: 3_600_000 });
+    for (const name of ["7", "8"]) {
+      await schedule("reminders", name);
+      await schedule("reminders", name);
+      await schedule("reviews", name);
+    }
+    await schedule("mails", "9");
+    await schedule("mails", "9");
+    await outbox.cancel(tx, "9");
+    await schedule("reviews", "9");
+  });
+  assert.equal(scene.warnings.length, 1);
+  scene.assertWarned(/another topic.*"name":"7","topic":"reviews","replacedTopic":"reminders"/);
+  const stored = await query(database, "SELECT DISTINCT topic FROM moldau_outbox.scheduled", []);
+  assert.deepEqual(stored, [{ topic: "reviews" }]);
 });
 
 test("the class Outbox is a token for injection, and says how to create one", async () => {
