@@ -14,6 +14,7 @@ import { WRITE_LARGE_RECORDS } from "../options/topic-limits.ts";
 import type { CloseOptions } from "../producer/engine/engine.ts";
 import { Producer } from "../producer/producer.ts";
 import type { RawRecord } from "../producer/records/producer-record.ts";
+import { missingTopicRemedy, type TopicShape } from "../topics/create-command.ts";
 import type { HeaderValue } from "../topics/headers.ts";
 import { RecordDecodeError } from "../reading/topic-decoder.ts";
 import { errorNameOf, messageWithCausesOf, textPropertyOf } from "./cause.ts";
@@ -109,14 +110,17 @@ export class DeadLetterTopic {
   }
 
   /** Throws `INVALID_ARGUMENT` if the topic is missing. */
-  async checkExists(options: CallOptions): Promise<void> {
+  async checkExists(options: CallOptions, declared?: TopicShape): Promise<void> {
     const topic = this.#topic;
     await this.#cluster.topic(topic, options).catch((cause: unknown) => {
       if (!isKafkaError(cause) || cause.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw cause;
       throw clientError("INVALID_ARGUMENT", `the dead letter topic ${topic} does not exist`, {
         cause,
         context: { topic },
-        remedy: `Create it first: kafka.admin.ensure(topic("${topic}", { config: { "retention.ms": -1 } })).`,
+        remedy:
+          declared === undefined
+            ? `Create it first: kafka.admin.ensure(topic("${topic}", { config: { "retention.ms": -1 } })).`
+            : missingTopicRemedy(declared),
       });
     });
   }

@@ -1,6 +1,7 @@
 import { countText, durationText } from "../../core/quantity-text.ts";
 import { commandFor, shellWord } from "../../core/shell-word.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
+import { createCommandFor, type TopicShape } from "../topics/create-command.ts";
 import { remedyIn } from "./cause.ts";
 import type { FailureNote } from "./commit-note.ts";
 
@@ -44,9 +45,11 @@ export function failureText(failure: TopicPartition & FailureNote, nowMs: number
 export function remedyFor(
   group: string,
   failure: TopicPartition & FailureNote,
-  deadLetterTopics: readonly string[] = [],
+  deadLetterTopics: readonly (string | TopicShape)[] = [],
 ): string {
-  const [deadLetter = "TOPIC"] = deadLetterTopics.length === 1 ? deadLetterTopics : [];
+  const [given = "TOPIC"] = deadLetterTopics.length === 1 ? deadLetterTopics : [];
+  const deadLetter = typeof given === "string" ? { name: given } : given;
+  const config = { "retention.ms": -1, ...deadLetter.config };
   const { topic, partition, offset } = failure;
   const reset = (...flags: string[]): string =>
     `stop the group's members, run \`${commandFor("group reset", group, flags)}\`, and start them again.`;
@@ -62,8 +65,8 @@ export function remedyFor(
     case "deadLetter":
       return (
         "The program logs the reason, and continues once it can write the letter. " +
-        `If the dead letter topic is missing, run \`${commandFor("topic create", deadLetter, ["-c retention.ms=-1"])}\`. ` +
-        `If the program's user may not write to it, run \`moldau acl create USER write ${shellWord(`topic:${deadLetter}`)}\`.`
+        `If the dead letter topic is missing, run \`${createCommandFor({ ...deadLetter, config })}\`. ` +
+        `If the program's user may not write to it, run \`moldau acl create USER write ${shellWord(`topic:${deadLetter.name}`)}\`.`
       );
     case "StuckCall":
       return `Restart the program to run the record again, and give everything that the handler waits for a timeout. ${skip}`;

@@ -3,11 +3,19 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { ConsumerRecord } from "../reading/consumer-record.ts";
 import { RecordDecodeError } from "../reading/topic-decoder.ts";
 import { errorMessageOf } from "./cause.ts";
-import { DeadLetterTopic, failureFacts, isRerun, type LetterSource } from "./dead-letter-topic.ts";
+import {
+  DeadLetterTopic,
+  failureFacts,
+  isRerun,
+  type LetterFacts,
+  type LetterSource,
+} from "./dead-letter-topic.ts";
 import type { FailureNote } from "./commit-note.ts";
 import { letterRemedy, remedyFor } from "./failure-text.ts";
 import { retryLaterIn } from "./handler-errors.ts";
+import { readLetterEntry } from "./letter-headers.ts";
 import type { PartitionFailures } from "./partition-failures.ts";
+import { UnreadRequest } from "./rerun-decoder.ts";
 import { attemptsMaxFor, retryDelayMs, type RetryPolicy } from "./retry-policy.ts";
 
 /** After this many errors a record counts as blocked, and its warning names a way out. */
@@ -58,7 +66,10 @@ export class RecordRetries {
 
   /** Throws if the dead letter topic cannot keep letters, before any record depends on it. */
   async prepare(signal: AbortSignal): Promise<void> {
-    await this.#deadLetters?.checkExists({ signal, timeoutMs: Infinity });
+    await this.#deadLetters?.checkExists(
+      { signal, timeoutMs: Infinity },
+      this.#policy.declaredDeadLetter,
+    );
     await this.#deadLetters?.checkKeepsLetters({ signal });
   }
 
@@ -118,7 +129,8 @@ export class RecordRetries {
     const { record, failures, signal, onWriting } = failed;
     const { logger } = this.#cluster;
     const fields = { ...this.#fieldsOf(record, note), deadLetter: this.#policy.deadLetter };
-    const facts = failureFacts(this.#group, note.attempts, thrown);
+    const isUnread = thrown instanceof UnreadRequest;
+    const facts = isUnread ? formerFacts(record) : failureFacts(this.#group, note.attempts, thrown);
     const isWritten = await this.#deadLetters?.sendPatiently(record, facts, {
       signal,
       followsPartition: true,
@@ -136,6 +148,13 @@ export class RecordRetries {
     if (isWritten !== true) return "cancelled";
     if (isCounted) failures.gaveUp(record.offset);
     else failures.forget(record.offset);
+    if (isUnread) {
+      logger.warn("no member that reads its topic was found, so a rerun is a dead letter again", {
+        ...fields,
+        remedy: `Start a member of the group that reads ${record.origin.topic}, and run the letter again.`,
+      });
+      return "dead";
+    }
     const isUndecodable = thrown instanceof RecordDecodeError;
     const message = isUndecodable
       ? "a record cannot be decoded, and went to the dead letter topic"
@@ -160,10 +179,16 @@ export class RecordRetries {
   }
 
   #remedyOf({ topic, partition }: LetterSource, note: FailureNote): { remedy: string } {
-    const { deadLetter } = this.#policy;
-    const topics = deadLetter === undefined ? [] : [deadLetter];
+    const { deadLetter, declaredDeadLetter } = this.#policy;
+    const topics = deadLetter === undefined ? [] : [declaredDeadLetter ?? deadLetter];
     return { remedy: remedyFor(this.#group, { ...note, topic, partition }, topics) };
   }
+}
+
+/** The facts of the letter that a request was made from. */
+function formerFacts(request: LetterSource): LetterFacts {
+  const { group, attempts, part, error, errorName } = readLetterEntry(request.headers) ?? {};
+  return { group, attempts, part, error, errorName };
 }
 
 /** The error itself if a logger can read it, and otherwise its message. */

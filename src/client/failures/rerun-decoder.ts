@@ -3,8 +3,13 @@ import { setOrigin, type ConsumerRecord } from "../reading/consumer-record.ts";
 import { RecordDecodeError, type RecordDecoder } from "../reading/topic-decoder.ts";
 import { canRunAgain, readLetterEntry } from "./letter-headers.ts";
 
-const SAME_TOPICS_REMEDY =
-  "Give all members of a group the same list of topics, or give each topic its own group.";
+/** A request for a topic that this member does not read. It says nothing about the record, so it must not become a letter's cause. */
+export class UnreadRequest extends RecordDecodeError {
+  constructor(record: ConsumerRecord) {
+    const message = `this member does not read the topic ${record.origin.topic}`;
+    super(record, "value", new MoldauError(message, { code: "MALFORMED" }));
+  }
+}
 
 /** The source topics of a group. */
 interface SourceTopics {
@@ -35,10 +40,7 @@ export function rerunDecoder(sources: SourceTopics): RecordDecoder {
       if (decoder !== undefined) return decoder.decode(record);
       record.decoded(record.keyBytes, record.valueBytes, undefined);
       if (sources.includes(topic, false)) return undefined;
-      const cause = new MoldauError(`this member does not read the topic ${topic}`, {
-        code: "MALFORMED",
-      });
-      throw new RecordDecodeError(record, "value", cause, SAME_TOPICS_REMEDY);
+      throw new UnreadRequest(record);
     },
   };
 }

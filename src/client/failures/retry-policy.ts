@@ -57,6 +57,8 @@ export interface RetryPolicy {
   readonly giveUpMax: number;
   readonly reportMessage: boolean;
   readonly deadLetter: string | undefined;
+  /** Set if the option `deadLetter` is a declaration. */
+  readonly declaredDeadLetter?: AnyTopic;
 }
 
 /** Returns `undefined` without both options. Throws `INVALID_ARGUMENT` if records would be lost. */
@@ -78,7 +80,10 @@ export function retryPolicyOf(options: {
       remedy: 'Add deadLetter: "topic", or leave out retry.attempts to try without a limit.',
     });
   }
-  return { ...given, attempts, delayMaxMs, deadLetter };
+  const declared = typeof options.deadLetter === "object" && {
+    declaredDeadLetter: options.deadLetter,
+  };
+  return { ...given, attempts, delayMaxMs, deadLetter, ...declared };
 }
 
 /** The option `onDecodeError` with a name in place of a declared topic. */

@@ -37,7 +37,7 @@ export class FailedJobs {
   async prepare(): Promise<void> {
     if (this.#deadLetters === undefined) return;
     const { cluster, options, closing: signal } = this.#context;
-    await this.#deadLetters.checkExists({ signal });
+    await this.#deadLetters.checkExists({ signal }, this.#policy.declaredDeadLetter);
     const group = { type: "group", name: options.group } as const;
     const [outcome] = await describeConfigs(cluster, [group], { signal });
     const settings = outcome?.value ?? [];

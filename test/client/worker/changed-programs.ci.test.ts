@@ -28,9 +28,10 @@ test("each remedy for a missing topic creates it as it is declared", async () =>
     await kafka.producer().send(positions, { key: "a", value: null }).catch(remedyOf),
     await kafka.consume(positions).ready().catch(remedyOf),
     await kafka.worker(positions, { group: "job", until: "end" }, ignore).done.catch(remedyOf),
+    await kafka.consume(orders, { group: "other", deadLetter: positions }).ready().catch(remedyOf),
     ...shop.warned(/does not exist yet/).map((line) => line["remedy"]),
   ];
-  assert.deepEqual([remedies.length, new Set(remedies).size], [5, 1]);
+  assert.deepEqual([remedies.length, new Set(remedies).size], [6, 1]);
   await runCommand(shop, String(remedies[0]).replace("Create it with: ", ""));
   assert.equal((await kafka.admin.ensure(positions)).result, "unchanged");
   await shop.scene.pause(30_000);

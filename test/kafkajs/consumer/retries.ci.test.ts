@@ -290,6 +290,8 @@ test("a request for a topic that the member does not read becomes a letter again
   await second.run({ eachMessage: handler(() => assigned.push("a call")) });
   await scene.until("it is a letter again", async () => (await scene.letters()).length === 2);
   assert.deepEqual(assigned, ["billing-events"]);
+  const { causes } = await scene.client.admin.deadLetters({ group: GROUP, topic: DEAD });
+  assert.partialDeepStrictEqual(causes, [{ message: "bad", dead: 1 }]);
 });
 
 test("an option or a dead letter topic that would lose records is refused", async () => {

@@ -18,9 +18,10 @@ import { only } from "../outcome.ts";
 import { PartitionIndex } from "../requests/partition-index.ts";
 import { EntryWriter } from "./entry-writer.ts";
 import { withMessage, type DeadLetterMessage } from "./letter-messages.ts";
-import { LetterScan } from "./letter-scan.ts";
+import { LetterScan, type OpenEntry } from "./letter-scan.ts";
 import { visibleBounds, wholeBounds, type PartitionBounds } from "./letter-topics.ts";
 import { requestProgressOf, type RequestProgress } from "./request-progress.ts";
+import { ONE_TURN, rerunTurnsOf, type RerunTurn } from "./rerun-turns.ts";
 
 /** A transaction has at most this many entries, and the bytes of one fetch. */
 const ENTRIES_PER_TRANSACTION_MAX = 500;
@@ -99,7 +100,11 @@ export async function actOnDeadLetters(
   if (progress.isShareGroup) await checkNotCompacted(cluster, topics, call);
   if (options.dryRun === true) {
     const { bounds, ...hidden } = await visibleBounds(cluster, topics, call);
-    const counted = await act(cluster, { action, group, bounds, writer: undefined }, options);
+    const counted = await act(
+      cluster,
+      { action, group, bounds, turns: ONE_TURN, writer: undefined },
+      options,
+    );
     return { ...counted, ...hidden };
   }
   const writer = new EntryWriter(cluster, group);
@@ -107,7 +112,11 @@ export async function actOnDeadLetters(
     // **Each letter is queued once.** After the fence no earlier run can write, and a later run fences this one.
     await writer.fenceOthers(call);
     const bounds = await wholeBounds(cluster, topics, call);
-    return await act(cluster, { action, group, bounds, writer }, options);
+    const turns =
+      action === "rerun" && options.record === undefined
+        ? await rerunTurnsOf(cluster, { group, deadLetterTopics: topics }, call)
+        : ONE_TURN;
+    return await act(cluster, { action, group, bounds, turns, writer }, options);
   } finally {
     // An error here would hide the one that left a transaction open. The coordinator aborts that transaction.
     await writer.close().catch(() => undefined);
@@ -165,12 +174,13 @@ async function checkNotCompacted(
 
 interface Run extends LetterAction {
   readonly bounds: readonly PartitionBounds[];
+  readonly turns: readonly RerunTurn[];
   /** `undefined` in a dry run. */
   readonly writer: EntryWriter | undefined;
 }
 
 async function act(cluster: Cluster, run: Run, options: RerunOptions): Promise<RerunResult> {
-  const { action, group, bounds, writer } = run;
+  const { action, bounds, writer } = run;
   const call = { timeoutMs: options.timeoutMs, signal: options.signal };
   const counts = { letters: 0, shortened: 0, tooLarge: 0 };
   let messages: readonly DeadLetterMessage[] = [];
@@ -179,9 +189,7 @@ async function act(cluster: Cluster, run: Run, options: RerunOptions): Promise<R
     options.onProgress?.({ ...counts, share: (share = now) });
   const before = options.before && new PartitionIndex(options.before);
   const entryFor = action === "rerun" ? rerunRequestFor : discardMarkerFor;
-  const scan = new LetterScan(cluster, { group, call, onProgress });
-  const ranges = bounds.map((one) => ({ ...one, queuedFrom: Infinity }));
-  for await (const entries of scan.openEntries(ranges)) {
+  for await (const entries of entriesInTurns(cluster, run, { call, onProgress })) {
     const chosen = entries.filter(
       ({ record: { topic, partition, offset }, letter }) =>
         (before === undefined || offset < (before.get(topic, partition)?.offset ?? 0)) &&
@@ -202,6 +210,27 @@ async function act(cluster: Cluster, run: Run, options: RerunOptions): Promise<R
   }
   const ends = bounds.map(({ topic, partition, end }) => ({ topic, partition, offset: end }));
   return { ...counts, ends, messages };
+}
+
+/** The dead letters. Each turn reads the topics again. */
+async function* entriesInTurns(
+  cluster: Cluster,
+  { group, bounds, turns }: Run,
+  {
+    call,
+    onProgress,
+  }: { readonly call: CallOptions; readonly onProgress: (share: number) => void },
+): AsyncGenerator<readonly OpenEntry[]> {
+  const ranges = bounds.map((one) => ({ ...one, queuedFrom: Infinity }));
+  for (const [index, isInTurn] of turns.entries()) {
+    const scan = new LetterScan(cluster, {
+      group,
+      call,
+      onProgress: (share) => onProgress((index + share) / turns.length),
+    });
+    for await (const entries of scan.openEntries(ranges))
+      yield entries.filter(({ letter }) => isInTurn(letter?.topic ?? ""));
+  }
 }
 
 /** Only a letter with an identity has a state that an entry can change. */

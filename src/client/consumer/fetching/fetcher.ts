@@ -190,6 +190,7 @@ export class Fetcher {
     for (const partition of partitions.values()) {
       if (partition.wanted !== undefined || partition.failure !== undefined) continue;
       if (partition.isPaused || partition.isBlocked || partition.isRevoked) continue;
+      if (partition.awaitsHandover) continue;
       if (partition.fetchOffset >= partition.untilOffset) continue;
       if (partition.retryAtMs > nowMs) {
         this.#timer.wakeAt(partition.retryAtMs);

@@ -10,6 +10,7 @@ import { acceptRequest } from "../../failures/rerun-decoder.ts";
 import { RecordDecoding } from "../../reading/record-decoding.ts";
 import { RecordDecodeError } from "../../reading/topic-decoder.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";
+import { RerunHandover } from "../group/rerun-handover.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 
 /** Applies `onDecodeError` of a consumer. After an error the next loop begins with the record. */
@@ -21,6 +22,7 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
   /** The copies that an asynchronous codec is decoding. */
   readonly pendingCopies = new Map<ConsumerRecord, Promise<unknown>>();
   readonly #core: ConsumerCore;
+  readonly #handover: RerunHandover;
   readonly #deadLetters: DeadLetterTopic | undefined;
   /** The errors of records for the topic `deadLetter`. The loop writes their letters, so that only their partitions wait. */
   #errors: WeakMap<ConsumerRecord, RecordDecodeError> | undefined;
@@ -28,6 +30,7 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
   constructor(core: ConsumerCore, deadLetters: DeadLetterTopic | undefined) {
     super(core);
     this.#core = core;
+    this.#handover = new RerunHandover(core);
     this.warnsOfRerun = core.selection.names?.length !== 1;
     this.#deadLetters = deadLetters;
   }
@@ -44,6 +47,7 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
       partition.progress.passedOver(record.offset);
       return false;
     }
+    if (this.#handover.holds(partition, record)) return false;
     if (this.warnsOfRerun) this.#warnOfRerun(record);
     return super.decode(partition, record);
   }

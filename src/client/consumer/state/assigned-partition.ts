@@ -99,6 +99,8 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   isBlocked = false;
   /** Whether its committed offset is being renewed, during which the program gets no records of it. */
   isRenewing = false;
+  /** The next record is a rerun for another member. Unlike in a pause, the records that were taken before it still run. */
+  awaitsHandover = false;
 
   /** No request before this time of the monotonic clock. */
   retryAtMs = 0;
@@ -137,6 +139,7 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
 
   /** Whether loops may take records of it. */
   get isReadable(): boolean {
+    if (this.awaitsHandover) return false;
     return !this.isPaused && !this.isRevoked && !this.isGone && !this.isHeld && !this.isRenewing;
   }
 

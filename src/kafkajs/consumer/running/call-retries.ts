@@ -5,8 +5,7 @@ import type {
   RecordRetries,
   Recovery,
 } from "../../../client/failures/record-retries.ts";
-import { acceptRequest } from "../../../client/failures/rerun-decoder.ts";
-import { KafkaJSNonRetriableError } from "../../errors/errors.ts";
+import { acceptRequest, UnreadRequest } from "../../../client/failures/rerun-decoder.ts";
 import type { TakenRecord } from "./fetched-batch.ts";
 import { endsHandling } from "./handler-errors.ts";
 import type { HandlerTurn } from "./handler-turn.ts";
@@ -73,10 +72,12 @@ export class CallRetries {
     }
     const { topic } = record.origin;
     if (run.topics.has(topic)) return this.#finish(taken, await this.#attempt(taken));
-    // A request that was skipped would count as done, so it becomes a letter again.
-    const error = new KafkaJSNonRetriableError(`This member does not read the topic ${topic}`);
+    // A request that was skipped would count as done, so it becomes a letter again, with its cause.
     this.#call.turn.releaseSlot();
-    return this.#conclude(taken, await retries.reject(this.#failed(taken), error));
+    return this.#conclude(
+      taken,
+      await retries.reject(this.#failed(taken), new UnreadRequest(record)),
+    );
   }
 
   /** Follows the first attempt of a record with as many as it needs. */
