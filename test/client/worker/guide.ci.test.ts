@@ -1,8 +1,20 @@
 /** The short recipes of docs/develop/worker.md, and the steps that the reference and the worker's errors advise. */
 import assert from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
+import { z } from "zod";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
-import { isKafkaError, RetryLater, Unprocessable, type Worker } from "../../../src/index.ts";
+import {
+  isKafkaError,
+  json,
+  RetryLater,
+  topic,
+  Unprocessable,
+  type Topic,
+  type Worker,
+} from "../../../src/index.ts";
 import { runWith } from "../documented-program.fixture.ts";
 import { runCommand } from "./command.fixture.ts";
 import { dead, group, invoices, openShop, orders, refunds } from "./shop.fixture.ts";
@@ -46,6 +58,59 @@ test("the recipe for several topics gives each value to its function", async () 
     refund: (text: string) => refunded.push(text),
   });
   assert.deepEqual([billed, refunded], [[{ id: 0 }], ["r"]]);
+});
+
+test("the recipe for a dead letter marks the order that has failed", async () => {
+  await using shop = await openShop("abc");
+  await shop.kafka.producer().send(orders.name, { value: "{", partition: 0 });
+  const marked: unknown[] = [];
+  await runRecipe(shop, "worker-dead-letter", {
+    bill: idUnlessSecond,
+    markAsFailed: (id: number, error: Error) => marked.push(id, error.message),
+  });
+  assert.deepEqual(
+    [marked, await shop.letters()],
+    [
+      [1, "a bug"],
+      [1, 3],
+    ],
+  );
+});
+
+test("with the recipe for a changed schema, both releases read the records of both", async () => {
+  await using shop = await openShop("");
+  const { kafka } = shop;
+  const before = topic("orders", { value: json(z.object({ id: z.string(), total: z.number() })) });
+  const code = `${markedBlock("worker-schema")}\nreturn orders;`;
+  const after = (await runWith({ z, json, topic }, code)) as Topic<string, string, object, object>;
+  await kafka.producer().send(before, { value: { id: "old", total: 5 }, partition: 0 });
+  const value = { id: "new", currency: "CZK", amount: 7, total: 7 };
+  await kafka.producer().send(after, { value, partition: 0 });
+  await kafka.producer().send(orders.name, { value: '{"id":"invalid"}', partition: 0 });
+  const read: unknown[] = [];
+  for (const [name, declared] of Object.entries({ before, after }))
+    await kafka.worker(declared, { group: name, until: "end" }, (one) => read.push(one.value)).done;
+  assert.deepEqual(read, [
+    { id: "old", total: 5 },
+    { id: "new", total: 7 },
+    { id: "old", currency: "EUR", amount: 5, total: 5 },
+    value,
+  ]);
+});
+
+test("after the recipe for a rename, the new group gets only the unread records", async (t) => {
+  await using shop = await openShop("ab");
+  const keys: unknown[] = [];
+  const run = (name: string): Promise<void> =>
+    shop.kafka.worker(orders, { group: name, until: "end" }, ({ key }) => keys.push(key)).done;
+  await run("payments");
+  await shop.fill("c");
+  const folder = await mkdtemp(join(tmpdir(), "moldau-rename-"));
+  t.after(() => rm(folder, { recursive: true }));
+  for (const line of markedBlock("worker-rename").split("\n"))
+    await runCommand(shop, `${line.replace("offsets.csv", join(folder, "offsets.csv"))} --yes`);
+  await run("billing");
+  assert.deepEqual([keys, shop.warned(/./)], [["a", "b", "c"], []]);
 });
 
 test("the recipes for batches and transactions leave out only the bad record", async () => {

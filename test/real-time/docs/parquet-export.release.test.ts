@@ -48,8 +48,17 @@ test("each order is in one file after kills, a frozen instance, a new group and 
       .replace("max: 100_000, withinMs: 60_000", `max: ${max}`)
       .replace('group: "export"', `group: "${group}", until: "end"`);
     const faults = pathToFileURL(join(packages, "rename-faults.mjs")).href;
-    const args = ["--import", hooks, "--import", faults, blocks.write(`export-${max}.mjs`, program)];
-    const child = spawn(process.execPath, args, { cwd, env: { ...process.env, FAULT: fault ?? "" } });
+    const args = [
+      "--import",
+      hooks,
+      "--import",
+      faults,
+      blocks.write(`export-${max}.mjs`, program),
+    ];
+    const child = spawn(process.execPath, args, {
+      cwd,
+      env: { ...process.env, FAULT: fault ?? "" },
+    });
     const ended = outcomeOf(child);
     t.after(() => (child.kill("SIGKILL"), ended));
     return { child, ended };
@@ -58,7 +67,11 @@ test("each order is in one file after kills, a frozen instance, a new group and 
   async function finish(run: Run): Promise<void> {
     const { child, ended } = start(run);
     const { stderr } = await ended;
-    assert.equal(child.signalCode ?? child.exitCode, run.fault === undefined ? 0 : "SIGKILL", stderr);
+    assert.equal(
+      child.signalCode ?? child.exitCode,
+      run.fault === undefined ? 0 : "SIGKILL",
+      stderr,
+    );
   }
 
   async function query(sql: string): Promise<unknown> {
