@@ -33,9 +33,9 @@ import { printWarnings } from "../../terminal/warnings.ts";
 import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
 
 /** Output is written in chunks of this size. */
-const WRITE_BYTES = 64 * 1024;
-/** A chunk has room for the record that takes it beyond {@link WRITE_BYTES}. */
-const CHUNK_BYTES = 2 * WRITE_BYTES;
+const WRITE_BYTES = 224 * 1024;
+/** A chunk has room for an ordinary record that takes it beyond {@link WRITE_BYTES}. */
+const CHUNK_BYTES = 256 * 1024;
 /** For each unit of a string. */
 const UTF8_BYTES_MAX = 3;
 
