@@ -235,9 +235,10 @@ export class Outbox<Tx = unknown> {
   }
 
   /**
-   * Stores that a group has processed an event, and resolves with false if it had done so before. Write the event's effects in the
-   * same transaction. `event` is a consumed record with the header `id`, or an id of your own. Rejects with `INVALID_ARGUMENT` if
-   * several records have inherited one id, as the results of a `flatMap` do.
+   * Stores that an event has had an effect, and resolves with false if it had that effect before. Write the effect in the same
+   * transaction. `group` is the permanent name of the effect, such as `"payment"`. Keep it if you rename the consumer group, because
+   * under another name every event is new again. `event` is a consumed record with the header `id`, or an id of your own. Rejects
+   * with `INVALID_ARGUMENT` if several records have inherited one id, as the results of a `flatMap` do.
    */
   async isNew(transaction: object, group: string, event: EventIdentity): Promise<boolean> {
     this.#writer.check(transaction);

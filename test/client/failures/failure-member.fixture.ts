@@ -70,7 +70,8 @@ export class FailureMember {
     const watch = new MemberWatch(world, group.ledger, way, `${way.api} ${name} of ${group.name}`);
     const warn = (message: string, fields: LogFields = {}): void =>
       watch.onWarning(message, fields);
-    const kafka = await world.scene.connect({ clientId: name, logger: { ...silentLogger, warn } });
+    const logger = { ...silentLogger, warn, error: warn };
+    const kafka = await world.scene.connect({ clientId: name, logger });
     return new FailureMember(world, kafka, watch, setup);
   }
 

@@ -29,7 +29,8 @@ const OUTAGE_WARNINGS = [
   /^a record failed and is retried .*group=shop\.payments .*error="the gateway does not answer"( remedy=.*)?$/,
 ];
 const POISON_WARNINGS = [
-  /^a (batch failed, so|record went to the dead letter topic) .*group=shop\.payments .*error="the voucher \S+ is not registered"$/,
+  /^a batch failed, so .*group=shop\.payments .*error="the voucher \S+ is not registered"$/,
+  /^a record went to the dead letter topic .*group=shop\.payments .*error=\w+: the voucher \S+ is not registered$/,
 ];
 const KILLED_BROKER_WARNINGS = [
   /^a broker is unavailable, and the client keeps trying /,
@@ -75,7 +76,9 @@ function takeWarnings(expected: readonly RegExp[]): void {
   const lines = printed.split("\n");
   printed = lines.pop() ?? "";
   const unexpected = lines.filter((line) => {
-    const warning = /^moldau: \S+ warn +(.*)/.exec(line)?.[1];
+    // A dead letter is logged as an error, with its stack.
+    if (expected.includes(POISON_WARNINGS[1]!) && line.startsWith("    at ")) return false;
+    const warning = /^moldau: \S+ (?:warn +|error (?=a record went))(.*)/.exec(line)?.[1];
     return warning === undefined || !expected.some((pattern) => pattern.test(warning));
   });
   assert.deepEqual(unexpected, []);
