@@ -4,18 +4,18 @@
  */
 import type { Database } from "../tables/database.ts";
 
-const PREFIX = "decode('00', 'hex') || convert_to('since ', 'UTF8')";
 const READ = `
   SELECT convert_from(substr(id, 8), 'UTF8') AS entry FROM moldau_outbox.processed WHERE processed_at = 'infinity' AND group_name = $1::text`;
 
 /** A group that has used `isNew` is as old as its oldest id. Instances that start together may each add a row, and the oldest counts. */
 const ADD = `
-  WITH added AS (
+  WITH since AS (
+    SELECT (1000 * date_part('epoch', least(now(), min(processed_at))))::bigint::text AS ms FROM moldau_outbox.processed WHERE group_name = $1::text
+  ), added AS (
     INSERT INTO moldau_outbox.processed (group_name, id, processed_at)
-    SELECT $1::text, ${PREFIX} || convert_to($2::text || ' ' || (1000 * date_part('epoch', least(now(), min(processed_at))))::bigint, 'UTF8'), 'infinity'
-    FROM moldau_outbox.processed WHERE group_name = $1::text ON CONFLICT DO NOTHING
+    SELECT $1::text, decode('00', 'hex') || convert_to('since ' || $2::text || ' ' || ms, 'UTF8'), 'infinity' FROM since ON CONFLICT DO NOTHING
   )
-  SELECT '' AS nothing`;
+  SELECT ms FROM since`;
 
 const HAS_ROWS = `
   SELECT '' AS nothing FROM moldau_outbox.processed WHERE $1::text IS NULL OR group_name = $1::text LIMIT 1`;
@@ -33,11 +33,13 @@ export async function readGroupRows(
   return dates;
 }
 
+/** Resolves with the date of the new row. */
 export async function addGroupRow(
   database: Database,
   { group, topic }: { readonly group: string; readonly topic: string },
-): Promise<void> {
-  await database.run(ADD, [group, topic]);
+): Promise<number> {
+  const [row] = await database.run<{ ms: string }>(ADD, [group, topic]);
+  return Number(row?.ms);
 }
 
 /** Whether a group, or with `null` any group, has an id or a permanent row. */

@@ -10,9 +10,10 @@ import { storedName, type OutboxSettings, type OutboxTransaction } from "../outb
 import type { Database } from "../tables/database.ts";
 import { OpenTransaction } from "../writing/open-transaction.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
-import { DatabaseWorker, type WorkerContext } from "./database-worker.ts";
+import { DatabaseWorker } from "./database-worker.ts";
 import { hasRows } from "./group-rows.ts";
 import type { SharedRelay } from "./shared-relay.ts";
+import type { WorkerContext } from "./worker-context.ts";
 import {
   outboxWorkerOptions,
   type OutboxCall,

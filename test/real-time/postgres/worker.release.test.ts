@@ -1,0 +1,125 @@
+/** The rules of `outbox.worker` that need the connections, timeouts and crashes of a real PostgreSQL. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import pg from "pg";
+import type { Kafka } from "../../../src/client/index.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { fromPg, postgresOutbox, type Outbox } from "../../../src/postgres/index.ts";
+import { testBroker } from "../../../src/testing/index.ts";
+import { createDatabase, postgresForFile } from "./server.fixture.ts";
+
+const postgres = await postgresForFile({
+  settings: { synchronous_commit: "off", wal_writer_delay: "10s" },
+});
+const ONCE = { group: "billing", until: "end", retry: { attempts: 1, delayMs: 50 } } as const;
+const quiet = (): void => undefined;
+
+interface Shop extends AsyncDisposable {
+  readonly kafka: Kafka;
+  readonly pool: pg.Pool;
+  readonly outbox: Outbox<pg.PoolClient>;
+  readonly count: () => Promise<number>;
+}
+
+/** Has one record in each partition. */
+async function openShop(name: string, { partitions = 1, options = "" } = {}): Promise<Shop> {
+  const cleanup = new AsyncDisposableStack();
+  const connectionString = await createDatabase(postgres, name);
+  const pool = cleanup.adopt(new pg.Pool({ connectionString, options }), (open) => open.end());
+  const broker = cleanup.use(await testBroker());
+  const kafka = cleanup.use(
+    await broker.connect({ logger: { debug: quiet, info: quiet, warn: quiet, error: quiet } }),
+  );
+  const outbox = postgresOutbox(kafka, { name: "shop.outbox", ...fromPg(pool) });
+  await outbox.install();
+  await pool.query("CREATE TABLE payments ()");
+  await kafka.admin.createTopic({ name: "orders", partitions });
+  for (let partition = 0; partition < partitions; partition++)
+    await kafka.producer().send("orders", { partition, value: "order" });
+  const count = async (): Promise<number> => (await pool.query("SELECT FROM payments")).rows.length;
+  return { kafka, pool, outbox, count, [Symbol.asyncDispose]: () => cleanup.disposeAsync() };
+}
+
+function pay(_: unknown, { tx }: { readonly tx: pg.PoolClient }): Promise<unknown> {
+  return tx.query("INSERT INTO payments DEFAULT VALUES");
+}
+
+test("PostgreSQL ends the transaction of a frozen function, so that another instance processes its record", async () => {
+  await using shop = await openShop("frozen");
+  const [hasBegun, thaw] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const frozen = shop.outbox.worker("orders", { ...ONCE, timeoutMs: 500 }, async (record, call) => {
+    await pay(record, call);
+    hasBegun.resolve();
+    await thaw.promise;
+  });
+  await hasBegun.promise;
+  await shop.outbox.worker("orders", { ...ONCE, group: "next", idsOf: "billing" }, pay).done;
+  thaw.resolve();
+  await frozen.done;
+  assert.equal(await shop.count(), 1);
+  // A function that is always too slow must not be retried for ever.
+  assert.equal(frozen.status().deadLetters, 1);
+});
+
+test("the claim lowers the timeouts of its transaction, and raises none", async () => {
+  await using shop = await openShop("limits", { options: "-c statement_timeout=1min" });
+  const seen: unknown[] = [];
+  const show =
+    "SELECT current_setting('statement_timeout') || ' ' || current_setting('idle_in_transaction_session_timeout') AS limits";
+  for (const timeoutMs of [20_000, 115_000, Infinity]) {
+    await shop.outbox.worker(
+      "orders",
+      { ...ONCE, group: `${timeoutMs}`, timeoutMs },
+      async (_, { tx }) => seen.push((await tx.query<{ limits: string }>(show)).rows[0]?.limits),
+    ).done;
+  }
+  seen.push((await shop.pool.query<{ limits: string }>(show)).rows[0]?.limits);
+  assert.deepEqual(seen, ["20s 25s", "1min 2min", "1min 2147483647ms", "1min 0"]);
+});
+
+test("workers hold five connections, and leave the others to requests", async () => {
+  await using shop = await openShop("share", { partitions: 10 });
+  const gateway = Promise.withResolvers<void>();
+  let calls = 0;
+  const workers = ["billing", "mail"].map((group) =>
+    shop.outbox.worker("orders", { ...ONCE, group }, async (record, call) => {
+      calls++;
+      await gateway.promise;
+      await pay(record, call);
+    }),
+  );
+  await eventually(
+    nodeClock,
+    "both workers have their records",
+    () => calls >= 5 && workers.every((one) => one.status().lag === 10),
+  );
+  await shop.outbox.transaction((call) => pay(undefined, call));
+  const held = calls;
+  gateway.resolve();
+  await Promise.all(workers.map(({ done }) => done));
+  assert.deepEqual([held, await shop.count()], [5, 21]);
+});
+
+for (const level of ["read\\ committed", "serializable"]) {
+  test(`two groups that share their ids process each record once under ${level.replace("\\", "")}`, async () => {
+    const options = `-c default_transaction_isolation=${level}`;
+    await using shop = await openShop(level.slice(0, 4), { partitions: 20, options });
+    const batches = shop.outbox.worker("orders", { ...ONCE, batch: true }, pay);
+    const singles = shop.outbox.worker("orders", { ...ONCE, group: "next", idsOf: "billing" }, pay);
+    await Promise.all([batches.done, singles.done]);
+    assert.deepEqual(
+      [await shop.count(), batches.status().deadLetters, singles.status().deadLetters],
+      [20, 0, 0],
+    );
+  });
+}
+
+test("a crash of PostgreSQL undoes no record whose offset is committed, although synchronous_commit is off", async () => {
+  await using shop = await openShop("crash");
+  await shop.pool.query("CHECKPOINT");
+  await shop.outbox.worker("orders", ONCE, pay).done;
+  await postgres.crash();
+  await postgres.restart();
+  assert.equal(await shop.count(), 1);
+});
