@@ -107,7 +107,8 @@ describe("failures", () => {
     const faults: Faults = {};
     /** Lets the statements fail until the next transaction begins. */
     const loseConnection = (alsoOfPool = false): void => {
-      faults.query = (_, isInTransaction) => (isInTransaction || alsoOfPool) && Promise.reject(connectionLost());
+      faults.query = (_, isInTransaction) =>
+        (isInTransaction || alsoOfPool) && Promise.reject(connectionLost());
       faults.begin = () => (faults.query = undefined);
     };
     const failOnce = (name: "begin" | "committed"): void => {
@@ -339,7 +340,9 @@ describe("identities", () => {
       await instance.kafka
         .producer()
         .send("orders", { partition: 0, timestamp: 1_700_000_000_000, ...record });
-    const worker = instance.outbox.worker("orders", { group: "billing" }, ({ value }, { tx }) => pay(tx, value));
+    const worker = instance.outbox.worker("orders", { group: "billing" }, ({ value }, { tx }) =>
+      pay(tx, value),
+    );
     await scene.until("the recent record", async () => (await payments()).length > 0);
     assert.deepEqual(await payments(), ["recent"]);
     assert.match(
