@@ -39,6 +39,7 @@ await openDatabase();
 type Work = (record: ConsumerRecord<string | null, string>, call: OutboxWorkerCall<Tx>) => unknown;
 type Options = Partial<Omit<OutboxWorkerOptions, "batch" | "id" | "onDeadLetter">>;
 
+const SAMPLE = readFileSync(new URL("../fixtures/outbox/worker-rows.sql", import.meta.url), "utf8");
 const DAY_MS = 86_400_000;
 const ONCE = { group: "billing", until: "end", retry: { attempts: 1, delayMs: 10 } } as const;
 const paying: Work = ({ value }, { tx }) => pay(tx, value);
@@ -282,6 +283,21 @@ describe("identities", () => {
     assert.deepEqual(seen, ["own 1", "inherited 1", "foreign 1"]);
   });
 
+  test("the option id counts within a topic, and knows the stored sample and the strings of isNew", async () => {
+    await using scene = await openScene();
+    await database.exec(SAMPLE);
+    const { kafka, outbox } = await withOrders(scene, {}, "sent", "of isNew", "1");
+    await kafka.producer().send("paid", { value: "1" });
+    await database.transaction((tx) => outbox.isNew(tx, "mail", "of isNew"));
+    const worker = outbox.worker(
+      ["orders", "paid"],
+      { ...ONCE, group: "mail", from: "earliest", id: ({ value }) => String(value) },
+      ({ topic, value }, { tx }) => pay(tx, `${topic} ${String(value)}`),
+    );
+    await finished(scene, worker);
+    assert.deepEqual(await payments(), ["orders 1", "paid 1"]);
+  });
+
   test("a record without a valid result of the option id becomes a letter", async () => {
     await using scene = await openScene();
     const { outbox } = await withOrders(scene);
@@ -321,9 +337,7 @@ describe("identities", () => {
 
   test("the stored hashes and the permanent row are recognized, and a record older than keepIdsMs needs a rerun", async () => {
     await using scene = await openScene();
-    await database.exec(
-      readFileSync(new URL("../fixtures/outbox/worker-rows.sql", import.meta.url), "utf8"),
-    );
+    await database.exec(SAMPLE);
     const instance = await startInstance(scene);
     const kept = { "moldau.kept": `${"A".repeat(22)}:2:77:0` };
     for (const record of [

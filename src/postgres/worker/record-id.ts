@@ -17,17 +17,23 @@ export interface RecordId {
 
 export function recordIdOf(record: ConsumerRecord, idOf?: (record: never) => string): RecordId {
   if (idOf !== undefined) {
+    const { topic } = record;
     const id = idOf(record as never);
     checkArgument(storedName, id, "the result of the option id");
-    return { id: Buffer.from(id).toString("hex") };
+    // A stored format. The number of an order may identify one event in each of several topics.
+    return { id: hexOf(`${topic}\0${id}`), former: hexOf(id) };
   }
   const header = headerIdOf(record);
   if (header === undefined) return { id: hashOf(record) };
   const id = header.bytes.toString("hex");
   // The header of another producer may name an order and not an event, and several results may inherit one header.
   if (header.copyAt !== undefined)
-    return { id: hashOf(record), former: id + Buffer.from(` ${header.copyAt}`).toString("hex") };
+    return { id: hashOf(record), former: id + hexOf(` ${header.copyAt}`) };
   return header.isOfOutbox ? { id } : { id: hashOf(record), former: id };
+}
+
+function hexOf(text: string): string {
+  return Buffer.from(text).toString("hex");
 }
 
 /** A stored format. The position alone would not do, because other records get it after a restore or in a re-created topic. */

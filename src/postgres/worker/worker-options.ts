@@ -10,7 +10,7 @@ import { storedName, type ScheduleOptions } from "../outbox-options.ts";
 export const outboxWorkerOptions = declareOptions({
   ...without(workerOptions.fields, "transactional"),
   /**
-   * Returns a string that no other event of the group has. Of the records with the same string, only the first is processed.
+   * Returns a string that no other event of the topic has. Of the records with the same string, only the first is processed.
    * Default: the id that an outbox has given the record, or else a hash of its position and content.
    */
   id: callback<(record: never) => string>(),
