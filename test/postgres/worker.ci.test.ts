@@ -67,6 +67,10 @@ function raise(tx: Tx, state: string): Promise<unknown> {
   return tx.query(`DO 'BEGIN RAISE ''refused'' USING ERRCODE = ''${state}''; END'`);
 }
 
+function asDrizzleWraps(cause: unknown): Error {
+  return Object.assign(new Error("Failed query: secret", { cause }), { query: "", params: [] });
+}
+
 function rewind({ admin }: Kafka): Promise<unknown> {
   return admin.alterGroupOffsets(
     "billing",
@@ -188,10 +192,7 @@ describe("failures", () => {
     const onDeadLetter = (letter: unknown): number => reported.push(letter);
     const worker = outbox.worker(orders, { ...ONCE, onDeadLetter }, (_, { tx }) =>
       raise(tx, "23505").catch((cause: unknown) => {
-        throw Object.assign(new Error("Failed query: secret", { cause }), {
-          query: "",
-          params: [],
-        });
+        throw asDrizzleWraps(cause);
       }),
     );
     await finished(scene, worker);
@@ -438,13 +439,14 @@ describe("a new group", () => {
     assert.deepEqual(await payments(), ["a", "a", "a", "b"]);
   });
 
-  test("waits for a database that is down at the start", async () => {
+  test("waits for a database that is down at the start, while its relay reports the driver's error", async () => {
     await using scene = await openScene();
-    const faults: Faults = { query: () => Promise.reject(connectionLost()) };
+    const faults: Faults = { query: () => Promise.reject(asDrizzleWraps(connectionLost())) };
     const worker = (await withOrders(scene, faults)).outbox.worker(orders, ONCE, paying);
     await scene.until("the warning", () =>
       scene.warnings.join().includes("waits for its database"),
     );
+    scene.assertWarned(/cannot send its events.*"reason":"read ECONNRESET/);
     faults.query = undefined;
     await finished(scene, worker);
     assert.deepEqual(await payments(), ["a"]);

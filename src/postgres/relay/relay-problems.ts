@@ -5,7 +5,7 @@ import { MoldauError } from "../../core/errors.ts";
 import type { OutboxError } from "../outbox-error.ts";
 import type { OutboxSettings } from "../outbox-options.ts";
 import { DatabaseFault, READ_ONLY_REMEDY, TIMEOUTS_REMEDY } from "../tables/database-fault.ts";
-import { hasSqlState } from "../tables/database.ts";
+import { hasSqlState, reportable } from "../tables/database.ts";
 import type { EventRow } from "./batch.ts";
 
 const WARN_EVERY_MS = 60_000;
@@ -101,7 +101,9 @@ export class RelayProblems {
         `JOIN pg_class ON oid = relation WHERE granted AND relnamespace = '${schema}'::regnamespace`
       );
     if (!hasSqlState(error, ["42501"]))
-      return /timeout/i.test(messageWithCausesOf(error)) ? DRIVER_TIMED_OUT : CHECK_DATABASE;
+      return /timeout/i.test(messageWithCausesOf(reportable(error)))
+        ? DRIVER_TIMED_OUT
+        : CHECK_DATABASE;
     return (
       `Let the owner of the tables run, with the service's role in place of ROLE: GRANT USAGE ON SCHEMA "${schema}" TO ROLE; ` +
       `GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA "${schema}" TO ROLE; ` +
@@ -115,7 +117,7 @@ export class RelayProblems {
     thrown: unknown,
     remedy: string | undefined,
   ): void {
-    const reason = messageWithCausesOf(thrown);
+    const reason = messageWithCausesOf(reportable(thrown));
     this.#current.set(topic, `${message}: ${reason}\n${remedy ?? ""}`.trim());
     this.#warn(
       message,

@@ -90,3 +90,9 @@ export function hasSqlState(thrown: unknown, states: readonly unknown[]): boolea
     (error) => states.includes(error["code"]) || states.includes(error["originalCode"]),
   );
 }
+
+/** Drizzle's message has the statement's parameters, which may be private, and lacks the reason. */
+export function reportable(thrown: unknown): unknown {
+  const isWrapper = isObject(thrown) && "query" in thrown && "params" in thrown;
+  return isWrapper && thrown["cause"] instanceof Error ? thrown["cause"] : thrown;
+}

@@ -4,11 +4,12 @@ import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import type { TopicSelection } from "../../client/reading/topic-selection.ts";
 import type { Given } from "../../client/worker/guarded-work.ts";
 import type { ExtendedCall, WorkerExtension } from "../../client/worker/worker-extension.ts";
+import { reportable } from "../tables/database.ts";
 import { ASSIGNED_ID, type OpenTransaction } from "../writing/open-transaction.ts";
 import { claim } from "./claim.ts";
 import { GroupStart } from "./group-start.ts";
 import { recordIdOf, type RecordId } from "./record-id.ts";
-import { reportable, verdictOn, type FailedCall, type Verdict } from "./verdict.ts";
+import { verdictOn, type FailedCall, type Verdict } from "./verdict.ts";
 import type { WorkerContext } from "./worker-context.ts";
 import { outboxWorkerOptions, type OutboxWorkerOptions } from "./worker-options.ts";
 

@@ -4,8 +4,8 @@ import { loggable } from "../../client/failures/record-retries.ts";
 import type { TopicSelection } from "../../client/reading/topic-selection.ts";
 import { sleep } from "../../platform/waiting.ts";
 import { OutboxError } from "../outbox-error.ts";
+import { reportable } from "../tables/database.ts";
 import { addGroupRow, hasRows, readGroupRows } from "./group-rows.ts";
-import { reportable } from "./verdict.ts";
 import type { WorkerContext } from "./worker-context.ts";
 import type { OutboxWorkerOptions } from "./worker-options.ts";
 

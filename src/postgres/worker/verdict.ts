@@ -1,5 +1,4 @@
 import { handlerErrorIn } from "../../client/failures/handler-errors.ts";
-import { isObject } from "../../client/options/kinds.ts";
 import { OutboxError } from "../outbox-error.ts";
 import { errorsIn } from "../tables/database.ts";
 
@@ -41,10 +40,4 @@ function sqlStateOf(thrown: unknown, isOfDriver: boolean): string | undefined {
   return errors
     .flatMap((error) => [error["originalCode"], error["code"]])
     .find((code): code is string => typeof code === "string" && SQLSTATE.test(code));
-}
-
-/** Drizzle's message has the statement's parameters, which may be private, and lacks the reason. */
-export function reportable(thrown: unknown): unknown {
-  const isWrapper = isObject(thrown) && "query" in thrown && "params" in thrown;
-  return isWrapper && thrown["cause"] instanceof Error ? thrown["cause"] : thrown;
 }
