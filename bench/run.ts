@@ -36,6 +36,14 @@ if (process.argv[2] === "client") {
   await bundleBroker();
   const { measureTransactions } = await import("./pauses/transactions.ts");
   await measureTransactions(process.argv.slice(4));
+} else if (process.argv[2] === "pauses" && process.argv[3] === "idle") {
+  await bundleBroker();
+  const { measureIdleWorkers } = await import("./pauses/idle-workers.ts");
+  await measureIdleWorkers(process.argv.slice(4));
+} else if (process.argv[2] === "pauses") {
+  await bundleBroker();
+  const { measurePauses } = await import("./pauses/run.ts");
+  await measurePauses(process.argv.slice(3));
 } else if (process.argv[2] === "outbox") {
   await bundleBroker();
   const { compareOutbox } = await import("./outbox/compare.ts");

@@ -10,7 +10,7 @@ const PRODUCTS: readonly Product[] = ["kafka", "moldau"];
 
 export interface Options {
   readonly products: readonly Product[];
-  /** The `dist` folder of another clone. */
+  /** Another clone, which is built. */
   readonly baseline: string | undefined;
   readonly quick: boolean;
   readonly save: boolean;
@@ -40,9 +40,9 @@ export function parseOptions(
   if (products.length === 0) refuseUsage(`--target ${target} is neither kafka nor moldau`, HELP);
   if (save && (quick || target !== "both"))
     refuseUsage("--save needs both products, and cannot have --quick", HELP);
-  const baseline = values.baseline === undefined ? undefined : resolve(values.baseline, "dist");
-  if (baseline !== undefined && !existsSync(baseline))
-    refuseUsage(`${baseline} does not exist`, "Run `npm run build` in that clone.");
+  const baseline = values.baseline === undefined ? undefined : resolve(values.baseline);
+  if (baseline !== undefined && !existsSync(join(baseline, "dist")))
+    refuseUsage(`${baseline} has no folder dist`, "Run `npm run build` in that clone.");
   const base = join(root, ".cache", "bench");
   mkdirSync(base, { recursive: true });
   const folder = mkdtempSync(join(base, "pauses-"));

@@ -55,7 +55,7 @@ async function warmUp(loads: readonly TransactionLoad[], context: RoundContext):
 function contestantsOf({ products, baseline }: Options): Contestant[] {
   const contestants = products.map((product): Contestant => ({ name: product, product }));
   if (baseline === undefined) return contestants;
-  const bin = join(baseline, "cli", "bin.js");
+  const bin = join(baseline, "dist", "cli", "bin.js");
   return [...contestants, { name: "baseline", product: "moldau", bin }];
 }
 
