@@ -2,7 +2,7 @@ import type { Group } from "../part.ts";
 import { batchReadersPart } from "../parts/batch-readers.ts";
 import { clientMemoryPart } from "../parts/client-memory.ts";
 import { failuresPart } from "../parts/failures.ts";
-import { outboxPart } from "../parts/outbox.ts";
+import { outboxPart, outboxWorkerPart } from "../parts/outbox.ts";
 import { sendfilePart } from "../parts/sendfile.ts";
 import { streamKillsParts } from "../parts/stream-kills.ts";
 import { workersPart } from "../parts/workers.ts";
@@ -14,6 +14,7 @@ export const load: Group = [
   failuresPart,
   workersPart,
   outboxPart,
+  outboxWorkerPart,
   batchReadersPart,
   clientMemoryPart,
 ];

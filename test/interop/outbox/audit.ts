@@ -37,7 +37,7 @@ export async function readTopic(
   return stdout.split("\n").filter((line) => line !== "");
 }
 
-function assertSame(what: string, { read, rows }: { read: string[]; rows: string[] }): void {
+export function assertSame(what: string, { read, rows }: { read: string[]; rows: string[] }): void {
   const [distinct, expected] = [new Set(read), new Set(rows)];
   const faults = {
     repeated: read.length - distinct.size,

@@ -1,44 +1,33 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
-import { topic, type Kafka } from "../../../src/client/index.ts";
+import { topic } from "../../../src/client/index.ts";
 import { Service } from "../../real-time/postgres/service.fixture.ts";
-import type { Product } from "../broker.ts";
-import type { MixedNodes } from "../mixed-nodes.ts";
-import { startPostgres, type Postgres } from "../postgres.ts";
+import type { Postgres } from "../postgres.ts";
 import { audit, CREATE_SLOT, readCommitOrder } from "./audit.ts";
-import { Relays } from "./relays.ts";
+import { configure, promote, startSynchronousStandby } from "./failover.ts";
+import { Instances } from "./instances.ts";
+import type { Moment, RelaySettings } from "./relay-program.ts";
 import { Traffic } from "./traffic.ts";
+import { untilTransactionsAreComplete, type Surroundings } from "./surroundings.ts";
 
 const NAME = "bank.outbox";
 const TOPICS = ["history", "reminders"];
-
-interface Surroundings {
-  readonly product: Product;
-  readonly folder: string;
-  readonly kafka: Kafka;
-  readonly nodes: MixedNodes;
-  readonly primary: Postgres;
-  readonly bouncerUrl: string;
-}
 
 /** The bank of pgbench with three relays. Each public method is a stage, which ends when events flow again. */
 export class Bank implements AsyncDisposable {
   readonly #around: Surroundings;
   readonly #cleanup = new AsyncDisposableStack();
   readonly #service: Service;
-  readonly #relays: Relays;
+  readonly #relays: Instances<RelaySettings, Moment>;
   readonly #traffic: Traffic;
   #postgres: Postgres;
   #commitOrder: readonly number[] = [];
 
   constructor(around: Surroundings) {
-    const { kafka, nodes, folder, primary, bouncerUrl } = around;
+    const { kafka, folder, primary, bouncerUrl } = around;
     this.#around = around;
     this.#postgres = primary;
     this.#service = this.#cleanup.use(new Service(kafka, { name: NAME, url: bouncerUrl }));
-    this.#relays = this.#cleanup.use(
-      new Relays({ name: NAME, bootstrap: nodes.bootstrap, folder }),
-    );
+    this.#relays = this.#cleanup.use(new Instances({ program: "relay-program.ts", folder }));
     this.#traffic = this.#cleanup.use(new Traffic(this.#service));
     // A commit may be waiting for a standby that is gone.
     this.#cleanup.defer(() => primary.crash());
@@ -51,9 +40,9 @@ export class Bank implements AsyncDisposable {
     await this.#traffic.createTables(primary.url);
     await primary.query(CREATE_SLOT);
     this.#traffic.start({ url: primary.url, folder });
-    await this.#relays.start(bouncerUrl);
+    await this.#startRelay(bouncerUrl);
     await this.#untilFlowing();
-    await Promise.all([bouncerUrl, primary.url].map((url) => this.#relays.start(url)));
+    await Promise.all([bouncerUrl, primary.url].map((url) => this.#startRelay(url)));
   }
 
   async killRelays(): Promise<void> {
@@ -96,7 +85,7 @@ export class Bank implements AsyncDisposable {
 
   /** The WAL writer is paused, so the crash undoes all commits since the last synchronous one. */
   async crashAsynchronousDatabase(): Promise<void> {
-    await this.#configure("synchronous_commit = off");
+    await configure(this.#postgres, "synchronous_commit = off");
     const [pid] = await this.#postgres.query(
       "SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'",
     );
@@ -107,26 +96,18 @@ export class Bank implements AsyncDisposable {
       await this.#postgres.crash();
       await this.#postgres.restart();
     });
-    await this.#configure("synchronous_commit = on");
+    await configure(this.#postgres, "synchronous_commit = on");
     await this.#untilFlowing();
   }
 
   /** The standby takes the address of the primary, which has failed before it could delete a sent batch. */
   async promoteStandby(): Promise<void> {
     const { primary, folder } = this.#around;
-    const standby = this.#cleanup.use(
-      await startPostgres(join(folder, "standby.log"), { standbyOf: primary }),
-    );
-    await this.#configure("synchronous_standby_names = '*'");
-    await this.#untilRow(
-      "the standby is synchronous",
-      "SELECT FROM pg_stat_replication WHERE sync_state = 'sync'",
-    );
+    const standby = await startSynchronousStandby(primary, folder, this.#cleanup);
     this.#commitOrder = await readCommitOrder(primary);
     await this.#untilFlowing();
     await this.#relays.whilePaused("committed", () => primary.crash());
-    assert.deepEqual(await standby.query("SELECT pg_promote()"), ["t"]);
-    await standby.restart(primary.port);
+    await promote(standby, primary.port);
     this.#postgres = standby;
     await this.#untilFlowing();
   }
@@ -141,10 +122,7 @@ export class Bank implements AsyncDisposable {
     );
     await this.#service.untilSent();
     await this.#relays.stop();
-    // Apache Kafka confirms a transaction before readers can see it.
-    await this.#relays.until("the last transaction is complete", async () =>
-      (await kafka.admin.listTransactions()).every(({ state }) => /^(complete|empty)/i.test(state)),
-    );
+    await untilTransactionsAreComplete(kafka);
     const figures = await audit(this.#postgres, nodes.bootstrap, this.#commitOrder);
     assert.doesNotMatch(
       this.#relays.output,
@@ -158,9 +136,9 @@ export class Bank implements AsyncDisposable {
     return this.#cleanup.disposeAsync();
   }
 
-  async #configure(setting: string): Promise<void> {
-    await this.#postgres.query(`ALTER SYSTEM SET ${setting}`);
-    await this.#postgres.query("SELECT pg_reload_conf()");
+  #startRelay(url: string): Promise<void> {
+    const { nodes, folder } = this.#around;
+    return this.#relays.start({ name: NAME, bootstrap: nodes.bootstrap, url, folder });
   }
 
   /** A process that is paused while it has a lock would block the server. */

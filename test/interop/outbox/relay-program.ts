@@ -1,10 +1,9 @@
 /** A relay that pauses its whole process at a moment of a batch, if it finds a file with the name of that moment. */
-import { existsSync, rmSync } from "node:fs";
-import { join } from "node:path";
 import pg from "pg";
 import { connect } from "../../../src/client/connect.ts";
 import { Transaction } from "../../../src/client/producer/transactions/transaction.ts";
 import { postgresOutbox } from "../../../src/postgres/index.ts";
+import { pauseIfAsked } from "./moments.ts";
 
 /** The database has `stored` the batch, the brokers have `written` its records, or they have `committed` them. */
 export type Moment = "stored" | "written" | "committed";
@@ -18,11 +17,7 @@ export interface RelaySettings {
 
 const { name, bootstrap, url, folder } = JSON.parse(process.argv[2]!) as RelaySettings;
 
-function reach(moment: Moment): void {
-  if (!existsSync(join(folder, moment))) return;
-  rmSync(join(folder, moment), { force: true });
-  process.kill(process.pid, "SIGSTOP");
-}
+const reach = (moment: Moment): void => pauseIfAsked(folder, moment);
 
 // oxlint-disable-next-line unbound-method -- it is called with its object
 const { commit } = Transaction.prototype;
