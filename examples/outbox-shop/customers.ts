@@ -1,11 +1,11 @@
 /** Plays three customers, and prints what happens to their orders. */
 import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
-import { startBilling } from "./billing.ts";
+import { setTimeout } from "node:timers/promises";
 import { PAY_WITHIN_MS, payOrder, placeOrder } from "./orders.ts";
-import { startReminders } from "./reminders.ts";
 import type { Shop } from "./shop.ts";
 import { overdueOrders, placedOrders, type Order } from "./topics.ts";
+import { BILLING, startWorkers } from "./workers.ts";
 
 const ada: Order = { id: randomUUID(), customer: "Ada", totalCents: 1_200 };
 const linus: Order = { id: randomUUID(), customer: "Linus", totalCents: 900_000 };
@@ -37,7 +37,7 @@ export async function takeOrders(shop: Shop): Promise<void> {
 export async function processOrders(shop: Shop): Promise<void> {
   for (const topic of [placedOrders, overdueOrders]) await shop.kafka.admin.ensure(topic);
   console.log("The workers read the events.");
-  const workers = [startBilling(shop, log), startReminders(shop, log)];
+  const workers = startWorkers(shop, log);
   await Promise.race([followOrders(shop), ...workers.map(({ done }) => done)]);
 }
 
@@ -48,17 +48,22 @@ async function followOrders({ kafka }: Shop): Promise<void> {
     untilLogged(grace, "gets a reminder"),
   ]);
   console.log("Ada's event arrives again, as it can after a crash of the worker.");
-  const skipped = untilLogged(ada, "gets no second invoice");
   for await (const { key, value, headers } of kafka.consume(placedOrders)) {
     if (key !== ada.id) continue;
     await kafka.producer().send(placedOrders, { key, value, headers });
     break;
   }
-  await skipped;
+  while (await isBillingBehind(kafka)) await setTimeout(100);
+  console.log("  The worker skips it.");
+}
+
+async function isBillingBehind({ admin }: Shop["kafka"]): Promise<boolean> {
+  const { partitions } = await admin.groupLag(BILLING, { withMembers: true });
+  return partitions.some(({ committed, end }) => (committed ?? 0) < (end ?? 0));
 }
 
 export async function printOrders({ database }: Shop): Promise<void> {
-  const { rows } = await database.query(
+  const { rows } = await database.pool.query(
     `SELECT customer, is_paid AS paid, count(number)::integer AS invoices
     FROM outbox_shop.orders LEFT JOIN outbox_shop.invoices ON order_id = id
     WHERE id = ANY ($1) GROUP BY id ORDER BY customer`,

@@ -5,14 +5,11 @@ import { overdueOrders, placedOrders, type Order } from "./topics.ts";
 export const PAY_WITHIN_MS = 3_000;
 
 /** Stores the order, its event and its reminder, or none of them. */
-export function placeOrder({ database, outbox }: Shop, order: Order): Promise<void> {
+export function placeOrder({ outbox }: Shop, order: Order): Promise<void> {
   const event = { key: order.id, value: order };
-  return database.transaction(async (tx) => {
-    await outbox.send(tx, placedOrders, event);
-    await outbox.schedule(tx, overdueOrders, event, {
-      name: `remind:${order.id}`,
-      inMs: PAY_WITHIN_MS,
-    });
+  return outbox.transaction(async ({ tx, send, schedule }) => {
+    await send(placedOrders, event);
+    await schedule(overdueOrders, event, { name: `remind:${order.id}`, inMs: PAY_WITHIN_MS });
     await tx.query(
       "INSERT INTO outbox_shop.orders (id, customer, total_cents) VALUES ($1, $2, $3)",
       [order.id, order.customer, order.totalCents],
@@ -21,9 +18,9 @@ export function placeOrder({ database, outbox }: Shop, order: Order): Promise<vo
 }
 
 /** Resolves with whether the payment has cancelled the reminder. */
-export function payOrder({ database, outbox }: Shop, id: string): Promise<boolean> {
-  return database.transaction(async (tx) => {
+export function payOrder({ outbox }: Shop, id: string): Promise<boolean> {
+  return outbox.transaction(async ({ tx, cancel }) => {
     await tx.query("UPDATE outbox_shop.orders SET is_paid = true WHERE id = $1", [id]);
-    return await outbox.cancel(tx, `remind:${id}`);
+    return await cancel(`remind:${id}`);
   });
 }

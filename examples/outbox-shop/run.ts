@@ -67,12 +67,7 @@ const broker = bootstrap === undefined ? await stoppedBroker() : undefined;
 const shop = await openShop(database, { bootstrap: bootstrap ?? broker!.bootstrap, outboxName });
 try {
   if (url === undefined && broker === undefined) await forgetLastDatabase(shop.kafka, outboxName);
-  await Promise.race([
-    shop.outbox.relay(),
-    play(shop, broker),
-    once(process, "SIGINT"),
-    once(process, "SIGTERM"),
-  ]);
+  await Promise.race([play(shop, broker), once(process, "SIGINT"), once(process, "SIGTERM")]);
 } finally {
   // Closing the client stops the relay and the workers, which need the database until then.
   await shop.kafka.close();

@@ -7,7 +7,7 @@ import { overdueOrders, placedOrders } from "./topics.ts";
 export interface Shop {
   readonly kafka: Kafka;
   readonly database: Database;
-  readonly outbox: Outbox;
+  readonly outbox: Outbox<Queryable>;
 }
 
 /** Needs no broker, so the shop also starts during an outage. */
@@ -16,12 +16,11 @@ export async function openShop(
   { bootstrap, outboxName }: { bootstrap: string; outboxName: string },
 ): Promise<Shop> {
   const kafka = await connect(bootstrap, { clientId: "outbox-shop", lazy: true });
-  const outbox = postgresOutbox<Queryable>(kafka, {
+  const outbox = postgresOutbox(kafka, {
     name: outboxName,
     schema: "outbox_shop",
     topics: [placedOrders, overdueOrders],
-    database,
-    query: async (db, text, values) => (await db.query(text, values)).rows,
+    ...database.adapter,
   });
   await outbox.install();
   return { kafka, database, outbox };
