@@ -16,7 +16,7 @@ import { WatchedInstance, type InstanceOptions } from "./watched-instance.fixtur
 
 /** More than two deadlines of a statement. */
 const FAULT_MS = 70_000;
-const guidePool = /new pg\.Pool\((\{[^]*?\})\);/.exec(markedBlock("outbox-start"))![1]!;
+const guidePool = /new Pool\((\{[^]*?\})\);/.exec(markedBlock("outbox-with-pg"))![1]!;
 const POOLS: Readonly<Record<string, pg.PoolConfig>> = {
   "a pool without timeouts": {},
   "the guide's pool": Object.fromEntries(

@@ -105,6 +105,7 @@ ${other("outbox-drivers").replace('topic("orders"', 'topic("outbox-orders"')}
 ${code}
 const overdue = topic("overdue", { key: "string", value: json(), partitions: 1 });
 const transaction = (work) => database.transaction(work);
+const charge = async () => {};
 await kafka.admin.ensure([orders, overdue]);
 await database.exec("CREATE TABLE orders (id text, total int); CREATE TABLE revenue AS SELECT 0 AS total");
 await outbox.install();

@@ -69,6 +69,7 @@ export const LEFT_OUT: readonly (readonly [names: RegExp, reason: string])[] = [
     /^outbox-(start|send|socket|with-(?!pglite)\w+)$/,
     "It needs a PostgreSQL server. The block outbox-with-pglite makes the same calls.",
   ],
+  [/^(outbox-(service|own-transaction)|read-model-\w+)$/, "It needs a PostgreSQL server."],
   [/^outbox-(drivers|once|schedule|cancel)$/, "It runs as a part of outbox-with-pglite."],
   [
     /^(tutorial-orders|worker-rate-limit|streams-(start|today|history-import|paid-query))$/,
