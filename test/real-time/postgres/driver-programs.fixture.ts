@@ -23,10 +23,11 @@ export const DRIVERS: Readonly<Record<string, string>> = {
 
 export interface DriverProgram extends AsyncDisposable {
   readonly kafka: Kafka;
-  readonly outbox: Outbox;
+  readonly outbox: Outbox<object>;
   readonly database: object;
-  /** Runs a statement with the page's `query`. */
-  readonly rows: (text: string) => Promise<unknown[]>;
+  readonly poolSize: number | undefined;
+  /** Runs a statement with the page's `query`, by default on the pool. */
+  readonly rows: (text: string, tx?: object) => Promise<unknown[]>;
   /** Runs the page's transaction, with `more` after its `send`. */
   readonly placeOrder: (
     order: { id: string; total: number },
@@ -38,6 +39,7 @@ export interface DriverModule {
   readonly open: (places: { url: string; bootstrap: string }) => Promise<DriverProgram>;
 }
 
+const HAS_TYPE = "// @ts-expect-error The type of tx must not be any.\nvoid tx.noSuchMember;";
 const IMPORT = /^import .*\n/gm;
 
 function moduleOf(driver: string, sources: string): string {
@@ -46,19 +48,21 @@ function moduleOf(driver: string, sources: string): string {
   const code = [markedBlock("outbox-drivers"), socket, section]
     .join("\n")
     .replace('"moldau"', `"${sources}/index.ts"`)
-    .replace('"moldau/postgres"', `"${sources}/postgres/index.ts"`)
+    .replaceAll('"moldau/postgres"', `"${sources}/postgres/index.ts"`)
     .replace('"localhost:9092"', "bootstrap")
     .replace("(order: Order)", "(order: Order, more?: (tx: object) => Promise<unknown>)")
-    .replace(/await outbox\.send\(.*/, "$& await more?.(tx);");
+    .replace(/await send\(.*/, `$& await more?.(tx);\n${HAS_TYPE}`);
+  const options = /postgresOutbox\(kafka, (\{[^]*?\})\);\n\n/.exec(code)?.[1];
   return `${code.match(IMPORT)?.join("")}
-import type { OutboxQuery } from "${sources}/postgres/index.ts";
+import type { OutboxOptions } from "${sources}/postgres/index.ts";
 
 export async function open({ url, bootstrap }: { url: string; bootstrap: string }) {
 ${code.replaceAll(IMPORT, "")}
-const query: OutboxQuery<typeof database> = ${/query: ([^]*?),\n\}\);/.exec(code)?.[1]};
-const rows = async (statement: string) => [...(await query(database, statement, []))];
+const typed = <Database extends object, Tx>(options: OutboxOptions<Database, Tx>) => options;
+const { query, poolSize } = typed(${options});
+const rows = async (statement: string, tx: object = database) => [...(await query(tx as never, statement, []))];
 const close = () => kafka.close().finally(() => database.${DRIVERS[driver]});
-return { kafka, outbox, database, rows, placeOrder, [Symbol.asyncDispose]: close };
+return { kafka, outbox, database, rows, poolSize, placeOrder, [Symbol.asyncDispose]: close };
 }
 `;
 }
