@@ -42,7 +42,7 @@ interface Scene {
 }
 
 function raise(state: string): string {
-  return `DO $$ BEGIN RAISE 'raised by the test' USING ERRCODE = '${state}'; END $$`;
+  return `DO 'BEGIN RAISE SQLSTATE ''${state}''; END'`;
 }
 
 function fail(error: Error): never {
@@ -90,7 +90,7 @@ const SCENES: readonly Scene[] = [
     name: "a swallowed SQL error",
     act: ({ sql }) => sql("SELECT (1 / 0)::text").catch(() => undefined),
     calls: 1,
-    letter: /./,
+    letter: /statement.*failed|division by zero|aborted/i,
   },
   ...["40001", "40P01", "53100", "55P03", "25006"].map((state) => ({
     name: `SQLSTATE ${state}`,
@@ -191,7 +191,9 @@ async function play(
   await worker.stop();
 
   const letters = await broker.topic(`${name}-dead`).records();
-  const causes = letters.map(({ headers }) => [...headers].flat().join("\n"));
+  const causes = letters.map(({ headers }) =>
+    [...headers].map(({ value }) => String(value)).join("\n"),
+  );
   assert.equal(causes.length, scene.letter === undefined ? 0 : 1, causes.join("\n"));
   if (scene.letter !== undefined) assert.match(causes[0]!, scene.letter);
   assert.deepEqual({ calls, cutsLeft: proxy.cutsLeft }, { calls: scene.calls, cutsLeft: 0 });
