@@ -21,6 +21,23 @@ export const DRIVERS: Readonly<Record<string, string>> = {
   pglite: "close()",
 };
 
+/** Other set-ups of the page's section on Drizzle, as changes of its code. */
+export const DRIZZLE_VARIANTS: Readonly<Record<string, (code: string) => string>> = {
+  drizzle_postgres: (code) =>
+    code.replace("/node-postgres", "/postgres-js").replace("{ client: pool }", "url"),
+  drizzle_pglite: (code) =>
+    code
+      .replace("/node-postgres", "/pglite")
+      .replace("{ client: pool }", "")
+      .replace("$client.end", "$client.close"),
+  // Only the public calls, as with a version of Drizzle whose internals have changed.
+  drizzle_public: (code) =>
+    code.replaceAll(
+      "fromDrizzle(database,",
+      `fromDrizzle({ $client: pool, execute: database.execute.bind(database), transaction: database.transaction.bind(database) } as typeof database,`,
+    ),
+};
+
 export interface DriverProgram extends AsyncDisposable {
   readonly kafka: Kafka;
   readonly outbox: Outbox<object>;
@@ -74,6 +91,10 @@ export async function writeDriverPrograms(): Promise<string> {
   const clone = relative(realpathSync(cwd), root);
   for (const driver of Object.keys(DRIVERS))
     writeFileSync(join(cwd, `${driver}.ts`), moduleOf(driver, `${clone}/src`));
+  for (const [name, change] of Object.entries(DRIZZLE_VARIANTS)) {
+    const code = change(moduleOf("drizzle", `${clone}/src`));
+    writeFileSync(join(cwd, `${name}.ts`), code.replace("const database", "void pool;\n$&"));
+  }
   const config = {
     extends: `${clone}/tsconfig.json`,
     compilerOptions: {

@@ -10,6 +10,7 @@ import { testBroker, type TestBroker } from "../../../src/testing/index.ts";
 import { CuttingProxy } from "./cutting-proxy.fixture.ts";
 import {
   DRIVERS,
+  DRIZZLE_VARIANTS,
   writeDriverPrograms,
   type DriverModule,
   type DriverProgram,
@@ -200,7 +201,7 @@ async function play(
 }
 
 describe("in outbox.worker", { concurrency: true }, () => {
-  for (const driver of Object.keys(DRIVERS)) {
+  for (const driver of Object.keys({ ...DRIVERS, ...DRIZZLE_VARIANTS })) {
     test(`${driver} gives each failure the right verdict`, { concurrency: 1 }, async (t) => {
       await using broker = await testBroker({ network: "tcp" });
       const results = broker.topic(topic("results", { partitions: 1 }));
@@ -211,7 +212,7 @@ describe("in outbox.worker", { concurrency: true }, () => {
       const { open } = (await import(join(folder, `${driver}.ts`))) as DriverModule;
       await using program = await open({ bootstrap: broker.bootstrap, url });
       const { outbox, rows, poolSize } = program;
-      const showsSize = ["pg", "postgres", "drizzle", "kysely", "typeorm"].includes(driver);
+      const showsSize = !/prisma|knex|sequelize|pglite/.test(driver);
       assert.equal(poolSize, showsSize ? 10 : undefined);
       await rows("CREATE TABLE effects (scene text NOT NULL)");
       await rows("CREATE TABLE deferred (id integer UNIQUE DEFERRABLE INITIALLY DEFERRED)");
@@ -219,7 +220,9 @@ describe("in outbox.worker", { concurrency: true }, () => {
 
       const committed: string[] = [];
       for (const [index, scene] of SCENES.entries()) {
-        if (scene.needsServer && driver === "pglite") continue;
+        if (scene.needsServer && driver.endsWith("pglite")) continue;
+        // With its public calls, Drizzle itself leaks these connections.
+        if (scene.prepare !== undefined && driver === "drizzle_public") continue;
         const name = `scene-${String(index).padStart(2, "0")}`;
         await t.test(scene.name, () => play(scene, name, { broker, program, proxy }));
         if (scene.letter === undefined) committed.push(name);
