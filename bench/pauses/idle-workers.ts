@@ -58,7 +58,8 @@ async function measure(clone: string, nodes: Nodes, load: (typeof LOADS)[number]
       ({ state, members }) => state === "Stable" && members.length === WORKERS / load.groups,
     );
   await sleep(WARM_UP_MS);
-  await until("the groups are stable", areStable);
+  // A group does not exist until its first member has joined.
+  await until("the groups are stable", () => areStable().catch(() => false));
   await sleep(WARM_UP_MS);
   const [before, cpuBefore, beganMs] = [{ ...sent }, nodes.cpuSeconds, performance.now()];
   await sleep(MEASURE_MS);
