@@ -66,7 +66,11 @@ export class Orders implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.stop().finally(() => this.pool.end());
+    try {
+      await this.stop();
+    } finally {
+      await this.pool.end();
+    }
   }
 
   async *#orders(stream: string) {
