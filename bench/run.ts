@@ -48,6 +48,10 @@ if (process.argv[2] === "client") {
   await bundleBroker();
   const { compareOutbox } = await import("./outbox/compare.ts");
   await compareOutbox(process.argv.slice(3));
+} else if (process.argv[2] === "outbox-worker") {
+  await bundleBroker();
+  const { compareOutboxWorker } = await import("./outbox/worker.ts");
+  await compareOutboxWorker(process.argv.slice(3));
 } else if (process.argv[2] === "kafkajs") {
   await bundleBroker();
   const { compareWithKafkajs } = await import("./kafkajs/compare.ts");
