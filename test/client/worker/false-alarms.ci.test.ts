@@ -13,7 +13,7 @@ type Shop = Awaited<ReturnType<typeof openMachines>>;
 type Alarm = (shop: Shop, victim: ClientProcess) => Promise<number> | number;
 
 function closeConnections({ network }: ClientProcess): void {
-  for (const connection of [...network.connections]) connection.end();
+  for (const connection of network.connections) connection.end();
 }
 
 const alarms: Record<string, Alarm> = {
@@ -28,7 +28,7 @@ const alarms: Record<string, Alarm> = {
     return 8_000;
   },
   "only the broker's side is closed"(_, { network }) {
-    for (const connection of [...network.connections]) connection.abandon(false);
+    for (const connection of network.connections) connection.abandon(false);
     return 8_000;
   },
   "a proxy restarts while the event loop is blocked for 6 s"({ broker }, victim) {
