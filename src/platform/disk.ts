@@ -91,6 +91,13 @@ export interface RenameOptions extends RemoveOptions {
   readonly isRepeated?: boolean;
 }
 
+/** A rename on another thread. Nothing else may use its two names until it is done, or until {@link wait} has returned. */
+export interface StartedRename {
+  readonly done: Promise<void>;
+  /** Blocks until the file has its new name. Throws if the rename fails. */
+  wait(): void;
+}
+
 /** A lock against other processes, also Apache Kafka, until it is released or the process ends. */
 export interface DiskLock {
   release(): void;
@@ -119,6 +126,8 @@ export interface Disk {
   makeDirectory(path: string): void;
   /** Atomic; replaces a file at `to`. On Windows it waits while another program has one of the files open. */
   rename(from: string, to: string, options?: RenameOptions): void;
+  /** Renames a file without blocking the event loop, because a busy file system can make a rename wait. Not on Windows. */
+  readonly startRename?: ((from: string, to: string) => StartedRename) | undefined;
   /** Removes a file, if it exists. */
   remove(path: string, options?: RemoveOptions): void;
   /** Removes a file without blocking the event loop, because large ones take long. */

@@ -3,6 +3,7 @@ import type { Clock } from "../platform/clock.ts";
 import type { Disk } from "../platform/disk.ts";
 import type { Random } from "../platform/random.ts";
 import type { Logger } from "../logging/logger.ts";
+import type { BackgroundRenames } from "./cleaner/background-renames.ts";
 import type { LogDirectory } from "./directories/log-directory.ts";
 import type { Reserves } from "./disk-space/log-space.ts";
 import type { WriteThrottle } from "./flushing/write-throttle.ts";
@@ -31,6 +32,7 @@ export interface TruncatedLog {
 /** What all logs of a node share. */
 export interface LogEnvironment {
   readonly disk: Disk;
+  readonly renames: BackgroundRenames;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

@@ -50,6 +50,7 @@ import type { Log } from "./log.ts";
 import { PrefetchedReads } from "./reading/prefetched-reads.ts";
 import { COLD_READ_BYTES_MAX } from "./reading/file-reads.ts";
 import { ReadBuffers } from "./reading/read-buffers.ts";
+import { BackgroundRenames } from "./cleaner/background-renames.ts";
 import { SparingDisk } from "./disk-space/sparing-disk.ts";
 import { indicatesDamage, LogDirectoryError } from "./storage-error.ts";
 import type { StorageSettings } from "./storage-settings.ts";
@@ -123,8 +124,9 @@ export class LogManager {
     const openFiles = new OpenFiles(
       bounds.openFiles ?? fileBudget(platform.disk.openFilesMax()).logFiles,
     );
-    const disk = new SparingDisk(platform.disk, openFiles);
-    this.#remover = new FileRemover(disk, platform.clock, logger);
+    const renames = new BackgroundRenames(platform.disk);
+    const disk = new SparingDisk(platform.disk, openFiles, renames);
+    this.#remover = new FileRemover(disk, platform.clock, logger, renames);
     this.#shortage = new DiskShortage({
       clock: platform.clock,
       logger,
@@ -133,7 +135,7 @@ export class LogManager {
     });
     this.#backgroundFlush = new BackgroundFlush(bounds.unflushedBytes);
     this.#checkpoints = new LogCheckpoints(platform.clock, this.#logs);
-    this.#environment = this.#makeEnvironment(disk, openFiles);
+    this.#environment = this.#makeEnvironment(disk, openFiles, renames);
     this.#cleaner = new LogCleaner(this.#environment, settings.cleaner, () => this.#logs.values());
     this.#directories = openDirectories({
       platform,
@@ -168,12 +170,13 @@ export class LogManager {
     this.#prepareDirectories();
   }
 
-  #makeEnvironment(disk: Disk, openFiles: OpenFiles): LogEnvironment {
+  #makeEnvironment(disk: Disk, openFiles: OpenFiles, renames: BackgroundRenames): LogEnvironment {
     const { platform, logger, settings, bounds = {} } = this.#options;
     const poison = this.#options.poisonReleasedMemory ?? false;
     const readBuffers = new ReadBuffers({ maxBytes: bounds.pooledReadBytes, poison });
     return {
       disk,
+      renames,
       clock: platform.clock,
       random: platform.random,
       logger,

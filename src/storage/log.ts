@@ -417,7 +417,7 @@ export class Log implements TopicPartition {
 
   /**
    * Puts a compacted segment, which is on the device, in the place of those that it was made of. False when
-   * the log does not have them any more, or one is pinned.
+   * the log does not have them any more, or one is pinned. The files get their names in the background; see {@link renamed}.
    */
   replaceSegments(sources: readonly LogSegment[], cleaned: LogSegment): boolean {
     const index = this.#local.segments.all.indexOf(sources[0]!);
@@ -430,13 +430,23 @@ export class Log implements TopicPartition {
       this.listing.saveNow();
       for (const source of sources) this.damage.replaced(source);
       this.#local.reader.invalidate();
-      cleaned.renameSuffix(CLEANED_SUFFIX, SWAP_SUFFIX);
-      this.#local.segments.replace(index, sources.length, cleaned);
-      this.#local.discard(sources, this.config.fileDeleteDelayMs, cleaned.baseOffset);
-      cleaned.renameSuffix(SWAP_SUFFIX, "");
+      const swap = (): void => {
+        cleaned.renameSuffix(CLEANED_SUFFIX, SWAP_SUFFIX);
+        this.#local.segments.replace(index, sources.length, cleaned);
+        this.#local.discard(sources, this.config.fileDeleteDelayMs, cleaned.baseOffset);
+        cleaned.renameSuffix(SWAP_SUFFIX, "");
+      };
+      this.#local.environment.renames.defer(this.folder, swap, (error) =>
+        this.directory.fail(error),
+      );
     });
     this.listing.endSwap();
     return true;
+  }
+
+  /** Resolves when the renames of {@link replaceSegments} have ended. Until then, using one of their files blocks the event loop. */
+  async renamed(): Promise<void> {
+    await this.#local.environment.renames.finished(this.folder);
   }
 
   /** Removes producers that have not written for `producer.id.expiration.ms`. */

@@ -12,6 +12,7 @@ import {
   type DiskLock,
   type FileStatus,
   type RemoveOptions,
+  type StartedRename,
 } from "../disk.ts";
 import type { FileRegions } from "../file-region.ts";
 import { readDirect } from "./direct-reads.ts";
@@ -20,12 +21,15 @@ import { readThreads, syncThreads } from "./disk-threads.ts";
 import { NodeFileRegions } from "./file-regions.ts";
 import { openFilesMax } from "./open-files.ts";
 import { spaceOf } from "./volume-space.ts";
-import { windowsDisk } from "./windows-disk.ts";
+import { blockFor, windowsDisk } from "./windows-disk.ts";
 
 const isWindows = process.platform === "win32";
 
 /** The most removed files that wait to be closed. They count as briefly open files in `fileBudget`. */
 export const UNFREED_FILES_MAX = 16;
+
+const RENAME_POLL_MS = 0.2;
+const RENAME_WAIT_MS_MAX = 30_000;
 
 const spareDescriptor = new SpareDescriptor();
 
@@ -207,6 +211,29 @@ function unlinkFile(path: string, options: RemoveOptions | undefined, unlink: ()
     .then(() => unfreedFiles--);
 }
 
+/**
+ * Node cannot block on its thread pool, so `wait` watches the old name. While it blocks, a failure looks like a slow rename, so it
+ * has a time limit. The rename takes no permit of `syncThreads`, because only the event loop could hand one on.
+ */
+function startRename(from: string, to: string): StartedRename {
+  let failure: DiskError | undefined;
+  const done = new Promise<void>((resolve, reject) => {
+    fs.rename(from, to, (error) => {
+      if (error === null) resolve();
+      else reject((failure = diskError("rename", from, error)));
+    });
+  });
+  const wait = (): void => {
+    const untilMs = performance.now() + RENAME_WAIT_MS_MAX;
+    while (failure === undefined && posixDisk.status(from) !== undefined) {
+      if (performance.now() < untilMs) blockFor(RENAME_POLL_MS);
+      else failure = new DiskError("failed", "rename", from, new Error("timed out"));
+    }
+    if (failure !== undefined) throw failure;
+  };
+  return { done, wait };
+}
+
 interface FsNativeExtensions {
   /** Takes an exclusive record lock of the open file description; false if another process has it. */
   readonly tryLock: (fd: number) => boolean;
@@ -309,6 +336,7 @@ const posixDisk: Disk = {
   },
   rename: (from, to, options) =>
     guarded("rename", from, () => unlinkFile(to, options, () => fs.renameSync(from, to))),
+  startRename,
   remove: (path, options) =>
     guarded("remove", path, () =>
       unlinkFile(path, options, () => fs.rmSync(path, { force: true })),

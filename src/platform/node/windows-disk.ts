@@ -7,7 +7,7 @@ const RENAME_PAUSES_MS = [1, 4, 15, 30, 50, 100, 300, 500];
 const LONG_RENAME_PAUSES_MS = [...RENAME_PAUSES_MS, ...Array.from({ length: 116 }, () => 250)];
 const WRITABLE = 0o600;
 
-function blockFor(ms: number): void {
+export function blockFor(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
@@ -145,6 +145,7 @@ export function windowsDisk(disk: Disk, pause: (ms: number) => void = blockFor):
       if (source !== target) forget(target);
       for (const file of moved) file.location &&= target + file.location.slice(source.length);
     },
+    startRename: undefined,
     remove(path) {
       disk.remove(path);
       forget(path);

@@ -278,6 +278,24 @@ function syncConformance(conforms: Conforms): void {
     assert.ok(disk.openFilesMax() > 0);
   });
 
+  conforms("a started rename ends by itself, or when it is waited for", async (setting) => {
+    const { disk, folder, wait } = setting;
+    // Windows and the test kit rename only on the event loop.
+    const start = disk.startRename?.bind(disk);
+    if (start === undefined) return;
+    put(disk, `${folder}/a`, "new");
+    put(disk, `${folder}/b`, "old");
+    await wait(start(`${folder}/a`, `${folder}/b`).done);
+    const awaited = start(`${folder}/b`, `${folder}/c`);
+    awaited.wait();
+    assert.deepEqual(disk.list(folder), ["c"]);
+    assert.equal(disk.readFile(`${folder}/c`).toString(), "new");
+    await wait(awaited.done);
+    const failed = start(`${folder}/c`, `${folder}/none/d`);
+    await assert.rejects(wait(failed.done), { kind: "not-found" });
+    fails("not-found", () => failed.wait());
+  });
+
   conforms("a file is replaced as a whole", async ({ disk, folder, wait }) => {
     writeFileAtomically(disk, `${folder}/a`, Buffer.from("one"));
     assert.equal(disk.readFile(`${folder}/a`).toString(), "one");

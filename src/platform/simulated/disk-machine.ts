@@ -12,6 +12,8 @@ import { SimWriteback, type WriteLimits } from "./disk-writeback.ts";
 export interface DiskDelays {
   readonly syncMs: readonly [min: number, max: number];
   readonly readMs: readonly [min: number, max: number];
+  /** Without it, renames on other threads end before the next event, because checkers read the files of running nodes. */
+  readonly renameMs?: number;
   /** Synchronous syncs, and synchronous reads beyond the page cache, block the process for as long. */
   readonly blocks?: boolean;
   /** Without them writes take no time. */

@@ -5,6 +5,7 @@ import {
   type DiskFile,
   type DiskLock,
   type FileStatus,
+  type StartedRename,
 } from "../disk.ts";
 import { SimFileDamage } from "./disk-damage.ts";
 import type { DiskFaults } from "./disk-faults.ts";
@@ -284,6 +285,37 @@ export class SimDisk implements Disk {
     ]);
     if (replaced?.kind === "file") this.#releaseNode(replaced);
     this.#machine.trace?.note("disk rename", from, to);
+  }
+
+  /** The rename takes effect at its end, or when the process waits for it. It is lost if the process ends before. */
+  startRename(from: string, to: string): StartedRename {
+    const machine = this.#machine;
+    const { process } = machine;
+    let outcome: "done" | { readonly thrown: unknown } | undefined;
+    const wait = (): void => {
+      try {
+        if (outcome === undefined) this.rename(from, to);
+        outcome ??= "done";
+      } catch (thrown) {
+        outcome = { thrown };
+      }
+      if (outcome !== "done") throw outcome.thrown;
+    };
+    const done = new Promise<void>((resolve, reject) => {
+      const end = (): void => {
+        if (process !== machine.process) return;
+        try {
+          wait();
+          resolve();
+        } catch (thrown) {
+          reject(thrown);
+        }
+      };
+      const { renameMs } = machine.delays;
+      if (renameMs === undefined) void Promise.resolve().then(end);
+      else machine.clock.schedule(renameMs, "disk rename", () => machine.complete(process, end));
+    });
+    return { done, wait };
   }
 
   remove(path: string): void {

@@ -5,7 +5,10 @@ import {
   type DiskLock,
   type FileStatus,
   type OpenMode,
+  type StartedRename,
 } from "../disk.ts";
+
+type SimulatedDisk = Disk & { startRename(from: string, to: string): StartedRename };
 
 /** The process that uses a disk. */
 export interface DiskUser {
@@ -19,10 +22,10 @@ export interface DiskUser {
  * runs to the end of its turn, but every further call fails.
  */
 export class SimProcessDisk implements Disk {
-  readonly #disk: Disk;
+  readonly #disk: SimulatedDisk;
   readonly #user: DiskUser;
 
-  constructor(disk: Disk, user: DiskUser) {
+  constructor(disk: SimulatedDisk, user: DiskUser) {
     this.#disk = disk;
     this.#user = user;
   }
@@ -55,6 +58,16 @@ export class SimProcessDisk implements Disk {
   rename(from: string, to: string): void {
     this.#change("rename", from);
     this.#disk.rename(from, to);
+  }
+
+  startRename(from: string, to: string): StartedRename {
+    this.#change("rename", from);
+    const started = this.#disk.startRename(from, to);
+    const wait = (): void => {
+      this.#look("rename", from);
+      started.wait();
+    };
+    return { done: started.done, wait };
   }
 
   remove(path: string): void {

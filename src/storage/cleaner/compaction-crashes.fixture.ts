@@ -10,6 +10,8 @@ async function live(seed: number): Promise<void> {
   const world = new SimWorld({ seed });
   const { random } = world;
   const setting = new CompactedLog({ deleteRetentionMs: 1000, segmentBytes: 600 }, world);
+  const { disk } = setting.host;
+  disk.delays = { ...disk.delays, renameMs: 1 };
   /** By offset; `undefined` where a power failure took unflushed records. */
   const history: (readonly [string, string | null] | undefined)[] = [];
   let durable = 0;

@@ -31,7 +31,7 @@ import { hasUsableOffsets } from "../segments/batch-scan.ts";
 import { addHeader } from "../segments/header-digest.ts";
 import { UNKNOWN } from "../segments/segment-summary.ts";
 
-/** The most segments that are merged into one. Their files are renamed in one turn. */
+/** The most segments that are merged into one. Their files may have to be renamed in one turn. */
 const SOURCES_MAX = 32;
 /** Bytes of one write. */
 const WRITE_BYTES = 512 * 1024;
@@ -218,6 +218,8 @@ export class LogCompaction {
       if (!isPlaced) cleaned.remove();
     }
     if (!isPlaced) throw new CleaningStoppedError();
+    await this.#log.renamed();
+    this.#options.pace.throwIfStopped();
   }
 
   async #cleanData(

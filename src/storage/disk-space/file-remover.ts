@@ -1,8 +1,9 @@
 import { messageOf } from "../../core/errors.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
-import type { Disk, RemoveOptions } from "../../platform/disk.ts";
+import { parentOf, type Disk, type RemoveOptions } from "../../platform/disk.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { yieldToEventLoop } from "../../platform/waiting.ts";
+import type { BackgroundRenames } from "../cleaner/background-renames.ts";
 import type { LogDirectory } from "../directories/log-directory.ts";
 
 /** Larger files are deleted asynchronously, because the file system takes time for each block. */
@@ -24,13 +25,15 @@ export class FileRemover {
   readonly #disk: Disk;
   readonly #clock: Clock;
   readonly #logger: Logger;
+  readonly #renames: BackgroundRenames | undefined;
   readonly #waiting = new Map<Timer, Removal>();
   #due: Removal[] = [];
   #running: Promise<void> | undefined;
   #isStopped = false;
   #smallFiles = 0;
 
-  constructor(disk: Disk, clock: Clock, logger: Logger) {
+  constructor(disk: Disk, clock: Clock, logger: Logger, renames?: BackgroundRenames) {
+    this.#renames = renames;
     this.#disk = disk;
     this.#clock = clock;
     this.#logger = logger;
@@ -89,6 +92,8 @@ export class FileRemover {
   }
 
   async #remove(directory: LogDirectory, path: string, options?: RemoveOptions): Promise<void> {
+    const renamed = this.#renames?.finished(parentOf(path));
+    if (renamed !== undefined) await renamed;
     if (this.#isStopped || directory.isOffline) return;
     try {
       const status = this.#disk.status(path);
