@@ -503,22 +503,33 @@ test("a used-up quota does not lengthen the pause of a replica that is not throt
   assert.equal((await leader.next()).atMs, 20);
 });
 
-test("a new partition interrupts a waiting fetch after 20 ms, at most once in replica.fetch.wait.max.ms", async () => {
+test("a new partition interrupts a waiting fetch after 20 ms, five times in a row and then once in replica.fetch.wait.max.ms", async () => {
   const { host, clock, leader, follow } = await fetcherWith();
   follow();
   await leader.next();
   const fetches: unknown[] = [];
-  for (const [partition, untilMs] of [100, 599, 700, 1200].entries()) {
+  for (const [partition, untilMs] of [100, 160, 220, 280, 340, 400, 599, 700, 1000].entries()) {
     await clock.run({ untilMs });
     follow({ partition: partition + 1 });
     const fetch = await leader.poll(50);
     fetches.push(fetch && [fetch.atMs, fetch.wanted.length]);
   }
-  assert.deepEqual(fetches, [[120, 2], undefined, [720, 4], [1220, 5]]);
+  assert.deepEqual(fetches, [[120, 2], [180, 3], [240, 4], [300, 5], [360, 6], undefined, undefined, [720, 9], undefined]);
   assert.deepEqual([host.lines, leader.server.connections.length], [[], 1]);
   // A failure after that is a failure again.
+  await clock.run({ untilMs: 1100 });
   leader.server.connections[0]!.destroy();
-  assert.deepEqual([(await leader.next()).atMs, host.lines.length], [1240, 1]);
+  assert.deepEqual([(await leader.next()).atMs, host.lines.length], [1120, 1]);
+});
+
+test("partitions that come during the same fetch use up one interruption", async () => {
+  const { leader, follow } = await fetcherWith();
+  follow();
+  await leader.next();
+  for (let partition = 1; partition <= 10; partition++) follow({ partition });
+  assert.equal((await leader.next()).atMs, 20);
+  follow({ partition: 11 });
+  assert.equal((await leader.next()).atMs, 40);
 });
 
 test("a fetch that is answered in time is not interrupted, and neither is the next one", async () => {

@@ -67,6 +67,9 @@ const FULL_PAUSE_MS = 1000;
 /** How long a fetch that waits may keep new partitions waiting. One that brings records has ended by then. */
 const INTERRUPT_MS = 20;
 
+/** Interruptions that may follow each other closely. A new cluster gets several topics at once, and a large one in several turns. */
+const INTERRUPT_BURST = 5;
+
 /** Errors of a leader that end when it and its follower have the same metadata. */
 const passing: ReadonlySet<number> = new Set([
   ErrorCode.FENCED_LEADER_EPOCH,
@@ -122,9 +125,12 @@ export class LeaderFetcher {
   #wake: (() => void) | undefined;
   /** The active partitions of the fetch that the leader has not answered yet. */
   #asked: Due | undefined;
+  /** The last fetch whose interruption was planned. */
+  #toInterrupt: Due | undefined;
   /** That fetch is given up, because it keeps new partitions waiting. */
   #isInterrupted = false;
-  #interruptedMs = -Infinity;
+  /** The earliest time of the next interruption. */
+  #mayInterruptMs = -Infinity;
   #interruptTimer: Timer | undefined;
 
   constructor(leader: number, options: FetcherOptions) {
@@ -166,15 +172,19 @@ export class LeaderFetcher {
 
   /**
    * A fetch that waits for records does not name partitions that came since, and their producers wait for this replica. So
-   * the next fetch begins on another connection, at most once in the time that a fetch may wait.
+   * the next fetch begins on another connection. That costs a full fetch, so after a burst it happens only once in the time that
+   * a fetch may wait.
    */
   #interruptSoon(): void {
     const { clock, config } = this.#options;
     const nowMs = clock.monotonicMs();
     const asked = this.#asked;
-    if (asked === undefined) return;
-    if (nowMs - this.#interruptedMs < config.get("replica.fetch.wait.max.ms")) return;
-    this.#interruptedMs = nowMs;
+    if (asked === undefined || asked === this.#toInterrupt || nowMs < this.#mayInterruptMs) return;
+    const waitMs = config.get("replica.fetch.wait.max.ms");
+    this.#mayInterruptMs =
+      Math.max(this.#mayInterruptMs, nowMs - (INTERRUPT_BURST - 1) * waitMs) + waitMs;
+    this.#toInterrupt = asked;
+    this.#interruptTimer?.cancel();
     this.#interruptTimer = clock.setTimer(INTERRUPT_MS, () => {
       this.#interruptTimer = undefined;
       if (this.#asked !== asked) return;

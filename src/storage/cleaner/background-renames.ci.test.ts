@@ -94,7 +94,10 @@ const EVENTS: Readonly<Record<string, (setting: CompactedLog) => unknown>> = {
   "a deletion of the topic": (setting) => {
     const { manager, log, config } = setting;
     manager.deleteLog(log);
-    setting.log = manager.createLog(log, { topicId: TOPIC_ID, config: { ...config, compact: false } });
+    setting.log = manager.createLog(log, {
+      topicId: TOPIC_ID,
+      config: { ...config, compact: false },
+    });
     fillAgain(setting);
   },
   "a copy to a bucket": async ({ log, world, host }) => {
