@@ -176,6 +176,19 @@ for (const deleteDelayMs of [0, 1000]) {
   });
 }
 
+test("a scrub waits for the renames without blocking", async (t) => {
+  const { setting } = await swapAfter(0);
+  const blocking = spyOn(t, "rename");
+  await EVENTS["a scrub"]!(setting);
+  assert.deepEqual([blocking(), setting.manager.damageEvents.found], [[], 0]);
+});
+
+test("a new file is created only after the renames, because it can change what a start makes of them", async () => {
+  const { log, host } = (await swapAfter(4)).setting;
+  log.beginCleanedSegment(4).close();
+  assert.ok(!host.disk.list(log.folder).some((name) => name.endsWith(".swap")));
+});
+
 test("a removal does not count as synced before the last rename", async () => {
   const { setting } = await swapAfter(RENAMES.length - 1);
   const { log, host, world } = setting;

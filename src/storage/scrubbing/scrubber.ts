@@ -268,8 +268,6 @@ export class Scrubber {
     };
     const read = async (target: Uint8Array, length: number, position: number): Promise<number> => {
       await this.#pause(length, signal);
-      // The path of a segment that was just compacted may still name its source.
-      await log.renamed();
       for (;;) {
         checkCurrent();
         try {
@@ -285,6 +283,8 @@ export class Scrubber {
         }
       }
     };
+    // The path of a segment that was just compacted may still name its source.
+    await log.renamed();
     const { rebuiltFiles } = damageCounts;
     for (let attempt = 1; ; attempt++) {
       checkCurrent();
