@@ -514,7 +514,17 @@ test("a new partition interrupts a waiting fetch after 20 ms, five times in a ro
     const fetch = await leader.poll(50);
     fetches.push(fetch && [fetch.atMs, fetch.wanted.length]);
   }
-  assert.deepEqual(fetches, [[120, 2], [180, 3], [240, 4], [300, 5], [360, 6], undefined, undefined, [720, 9], undefined]);
+  assert.deepEqual(fetches, [
+    [120, 2],
+    [180, 3],
+    [240, 4],
+    [300, 5],
+    [360, 6],
+    undefined,
+    undefined,
+    [720, 9],
+    undefined,
+  ]);
   assert.deepEqual([host.lines, leader.server.connections.length], [[], 1]);
   // A failure after that is a failure again.
   await clock.run({ untilMs: 1100 });
