@@ -18,7 +18,7 @@ const ROUNDS = 3;
 const ROUND_MS = 2_000;
 const BACKLOG_RECORDS = 30_000;
 /** The warm-up of a cluster ends with the first round of all loads that passes this time. */
-const WARM_UP_MS = { kafka: 90_000, moldau: 10_000 };
+const WARM_UP_MS = { kafka: 90_000, moldau: 15_000 };
 
 interface Turn {
   readonly context: RoundContext;
