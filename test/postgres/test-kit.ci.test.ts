@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { topic } from "../../src/client/index.ts";
 import { sleep } from "../../src/platform/waiting.ts";
-import { postgresOutbox } from "../../src/postgres/index.ts";
+import { fromPglite, postgresOutbox } from "../../src/postgres/index.ts";
 import { testBroker, type TestBrokerOptions } from "../../src/testing/index.ts";
 import { commit, database, openDatabase, orders, query } from "./outbox-scene.fixture.ts";
 
@@ -22,7 +22,7 @@ async function open(options: TestBrokerOptions = {}) {
     const kafka = await connecting;
     const outbox = postgresOutbox(kafka, {
       name: "shop.outbox",
-      database,
+      ...fromPglite(database),
       query: (...call) => (counts.statements++, query(...call)),
     });
     await outbox.install();
@@ -76,6 +76,21 @@ test("an event that falls due within a long advance is sent at its time", async 
   );
   await kit.broker.clock.advance(4 * MINUTE_MS);
   assert.deepEqual(receivedMs, [dueMs]);
+});
+
+test("an event that outbox.worker schedules appears after an advance", async () => {
+  await using kit = await open({ clock: "virtual" });
+  const { outbox } = await kit.service();
+  const placed = await kit.broker.topic(topic("placed", { value: "string" })).create();
+  await placed.produce({ value: "7" });
+  await outbox.worker(
+    "placed",
+    { group: "reminders", from: "earliest", until: "end" },
+    (_, { schedule }) => schedule(orders, { value: "reminder" }, { inMs: 3 * MINUTE_MS }),
+  ).done;
+  assert.deepEqual(await kit.values(), []);
+  await kit.broker.clock.advance(3 * MINUTE_MS);
+  assert.deepEqual(await kit.values(), ["reminder"]);
 });
 
 test("idle relays run few statements, and still send the next event at once", async () => {
