@@ -20,7 +20,7 @@ const orders = topic("orders", { key: "string", value: json(), partitions: 1 });
 
 const MAIN = `
   import { NestFactory } from "@nestjs/core";
-  import { BillingModule } from "./billing.js";
+  const { BillingModule } = await import(new URL("billing.js", import.meta.url));
   (await NestFactory.createApplicationContext(BillingModule)).enableShutdownHooks();`;
 
 /** The project is below the clone, so that it finds pg. */
