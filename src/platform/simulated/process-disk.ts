@@ -8,8 +8,6 @@ import {
   type StartedRename,
 } from "../disk.ts";
 
-type SimulatedDisk = Disk & { startRename(from: string, to: string): StartedRename };
-
 /** The process that uses a disk. */
 export interface DiskUser {
   isAlive(): boolean;
@@ -22,10 +20,10 @@ export interface DiskUser {
  * runs to the end of its turn, but every further call fails.
  */
 export class SimProcessDisk implements Disk {
-  readonly #disk: SimulatedDisk;
+  readonly #disk: Disk;
   readonly #user: DiskUser;
 
-  constructor(disk: SimulatedDisk, user: DiskUser) {
+  constructor(disk: Disk, user: DiskUser) {
     this.#disk = disk;
     this.#user = user;
   }
@@ -62,12 +60,14 @@ export class SimProcessDisk implements Disk {
 
   startRename(from: string, to: string): StartedRename {
     this.#change("rename", from);
-    const started = this.#disk.startRename(from, to);
+    const started = this.#disk.startRename?.(from, to);
+    // The test kit renames real files at once, so that a killed broker leaves no rename under way.
+    if (started === undefined) this.#disk.rename(from, to);
     const wait = (): void => {
       this.#look("rename", from);
-      started.wait();
+      started?.wait();
     };
-    return { done: started.done, wait };
+    return { done: started?.done ?? Promise.resolve(), wait };
   }
 
   remove(path: string): void {
