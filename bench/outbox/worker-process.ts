@@ -25,6 +25,7 @@ const PAY = "INSERT INTO payments VALUES ($1)";
 
 const [name = "", bootstrap = "", connectionString] = process.argv.slice(2);
 const pool = new pg.Pool({ connectionString, idleTimeoutMillis: 0 });
+const adapter = fromPg(pool);
 let statements = 0;
 pool.on("connect", (client) => {
   const query = client.query.bind(client) as (...args: unknown[]) => unknown;
@@ -58,7 +59,7 @@ async function runMoldau({ step, count, batchSize }: Task): Promise<void> {
   const shape = { key: "string", value: json<Order>(), partitions: CONCURRENCY } as const;
   const [orders, paid] = [topic(`${name}-orders`, shape), topic(`${name}-paid`, shape)];
   await using kafka = await connect(bootstrap, { lazy: true });
-  const outbox = postgresOutbox(kafka, { name: `${name}.outbox`, ...fromPg(pool) });
+  const outbox = postgresOutbox(kafka, { name: `${name}.outbox`, ...adapter });
   const options = { group: name, until: "end", from: "earliest" } as const;
   if (step === "fill") {
     await outbox.install();

@@ -104,10 +104,12 @@ export async function checkRule(seed: number): Promise<void> {
   const values = await produceOrders(scene, await startInstance(scene), oneIn);
   await run({ group: "billing" }, true);
   await run({ group: "billing" }, false);
+  const good = values.filter((value) => !value.startsWith("bad")).toSorted();
+  // The replay would make up for a lost record.
+  assert.deepEqual(await payments(), good, `rows of seed ${seed} before the replay`);
   const letters = await lettersOf(scene);
   await run({ group: "renamed", idsOf: "billing" }, false);
 
-  const good = values.filter((value) => !value.startsWith("bad")).toSorted();
   await expireLease();
   await scene.relaying();
   assert.deepEqual(await payments(), good, `rows of seed ${seed}`);

@@ -2,7 +2,12 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { rerunRequestFor } from "../../src/client/failures/letter-headers.ts";
-import { RetryLater, type ConsumerRecord, type Kafka } from "../../src/client/index.ts";
+import {
+  RetryLater,
+  type ConsumerRecord,
+  type Kafka,
+  type Worker,
+} from "../../src/client/index.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import {
   fromPglite,
@@ -249,6 +254,40 @@ describe("failures", () => {
   });
 });
 
+test("a client of a version without extensions is refused before it processes a record", async () => {
+  await using scene = await openScene();
+  const { kafka } = await withOrders(scene);
+  let started: Worker | undefined;
+  const worker: Kafka["worker"] = (topics, options, work) =>
+    (started = kafka.worker(topics, options, work.bind(undefined)));
+  const older = { cluster: kafka.cluster, worker } as Kafka;
+  const outbox = postgresOutbox(older, { name: "shop.outbox", ...fromPglite(database) });
+  assert.throws(() => outbox.worker(orders, ONCE, paying), /the client is older/);
+  await finished(scene, started!);
+  assert.deepEqual([await payments(), scene.warnings], [[], []]);
+});
+
+test("a transaction that rejects early keeps its connection until the function has ended", async () => {
+  await using scene = await openScene();
+  const { outbox } = await startInstance(
+    scene,
+    {},
+    {
+      transaction: (work) => {
+        work({}).catch(() => undefined);
+        return Promise.reject(connectionLost());
+      },
+    },
+  );
+  const gateway = Promise.withResolvers<void>();
+  let hasSettled = false;
+  const running = outbox.transaction(() => gateway.promise).finally(() => (hasSettled = true));
+  await sleep(scene.kit.clock, 1_000);
+  assert.equal(hasSettled, false);
+  gateway.reject(new Error("of the function"));
+  await assert.rejects(running, /of the function/);
+});
+
 describe("identities", () => {
   test("the header id counts only if an outbox has sent the record to this topic, or with the option id", async () => {
     await using scene = await openScene();
@@ -278,7 +317,7 @@ describe("identities", () => {
         batch: true,
         id: ({ headers }) => headers.text("id")!,
       },
-      (records) => void records.forEach(({ value }) => seen.push(value)),
+      (records) => records.forEach(({ value }) => seen.push(value)),
     );
     await finished(scene, batches);
     assert.deepEqual(seen, ["own 1", "inherited 1", "foreign 1"]);
