@@ -78,7 +78,7 @@ export async function checkRule(seed: number): Promise<void> {
   const made = new Map<string, number>();
   const step = async (record: Order, call: OutboxWorkerCall<Tx>): Promise<unknown> => {
     const count = made.get(record.value) ?? 0;
-    if (count < MISTAKES_MAX && oneIn(4) && !record.value.startsWith("bad")) {
+    if (count < MISTAKES_MAX && oneIn(2) && !record.value.startsWith("bad")) {
       made.set(record.value, count + 1);
       return await mistakes[random.below(mistakes.length)]!(record, call, scene);
     }
