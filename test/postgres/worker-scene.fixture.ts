@@ -28,7 +28,7 @@ export async function openScene(): Promise<OutboxScene> {
   return scene;
 }
 
-/** Its transactions have only PGlite's own guards, as those of an option `transaction` that a user has written. */
+/** Like most drivers, and unlike PGlite's own commit, its transactions do not notice if `COMMIT` rolls back. */
 export async function startInstance(
   scene: OutboxScene,
   faults: Faults = {},
@@ -42,7 +42,11 @@ export async function startInstance(
     },
     transaction: async (work) => {
       await faults.begin?.();
-      const result = await database.transaction(work);
+      const result = await database.transaction(async (tx) => {
+        const done = await work(tx);
+        await tx.exec("COMMIT");
+        return done;
+      });
       await faults.committed?.();
       return result;
     },
