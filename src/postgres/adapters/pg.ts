@@ -18,6 +18,7 @@ export interface PgPool<Client extends PgClient = PgClient> extends Omit<PgClien
   /** TypeScript matches overloads from the last one, so this one lets it infer the client from the one above. */
   connect(callback: never): unknown;
   addListener(event: "acquire", listener: (client: PgClient) => void): unknown;
+  removeListener(event: "acquire", listener: (client: PgClient) => void): unknown;
 }
 
 /** Adapts a `Pool` of pg (node-postgres). A transaction is a client of that pool. */
@@ -55,6 +56,7 @@ export function preparePool(pool: PgPool): void {
       "Create one with `new pg.Pool(…)`, and use it in place of a single client.",
     );
   ignoreErrors(pool);
+  pool.removeListener("acquire", ignoreErrors);
   pool.addListener("acquire", ignoreErrors);
 }
 

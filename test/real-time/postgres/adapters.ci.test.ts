@@ -71,6 +71,12 @@ test("a broken connection does not end the process, even if it is older than the
   assert.equal((await transaction((tx) => tx.query("SELECT 1"))).rowCount, 1);
 });
 
+test("several adapters of one pool add their listeners once", async () => {
+  await using pool = poolOfOne();
+  for (let count = 0; count < 3; count++) fromPg(pool);
+  assert.deepEqual([pool.listenerCount("error"), pool.listenerCount("acquire")], [1, 1]);
+});
+
 test("a single client or a missing pool is refused", () => {
   const refusal = { code: "INVALID_ARGUMENT", message: /needs a pool/ };
   assert.throws(() => fromPg(new pg.Client() as never), refusal);
