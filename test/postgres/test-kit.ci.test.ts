@@ -5,7 +5,7 @@ import { topic } from "../../src/client/index.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import { fromPglite, postgresOutbox } from "../../src/postgres/index.ts";
 import { testBroker, type TestBrokerOptions } from "../../src/testing/index.ts";
-import { commit, database, openDatabase, orders, query } from "./outbox-scene.fixture.ts";
+import { commit, database, openDatabase, orders } from "./outbox-scene.fixture.ts";
 
 await openDatabase();
 
@@ -16,14 +16,15 @@ async function open(options: TestBrokerOptions = {}) {
   const broker = await testBroker({ clock: "manual", seed: 1, ...options });
   await broker.topic(orders).create();
   const counts = { statements: 0 };
+  const adapter = fromPglite(database);
   const service = async () => {
     const connecting = broker.connect({ logger: "error" });
     await broker.settle();
     const kafka = await connecting;
     const outbox = postgresOutbox(kafka, {
       name: "shop.outbox",
-      ...fromPglite(database),
-      query: (...call) => (counts.statements++, query(...call)),
+      ...adapter,
+      query: (...call) => (counts.statements++, adapter.query(...call)),
     });
     await outbox.install();
     return { kafka, outbox };

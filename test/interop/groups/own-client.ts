@@ -7,6 +7,7 @@ import { clientSharePart } from "../parts/client-share.ts";
 import { clientTelemetryPart } from "../parts/client-telemetry.ts";
 import { ownClientPart } from "../parts/client.ts";
 import { olderKafkaPart } from "../parts/older-kafka.ts";
+import { sharedGroupPart } from "../parts/shared-group.ts";
 import { successorsPart } from "../parts/successors.ts";
 import { adminMethodsPart } from "../parts/test-files.ts";
 
@@ -19,6 +20,7 @@ export const ownClient: Group = [
   clientSharePart,
   clientRestartPart,
   successorsPart,
+  sharedGroupPart,
   clientTelemetryPart,
   olderKafkaPart,
   adminMethodsPart,
