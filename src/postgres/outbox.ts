@@ -13,6 +13,7 @@ import type {
 } from "../client/producer/records/producer-record.ts";
 import type { RecordOf, TopicsToRead } from "../client/reading/topic-selection.ts";
 import { checkTopicName } from "../client/topics/topic.ts";
+import { outsideTransactions } from "../client/worker/worker-extension.ts";
 import type { WorkerCall, WorkerDeadLetter } from "../client/worker/worker-function.ts";
 import type { Worker } from "../client/worker/worker.ts";
 import { shareClasses } from "../core/package-copies.ts";
@@ -148,6 +149,9 @@ export class Outbox<Tx = unknown> {
   /**
    * Runs a function in a transaction, and resolves with its result after the commit. Rejects with `TRANSACTION_ABORTED` if the function
    * has swallowed the error of a statement. It does not start the relay, and does not count towards `connections`.
+   *
+   * Within a worker's function or another `transaction` of this outbox, it joins that transaction as a savepoint: an error undoes only
+   * its own work, and the rest commits with the enclosing function. It rejects if that function has ended.
    */
   transaction<T>(work: (call: OutboxCall<Tx>) => T): Promise<Awaited<T>> {
     return this.#workers.transaction(work as (call: OutboxCall) => T);
@@ -263,7 +267,7 @@ export class Outbox<Tx = unknown> {
    */
   async relay(options?: RelayOptions): Promise<void> {
     const { signal } = relayOptions.read(options);
-    await this.#relay.yieldTo(() => this.#runRelay(signal));
+    await outsideTransactions(() => this.#relay.yieldTo(() => this.#runRelay(signal)));
   }
 
   async #runRelay(signal: AbortSignal | undefined): Promise<void> {

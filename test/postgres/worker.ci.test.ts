@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { readFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { rerunRequestFor } from "../../src/client/failures/letter-headers.ts";
@@ -8,6 +9,7 @@ import {
   type Kafka,
   type Worker,
 } from "../../src/client/index.ts";
+import { SimRandom } from "../../src/platform/simulated/random.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import {
   fromPglite,
@@ -16,6 +18,7 @@ import {
   type OutboxWorkerCall,
   type OutboxWorkerOptions,
 } from "../../src/postgres/index.ts";
+import { treeOf } from "./nested-transactions.fixture.ts";
 import {
   commit,
   countRows,
@@ -584,4 +587,63 @@ test("outbox.transaction commits rows and events together, or rejects", async ()
     /no such name/,
   );
   assert.deepEqual([result, await payments(), await scene.delivered("paid")], [true, ["a"], ["a"]]);
+});
+
+describe("a nested outbox.transaction", () => {
+  test("commits with the enclosing one, and its error undoes only its own work", async () => {
+    await using scene = await openScene();
+    const instance = await withOrders(scene, {}, "good", "bad");
+    const { outbox } = instance;
+    const random = new SimRandom(1);
+    const trees = Array.from({ length: 12 }, (_, n) => treeOf(random, `${n}`));
+    for (const { run } of trees.slice(6)) await outbox.transaction((call) => run(outbox, call));
+    await bill(scene, instance, {}, async ({ value }) => {
+      for (const { run } of trees.slice(0, 6))
+        await outbox.transaction((call) => run(outbox, call));
+      assert.equal(value, "good");
+    });
+    const kept = trees.flatMap((tree) => tree.kept).toSorted();
+    assert.deepEqual([await payments(), (await scene.delivered("paid")).toSorted()], [kept, kept]);
+  });
+
+  test("fails the whole call if its error was not awaited, or may have undone another event", async () => {
+    await using scene = await openScene();
+    const { outbox } = await startInstance(scene);
+    const refuse = (first?: () => unknown): Promise<unknown> =>
+      outbox
+        .transaction(async () => assert.fail(`refused ${String(await first?.())}`))
+        .catch(String);
+    await assert.rejects(
+      outbox.transaction(() => void refuse()),
+      /refused/,
+    );
+    const overlapping = outbox.transaction(({ send }) =>
+      refuse(AsyncLocalStorage.bind(() => send("paid", { value: "undone" }))),
+    );
+    await assert.rejects(overlapping, /refused/);
+  });
+
+  test("is late after the function, but not in onDeadLetter or in a worker that the function has started", async () => {
+    await using scene = await openScene();
+    const instance = await withOrders(scene);
+    const { kafka, outbox } = instance;
+    const store = (value: string) => () => outbox.transaction(({ tx }) => pay(tx, value));
+    const { started } = await outbox.transaction(() => ({
+      started: [
+        kafka.worker(orders, { ...ONCE, group: "plain" }, store("plain")),
+        outbox.worker(orders, { ...ONCE, group: "failing", onDeadLetter: store("letter") }, () =>
+          assert.fail(),
+        ),
+      ],
+    }));
+    for (const worker of started) await finished(scene, worker);
+    let late: (() => Promise<void>) | undefined;
+    const worker = outbox.worker(orders, { group: "billing" }, () => {
+      late = AsyncLocalStorage.bind(store("late"));
+    });
+    await scene.until("the record", () => late !== undefined && !worker.isAtWork);
+    await assert.rejects(late!(), /had ended/);
+    await assert.rejects(finished(scene, worker), /had ended/);
+    assert.deepEqual(await payments(), ["letter", "plain"]);
+  });
 });

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import { sharedByCopies } from "../../core/package-copies.ts";
 import type { WorkerCall } from "./worker-function.ts";
 
@@ -22,3 +23,16 @@ export const workerExtensions = sharedByCopies(
   "worker-extensions",
   new WeakMap<object, WorkerExtension>(),
 );
+
+/** The database transactions around the running code, by outbox. All outboxes share one storage, because each slows every promise of Node 22. */
+export const enclosingTransactions = sharedByCopies(
+  "enclosing-transactions",
+  new AsyncLocalStorage<ReadonlyMap<object, unknown> | undefined>(),
+);
+
+/** Starts something that outlives its caller, and so must not belong to the caller's transactions. */
+export function outsideTransactions<T>(start: () => T): T {
+  return enclosingTransactions.getStore() === undefined
+    ? start()
+    : enclosingTransactions.run(undefined, start);
+}

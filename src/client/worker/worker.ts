@@ -17,7 +17,7 @@ import { checkWorkerFunction, guardedWork } from "./guarded-work.ts";
 import { warnOfReplay } from "./replay-warning.ts";
 import { warnIfNothingMatches, warnOfOtherFunction } from "./topic-warnings.ts";
 import { WorkerCalls } from "./worker-calls.ts";
-import { workerExtensions, type WorkerExtension } from "./worker-extension.ts";
+import { outsideTransactions, workerExtensions, type WorkerExtension } from "./worker-extension.ts";
 import { workerGauges } from "./worker-gauges.ts";
 import { workerMembership } from "./worker-membership.ts";
 import { WorkerLetters } from "./worker-letters.ts";
@@ -102,7 +102,7 @@ export class Worker implements AsyncDisposable {
     void this.#followRebalances();
     void this.#refreshStatus();
     // A stop may give up on a call or on the brokers, but the lock must outlast both the calls and the membership.
-    void this.#run()
+    void outsideTransactions(() => this.#run())
       .then(() => this.#partsClosed)
       .then(() => lock?.release());
   }

@@ -4,7 +4,11 @@ import { checkArgument } from "../../client/options/options.ts";
 import { invalidOption } from "../../client/producer/records/producer-error.ts";
 import { TopicSelection, type TopicsToRead } from "../../client/reading/topic-selection.ts";
 import { checkWorkerFunction, settleList, type Given } from "../../client/worker/guarded-work.ts";
-import { workerExtensions, type ExtendedCall } from "../../client/worker/worker-extension.ts";
+import {
+  outsideTransactions,
+  workerExtensions,
+  type ExtendedCall,
+} from "../../client/worker/worker-extension.ts";
 import type { Worker } from "../../client/worker/worker.ts";
 import { storedName, type OutboxSettings, type OutboxTransaction } from "../outbox-options.ts";
 import type { Database } from "../tables/database.ts";
@@ -75,7 +79,8 @@ export class OutboxWorkers {
       async (records, open, signal) =>
         await settleList(await work(records, { ...this.#callsOf(open), signal })),
     );
-    const run = (records: Given, call: ExtendedCall): unknown => extension.run(records, call);
+    const run = (records: Given, call: ExtendedCall): unknown =>
+      outsideTransactions(() => extension.run(records, call));
     // The client compares the functions of two workers that share a group and a topic.
     run.toString = () => String(work);
     workerExtensions.set(run, extension);
@@ -103,6 +108,9 @@ export class OutboxWorkers {
       await settleList(result);
       return result;
     };
+    const enclosing = OpenTransaction.enclosing(database);
+    if (enclosing !== undefined)
+      return await enclosing.nest((inner) => inner.complete(() => complete(this.#callsOf(inner))));
     return await OpenTransaction.run(database, transaction, (open) => {
       open.onLateCall = (error) =>
         kafka.cluster.logger.error("a call has missed its transaction", { error });
