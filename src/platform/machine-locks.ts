@@ -5,6 +5,8 @@ export interface MachineLocks {
    * their machine. It is `undefined` if this process has no such locks.
    */
   scope(): string | undefined;
+  /** The paths that {@link scope} must read, if Node's permission model refuses one of them. */
+  pathsToAllow?(): readonly string[] | undefined;
   /** Returns the function that frees the lock. `undefined` means that the lock is held, or that its state is unknown. */
   take(name: string): (() => void) | undefined;
 }

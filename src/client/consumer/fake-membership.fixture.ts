@@ -41,6 +41,10 @@ export class FakeMembership implements Membership {
   subscribe(): void {}
   rejoin(): void {}
 
+  loseIfExpired(): boolean {
+    return false;
+  }
+
   polled(): void {
     this.polls++;
   }

@@ -113,6 +113,10 @@ export class AutoMember implements Membership {
     this.#member?.polled();
   }
 
+  loseIfExpired(nowMs: number): boolean {
+    return this.#member?.loseIfExpired(nowMs) === true;
+  }
+
   commit(offsets: readonly OffsetToCommit[], deadline: Deadline): Promise<void> {
     return this.#joined().commit(offsets, deadline);
   }

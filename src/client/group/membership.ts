@@ -92,6 +92,11 @@ export interface Membership {
    */
   polled(): void;
   /**
+   * Returns whether the session may have ended by this time of the monotonic clock. If so, the member begins to give its
+   * partitions up as lost, without waiting for its timer. Cheap enough to call for every record.
+   */
+  loseIfExpired(nowMs: number): boolean;
+  /**
    * Stores offsets for the group. Retries while the coordinator moves, and after rebalances in which the member keeps
    * the partitions. Throws `ILLEGAL_GENERATION`, `UNKNOWN_MEMBER_ID` and others if the group has moved on, and
    * `OffsetCommitError` if single partitions were refused.

@@ -7,6 +7,7 @@ import { addBatchKeeper } from "../reading/batches-in-process.ts";
 import { batchOf, setAttempt, type ConsumerRecord } from "../reading/consumer-record.ts";
 import { copyRecord } from "../reading/record-copy.ts";
 import type { SourceBatch } from "../reading/source-batch.ts";
+import { abortIfSessionEnded } from "./ended-session.ts";
 import type { Given, Work } from "./guarded-work.ts";
 import type { ExtendedCall } from "./worker-extension.ts";
 import type { WorkerSettings } from "./worker-options.ts";
@@ -88,8 +89,10 @@ export class WorkerCalls {
 
   #extended(calls: HandlerCalls, signal: AbortSignal): ExtendedCall {
     const { clock } = this.#core.cluster.platform;
+    const { controller } = calls.supervised!;
     return {
       signal,
+      checkSession: () => abortIfSessionEnded(this.#core, controller),
       pauseTimeout: () => (calls.beganMs = Infinity),
       restartTimeout: () => (calls.beganMs = clock.monotonicMs()),
     };
@@ -127,6 +130,7 @@ export class WorkerCalls {
     signal.addEventListener("abort", check);
     await turn.promise;
     stopWatching();
+    abortIfSessionEnded(core, calls.supervised!.controller);
     if (signal.aborted)
       throw new RetryLater(`an earlier call of its ${this.#settings.order} has not returned`);
     calls.beganMs = core.cluster.platform.clock.monotonicMs();

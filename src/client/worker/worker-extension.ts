@@ -16,6 +16,8 @@ export interface ExtendedCall extends WorkerCall {
   pauseTimeout(): void;
   /** Gives the call its whole timeout from now on. */
   restartTimeout(): void;
+  /** Aborts the signal if the member's session may have ended. Call it after a wait, before the program's function. Older clients lack it. */
+  checkSession?(): void;
 }
 
 /** The extensions by the worker's function. The outbox of one package can get the client of another. */

@@ -18,6 +18,7 @@ import { isWorthAnotherTry, TransactionalProducer } from "../producer/transactio
 import { TransactionalProducers } from "../producer/transactional-producers.ts";
 import type { Transaction } from "../producer/transactions/transaction.ts";
 import type { ConsumerRecord } from "../reading/consumer-record.ts";
+import { abortIfSessionEnded } from "./ended-session.ts";
 import type { TransactionalWorkerCall } from "./worker-function.ts";
 import type { WorkerSettings } from "./worker-options.ts";
 
@@ -87,6 +88,7 @@ export class WorkerTransactions {
         sends.push(settled.then(() => supervised.brokerWaits--));
         return sending;
       };
+      abortIfSessionEnded(this.#core, supervised.controller);
       // The time has gone into the wait for the coordinator.
       if (signal.aborted) throw new RetryLater("the transaction could not begin in time");
       supervised.brokerWaits--;

@@ -72,7 +72,8 @@ export class Worker implements AsyncDisposable {
     checkWorkerFunction(work);
     this.#settings = settings;
     const { locks } = cluster.platform;
-    const lock = settings.removePredecessors && locks ? new InstanceLock(locks) : undefined;
+    const lock =
+      settings.removePredecessors && locks ? new InstanceLock(locks, cluster.logger) : undefined;
     this.#consumer = new Consumer(cluster, topics, settings.consume, {
       ...parts,
       createMembership: workerMembership(parts, lock),

@@ -27,6 +27,8 @@ export class CallWatch implements CallListener {
   readonly #checkMs: number;
   readonly #onCheck: () => void;
   #timer: Timer | undefined;
+  /** The time of the last {@link mayBegin}, which saves a call with a timeout from reading the clock again. */
+  #askedMs = -1;
 
   /** Without `timeoutMs`, calls have no signal, and are reported after `maxPollIntervalMs`. */
   constructor(
@@ -60,10 +62,21 @@ export class CallWatch implements CallListener {
     );
   }
 
+  /**
+   * **No call begins after the member's session may have ended**, because another member may be running later records. Ask directly
+   * before each call: the process can freeze at any moment, also within the previous call.
+   */
+  mayBegin(): boolean {
+    const { membership } = this.#core;
+    if (membership === undefined && this.#timeoutMs === undefined) return true;
+    this.#askedMs = this.#clock.monotonicMs();
+    return membership?.loseIfExpired(this.#askedMs) !== true;
+  }
+
   /** A call or a pause begins. Returns the time if calls have a timeout, and otherwise -1. */
   began(): number {
     if (this.#timer === undefined) this.#schedule(this.#checkMs);
-    return this.#timeoutMs === undefined ? -1 : this.#clock.monotonicMs();
+    return this.#timeoutMs === undefined ? -1 : this.#askedMs;
   }
 
   /** Aborts the running calls of a partition, or all. */

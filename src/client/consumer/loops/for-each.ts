@@ -155,7 +155,8 @@ export class ForEach implements ConsumerLoop {
 
   #mayRun(partition: AssignedPartition, record: ConsumerRecord): boolean {
     if (this.#failed.loopError !== undefined || this.#core.isStopping) return false;
-    return !partition.isRevoked && this.#context.decoding.errorOf(record) === undefined;
+    if (partition.isRevoked || this.#context.decoding.errorOf(record) !== undefined) return false;
+    return this.watch.mayBegin();
   }
 
   #startJob(job: Job, key: string | undefined, hasSlot: boolean): void {

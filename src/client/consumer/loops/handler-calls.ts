@@ -14,6 +14,7 @@ const caller = new AsyncLocalStorage<CommittingCall & { readonly calls: HandlerC
 /** The part of a loop that times its calls. */
 export interface CallListener {
   readonly all: HandlerCalls[];
+  mayBegin(): boolean;
   began(): number;
   succeededLate(calls: HandlerCalls): void;
 }

@@ -97,13 +97,14 @@ export class LaneRunner {
 
   /** A lane that has its partition to itself continues with the buffered records, which saves a lane for each. */
   #takeNext(lane: Lane): ConsumerRecord | undefined {
-    const { context, lanes, taker, failed } = this.#parts;
+    const { context, calls, lanes, taker, failed } = this.#parts;
     const { partition } = lane.shared;
     if (!lanes.mayContinue(lane)) return undefined;
     if (context.core.watchesProgress) context.core.progressed();
     try {
       const record = taker.takeNow(partition);
-      if (record === undefined || context.decoding.errorOf(record) === undefined) return record;
+      if (record === undefined) return undefined;
+      if (context.decoding.errorOf(record) === undefined && calls.watch.mayBegin()) return record;
       lanes.add(lane, new Job(partition, record), false);
     } catch (thrown) {
       failed.endLoop(thrown);
@@ -134,6 +135,7 @@ export class LaneRunner {
           records = await records;
           if (job.isStale || context.core.isDrained) return;
         }
+        if (!this.#parts.calls.watch.mayBegin()) return;
         const endOffset = job.records[job.index + count]?.offset ?? Infinity;
         const working = calls.several(records, endOffset);
         if (isThenable(working)) await working;

@@ -117,6 +117,10 @@ export abstract class GroupMember<
     if (this.awaitsPoll) this.dispatch({ kind: "polled" });
   }
 
+  loseIfExpired(nowMs: number): boolean {
+    return this.#session.check(nowMs);
+  }
+
   commit(offsets: readonly OffsetToCommit[], deadline: Deadline): Promise<void> {
     return commitAsMember(this, this.cluster, offsets, deadline);
   }

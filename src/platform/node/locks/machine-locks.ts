@@ -7,6 +7,13 @@ import type { MachineLocks } from "../../machine-locks.ts";
 
 /** Some versions of Node pad a shorter address with zeros and others do not, which would give one name two locks. */
 const ADDRESS_BYTES = 108;
+const BOOT_ID = "/proc/sys/kernel/random/boot_id";
+const NETWORK_NAMESPACE = "/proc/self/ns/net";
+
+/** Other runtimes bind sockets in their own ways, and Deno would ask for permissions. */
+function isNodeOnLinux(): boolean {
+  return process.platform === "linux" && !("bun" in process.versions || "deno" in process.versions);
+}
 
 /**
  * Linux's abstract sockets. They need no file, and belong to a network namespace, which a pod keeps when its container restarts.
@@ -14,16 +21,20 @@ const ADDRESS_BYTES = 108;
  */
 export const nodeMachineLocks: MachineLocks = {
   scope() {
-    // Other runtimes bind sockets in their own ways, and Deno would ask for permissions.
-    const isNode = !("bun" in process.versions || "deno" in process.versions);
-    if (process.platform !== "linux" || !isNode) return undefined;
+    if (!isNodeOnLinux()) return undefined;
     try {
-      const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8");
-      const place = `${boot} ${readlinkSync("/proc/self/ns/net")} ${hostname()}`;
+      const boot = readFileSync(BOOT_ID, "utf8");
+      const place = `${boot} ${readlinkSync(NETWORK_NAMESPACE)} ${hostname()}`;
       return createHash("sha256").update(place).digest("base64url");
     } catch {
       return undefined;
     }
+  },
+
+  pathsToAllow() {
+    if (!isNodeOnLinux() || !("permission" in process)) return undefined;
+    const paths = [BOOT_ID, NETWORK_NAMESPACE];
+    return paths.every((path) => process.permission.has("fs.read", path)) ? undefined : paths;
   },
 
   take(name) {
