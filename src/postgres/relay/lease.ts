@@ -1,4 +1,6 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
+import { InstanceLock } from "../../client/group/epoch/instance-lock.ts";
+import { randomUuid } from "../../platform/random.ts";
 import { newUuid } from "../../platform/uuid-v4.ts";
 import { INTERVAL_MS_MAX, type OutboxSettings } from "../outbox-options.ts";
 import { claimTables } from "../tables/claim-tables.ts";
@@ -29,6 +31,8 @@ const STEADY_BATCHES = 2;
 
 /** A lease that ends too far ahead was taken before the database's clock was set back. */
 const IS_FREE = `(lease_token = $1::text OR lease_until NOT BETWEEN now() AND clock_timestamp() + ${LEASE})`;
+
+const FIND_HOLDER = "SELECT lease_token AS token FROM moldau_outbox.relay";
 
 /** A read-only server always gets the attempt to take the lease, because its refusal makes some pools close the connection. */
 const FIND_FREE = `
@@ -129,6 +133,9 @@ export class Lease {
   readonly #share: PoolShare;
   readonly #settings: OutboxSettings;
   readonly #abandoned: AbortSignal;
+  readonly #lock: InstanceLock | undefined;
+  /** Only a relay that starts looks for one. Clones of a machine seem ended to each other, and would take the lease back and forth. */
+  #seeksPredecessor = true;
   #token: string | null = null;
   #bytesMax = BATCH_BYTES;
   #smallBatches = 0;
@@ -144,23 +151,49 @@ export class Lease {
     this.#share = share;
     this.#settings = settings;
     this.#abandoned = abandoned;
+    const { locks } = cluster.platform;
+    this.#lock = locks && new InstanceLock(locks, cluster.logger);
   }
 
-  /** Takes a free lease, or this relay's own, under a new token. */
+  /** Takes a free lease, this relay's own or that of its crashed predecessor, under a new token. */
   async take(): Promise<TakenLease | undefined> {
     const { name, schema } = this.#settings;
-    const token = newUuid(this.#cluster.platform.random);
+    const token = this.#newToken();
     const taken = await this.#step(async (turn) => {
       await claimTables({ schema, run: turn.run }, name, CLAIM_LOCK_TIMEOUT);
-      if ((await turn.run(FIND_FREE, [this.#token])).length === 0) return undefined;
+      const replaced = this.#token ?? (await this.#predecessorToken(turn));
+      if ((await turn.run(FIND_FREE, [replaced])).length === 0) return undefined;
       await checkForWaits(turn);
-      const [row] = await turn.run<TakenLease>(TAKE, [this.#token, token, name]);
+      const [row] = await turn.run<TakenLease>(TAKE, [replaced, token, name]);
       const fault = row === undefined ? await findLocker(turn) : undefined;
       if (fault !== undefined) throw fault;
       return row;
     });
     this.#token = taken === undefined ? null : token;
+    if (taken !== undefined) this.#seeksPredecessor = false;
     return taken;
+  }
+
+  /** The part before the dot names this relay's lock, if it has one. */
+  #newToken(): string {
+    const { random } = this.#cluster.platform;
+    const holder = this.#lock?.memberIdFrom(randomUuid(random)) ?? "";
+    return `${holder}.${newUuid(random)}`;
+  }
+
+  /** The token of the lease if its holder has ended on this machine. */
+  async #predecessorToken(turn: Turn): Promise<string | null> {
+    if (!this.#seeksPredecessor || this.#lock?.isHeld !== true) return null;
+    const [row] = await turn.run<{ token: string | null }>(FIND_HOLDER, []);
+    const token = row?.token ?? "";
+    if (this.#lock.hasEnded(token.split(".")[0]!)) return token;
+    this.#seeksPredecessor = false;
+    return null;
+  }
+
+  /** Call this when the relay has ended. If its lease could not be released, a relay that starts on this machine can then take it. */
+  close(): void {
+    this.#lock?.release();
   }
 
   /** Resolves with `undefined` if another relay has taken the lease. */

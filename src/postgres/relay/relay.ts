@@ -61,6 +61,7 @@ export class Relay {
       await this.#repeatAttempts();
     } finally {
       await this.#lease.release(this.#problems.lastError);
+      this.#lease.close();
       this.#stop.removeEventListener("abort", limitStop);
       timer?.cancel();
       this.#clock.virtual?.wake();
