@@ -108,6 +108,11 @@ export async function checkRule(seed: number): Promise<void> {
   // The replay would make up for a lost record.
   assert.deepEqual(await payments(), good, `rows of seed ${seed} before the replay`);
   const letters = await lettersOf(scene);
+  const { kafka } = await startInstance(scene);
+  await kafka.admin.alterGroupOffsets(
+    "renamed",
+    [0, 1, 2].map((partition) => ({ topic: "orders", partition, offset: 0 })),
+  );
   await run({ group: "renamed", idsOf: "billing" }, false);
 
   await expireLease();

@@ -397,17 +397,19 @@ describe("identities", () => {
       await instance.kafka
         .producer()
         .send("orders", { partition: 0, timestamp: 1_700_000_000_000, ...record });
-    const worker = instance.outbox.worker("orders", { group: "billing" }, ({ value }, { tx }) =>
-      pay(tx, value),
+    const worker = instance.outbox.worker(
+      "orders",
+      { group: "invoices", from: "earliest" },
+      ({ value }, { tx }) => pay(tx, value),
     );
     await scene.until("the recent record", async () => (await payments()).length > 0);
     assert.deepEqual(await payments(), ["recent"]);
     assert.match(
-      (await lettersOf(scene)).join("\n"),
+      (await lettersOf(scene, "invoices")).join("\n"),
       /^forgotten: the record is older than keepIdsMs.*$/,
     );
-    const [letter] = await scene.kit.broker.topic("billing-dead").records();
-    await instance.kafka.producer().send("billing-dead", rerunRequestFor(letter!));
+    const [letter] = await scene.kit.broker.topic("invoices-dead").records();
+    await instance.kafka.producer().send("invoices-dead", rerunRequestFor(letter!));
     await scene.until("the rerun", async () => (await payments()).length > 1);
     await worker.stop();
     assert.deepEqual(await payments(), ["forgotten", "recent"]);
@@ -449,16 +451,20 @@ describe("a new group", () => {
       );
     };
     await waits({ group: "renamed" }, /^a new group waits.*idsOf.*earliest.*latest.*$/);
-    await waits({ idsOf: "biling" }, /the group in idsOf has no ids/);
+    await waits(
+      { group: "renamed", idsOf: "biling", from: "latest" },
+      /"biling" has neither ids nor offsets/,
+    );
     scene.warnings.length = 0;
     await bill(scene, instance, { group: "renamed", idsOf: "billing" });
     await bill(scene, instance, { group: "later", from: "latest" });
     assert.deepEqual([await payments(), scene.warnings], [["a"], []]);
-    await waits({ group: "third", idsOf: "renamed" }, /the group in idsOf has no ids/);
-    scene.warnings.length = 0;
     await bill(scene, instance, { group: "rebuilt", from: "earliest" });
     assert.deepEqual(await payments(), ["a", "a"]);
-    assert.match(scene.warnings.join("\n"), /^a new group processes old records.*$/);
+    assert.match(
+      scene.warnings.join("\n"),
+      /^a new group processes old records.*"renamed".*idsOf.*$/,
+    );
   });
 
   test("needs no choice at a first deployment, with offsets, on an empty topic, or for another match of its pattern", async () => {

@@ -34,7 +34,7 @@ const CLAIM_LIST = claiming(`
     OR (SELECT true FROM moldau_outbox.processed WHERE group_name = $1::text AND id = decode(given.former, 'hex')) IS NULL
   ORDER BY 2`);
 
-interface Claim {
+export interface Claim {
   /** The ids that the group had not processed. */
   readonly ids: Set<string>;
   /** The time by the database's clock. */

@@ -6,12 +6,15 @@ import type { Given } from "../../client/worker/guarded-work.ts";
 import type { ExtendedCall, WorkerExtension } from "../../client/worker/worker-extension.ts";
 import { reportable } from "../tables/database.ts";
 import { ASSIGNED_ID, type OpenTransaction } from "../writing/open-transaction.ts";
-import { claim } from "./claim.ts";
-import { GroupStart } from "./group-start.ts";
+import { claim, type Claim } from "./claim.ts";
+import { GroupStart, type IdPlace } from "./group-start.ts";
 import { recordIdOf, type RecordId } from "./record-id.ts";
 import { verdictOn, type FailedCall, type Verdict } from "./verdict.ts";
 import type { WorkerContext } from "./worker-context.ts";
 import { outboxWorkerOptions, type OutboxWorkerOptions } from "./worker-options.ts";
+
+/** A worker that has skipped this many records, and processed none, says why. */
+const SKIPS_TO_WARN = 10;
 
 /** Calls the program's function with the calls of a transaction. */
 type Work = (given: Given, open: OpenTransaction, signal: AbortSignal) => unknown;
@@ -24,6 +27,8 @@ export class DatabaseWorker implements WorkerExtension {
   readonly #timeoutMs: number;
   readonly #start: GroupStart;
   readonly #work: Work;
+  /** The skipped records since the start, or infinity after a new record or the warning. */
+  #skipCount = 0;
   #fail: (error: unknown) => void = () => undefined;
 
   constructor(
@@ -68,11 +73,14 @@ export class DatabaseWorker implements WorkerExtension {
     let stage: FailedCall["stage"] = "before";
     let verdict: Verdict | undefined;
     try {
-      const sinceMs = await this.#start.sinceMs(records[0]!.topic);
+      const places = new Map<string, IdPlace>();
+      for (const topic of new Set(records.map((record) => record.topic)))
+        places.set(topic, await this.#start.placeOf(topic));
       await this.#context.transact(async (open) => {
         [stage, verdict] = ["before", undefined];
-        const fresh = await this.#claimFresh(open, records, ids, sinceMs);
-        if (fresh.length === 0) return;
+        const fresh = await this.#claimFresh(open, records, ids, places);
+        if (fresh.length === 0) return this.#countSkips(records.length);
+        this.#skipCount = Infinity;
         signal.throwIfAborted();
         call.restartTimeout();
         open.onLateCall = this.#onLateCall(fresh[0]!);
@@ -97,17 +105,34 @@ export class DatabaseWorker implements WorkerExtension {
     open: OpenTransaction,
     records: readonly ConsumerRecord[],
     ids: readonly RecordId[],
-    sinceMs: number,
+    places: ReadonlyMap<string, IdPlace>,
   ): Promise<ConsumerRecord[]> {
-    const limits = { group: this.#start.idGroup, timeoutMs: this.#timeoutMs };
-    const claimed = await claim(open, ids, limits);
-    const fresh = records.filter((_, index) => claimed.ids.delete(ids[index]!.id));
-    const forgottenMs = claimed.nowMs - this.#context.keepIdsMs;
-    const isOld = ({ timestamp, isRerun }: ConsumerRecord): boolean =>
-      timestamp >= 0 && timestamp < forgottenMs && !isRerun;
-    if (sinceMs >= forgottenMs || !fresh.some(isOld)) return fresh;
+    const groupAt = (index: number): string => places.get(records[index]!.topic)!.group;
+    const claims = new Map<string, Claim>();
+    for (const [group, some] of Map.groupBy(ids, (_, index) => groupAt(index)))
+      claims.set(group, await claim(open, some, { group, timeoutMs: this.#timeoutMs }));
+    const fresh = records.filter((_, index) =>
+      claims.get(groupAt(index))!.ids.delete(ids[index]!.id),
+    );
+    const forgottenMs = claims.get(groupAt(0))!.nowMs - this.#context.keepIdsMs;
+    const isOld = ({ topic, timestamp, isRerun }: ConsumerRecord): boolean =>
+      timestamp >= 0 && Math.max(timestamp, places.get(topic)!.sinceMs) < forgottenMs && !isRerun;
+    if (!fresh.some(isOld)) return fresh;
     throw new Unprocessable(
       "the record is older than keepIdsMs, so it may have been processed although its id is gone; if it was not, run it again",
+    );
+  }
+
+  #countSkips(count: number): void {
+    if (this.#skipCount === Infinity || (this.#skipCount += count) < SKIPS_TO_WARN) return;
+    this.#skipCount = Infinity;
+    this.#context.kafka.cluster.logger.warn(
+      "a worker skips records that its group has already processed",
+      {
+        group: this.#options.group,
+        remedy:
+          'This is normal after a crash or a rename. The ids outlast a reset or deletion of the group, so to fill a table again, use a new group with from: "earliest" and without idsOf.',
+      },
     );
   }
 

@@ -1,48 +1,131 @@
 /**
- * The permanent rows of `processed`, which are a stored format. Each says since when a group has ids of a topic. Its id is a NUL, `since`,
- * the topic and the milliseconds since 1970, with spaces between them. Its time is `infinity`, so no version's relay deletes it.
+ * The permanent rows of `processed`, which are a stored format. Their time is `infinity`, so no version's relay deletes them. An id is
+ * a NUL and one of these texts:
+ *
+ * - `since TOPIC MILLISECONDS`: the row's group has ids of the topic since this date.
+ * - `after TOPIC FORMER_GROUP`: the row's group continues the work of that group, and has no ids of its own.
+ * - `passed TOPIC`: the row's group has a successor. The primary key keeps out a second one.
  */
 import type { Database } from "../tables/database.ts";
 
 const READ = `
-  SELECT convert_from(substr(id, 8), 'UTF8') AS entry FROM moldau_outbox.processed WHERE processed_at = 'infinity' AND group_name = $1::text`;
+  SELECT group_name AS name, convert_from(substr(id, 2), 'UTF8') AS entry FROM moldau_outbox.processed WHERE processed_at = 'infinity'`;
+
+/** Jumps from name to name in the primary key, so that it does not read all ids. */
+const NAMES = `
+  WITH RECURSIVE names (name) AS (
+    SELECT min(group_name) FROM moldau_outbox.processed
+    UNION ALL SELECT (SELECT min(group_name) FROM moldau_outbox.processed WHERE group_name > name) FROM names WHERE name IS NOT NULL
+  )
+  SELECT name FROM names WHERE name IS NOT NULL`;
+
+function adding(group: string, entry: string, source = ""): string {
+  return `INSERT INTO moldau_outbox.processed (group_name, id, processed_at)
+    SELECT ${group}::text, decode('00', 'hex') || convert_to(${entry}, 'UTF8'), 'infinity' ${source} ON CONFLICT DO NOTHING`;
+}
 
 /** A group that has used `isNew` is as old as its oldest id. Instances that start together may each add a row, and the oldest counts. */
-const ADD = `
+const ADD_SINCE = `
   WITH since AS (
     SELECT (1000 * date_part('epoch', least(now(), min(processed_at))))::bigint::text AS ms FROM moldau_outbox.processed WHERE group_name = $1::text
-  ), added AS (
-    INSERT INTO moldau_outbox.processed (group_name, id, processed_at)
-    SELECT $1::text, decode('00', 'hex') || convert_to('since ' || $2::text || ' ' || ms, 'UTF8'), 'infinity' FROM since ON CONFLICT DO NOTHING
-  )
+  ), added AS (${adding("$1", "'since ' || $2::text || ' ' || ms", "FROM since")})
   SELECT ms FROM since`;
 
-const HAS_ROWS = `
-  SELECT '' AS nothing FROM moldau_outbox.processed WHERE $1::text IS NULL OR group_name = $1::text LIMIT 1`;
+const ADD_SUCCESSOR = `
+  WITH passed AS (${adding("$3", "'passed ' || $2::text")} RETURNING id),
+    added AS (${adding("$1", "'after ' || $2::text || ' ' || $3::text", "FROM passed")})
+  SELECT '' AS nothing`;
 
-/** The dates of a group's rows by topic. */
-export async function readGroupRows(
-  database: Database,
-  group: string,
-): Promise<Map<string, number>> {
-  const dates = new Map<string, number>();
-  for (const { entry } of await database.run<{ entry: string }>(READ, [group])) {
-    const [topic = "", ms] = entry.split(" ");
-    dates.set(topic, Math.min(Number(ms), dates.get(topic) ?? Infinity));
+interface GroupRow {
+  readonly group: string;
+  readonly kind: string;
+  readonly topic: string;
+  readonly value: string;
+}
+
+/** What the table knows about all groups at one time. */
+export class GroupRows {
+  /** Each name with an id or a permanent row. */
+  readonly names: readonly string[];
+  readonly #byTopic: ReadonlyMap<string, readonly GroupRow[]>;
+  readonly #ofWorkers: ReadonlySet<string>;
+
+  private constructor(names: readonly string[], rows: readonly GroupRow[]) {
+    this.names = names;
+    this.#byTopic = Map.groupBy(rows, ({ topic }) => topic);
+    this.#ofWorkers = new Set(rows.map(({ group }) => group));
   }
-  return dates;
+
+  static async read(database: Database): Promise<GroupRows> {
+    // In this order, a worker that starts meanwhile does not look like a name of `isNew`.
+    const names = await database.run<{ name: string }>(NAMES);
+    const rows = await database.run<{ name: string; entry: string }>(READ);
+    return new GroupRows(
+      names.map(({ name }) => name),
+      rows.map(({ name: group, entry }) => {
+        const [kind = "", topic = "", ...rest] = entry.split(" ");
+        return { group, kind, topic, value: rest.join(" ") };
+      }),
+    );
+  }
+
+  /** The names that only `isNew` has used. The table does not say which topics their ids are from. */
+  get ofIsNew(): string[] {
+    return this.names.filter((name) => !this.#ofWorkers.has(name));
+  }
+
+  /** The names under which the ids of a topic are stored. */
+  groupsOf(topic: string): string[] {
+    return [...new Set(this.#rows("since", topic).map(({ group }) => group))];
+  }
+
+  /** The group and its predecessors. The ids are stored under the last of these names. */
+  chain(group: string, topic: string): string[] {
+    return this.#follow(group, topic, "group", "value");
+  }
+
+  /** The last successor of a group, or else the group itself. */
+  latest(group: string, topic: string): string {
+    return this.#follow(group, topic, "value", "group").at(-1)!;
+  }
+
+  sinceMs(group: string, topic: string): number | undefined {
+    const rows = this.#rows("since", topic).filter((row) => row.group === group);
+    return rows.length === 0 ? undefined : Math.min(...rows.map(({ value }) => Number(value)));
+  }
+
+  /** Whether the group has run as a worker of the outbox on this topic. */
+  knows(group: string, topic: string): boolean {
+    return this.sinceMs(this.chain(group, topic).at(-1)!, topic) !== undefined;
+  }
+
+  #follow(group: string, topic: string, from: keyof GroupRow, to: keyof GroupRow): string[] {
+    const names = new Set([group]);
+    for (const name of names) {
+      const next = this.#rows("after", topic).find((row) => row[from] === name);
+      if (next !== undefined) names.add(next[to]);
+    }
+    return [...names];
+  }
+
+  #rows(kind: string, topic: string): GroupRow[] {
+    return this.#byTopic.get(topic)?.filter((row) => row.kind === kind) ?? [];
+  }
 }
 
 /** Resolves with the date of the new row. */
-export async function addGroupRow(
+export async function addSince(
   database: Database,
   { group, topic }: { readonly group: string; readonly topic: string },
 ): Promise<number> {
-  const [row] = await database.run<{ ms: string }>(ADD, [group, topic]);
+  const [row] = await database.run<{ ms: string }>(ADD_SINCE, [group, topic]);
   return Number(row?.ms);
 }
 
-/** Whether a group, or with `null` any group, has an id or a permanent row. */
-export async function hasRows(database: Database, group: string | null): Promise<boolean> {
-  return (await database.run(HAS_ROWS, [group])).length > 0;
+/** Does nothing if the former group has a successor already. */
+export async function addSuccessor(
+  database: Database,
+  { group, topic, former }: Readonly<Record<"group" | "topic" | "former", string>>,
+): Promise<void> {
+  await database.run(ADD_SUCCESSOR, [group, topic, former]);
 }

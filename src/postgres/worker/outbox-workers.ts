@@ -15,7 +15,7 @@ import type { Database } from "../tables/database.ts";
 import { OpenTransaction } from "../writing/open-transaction.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
 import { DatabaseWorker } from "./database-worker.ts";
-import { hasRows } from "./group-rows.ts";
+import { GroupRows } from "./group-rows.ts";
 import type { SharedRelay } from "./shared-relay.ts";
 import type { WorkerContext } from "./worker-context.ts";
 import {
@@ -39,7 +39,7 @@ export class OutboxWorkers {
   readonly #outbox: Calls;
   readonly #settings: OutboxSettings;
   readonly #context: WorkerContext;
-  #hadRows: Promise<boolean> | undefined;
+  #firstRows: Promise<GroupRows> | undefined;
   #hasWorker = false;
 
   constructor(
@@ -54,9 +54,9 @@ export class OutboxWorkers {
       keepIdsMs: settings.keepIdsMs,
       connections: new ConnectionLimit(settings.connections),
       transact: (work) => OpenTransaction.run(parts.database, this.#option("worker"), work),
-      hadRows: () =>
-        (this.#hadRows ??= hasRows(parts.database, null).catch((thrown: unknown) => {
-          this.#hadRows = undefined;
+      firstRows: () =>
+        (this.#firstRows ??= GroupRows.read(parts.database).catch((thrown: unknown) => {
+          this.#firstRows = undefined;
           throw thrown;
         })),
     };
@@ -85,9 +85,7 @@ export class OutboxWorkers {
     run.toString = () => String(work);
     workerExtensions.set(run, extension);
     const { id: _id, idsOf: _idsOf, ...others } = options;
-    // With `idsOf`, a replay repeats nothing, so the client must not warn of it.
-    const from = options.from ?? (options.idsOf === undefined ? undefined : "earliest");
-    const worker = kafka.worker(topics, { ...others, from }, run as never);
+    const worker = kafka.worker(topics, others, run as never);
     if (!extension.isAttached) {
       void worker.stop({ drainMs: 0 });
       throw clientError("INVALID_ARGUMENT", "the client is older than the outbox's worker", {

@@ -14,7 +14,10 @@ export const outboxWorkerOptions = declareOptions({
    * Default: the id that an outbox has given the record, or else a hash of its position and content.
    */
   id: callback<(record: never) => string>(),
-  /** The former name of a renamed group. The worker shares that group's ids, and so skips what it has processed. Keep the option for good. */
+  /**
+   * The previous name of a renamed group, or the name that `isNew` got. The worker shares the ids of that name, and starts at that
+   * group's offsets, whatever `from` says. The outbox stores the succession, so you can remove the option after the first start.
+   */
   idsOf: storedName,
 });
 

@@ -54,7 +54,11 @@ test("PostgreSQL ends the transaction of a frozen function, so that another inst
     await thaw.promise;
   });
   await hasBegun.promise;
-  await shop.outbox.worker("orders", { ...ONCE, group: "next", idsOf: "billing" }, pay).done;
+  await shop.outbox.worker(
+    "orders",
+    { ...ONCE, group: "next", idsOf: "billing", from: "earliest" },
+    pay,
+  ).done;
   thaw.resolve();
   await frozen.done;
   assert.equal(await shop.count(), 1);
@@ -106,7 +110,16 @@ for (const level of ["read\\ committed", "serializable"]) {
     const options = `-c default_transaction_isolation=${level}`;
     await using shop = await openShop(level.slice(0, 4), { partitions: 20, options });
     const batches = shop.outbox.worker("orders", { ...ONCE, batch: true }, pay);
-    const singles = shop.outbox.worker("orders", { ...ONCE, group: "next", idsOf: "billing" }, pay);
+    await eventually(
+      nodeClock,
+      "the first group has its row",
+      async () => (await shop.pool.query("SELECT FROM moldau_outbox.processed")).rows.length > 0,
+    );
+    const singles = shop.outbox.worker(
+      "orders",
+      { ...ONCE, group: "next", idsOf: "billing", from: "earliest" },
+      pay,
+    );
     await Promise.all([batches.done, singles.done]);
     assert.deepEqual(
       [await shop.count(), batches.status().deadLetters, singles.status().deadLetters],

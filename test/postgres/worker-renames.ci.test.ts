@@ -1,0 +1,162 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { kafkaError } from "../../src/client/errors.ts";
+import type { Worker } from "../../src/client/index.ts";
+import type { OutboxWorkerOptions } from "../../src/postgres/index.ts";
+import { database, openDatabase, orders, type OutboxScene } from "./outbox-scene.fixture.ts";
+import { checkHistory } from "./release-history.fixture.ts";
+import {
+  finished,
+  openScene,
+  pay,
+  payments,
+  produce,
+  startInstance,
+  type Instance,
+} from "./worker-scene.fixture.ts";
+
+await openDatabase();
+
+type Options = Partial<Omit<OutboxWorkerOptions, "batch" | "id" | "onDeadLetter">> & {
+  readonly id?: (record: { value: string }) => string;
+};
+
+function start({ outbox }: Instance, options: Options): Worker {
+  return outbox.worker(orders, { group: "a", until: "end", ...options }, ({ value }, { tx }) =>
+    pay(tx, value),
+  );
+}
+
+/** Writes orders, and runs a new instance until it has processed them. */
+async function release(
+  scene: OutboxScene,
+  options: Options,
+  ...values: string[]
+): Promise<Instance> {
+  const instance = await startInstance(scene);
+  await produce(instance, ...values);
+  await finished(scene, start(instance, options));
+  return instance;
+}
+
+async function waiting(scene: OutboxScene, worker: Worker, reason: RegExp): Promise<void> {
+  await scene.until("the reason", () => scene.warnings.some((line) => reason.test(line)));
+  assert.equal(worker.status().ready, false);
+}
+
+function plain({ kafka, outbox }: Instance, effect?: string): Worker {
+  return kafka.worker(orders, { group: "a" }, ({ value }) =>
+    outbox.transaction(async ({ tx }) => {
+      if (effect === undefined || (await outbox.isNew(tx, effect, value))) await pay(tx, value);
+    }),
+  );
+}
+
+test("a history of releases processes each order once", () => checkHistory(1));
+
+test("a second successor is refused, its remedies work, and so does a rollback", async () => {
+  await using scene = await openScene();
+  const { kafka } = await release(scene, {}, "1");
+  await release(scene, { group: "b", idsOf: "a" }, "2");
+  await assert.rejects(release(scene, { group: "c", idsOf: "a" }), {
+    code: "NAME_CONFLICT",
+    remedy: /idsOf: "b".*group reset/,
+  });
+  await release(scene, { group: "c", idsOf: "b" }, "3");
+  await assert.rejects(release(scene, { group: "c", idsOf: "other" }), /continues the work of b/);
+  const offsets = await kafka.admin.groupOffsets("a");
+  await release(scene, {}, "4");
+  await release(scene, { group: "b", idsOf: "c" }, "5");
+  await release(scene, { group: "c" }, "6");
+  assert.equal((await payments()).join(""), "123456");
+  await kafka.admin.alterGroupOffsets(
+    "split",
+    offsets.map(({ topic, partition, offset }) => ({ topic, partition, offset })),
+  );
+  await release(scene, { group: "split" });
+  assert.equal((await payments()).join(""), "12233445566");
+});
+
+test("of two successors that start at once, one is refused", async () => {
+  await using scene = await openScene();
+  await release(scene, {}, "1");
+  const results = await Promise.allSettled(
+    ["b", "c"].map((group) => release(scene, { group, idsOf: "a" })),
+  );
+  assert.deepEqual(results.map(({ status }) => status).toSorted(), ["fulfilled", "rejected"]);
+});
+
+test("a successor waits while a predecessor without ids runs, and finishes an interrupted start without idsOf", async (t) => {
+  await using scene = await openScene();
+  const instance = await startInstance(scene);
+  await produce(instance, "1");
+  const former = plain(instance);
+  await scene.until("the payment", async () => (await payments()).length > 0);
+  const denied = kafkaError("denied", { code: "GROUP_AUTHORIZATION_FAILED" });
+  t.mock.method(instance.kafka.admin, "alterGroupOffsets", () => Promise.reject(denied));
+  const interrupted = start(instance, { group: "b", idsOf: "a" });
+  await waiting(scene, interrupted, /"a" is running/);
+  await former.stop();
+  await assert.rejects(finished(scene, interrupted), denied);
+  await release(scene, { group: "b", from: "latest" }, "2");
+  assert.deepEqual(await payments(), ["1", "2"]);
+});
+
+test("a successor waits if it may not read the former offsets, or if they are gone", async (t) => {
+  await using scene = await openScene();
+  const instance = await release(scene, {}, "1");
+  const { admin } = instance.kafka;
+  const error = kafkaError("denied", { code: "GROUP_AUTHORIZATION_FAILED" });
+  const denial = t.mock.method(admin, "groupOffsetsOf", () =>
+    Promise.resolve([{ name: "a", error }]),
+  );
+  const denied = start(instance, { group: "b", idsOf: "a", from: "latest" });
+  await waiting(scene, denied, /may not read the offsets of "a".*Describe/);
+  await denied.stop();
+  denial.mock.restore();
+  await admin.deleteGroups(["a"]);
+  await produce(instance, "2");
+  const worker = start(instance, { group: "b", idsOf: "a" });
+  await waiting(scene, worker, /"a" has no offsets.*group reset/);
+  await admin.alterGroupOffsets(
+    "b",
+    [0, 1, 2].map((partition) => ({ topic: "orders", partition, offset: 0 })),
+  );
+  await finished(scene, worker);
+  assert.deepEqual(await payments(), ["1", "2"]);
+});
+
+test("a switch from isNew waits until idsOf names the effect", async () => {
+  await using scene = await openScene();
+  const instance = await startInstance(scene);
+  await produce(instance, "1");
+  const former = plain(instance, "charge");
+  await scene.until("the payment", async () => (await payments()).length > 0);
+  await former.stop();
+  for (const [options, reason] of [
+    [{}, /a group waits.*idsOf: \\"charge/],
+    [{ group: "b", idsOf: "charge" }, /"charge" has no offsets/],
+  ] as const) {
+    await using worker = start(await startInstance(scene), options);
+    await waiting(scene, worker, reason);
+  }
+  await release(scene, { idsOf: "charge", id: ({ value }) => value }, "1", "2");
+  assert.deepEqual(await payments(), ["1", "2"]);
+});
+
+test("groups of other topics do not hold a new group, and a rebuild under the same name says why it skips", async () => {
+  await using scene = await openScene();
+  const { kafka, outbox } = await startInstance(scene);
+  await kafka.producer().send("paid", { value: "x" });
+  await finished(
+    scene,
+    outbox.worker("paid", { group: "mail", until: "end" }, () => undefined),
+  );
+  await release(scene, {}, ...Array.from({ length: 21 }, (_, n) => `${n}`));
+  const said = (): string[] => scene.warnings.filter((line) => line.includes('"group":"a"'));
+  assert.deepEqual(said(), []);
+  await database.exec("TRUNCATE payments");
+  await kafka.admin.deleteGroups(["a"]);
+  await release(scene, {});
+  assert.match(said().join("\n"), /^a worker skips records.*use a new group.*$/);
+});
