@@ -83,3 +83,17 @@ for (const groupProtocol of ["consumer", "classic"] as const) {
     }
   });
 }
+
+test("a call that waits for its transaction does not reach the function after a freeze", async () => {
+  await using shop = await openMachines();
+  const { kafka, network } = await shop.spawn("here");
+  const { clock } = shop.broker.platform();
+  await Promise.all([shop.fill("a", 0), shop.fill("b", 1)]);
+  const calledAtMs: number[] = [];
+  kafka.worker(orders, { group, transactional: true }, () => {
+    calledAtMs.push(clock.monotonicMs());
+    if (calledAtMs.length === 1) network.life.stall(clock, clock.monotonicMs() + 60_000);
+  });
+  await shop.until(() => calledAtMs.length > 1);
+  assert.ok(calledAtMs[1]! - calledAtMs[0]! >= 60_000);
+});
