@@ -121,6 +121,7 @@ test("no time during a commit on several brokers returns a part of the transacti
     { brokers: 2, set: ["transaction.state.log.replication.factor=2"] },
     async (operator, tiered, backup) => {
       await operator.ok("topic alter orders -p 4");
+      await operator.ok("topic create other");
       await using kafka = await operator.connect();
       let committingAtMs = 0;
       const write = (value: string): Promise<void> =>
@@ -137,6 +138,8 @@ test("no time during a commit on several brokers returns a part of the transacti
       network.shape("node-1", "node-2", { delayMs: [4, 4] });
       network.shape("node-2", "node-1", { delayMs: [4, 4] });
       await write("c");
+      // A commit returns before its markers are written, and the next transaction begins after them.
+      await kafka.transaction("shop", (next) => next.send("other", { value: "next" }));
       const committedAtMs = await moment(tiered);
       await backup.next(2);
       const outcomes = new Set<string>();

@@ -139,7 +139,7 @@ test("the orders outlast a stop, a rebalance, a crash and a failing handler, and
   await shell("new-customer");
   const failing = await start(t, "receipts.mts").ended;
   assert.equal(failing.stdout.match(/^receipt for/gm)?.length, 16);
-  assert.match(failing.stderr, /^(?:.*eve has no address.*\n){3}$/);
+  assert.match(failing.stderr, /^(?:.*eve has no address.*\n){3}(?: {4}at .*\n)+$/);
   assert.match(await shell("failures"), /eve has no address/);
   save("receipts", (code) => code.replace("{ ada:", '{ eve: "eve@example.com", ada:'));
   await shell("rerun");
