@@ -9,6 +9,7 @@ import {
   type Kafka,
   type Worker,
 } from "../../src/client/index.ts";
+import { SimNetwork } from "../../src/platform/simulated/network.ts";
 import { SimRandom } from "../../src/platform/simulated/random.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import {
@@ -652,4 +653,21 @@ describe("a nested outbox.transaction", () => {
     await assert.rejects(finished(scene, worker), /had ended/);
     assert.deepEqual(await payments(), ["letter", "plain"]);
   });
+});
+
+test("a call does not reach the function if the process has frozen past its session while the transaction began", async (t) => {
+  await using scene = await openScene();
+  const { clock } = scene.kit.broker.platform();
+  const faults: Faults = {};
+  const spy = t.mock.method(SimNetwork.prototype, "processOn").mock;
+  const instance = await startInstance(scene, faults);
+  const { life } = spy.calls[0]!.result!;
+  let transactions = 0;
+  const calledIn: number[] = [];
+  const worker = instance.outbox.worker(orders, { group: "billing" }, () => void calledIn.push(transactions));
+  await scene.until("the worker is ready", () => worker.status().ready);
+  faults.begin = () => ++transactions === 1 && life.stall(clock, clock.monotonicMs() + 60_000);
+  await produce(await startInstance(scene), "1");
+  await scene.until("the function is called", () => calledIn.length > 0);
+  assert.deepEqual(calledIn, [2]);
 });

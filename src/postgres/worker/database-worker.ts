@@ -81,6 +81,7 @@ export class DatabaseWorker implements WorkerExtension {
         const fresh = await this.#claimFresh(open, records, ids, places);
         if (fresh.length === 0) return this.#countSkips(records.length);
         this.#skipCount = Infinity;
+        call.checkSession?.();
         signal.throwIfAborted();
         call.restartTimeout();
         open.onLateCall = this.#onLateCall(fresh[0]!);

@@ -1,5 +1,8 @@
 /** The rules of `outbox.worker` that need the connections, timeouts and crashes of a real PostgreSQL. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { Agent, createServer, get } from "node:http";
+import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import pg from "pg";
 import type { Kafka } from "../../../src/client/index.ts";
@@ -135,4 +138,24 @@ test("a crash of PostgreSQL undoes no record whose offset is committed, although
   await postgres.crash();
   await postgres.restart();
   assert.equal(await shop.count(), 1);
+});
+
+test("a route's transaction does not enclose the next request on its connection", async () => {
+  await using shop = await openShop("route");
+  const handled: Promise<unknown>[] = [];
+  const sockets = new Set<unknown>();
+  await using server = createServer(({ socket }, response) => {
+    sockets.add(socket);
+    handled.push(shop.outbox.transaction((call) => pay(undefined, call).then(() => void response.end())));
+    handled.at(-1)!.catch(() => response.end());
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  for (let request = 0; request < 3; request++) {
+    await once(get({ host: "127.0.0.1", port, agent }, (response) => response.resume()), "close");
+    await Promise.all(handled);
+  }
+  agent.destroy();
+  assert.deepEqual([sockets.size, await shop.count()], [1, 3]);
 });
