@@ -25,7 +25,8 @@ interface Release {
 function nextOf(last: Release, number: number, random: SimRandom): Release {
   const next = { ...last, kind: "outbox" } as const;
   // With `latest`, the first release has stored no id.
-  if (last.kind === "isNew") return { ...next, idsOf: last.from === "latest" ? undefined : "charge", hasId: true };
+  if (last.kind === "isNew")
+    return { ...next, idsOf: last.from === "latest" ? undefined : "charge", hasId: true };
   const renamed = { ...next, group: `billing-${number}`, idsOf: last.group };
   const changes = [
     renamed,
@@ -84,16 +85,15 @@ export async function checkHistory(seed: number): Promise<void> {
     history.push(release);
     await expireLease();
     const instances = release.kind === "outbox" ? pick(1, 1, 2) : 1;
-    const story = (): string => `seed ${seed}: ${JSON.stringify(history)}\n${scene.warnings.join("\n")}`;
-    await Promise.all(Array.from({ length: instances }, () => run(release))).catch((cause: unknown) => {
-      throw new Error(story(), { cause });
-    });
-    bad.clear();
-    assert.deepEqual(
-      await payments(),
-      expected.toSorted(),
-      story(),
+    const story = (): string =>
+      `seed ${seed}: ${JSON.stringify(history)}\n${scene.warnings.join("\n")}`;
+    await Promise.all(Array.from({ length: instances }, () => run(release))).catch(
+      (cause: unknown) => {
+        throw new Error(story(), { cause });
+      },
     );
+    bad.clear();
+    assert.deepEqual(await payments(), expected.toSorted(), story());
     // The ids expire, unless the repeated order needs its id.
     if (history[0]?.kind !== "isNew" && random.below(4) === 0)
       await database.exec("DELETE FROM moldau_outbox.processed WHERE isfinite(processed_at)");

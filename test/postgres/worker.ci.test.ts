@@ -664,7 +664,11 @@ test("a call does not reach the function if the process has frozen past its sess
   const { life } = spy.calls[0]!.result!;
   let transactions = 0;
   const calledIn: number[] = [];
-  const worker = instance.outbox.worker(orders, { group: "billing" }, () => void calledIn.push(transactions));
+  const worker = instance.outbox.worker(
+    orders,
+    { group: "billing" },
+    () => void calledIn.push(transactions),
+  );
   await scene.until("the worker is ready", () => worker.status().ready);
   faults.begin = () => ++transactions === 1 && life.stall(clock, clock.monotonicMs() + 60_000);
   await produce(await startInstance(scene), "1");

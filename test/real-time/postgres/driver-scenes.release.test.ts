@@ -261,6 +261,9 @@ for (const driver of Object.keys({ ...DRIVERS, ...DRIZZLE_VARIANTS })) {
     if (driver.endsWith("postgres")) await assert.rejects(catching);
     else await catching;
     const kept = [...(driver.endsWith("postgres") ? [] : ["caught"]), "inner", "outer"];
-    assert.deepEqual(await rows("SELECT scene FROM effects ORDER BY scene"), kept.map((scene) => ({ scene })));
+    assert.deepEqual(
+      await rows("SELECT scene FROM effects ORDER BY scene"),
+      kept.map((scene) => ({ scene })),
+    );
   });
 }

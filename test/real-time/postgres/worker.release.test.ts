@@ -146,14 +146,19 @@ test("a route's transaction does not enclose the next request on its connection"
   const sockets = new Set<unknown>();
   await using server = createServer(({ socket }, response) => {
     sockets.add(socket);
-    handled.push(shop.outbox.transaction((call) => pay(undefined, call).then(() => void response.end())));
+    handled.push(
+      shop.outbox.transaction((call) => pay(undefined, call).then(() => void response.end())),
+    );
     handled.at(-1)!.catch(() => response.end());
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   for (let request = 0; request < 3; request++) {
-    await once(get({ host: "127.0.0.1", port, agent }, (response) => response.resume()), "close");
+    await once(
+      get({ host: "127.0.0.1", port, agent }, (response) => response.resume()),
+      "close",
+    );
     await Promise.all(handled);
   }
   agent.destroy();
