@@ -91,7 +91,9 @@ export class GroupRows {
 
   sinceMs(group: string, topic: string): number | undefined {
     const rows = this.#rows("since", topic).filter((row) => row.group === group);
-    return rows.length === 0 ? undefined : Math.min(...rows.map(({ value }) => Number(value)));
+    return rows.length === 0
+      ? undefined
+      : rows.reduce((oldest, { value }) => Math.min(oldest, Number(value)), Infinity);
   }
 
   /** Whether the group has run as a worker of the outbox on this topic. */
