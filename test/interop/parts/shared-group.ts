@@ -16,7 +16,7 @@ async function checkReruns(
   groupProtocol: "consumer" | "classic",
 ): Promise<void> {
   await using clients = new AsyncDisposableStack();
-  const open = async () => clients.use(await connect(bootstrap, { logger: "off" }));
+  const open = async () => clients.use(await connect(bootstrap, { logger: "silent" }));
   const kafka = await open();
   const group = `shop-${groupProtocol}`;
   const topics = TOPICS.map((one) => `${group}-${one}`);
