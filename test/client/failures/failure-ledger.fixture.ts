@@ -55,8 +55,8 @@ export class FailureLedger {
   readonly #world: FailureWorld;
   readonly #events = new Map<string, Event[]>();
   readonly #commits: Commit[] = [];
-  /** For each partition, its counted letters since the last success. */
-  readonly #givenUp = new Map<string, number>();
+  /** For each partition, the offsets of its counted letters since the last success. After a seek, a record can get a second letter. */
+  readonly #givenUp = new Map<string, Set<number>>();
   readonly #highestSuccess = new Map<string, number>();
   #lastSuccessStep = -1;
   #step = 0;
@@ -105,8 +105,9 @@ export class FailureLedger {
     const [began] = this.#eventsAt(placeOf(sent));
     const isPassed = (this.#highestSuccess.get(partition) ?? -1) > sent.offset;
     if (isPassed && this.#lastSuccessStep > began!.step) return;
-    const letters = (this.#givenUp.get(partition) ?? 0) + 1;
-    this.#givenUp.set(partition, letters);
+    const offsets = (this.#givenUp.get(partition) ?? new Set()).add(sent.offset);
+    this.#givenUp.set(partition, offsets);
+    const letters = offsets.size;
     assert.ok(letters <= GIVE_UP_MAX + slack, `${placeOf(sent)} is letter ${letters} in a row`);
   }
 
