@@ -72,6 +72,25 @@ test("a stream program whose commits fail counts the records that it has read, a
     assert.equal(scene.hasWarned(WRONG_ADVICE), false, scene.warnings.join("\n"));
   }));
 
+test("a stream program blames no size if its leader acknowledges late because a follower is slow", () =>
+  Scene.run(async (scene) => {
+    const { site } = scene;
+    const { admin } = site.observer;
+    await admin.createTopic({ name: "single", assignments: [[1]] });
+    await admin.createTopic({ name: results.name, assignments: [[1, 2, 3]] });
+    const app = streams("copier");
+    app.stream(textTopic("single")).to(results);
+    await app.start(await scene.connect(), { folder: new MemoryFolder("a").open() });
+    const send = (value: string) => site.observer.producer().send("single", { key: "k", value });
+    await send("first");
+    await scene.pause(5_000);
+    // The follower's fetches take seconds, so each step of the commit is slow and none is unanswered.
+    site.world.network.shape("node-3", "node-1", { delayMs: [2_000, 2_000] });
+    await send("x".repeat(1_000));
+    await scene.within(90_000, "a commit fails", () => scene.hasWarned(/a commit failed/));
+    assert.equal(scene.hasWarned(WRONG_ADVICE), false, scene.warnings.join("\n"));
+  }));
+
 for (const transactional of [false, true]) {
   test(`a call that waits for a dead connection gets no advice to raise its timeout, transactional: ${transactional}`, () =>
     Scene.run(async (scene) => {

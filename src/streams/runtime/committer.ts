@@ -31,6 +31,8 @@ import type { TaskCommit } from "./tasks/active-task.ts";
 
 /** Batches are large, because a commit sends many records at once and a request has one batch per partition. */
 const BATCH_BYTES = 256 * KIB;
+/** A late acknowledgement of fewer bytes points to a broker that has waited for a follower, and not to a slow network. */
+const SLOW_NETWORK_BYTES_MIN = 16 * KIB;
 /** The commit yields to the event loop after this many records. */
 const SLICE_RECORDS = 4_096;
 /** The room for last batches in the offsets of one commit, which the coordinator must store as one message. */
@@ -164,7 +166,8 @@ export class Committer {
     const level = thrown instanceof KafkaError && thrown.needsRejoin ? "info" : "warn";
     // The size is not to blame for a broker that hangs, or if no commit could be smaller.
     const isOutage = !report.isThrottled && lastSilenceMsOf(cluster) >= startMs;
-    const isToBlame = !isOutage && report.bytes > CALL_BYTES_MIN;
+    const bytesMin = report.isThrottled ? CALL_BYTES_MIN : SLOW_NETWORK_BYTES_MIN;
+    const isToBlame = !isOutage && report.bytes > bytesMin;
     const timeout =
       isToBlame && wasTooLarge(report, transactionTimeoutMs)
         ? `writing ${report.bytes} bytes${report.isThrottled ? " under a quota" : ""} took too long for transactionTimeoutMs (${transactionTimeoutMs}), so the next commits are smaller: `
