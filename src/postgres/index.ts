@@ -24,6 +24,7 @@ export type {
   OutboxCall,
   OutboxWorkerCall,
   OutboxWorkerFunction,
+  OutboxTransactionOptions,
   OutboxWorkerOptions,
 } from "./worker/worker-options.ts";
 export type { EventIdentity } from "./writing/event-id.ts";

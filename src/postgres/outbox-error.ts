@@ -8,7 +8,7 @@ export type OutboxErrorCode =
   | "TABLES_MISSING"
   /** A newer version of Moldau has created or migrated the tables. */
   | "TABLES_TOO_NEW"
-  /** The name belongs to another database or topic, the tables belong to another name, or `idsOf` contradicts a stored rename. */
+  /** The name belongs to another database or topic, the tables belong to another name, `idsOf` contradicts a stored rename, or a client runs a group and its successor. */
   | "NAME_CONFLICT"
   /** The option `query` did not return a list of rows. */
   | "INVALID_QUERY_RESULT";

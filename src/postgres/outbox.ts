@@ -13,7 +13,6 @@ import type {
 } from "../client/producer/records/producer-record.ts";
 import type { RecordOf, TopicsToRead } from "../client/reading/topic-selection.ts";
 import { checkTopicName } from "../client/topics/topic.ts";
-import { outsideTransactions } from "../client/worker/worker-extension.ts";
 import type { WorkerCall, WorkerDeadLetter } from "../client/worker/worker-function.ts";
 import type { Worker } from "../client/worker/worker.ts";
 import { shareClasses } from "../core/package-copies.ts";
@@ -40,6 +39,7 @@ import { SharedRelay } from "./worker/shared-relay.ts";
 import type {
   OutboxCall,
   OutboxWorkerFunction,
+  OutboxTransactionOptions,
   OutboxWorkerOptions,
 } from "./worker/worker-options.ts";
 import { EventEncoder } from "./writing/event-encoder.ts";
@@ -150,11 +150,14 @@ export class Outbox<Tx = unknown> {
    * Runs a function in a transaction, and resolves with its result after the commit. Rejects with `TRANSACTION_ABORTED` if the function
    * has swallowed the error of a statement. It does not start the relay, and does not count towards `connections`.
    *
-   * Within a worker's function or another `transaction` of this outbox, it joins that transaction as a savepoint: an error undoes only
-   * its own work, and the rest commits with the enclosing function. It rejects if that function has ended.
+   * Rejects with `INVALID_ARGUMENT` within the running function of a worker or of another `transaction` of this outbox. Pass that
+   * function's `{ tx, send }` on instead, or set `separate`.
    */
-  transaction<T>(work: (call: OutboxCall<Tx>) => T): Promise<Awaited<T>> {
-    return this.#workers.transaction(work as (call: OutboxCall) => T);
+  transaction<T>(
+    work: (call: OutboxCall<Tx>) => T,
+    options?: OutboxTransactionOptions,
+  ): Promise<Awaited<T>> {
+    return this.#workers.transaction(work as (call: OutboxCall) => T, options);
   }
 
   /**
@@ -267,7 +270,7 @@ export class Outbox<Tx = unknown> {
    */
   async relay(options?: RelayOptions): Promise<void> {
     const { signal } = relayOptions.read(options);
-    await outsideTransactions(() => this.#relay.yieldTo(() => this.#runRelay(signal)));
+    await this.#relay.yieldTo(() => this.#runRelay(signal));
   }
 
   async #runRelay(signal: AbortSignal | undefined): Promise<void> {

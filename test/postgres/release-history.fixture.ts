@@ -1,13 +1,20 @@
 /**
  * Checks that a service processes each order once over a history of releases. Orders arrive between the releases, and the service
- * changes its kind of worker, its group and its options. Only the rows of SQL judge.
+ * changes its kind of worker, its group and its options, or rolls back. Only the rows of SQL judge.
  */
 import assert from "node:assert/strict";
 import { Unprocessable, type ConsumerRecord } from "../../src/client/index.ts";
 import { SimRandom } from "../../src/platform/simulated/random.ts";
-import { treeOf } from "./nested-transactions.fixture.ts";
+import type { Outbox, OutboxCall } from "../../src/postgres/index.ts";
 import { database, expireLease, orders } from "./outbox-scene.fixture.ts";
-import { finished, openScene, payments, startInstance } from "./worker-scene.fixture.ts";
+import {
+  finished,
+  openScene,
+  pay,
+  payments,
+  startInstance,
+  type Tx,
+} from "./worker-scene.fixture.ts";
 
 const RELEASES = 6;
 
@@ -38,12 +45,27 @@ function nextOf(last: Release, number: number, random: SimRandom): Release {
   return changes[random.below(changes.length)]!;
 }
 
+/** A route that has kept its `isNew` gets each order again. */
+async function repeatInRoute(outbox: Outbox<Tx>): Promise<void> {
+  for (const value of await payments())
+    await outbox.transaction(async ({ tx }) => {
+      if (await outbox.isNew(tx, "charge", value)) await pay(tx, value);
+    });
+}
+
+/** A rollback, the return to the latest group after one, or a new release. */
+function afterwards(history: readonly Release[], random: SimRandom): Release {
+  const [last, previous] = [history.at(-1)!, history.at(-2)];
+  if (previous?.kind === "outbox" && random.below(4) === 0) return previous;
+  const latest = [...Map.groupBy(history, ({ group }) => group).values()].at(-1)!.at(-1)!;
+  return last.group === latest.group ? nextOf(last, history.length, random) : latest;
+}
+
 export async function checkHistory(seed: number): Promise<void> {
   await using scene = await openScene();
   const random = new SimRandom(seed);
   const pick = <const T>(...choices: T[]): T => choices[random.below(choices.length)]!;
   const producer = (await startInstance(scene)).kafka.producer();
-  const treeFor = (value: string) => treeOf(new SimRandom(seed + Number(value)), value, 0);
   const history: Release[] = [];
   const expected: string[] = [];
   /** Each fails in its first release only, and its letter is never run again. */
@@ -51,19 +73,19 @@ export async function checkHistory(seed: number): Promise<void> {
   const run = async ({ kind, hasId, idsOf, ...rest }: Release): Promise<void> => {
     const { kafka, outbox } = await startInstance(scene, {}, { connections: 1 });
     const options = { ...rest, until: "end", concurrency: 1 } as const;
-    const bill = ({ value }: Order): Promise<void> =>
-      outbox.transaction(async (call) => {
-        if (kind === "isNew" && !(await outbox.isNew(call.tx, "charge", value))) return;
-        await treeFor(value).run(outbox, call);
-        if (bad.has(value)) throw new Unprocessable("invalid");
-      });
+    const bill = async ({ value }: Order, { tx }: OutboxCall<Tx>): Promise<void> => {
+      if (kind === "isNew" && !(await outbox.isNew(tx, "charge", value))) return;
+      await pay(tx, value);
+      if (bad.has(value)) throw new Unprocessable("invalid");
+    };
     const id = hasId ? ({ value }: Order) => value : undefined;
     await finished(
       scene,
       kind === "outbox"
         ? outbox.worker(orders, { ...options, id, idsOf }, bill)
-        : kafka.worker(orders, options, bill),
+        : kafka.worker(orders, options, (order) => outbox.transaction((call) => bill(order, call))),
     );
+    if (history[0]?.kind === "isNew" && history[0].from !== "latest") await repeatInRoute(outbox);
     await kafka.close();
   };
 
@@ -77,7 +99,7 @@ export async function checkHistory(seed: number): Promise<void> {
     for (const value of [`${number}1`, `${number}2`]) {
       await producer.send(orders, { partition: random.below(3), key: "k", value });
       if (value.endsWith("2") && random.below(3) === 0) bad.add(value);
-      else if (number > 0 || release.from !== "latest") expected.push(...treeFor(value).kept);
+      else if (number > 0 || release.from !== "latest") expected.push(value);
     }
     // A producer repeats an order that `isNew` has stored.
     if (history[0]?.kind === "isNew" && history[0].from !== "latest")
@@ -97,6 +119,6 @@ export async function checkHistory(seed: number): Promise<void> {
     // The ids expire, unless the repeated order needs its id.
     if (history[0]?.kind !== "isNew" && random.below(4) === 0)
       await database.exec("DELETE FROM moldau_outbox.processed WHERE isfinite(processed_at)");
-    release = nextOf(release, number, random);
+    release = afterwards(history, random);
   }
 }

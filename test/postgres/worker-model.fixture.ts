@@ -109,6 +109,7 @@ export async function checkRule(seed: number): Promise<void> {
   assert.deepEqual(await payments(), good, `rows of seed ${seed} before the replay`);
   const letters = await lettersOf(scene);
   const { kafka } = await startInstance(scene);
+  await kafka.admin.deleteGroups(["billing"]);
   await kafka.admin.alterGroupOffsets(
     "renamed",
     [0, 1, 2].map((partition) => ({ topic: "orders", partition, offset: 0 })),

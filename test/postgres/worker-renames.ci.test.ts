@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { kafkaError } from "../../src/client/errors.ts";
-import type { Worker } from "../../src/client/index.ts";
+import { Unprocessable, type Worker } from "../../src/client/index.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import type { OutboxWorkerOptions } from "../../src/postgres/index.ts";
 import { database, openDatabase, orders, type OutboxScene } from "./outbox-scene.fixture.ts";
 import { checkHistory } from "./release-history.fixture.ts";
@@ -42,6 +44,12 @@ async function release(
 async function waiting(scene: OutboxScene, worker: Worker, reason: RegExp): Promise<void> {
   await scene.until("the reason", () => scene.warnings.some((line) => reason.test(line)));
   assert.equal(worker.status().ready, false);
+}
+
+async function standingBy(scene: OutboxScene, worker: Worker): Promise<void> {
+  await scene.until("the worker is ready", () => worker.status().ready);
+  await sleep(scene.kit.clock, 15_000);
+  assert.deepEqual([worker.status().ready, worker.status().lag], [true, undefined]);
 }
 
 function plain({ kafka, outbox }: Instance, effect?: string): Worker {
@@ -86,20 +94,80 @@ test("of two successors that start at once, one is refused", async () => {
   assert.deepEqual(results.map(({ status }) => status).toSorted(), ["fulfilled", "rejected"]);
 });
 
-test("a successor waits while a predecessor without ids runs, and finishes an interrupted start without idsOf", async (t) => {
+test("a successor waits while a plain predecessor runs, and finishes an interrupted start without idsOf", async (t) => {
   await using scene = await openScene();
   const instance = await startInstance(scene);
   await produce(instance, "1");
-  const former = plain(instance);
+  const former = plain(await startInstance(scene));
   await scene.until("the payment", async () => (await payments()).length > 0);
   const denied = kafkaError("denied", { code: "GROUP_AUTHORIZATION_FAILED" });
   t.mock.method(instance.kafka.admin, "alterGroupOffsets", () => Promise.reject(denied));
   const interrupted = start(instance, { group: "b", idsOf: "a" });
-  await waiting(scene, interrupted, /"a" is running/);
+  await standingBy(scene, interrupted);
   await former.stop();
   await assert.rejects(finished(scene, interrupted), denied);
   await release(scene, { group: "b", from: "latest" }, "2");
   assert.deepEqual(await payments(), ["1", "2"]);
+});
+
+test("a successor and a group that is rolled back each wait for the other, and continue at its offsets", async () => {
+  await using scene = await openScene();
+  const instance = await release(scene, {}, "1");
+  const run = async (options: Options): Promise<Worker> =>
+    (await startInstance(scene)).outbox.worker(
+      orders,
+      { group: "a", ...options },
+      ({ value }, { tx }) => {
+        if (value === "bad" && options.group === "b") throw new Unprocessable("invalid");
+        return pay(tx, `${value}${options.group ?? "a"}`);
+      },
+    );
+  const paid = async (...values: string[]): Promise<void> => {
+    await produce(instance, ...values);
+    await scene.until("the payment", async () =>
+      (await payments()).some((one) => one.startsWith(values.at(-1)!)),
+    );
+  };
+  const former = await run({});
+  await paid("2");
+  const successor = await run({ group: "b", idsOf: "a", id: ({ value }) => value });
+  await standingBy(scene, successor);
+  await paid("3");
+  assert.deepEqual(scene.warnings, []);
+  await sleep(scene.kit.clock, 300_000);
+  assert.match(scene.warnings.join("\n"), /^a worker waits until.*new name and no idsOf.*$/);
+  await former.stop();
+  await paid("4");
+  await standingBy(scene, await run({}));
+  await paid("bad", "5");
+  await successor.stop();
+  await paid("6");
+  assert.deepEqual(await payments(), ["1", "2a", "3a", "4b", "5b", "6a"]);
+});
+
+test("a group and its successor are refused in one client, and divide no records if they start at once", async () => {
+  await using scene = await openScene();
+  const instance = await release(scene, {}, "1");
+  const former = plain(instance);
+  await assert.rejects(finished(scene, start(instance, { group: "b", idsOf: "a" })), {
+    code: "NAME_CONFLICT",
+    message: /this client has workers/,
+  });
+  await former.stop();
+  await release(scene, { group: "b", idsOf: "a" });
+  const [first, second] = [await startInstance(scene), await startInstance(scene)];
+  const paying = ({ outbox }: Instance, group: string): Worker =>
+    outbox.worker(orders, { group }, (_, { tx }) => pay(tx, group));
+  const [a, b] = [paying(first, "a"), paying(second, "b")];
+  await scene.until("both have joined", () => [a, b].every((one) => one.status().lag === 0));
+  await produce(instance, "2", "3");
+  await scene.until("the reason", () =>
+    scene.warnings.some((line) => /^a record waits.*new name/.test(line)),
+  );
+  assert.deepEqual(await payments(), ["1"]);
+  await a.stop();
+  await scene.until("the payments", async () => (await payments()).length === 3);
+  assert.deepEqual(await payments(), ["1", "b", "b"]);
 });
 
 test("a successor waits if it may not read the former offsets, or if they are gone", async (t) => {
@@ -142,6 +210,23 @@ test("a switch from isNew waits until idsOf names the effect", async () => {
   }
   await release(scene, { idsOf: "charge", id: ({ value }) => value }, "1", "2");
   assert.deepEqual(await payments(), ["1", "2"]);
+  await release(scene, { group: "c", idsOf: "a", id: ({ value }) => value }, "2", "3");
+  const { outbox } = instance;
+  for (const id of ["1", "2", "3", "4"])
+    assert.equal(await outbox.transaction(({ tx }) => outbox.isNew(tx, "charge", id)), id === "4");
+});
+
+test("the stored row plain makes a worker store its ids as isNew does", async () => {
+  await using scene = await openScene();
+  await database.exec(
+    readFileSync(new URL("../fixtures/outbox/worker-rows.sql", import.meta.url), "utf8"),
+  );
+  const instance = await startInstance(scene);
+  await produce(instance, "charged", "open");
+  await finished(scene, start(instance, { group: "charge", id: ({ value }) => value }));
+  const { outbox } = instance;
+  const isNew = await outbox.transaction(({ tx }) => outbox.isNew(tx, "charge", "open"));
+  assert.deepEqual([await payments(), isNew], [["open"], false]);
 });
 
 test("groups of other topics do not hold a new group, and a rebuild under the same name says why it skips", async () => {

@@ -10,7 +10,6 @@ import {
   type Worker,
 } from "../../src/client/index.ts";
 import { SimNetwork } from "../../src/platform/simulated/network.ts";
-import { SimRandom } from "../../src/platform/simulated/random.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import {
   fromPglite,
@@ -19,7 +18,6 @@ import {
   type OutboxWorkerCall,
   type OutboxWorkerOptions,
 } from "../../src/postgres/index.ts";
-import { treeOf } from "./nested-transactions.fixture.ts";
 import {
   commit,
   countRows,
@@ -596,62 +594,41 @@ test("outbox.transaction commits rows and events together, or rejects", async ()
   assert.deepEqual([result, await payments(), await scene.delivered("paid")], [true, ["a"], ["a"]]);
 });
 
-describe("a nested outbox.transaction", () => {
-  test("commits with the enclosing one, and its error undoes only its own work", async () => {
+describe("outbox.transaction within another function of the outbox", () => {
+  test("is refused before it takes a connection, which fails only that call", async () => {
     await using scene = await openScene();
-    const instance = await withOrders(scene, {}, "good", "bad");
-    const { outbox } = instance;
-    const random = new SimRandom(1);
-    const trees = Array.from({ length: 12 }, (_, n) => treeOf(random, `${n}`));
-    for (const { run } of trees.slice(6)) await outbox.transaction((call) => run(outbox, call));
-    await bill(scene, instance, {}, async ({ value }) => {
-      for (const { run } of trees.slice(0, 6))
-        await outbox.transaction((call) => run(outbox, call));
-      assert.equal(value, "good");
+    const instance = await withOrders(scene, {}, "nested", "alone");
+    const twin = await startInstance(scene, { begin: () => assert.fail("it has begun") });
+    const nested = (): Promise<void> => twin.outbox.transaction(({ tx }) => pay(tx, "inner"));
+    await assert.rejects(instance.outbox.transaction(nested), {
+      code: "INVALID_ARGUMENT",
+      remedy: /\{ tx, send \}.*separate: true/,
     });
-    const kept = trees.flatMap((tree) => tree.kept).toSorted();
-    assert.deepEqual([await payments(), (await scene.delivered("paid")).toSorted()], [kept, kept]);
+    await bill(scene, instance, {}, async ({ value }, { tx }) => {
+      await pay(tx, value);
+      if (value === "nested") await nested();
+    });
+    assert.deepEqual(await payments(), ["alone"]);
+    assert.match((await lettersOf(scene)).join("\n"), /^nested: .*was called within.*$/);
   });
 
-  test("fails the whole call if its error was not awaited, or may have undone another event", async () => {
-    await using scene = await openScene();
-    const { outbox } = await startInstance(scene);
-    const refuse = (first?: () => unknown): Promise<unknown> =>
-      outbox
-        .transaction(async () => assert.fail(`refused ${String(await first?.())}`))
-        .catch(String);
-    await assert.rejects(
-      outbox.transaction(() => void refuse()),
-      /refused/,
-    );
-    const overlapping = outbox.transaction(({ send }) =>
-      refuse(AsyncLocalStorage.bind(() => send("paid", { value: "undone" }))),
-    );
-    await assert.rejects(overlapping, /refused/);
-  });
-
-  test("is late after the function, but not in onDeadLetter or in a worker that the function has started", async () => {
+  test("is a transaction of its own with separate, and after the function", async () => {
     await using scene = await openScene();
     const instance = await withOrders(scene);
-    const { kafka, outbox } = instance;
-    const store = (value: string) => () => outbox.transaction(({ tx }) => pay(tx, value));
-    const { started } = await outbox.transaction(() => ({
-      started: [
-        kafka.worker(orders, { ...ONCE, group: "plain" }, store("plain")),
-        outbox.worker(orders, { ...ONCE, group: "failing", onDeadLetter: store("letter") }, () =>
-          assert.fail(),
-        ),
-      ],
-    }));
-    for (const worker of started) await finished(scene, worker);
-    let late: (() => Promise<void>) | undefined;
-    const worker = outbox.worker(orders, { group: "billing" }, () => {
-      late = AsyncLocalStorage.bind(store("late"));
-    });
-    await scene.until("the record", () => late !== undefined && !worker.isAtWork);
-    await assert.rejects(late!(), /had ended/);
-    await assert.rejects(finished(scene, worker), /had ended/);
-    assert.deepEqual(await payments(), ["letter", "plain"]);
+    const { outbox } = instance;
+    const later: (() => Promise<void>)[] = [];
+    const separate: Promise<void>[] = [];
+    const trigger = (): void => {
+      later.push(AsyncLocalStorage.bind(() => outbox.transaction(({ tx }) => pay(tx, "later"))));
+      // PGlite has one connection, so the enclosing function cannot wait for this.
+      separate.push(outbox.transaction(({ tx }) => pay(tx, "separate"), { separate: true }));
+    };
+    await assert.rejects(outbox.transaction(() => assert.fail(String(trigger()))));
+    const worker = outbox.worker(orders, { group: "billing" }, trigger);
+    await scene.until("the record", () => later.length === 2 && !worker.isAtWork);
+    await Promise.all([...separate, ...later.map((call) => call())]);
+    assert.deepEqual(await payments(), ["later", "later", "separate", "separate"]);
+    assert.equal(worker.status().ready, true);
   });
 });
 

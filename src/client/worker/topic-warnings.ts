@@ -1,3 +1,4 @@
+import { sharedByCopies } from "../../core/package-copies.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
 
@@ -5,7 +6,18 @@ import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
 const OVERLAP_MS = 5_000;
 
 /** The source text of the function of each running worker. Closures of one function are alike in it. */
-const running = new WeakMap<Cluster, Map<ConsumerCore, string>>();
+const running = sharedByCopies(
+  "running-workers",
+  new WeakMap<Cluster, Map<ConsumerCore, string>>(),
+);
+
+/** Whether this client has a worker of the group for the topic. */
+export function hasWorker(cluster: Cluster, group: string, topic: string): boolean {
+  return [...(running.get(cluster)?.keys() ?? [])].some(
+    (core) =>
+      core.options.group === group && !core.isStopping && core.selection.includes(topic, false),
+  );
+}
 
 /** Two members of a group divide the records of a topic, although their program may expect each function to get all. Never rejects. */
 export async function warnOfOtherFunction(core: ConsumerCore, work: unknown): Promise<void> {

@@ -1,9 +1,10 @@
-import { AsyncLocalStorage } from "node:async_hooks";
 import { sharedByCopies } from "../../core/package-copies.ts";
 import type { WorkerCall } from "./worker-function.ts";
 
 /** What a library above the client, such as the outbox, adds to a worker. */
 export interface WorkerExtension {
+  /** Whether the worker is ready before it has joined, because it waits for instances that a deployment stops only then. */
+  readonly isStandingBy?: boolean;
   /** The worker's constructor calls this. `fail` stops the worker, and rejects its `done`. */
   attach(fail: (error: unknown) => void): void;
   /** The worker joins its group when this has resolved. The signal is aborted when the worker stops. */
@@ -25,16 +26,3 @@ export const workerExtensions = sharedByCopies(
   "worker-extensions",
   new WeakMap<object, WorkerExtension>(),
 );
-
-/** The database transactions around the running code, by outbox. All outboxes share one storage, because each slows every promise of Node 22. */
-export const enclosingTransactions = sharedByCopies(
-  "enclosing-transactions",
-  new AsyncLocalStorage<ReadonlyMap<object, unknown> | undefined>(),
-);
-
-/** Starts something that outlives its caller, and so must not belong to the caller's transactions. */
-export function outsideTransactions<T>(start: () => T): T {
-  return enclosingTransactions.getStore() === undefined
-    ? start()
-    : enclosingTransactions.run(undefined, start);
-}

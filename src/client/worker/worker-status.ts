@@ -7,7 +7,10 @@ import type { FailureNote } from "../failures/commit-note.ts";
 
 /** What a worker knows of itself. */
 export interface WorkerStatus {
-  /** For a readiness probe: whether the worker has joined its group and is not stopping. An outage does not change it. */
+  /**
+   * For a readiness probe: whether the worker has joined its group and is not stopping. An outage does not change it. A worker of an
+   * outbox is also ready while it waits for the group that it replaces.
+   */
   readonly ready: boolean;
   /** For a liveness probe: false if the worker has failed, or a stuck call is older than `maxPollIntervalMs`. */
   readonly alive: boolean;

@@ -17,7 +17,7 @@ import { checkWorkerFunction, guardedWork } from "./guarded-work.ts";
 import { warnOfReplay } from "./replay-warning.ts";
 import { warnIfNothingMatches, warnOfOtherFunction } from "./topic-warnings.ts";
 import { WorkerCalls } from "./worker-calls.ts";
-import { outsideTransactions, workerExtensions, type WorkerExtension } from "./worker-extension.ts";
+import { workerExtensions, type WorkerExtension } from "./worker-extension.ts";
 import { workerGauges } from "./worker-gauges.ts";
 import { workerMembership } from "./worker-membership.ts";
 import { WorkerLetters } from "./worker-letters.ts";
@@ -103,7 +103,7 @@ export class Worker implements AsyncDisposable {
     void this.#followRebalances();
     void this.#refreshStatus();
     // A stop may give up on a call or on the brokers, but the lock must outlast both the calls and the membership.
-    void outsideTransactions(() => this.#run())
+    void this.#run()
       .then(() => this.#partsClosed)
       .then(() => lock?.release());
   }
@@ -111,13 +111,14 @@ export class Worker implements AsyncDisposable {
   /** Answers a probe, without a request to the brokers. */
   status(): WorkerStatus {
     const stuckAgeMs = Math.max(this.#loop?.watch.stuckAgeMs ?? -1, this.#codecs.stuckAgeMs);
-    const ready = this.#hasJoined && !this.#stopRequest.signal.aborted;
+    const isStandingBy = this.#extension?.isStandingBy === true;
+    const ready = (this.#hasJoined || isStandingBy) && !this.#stopRequest.signal.aborted;
     return {
       ready,
       // In an outage, a call without the signal is stuck until its library gives up. A producer takes two minutes for that.
       alive: stuckAgeMs < this.#core.options.maxPollIntervalMs && this.#failure === undefined,
       stuck: stuckAgeMs >= 0,
-      lag: ready ? this.#backlog.lag : undefined,
+      lag: ready && this.#hasJoined ? this.#backlog.lag : undefined,
       oldestFailure: this.#backlog.oldestFailure,
       deadLetters: this.#letters.count,
     };

@@ -60,6 +60,6 @@ export async function claim(
   assert(row !== undefined, "a claim must have a row");
   open.setId(row.id);
   const claimed = row.claimed?.split(",") ?? [];
-  for (const id of claimed) open.addClaim(group, id);
+  open.claimed.set(group, new Set(claimed));
   return { ids: new Set(claimed), nowMs: Number(row.now) * 1_000 };
 }

@@ -44,6 +44,10 @@ export class DatabaseWorker implements WorkerExtension {
     this.#work = work;
   }
 
+  get isStandingBy(): boolean {
+    return this.#start.isStandingBy;
+  }
+
   attach(fail: (error: unknown) => void): void {
     this.isAttached = true;
     this.#fail = fail;
@@ -75,7 +79,7 @@ export class DatabaseWorker implements WorkerExtension {
     try {
       const places = new Map<string, IdPlace>();
       for (const topic of new Set(records.map((record) => record.topic)))
-        places.set(topic, await this.#start.placeOf(topic));
+        places.set(topic, await this.#start.placeOf(topic, signal));
       await this.#context.transact(async (open) => {
         [stage, verdict] = ["before", undefined];
         const fresh = await this.#claimFresh(open, records, ids, places);
@@ -105,9 +109,14 @@ export class DatabaseWorker implements WorkerExtension {
   async #claimFresh(
     open: OpenTransaction,
     records: readonly ConsumerRecord[],
-    ids: readonly RecordId[],
+    scoped: readonly RecordId[],
     places: ReadonlyMap<string, IdPlace>,
   ): Promise<ConsumerRecord[]> {
+    const ids = scoped.map((one, index) =>
+      this.#options.id !== undefined && places.get(records[index]!.topic)!.isPlain
+        ? { id: one.former! }
+        : one,
+    );
     const groupAt = (index: number): string => places.get(records[index]!.topic)!.group;
     const claims = new Map<string, Claim>();
     for (const [group, some] of Map.groupBy(ids, (_, index) => groupAt(index)))

@@ -4,6 +4,7 @@
  *
  * - `since TOPIC MILLISECONDS`: the row's group has ids of the topic since this date.
  * - `after TOPIC FORMER_GROUP`: the row's group continues the work of that group, and has no ids of its own.
+ * - `plain TOPIC`: the row's name began as one of `isNew`, so the results of the option `id` are stored as `isNew` does, without the topic.
  * - `passed TOPIC`: the row's group has a successor. The primary key keeps out a second one.
  */
 import type { Database } from "../tables/database.ts";
@@ -36,6 +37,12 @@ const ADD_SUCCESSOR = `
     added AS (${adding("$1", "'after ' || $2::text || ' ' || $3::text", "FROM passed")})
   SELECT '' AS nothing`;
 
+const ADD_PLAIN = adding(
+  "$1",
+  "'plain ' || topic",
+  "FROM unnest(string_to_array($2::text, ' ')) AS topic",
+);
+
 interface GroupRow {
   readonly group: string;
   readonly kind: string;
@@ -53,7 +60,9 @@ export class GroupRows {
   private constructor(names: readonly string[], rows: readonly GroupRow[]) {
     this.names = names;
     this.#byTopic = Map.groupBy(rows, ({ topic }) => topic);
-    this.#ofWorkers = new Set(rows.map(({ group }) => group));
+    this.#ofWorkers = new Set(
+      rows.filter(({ kind }) => kind !== "plain").map(({ group }) => group),
+    );
   }
 
   static async read(database: Database): Promise<GroupRows> {
@@ -89,6 +98,16 @@ export class GroupRows {
     return this.#follow(group, topic, "value", "group").at(-1)!;
   }
 
+  /** The other groups that share the ids of a group, or will once it has succeeded `former`. That one comes first. */
+  relatives(group: string, topic: string, former = group): string[] {
+    const families = [former, group].flatMap((name) => this.chain(this.latest(name, topic), topic));
+    return [...new Set([former, ...families])].filter((name) => name !== group);
+  }
+
+  isPlain(group: string, topic: string): boolean {
+    return this.#rows("plain", topic).some((row) => row.group === group);
+  }
+
   sinceMs(group: string, topic: string): number | undefined {
     const rows = this.#rows("since", topic).filter((row) => row.group === group);
     return rows.length === 0
@@ -122,6 +141,14 @@ export async function addSince(
 ): Promise<number> {
   const [row] = await database.run<{ ms: string }>(ADD_SINCE, [group, topic]);
   return Number(row?.ms);
+}
+
+export async function addPlain(
+  database: Database,
+  name: string,
+  topics: readonly string[],
+): Promise<void> {
+  await database.run(ADD_PLAIN, [name, topics.join(" ")]);
 }
 
 /** Does nothing if the former group has a successor already. */

@@ -4,22 +4,21 @@ import { checkArgument } from "../../client/options/options.ts";
 import { invalidOption } from "../../client/producer/records/producer-error.ts";
 import { TopicSelection, type TopicsToRead } from "../../client/reading/topic-selection.ts";
 import { checkWorkerFunction, settleList, type Given } from "../../client/worker/guarded-work.ts";
-import {
-  outsideTransactions,
-  workerExtensions,
-  type ExtendedCall,
-} from "../../client/worker/worker-extension.ts";
+import { workerExtensions, type ExtendedCall } from "../../client/worker/worker-extension.ts";
 import type { Worker } from "../../client/worker/worker.ts";
 import { storedName, type OutboxSettings, type OutboxTransaction } from "../outbox-options.ts";
 import type { Database } from "../tables/database.ts";
 import { OpenTransaction } from "../writing/open-transaction.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
 import { DatabaseWorker } from "./database-worker.ts";
+import { enclose, refuseIfEnclosed } from "./enclosing.ts";
 import { GroupRows } from "./group-rows.ts";
 import type { SharedRelay } from "./shared-relay.ts";
 import type { WorkerContext } from "./worker-context.ts";
 import {
+  outboxTransactionOptions,
   outboxWorkerOptions,
+  type OutboxTransactionOptions,
   type OutboxCall,
   type OutboxWorkerOptions,
 } from "./worker-options.ts";
@@ -76,11 +75,12 @@ export class OutboxWorkers {
       this.#context,
       new TopicSelection(topics),
       options,
-      async (records, open, signal) =>
-        await settleList(await work(records, { ...this.#callsOf(open), signal })),
+      (records, open, signal) =>
+        enclose(this.#settings.name, open, async () =>
+          settleList(await work(records, { ...this.#callsOf(open), signal })),
+        ),
     );
-    const run = (records: Given, call: ExtendedCall): unknown =>
-      outsideTransactions(() => extension.run(records, call));
+    const run = (records: Given, call: ExtendedCall): unknown => extension.run(records, call);
     // The client compares the functions of two workers that share a group and a topic.
     run.toString = () => String(work);
     workerExtensions.set(run, extension);
@@ -97,22 +97,24 @@ export class OutboxWorkers {
     return worker;
   }
 
-  async transaction<T>(work: (call: OutboxCall) => T): Promise<Awaited<T>> {
+  async transaction<T>(
+    work: (call: OutboxCall) => T,
+    options?: OutboxTransactionOptions,
+  ): Promise<Awaited<T>> {
     const { database, kafka } = this.#context;
     const transaction = this.#option("transaction");
     checkWorkerFunction(work);
+    const { name } = this.#settings;
+    if (!outboxTransactionOptions.read(options).separate) refuseIfEnclosed(name);
     const complete = async (call: OutboxCall): Promise<Awaited<T>> => {
       const result = await work(call);
       await settleList(result);
       return result;
     };
-    const enclosing = OpenTransaction.enclosing(database);
-    if (enclosing !== undefined)
-      return await enclosing.nest((inner) => inner.complete(() => complete(this.#callsOf(inner))));
     return await OpenTransaction.run(database, transaction, (open) => {
       open.onLateCall = (error) =>
         kafka.cluster.logger.error("a call has missed its transaction", { error });
-      return open.complete(() => complete(this.#callsOf(open)));
+      return open.complete(() => enclose(name, open, () => complete(this.#callsOf(open))));
     });
   }
 

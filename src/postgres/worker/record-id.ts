@@ -11,7 +11,7 @@ const KEPT = /^[\w-]{22}:(\d+):(\d+):-?\d+$/;
 /** What identifies a record in the table `processed`, in hexadecimal digits. */
 export interface RecordId {
   readonly id: string;
-  /** What `isNew` has stored for this record, if that differs. It is only read, so that a switch from `isNew` repeats nothing. */
+  /** What `isNew` has stored for this record, if that differs. A claim reads it, so that a switch from `isNew` repeats nothing. */
   readonly former?: string;
 }
 

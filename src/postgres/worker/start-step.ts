@@ -9,8 +9,6 @@ export interface Former {
   /** Whether the user may not read its offsets. */
   readonly isDenied: boolean;
   readonly hasOffsets: boolean;
-  /** Whether it has members that do not store the ids of a worker. */
-  readonly runsWithoutIds: boolean;
 }
 
 /** What is known about a group in a topic. */
@@ -80,11 +78,6 @@ function ofSuccessor(facts: StartFacts, former: Former): StartProblem | undefine
     return waiting(`${name} has neither ids nor offsets`, remedy);
   }
   if (hasOffsets) return undefined;
-  if (former.runsWithoutIds)
-    return waiting(
-      `${name} is running and is not an outbox.worker, so both would process the same records`,
-      `Stop ${name}. For a rolling deployment, switch to outbox.worker under that name first, and rename it in the next release.`,
-    );
   if (former.hasOffsets || !hasRecords) return undefined;
   if (former.isDenied)
     return waiting(
@@ -104,6 +97,14 @@ function ofSuccessor(facts: StartFacts, former: Former): StartProblem | undefine
     reason,
     `If ${name} is a name that isNew got, keep the worker's former group in this release, and rename it in the next. ` +
       `If its offsets have expired, run \`${commandFor("group reset", group, ["--topic TOPIC", "--to TIME"])}\` with the time of the last record that it has processed.`,
+  );
+}
+
+/** The remedy if two groups that share their ids are both meant to run. */
+export function splitRemedy(first: string, second: string): string {
+  return (
+    `If one of ${quoted([first])} and ${quoted([second])} replaces the other, stop the other. If both are to process each record, ` +
+    `give the second part a new name and no idsOf. Stop the first part in order, and ${copyingOffsets("FIRST_PART", "NEW_NAME")}.`
   );
 }
 

@@ -3,10 +3,11 @@ import type { GroupOffset } from "../../client/admin/group-offsets.ts";
 import { valuesOf } from "../../client/admin/outcome.ts";
 import { isKafkaError } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
+import { hasWorker } from "../../client/worker/topic-warnings.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import { OutboxError } from "../outbox-error.ts";
 import type { GroupRows } from "./group-rows.ts";
-import { copyingOffsets, type Former } from "./start-step.ts";
+import { copyingOffsets, splitRemedy, type Former } from "./start-step.ts";
 
 export interface Succession {
   readonly group: string;
@@ -40,50 +41,76 @@ export function isToStore(rows: GroupRows, { group, topic, former }: Succession)
   );
 }
 
-/** Asks the brokers about the predecessors. After a rollback or an interrupted start, an earlier one has the highest offsets. */
+/**
+ * The first of a group's relatives that has members for the topic. **Groups that share ids do not run side by side**, because they would
+ * divide the records, or both process them if their kinds of id differ.
+ */
+export async function findRival(
+  { admin, cluster }: Kafka,
+  { group, topic }: Omit<Succession, "former">,
+  relatives: readonly string[],
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (relatives.length === 0) return undefined;
+  const local = relatives.find((other) => hasWorker(cluster, other, topic));
+  if (local !== undefined) {
+    const message = `this client has workers of the groups ${group} and ${local}, which share their ids of the topic ${topic}`;
+    throw new OutboxError("NAME_CONFLICT", message, { remedy: splitRemedy(group, local) });
+  }
+  const outcomes = await admin.describeGroups(relatives, { signal });
+  const described = valuesOf(
+    outcomes.filter(
+      ({ error }) =>
+        error?.code !== "GROUP_ID_NOT_FOUND" && error?.code !== "GROUP_AUTHORIZATION_FAILED",
+    ),
+  );
+  // During a rebalance, the assignments do not show what the members read.
+  return described.find(
+    (one) =>
+      one.members.length > 0 &&
+      (one.state !== "Stable" ||
+        (one.type !== "Streams" &&
+          one.members.some(({ assignment }) => assignment.some((at) => at.topic === topic)))),
+  )?.group;
+}
+
+/** Describes the first of the relatives, with the offsets of all, the highest first. After a rollback, any of them can have those. */
 export async function lookUpFormer(
   { admin }: Kafka,
   rows: GroupRows,
-  { topic, former }: Succession,
+  { topic, relatives }: { readonly topic: string; readonly relatives: readonly string[] },
   signal: AbortSignal,
 ): Promise<Former & { readonly offsets: readonly GroupOffset[] }> {
-  const outcomes = await admin.groupOffsetsOf(rows.chain(former, topic), { signal });
+  const group = relatives[0]!;
+  const outcomes = await admin.groupOffsetsOf(relatives, { signal });
   const isDenied = outcomes[0]?.error?.code === "GROUP_AUTHORIZATION_FAILED";
   const readable = outcomes.filter(({ error }) => error?.code !== "GROUP_AUTHORIZATION_FAILED");
   const all = isDenied ? [] : valuesOf(readable).flat();
   const offsets = all.filter((one) => one.topic === topic).toSorted((a, b) => b.offset - a.offset);
-  const [described] =
-    isDenied || rows.knows(former, topic) ? [] : await admin.describeGroups([former], { signal });
-  if (described?.error !== undefined && described.error.code !== "GROUP_ID_NOT_FOUND")
-    throw described.error;
-  const runsWithoutIds = (described?.value?.members.length ?? 0) > 0;
-  const isKnown = isDenied || runsWithoutIds || all.length > 0 || rows.names.includes(former);
-  return {
-    group: former,
-    isKnown,
-    isDenied,
-    hasOffsets: offsets.length > 0,
-    runsWithoutIds,
-    offsets,
-  };
+  const isKnown = isDenied || all.length > 0 || rows.names.includes(group);
+  return { group, isKnown, isDenied, hasOffsets: offsets.length > 0, offsets };
 }
 
 /**
- * Commits the predecessor's offsets, or the start of a partition in which it has none. Resolves with false if the group has members.
- * An instance that starts at the same time may commit older offsets, but the shared ids cover the records between them.
+ * Moves a group forward to its relatives' offsets, or to the start of a partition in which no group has one. Resolves with false if the
+ * group has members. An instance that starts at the same time may commit older offsets, but the shared ids cover the records between them.
  */
 export async function copyOffsets(
   { admin }: Kafka,
   group: string,
   {
-    missing,
+    bounds,
+    own,
     offsets,
-  }: { readonly missing: readonly Bounds[]; readonly offsets: readonly GroupOffset[] },
+  }: { readonly bounds: readonly Bounds[] } & Readonly<
+    Record<"own" | "offsets", readonly GroupOffset[]>
+  >,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const starts = missing.map(({ topic, partition, first }) => {
+  const starts = bounds.flatMap(({ topic, partition, first }) => {
     const { offset = -1, leaderEpoch = null } =
       offsets.find((one) => one.partition === partition) ?? {};
+    if (own.some((one) => one.partition === partition && one.offset >= offset)) return [];
     return offset < first
       ? { topic, partition, offset: first }
       : { topic, partition, offset, leaderEpoch };

@@ -1,5 +1,5 @@
 import type { Named, TypeOf } from "../../client/options/kind.ts";
-import { callback } from "../../client/options/kinds.ts";
+import { callback, flag } from "../../client/options/kinds.ts";
 import { declareOptions, without } from "../../client/options/options.ts";
 import type { RecordFor, TopicLike } from "../../client/producer/records/producer-record.ts";
 import type { RecordOf } from "../../client/reading/topic-selection.ts";
@@ -16,13 +16,24 @@ export const outboxWorkerOptions = declareOptions({
   id: callback<(record: never) => string>(),
   /**
    * The previous name of a renamed group, or the name that `isNew` got. The worker shares the ids of that name, and starts at that
-   * group's offsets, whatever `from` says. The outbox stores the succession, so you can remove the option after the first start.
+   * group's offsets once it has stopped, whatever `from` says. The outbox stores the succession, so you can remove the option after the first start.
    */
   idsOf: storedName,
 });
 
 /** Options of `outbox.worker`. Times are in milliseconds, sizes in bytes. */
 export interface OutboxWorkerOptions extends TypeOf<typeof outboxWorkerOptions>, Named {}
+
+export const outboxTransactionOptions = declareOptions({
+  /**
+   * Allows the call within the function of a worker or of another transaction. It takes a further connection and commits by itself,
+   * so it repeats if the enclosing function does. Default false.
+   */
+  separate: flag().or(false),
+});
+
+/** Options of `outbox.transaction`. */
+export interface OutboxTransactionOptions extends TypeOf<typeof outboxTransactionOptions>, Named {}
 
 /** An open transaction of the application's driver, and the calls of the outbox that commit with it. */
 export interface OutboxCall<Tx = unknown> {

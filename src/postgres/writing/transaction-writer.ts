@@ -86,7 +86,7 @@ export class TransactionWriter {
     const hex = hexOf(id)!;
     const open = OpenTransaction.of(transaction);
     // Otherwise a function that has kept its `isNew` under `outbox.worker` would skip each record.
-    if (open?.database === this.#database && open.useClaim(group, hex))
+    if (open?.database === this.#database && open.claimed.get(group)?.delete(hex) === true)
       return Promise.resolve(true);
     return this.#change(transaction, ADD_ID, [group, hex]);
   }

@@ -239,31 +239,3 @@ describe("in outbox.worker", { concurrency: true }, () => {
     });
   }
 });
-
-for (const driver of Object.keys({ ...DRIVERS, ...DRIZZLE_VARIANTS })) {
-  test(`with ${driver}, the error of a nested transaction undoes only its own work`, async () => {
-    await using broker = await testBroker({ network: "tcp" });
-    const url = await createDatabase(postgres, `nested_${driver}`);
-    const { open } = (await import(join(folder, `${driver}.ts`))) as DriverModule;
-    await using program = await open({ bootstrap: broker.bootstrap, url });
-    const { outbox, rows } = program;
-    await rows("CREATE TABLE effects (scene text NOT NULL)");
-    const insert = (value: string, more?: () => unknown): Promise<unknown> =>
-      outbox.transaction(async ({ tx }) => {
-        await rows(`INSERT INTO effects VALUES (${value})`, tx);
-        await more?.();
-      });
-    await insert("'outer'", () =>
-      Promise.allSettled([insert("'undone'", () => fail(new Error())), insert("'inner'")]),
-    );
-    const catching = insert("'caught'", () => insert("NULL").catch(() => undefined));
-    // postgres.js rolls back after any failed statement of its transaction.
-    if (driver.endsWith("postgres")) await assert.rejects(catching);
-    else await catching;
-    const kept = [...(driver.endsWith("postgres") ? [] : ["caught"]), "inner", "outer"];
-    assert.deepEqual(
-      await rows("SELECT scene FROM effects ORDER BY scene"),
-      kept.map((scene) => ({ scene })),
-    );
-  });
-}

@@ -48,20 +48,16 @@ function pay(_: unknown, { tx }: { readonly tx: pg.PoolClient }): Promise<unknow
   return tx.query("INSERT INTO payments DEFAULT VALUES");
 }
 
-test("PostgreSQL ends the transaction of a frozen function, so that another instance processes its record", async () => {
-  await using shop = await openShop("frozen");
-  const [hasBegun, thaw] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  const frozen = shop.outbox.worker("orders", { ...ONCE, timeoutMs: 500 }, async (record, call) => {
+test("PostgreSQL ends the transaction of a frozen function, so that another call can claim its id", async () => {
+  await using shop = await openShop("frozen", { partitions: 2 });
+  const thaw = Promise.withResolvers<void>();
+  const options = { ...ONCE, timeoutMs: 500, id: () => "same" };
+  let calls = 0;
+  const frozen = shop.outbox.worker("orders", options, async (record, call) => {
     await pay(record, call);
-    hasBegun.resolve();
-    await thaw.promise;
+    if (calls++ === 0) await thaw.promise;
   });
-  await hasBegun.promise;
-  await shop.outbox.worker(
-    "orders",
-    { ...ONCE, group: "next", idsOf: "billing", from: "earliest" },
-    pay,
-  ).done;
+  await eventually(nodeClock, "the second call", async () => (await shop.count()) > 0);
   thaw.resolve();
   await frozen.done;
   assert.equal(await shop.count(), 1);
@@ -109,25 +105,13 @@ test("workers hold five connections, and leave the others to requests", async ()
 });
 
 for (const level of ["read\\ committed", "serializable"]) {
-  test(`two groups that share their ids process each record once under ${level.replace("\\", "")}`, async () => {
+  test(`concurrent calls process each id once under ${level.replace("\\", "")}`, async () => {
     const options = `-c default_transaction_isolation=${level}`;
     await using shop = await openShop(level.slice(0, 4), { partitions: 20, options });
-    const batches = shop.outbox.worker("orders", { ...ONCE, batch: true }, pay);
-    await eventually(
-      nodeClock,
-      "the first group has its row",
-      async () => (await shop.pool.query("SELECT FROM moldau_outbox.processed")).rows.length > 0,
-    );
-    const singles = shop.outbox.worker(
-      "orders",
-      { ...ONCE, group: "next", idsOf: "billing", from: "earliest" },
-      pay,
-    );
-    await Promise.all([batches.done, singles.done]);
-    assert.deepEqual(
-      [await shop.count(), batches.status().deadLetters, singles.status().deadLetters],
-      [20, 0, 0],
-    );
+    const id = ({ partition }: { readonly partition: number }): string => `${partition >> 1}`;
+    const worker = shop.outbox.worker("orders", { ...ONCE, id }, pay);
+    await worker.done;
+    assert.deepEqual([await shop.count(), worker.status().deadLetters], [10, 0]);
   });
 }
 
