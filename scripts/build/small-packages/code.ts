@@ -4,6 +4,7 @@
  * uncaught error.
  */
 import { join } from "node:path";
+import { transformSync } from "esbuild";
 import { rolldown, type OutputChunk, type OutputOptions, type Plugin } from "rolldown";
 import { pathInClone, root } from "../../lib.ts";
 import { importOptionalPeers } from "../bundle-library.ts";
@@ -93,7 +94,7 @@ export async function bundleCode({
     return {
       files: {
         ...Object.fromEntries(
-          chunks.map(({ fileName, code }) => [`lib/${fileName}`, linkedFile(code)]),
+          chunks.map((chunk) => [`lib/${chunk.fileName}`, fileOf(chunk)]),
         ),
         "lib/loader.js": loaderFile(fileNames),
         "lib/main.js": 'module.exports = require("./loader.js")("exports.js");\n',
@@ -112,6 +113,16 @@ export async function bundleCode({
   } finally {
     await bundle.close();
   }
+}
+
+/** Files that consist mostly of dependencies lose their whitespace. Moldau's own code stays readable in stack traces. */
+function fileOf({ code, modules }: OutputChunk): string {
+  const foreignLength = Object.entries(modules)
+    .filter(([id]) => id.includes("node_modules"))
+    .reduce((sum, [, { renderedLength }]) => sum + renderedLength, 0);
+  const linked = linkedFile(code);
+  if (foreignLength < code.length / 2) return linked;
+  return transformSync(linked, { minifyWhitespace: true, lineLimit: 160, target: TARGET }).code;
 }
 
 /**
