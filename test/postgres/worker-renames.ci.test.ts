@@ -145,6 +145,25 @@ test("a successor and a group that is rolled back each wait for the other, and c
   assert.deepEqual(await payments(), ["1", "2a", "3a", "4b", "5b", "6a"]);
 });
 
+for (const from of [undefined, "latest"] as const) {
+  test(`a worker takes over its predecessor's offsets while another worker of its group runs, with from ${from}`, async () => {
+    await using scene = await openScene();
+    const instance = await startInstance(scene);
+    await produce(instance, "skipped");
+    const former = start(instance, { from: "latest", until: undefined });
+    await scene.until("the former worker is ready", () => former.status().lag === 0);
+    await produce(instance, "1");
+    await scene.until("the payment", async () => (await payments()).length === 1);
+    await former.stop();
+    await produce(instance, "2");
+    const next = await startInstance(scene);
+    const other = next.kafka.worker("paid", { group: "b" }, () => undefined);
+    await scene.until("the other worker is ready", () => other.status().ready);
+    await finished(scene, start(next, { group: "b", idsOf: "a", from }));
+    assert.deepEqual(await payments(), ["1", "2"]);
+  });
+}
+
 test("a group and its successor are refused in one client, and divide no records if they start at once", async () => {
   await using scene = await openScene();
   const instance = await release(scene, {}, "1");

@@ -610,6 +610,8 @@ describe("outbox.transaction within another function of the outbox", () => {
     });
     assert.deepEqual(await payments(), ["alone"]);
     assert.match((await lettersOf(scene)).join("\n"), /^nested: .*was called within.*$/);
+    const warnings = scene.warnings.filter((line) => line.startsWith("outbox.transaction was"));
+    assert.equal(warnings.length, 1);
   });
 
   test("is a transaction of its own with separate, and after the function", async () => {

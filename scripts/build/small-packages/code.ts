@@ -93,9 +93,7 @@ export async function bundleCode({
     const fileNames = chunks.map(({ fileName }) => fileName);
     return {
       files: {
-        ...Object.fromEntries(
-          chunks.map((chunk) => [`lib/${chunk.fileName}`, fileOf(chunk)]),
-        ),
+        ...Object.fromEntries(chunks.map((chunk) => [`lib/${chunk.fileName}`, fileOf(chunk)])),
         "lib/loader.js": loaderFile(fileNames),
         "lib/main.js": 'module.exports = require("./loader.js")("exports.js");\n',
         ...Object.fromEntries(

@@ -13,6 +13,7 @@ import type {
   OffsetToCommit,
 } from "../group/membership.ts";
 import { renewalLocks } from "../group/renewal-lock.ts";
+import type { ReadingRules } from "./state/consumer-context.ts";
 import type { AssignedPartition } from "./state/assigned-partition.ts";
 import type { BatchesOptions } from "../reading/batch-loop.ts";
 import { BatchIterator } from "./loops/batch-iterator.ts";
@@ -96,6 +97,7 @@ export interface Lag {
 export interface ConsumerParts {
   readonly createMembership?: typeof createMembership | undefined;
   readonly kept?: KeptConsumers | undefined;
+  readonly rules?: ReadingRules | undefined;
 }
 
 /** The parts with which a worker runs the consumer's loop. */
@@ -163,7 +165,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     const { group, retryPolicy } = resolved;
     checkDeadLetter(retryPolicy?.deadLetter, selection.names);
     const metrics = cluster.metrics.addConsumer(resolved.group, resolved.instanceId);
-    this.#core = new ConsumerCore(cluster, selection, resolved, metrics);
+    this.#core = new ConsumerCore(cluster, selection, resolved, metrics, parts.rules);
     this.#committer = new Committer(this.#core);
     this.#transactionOffsets = new TransactionOffsets(this.#core, this.#committer.queue);
     this.#createMembership = parts.createMembership ?? createMembership;

@@ -1,10 +1,12 @@
 import { sharedByCopies } from "../../core/package-copies.ts";
+import type { ReadingRules } from "../consumer/state/consumer-context.ts";
 import type { WorkerCall } from "./worker-function.ts";
 
 /** What a library above the client, such as the outbox, adds to a worker. */
 export interface WorkerExtension {
   /** Whether the worker is ready before it has joined, because it waits for instances that a deployment stops only then. */
   readonly isStandingBy?: boolean;
+  readonly readingRules?: Pick<ReadingRules, "offsetWithoutCommit">;
   /** The worker's constructor calls this. `fail` stops the worker, and rejects its `done`. */
   attach(fail: (error: unknown) => void): void;
   /** The worker joins its group when this has resolved. The signal is aborted when the worker stops. */

@@ -74,9 +74,11 @@ export class Worker implements AsyncDisposable {
     const { locks } = cluster.platform;
     const lock =
       settings.removePredecessors && locks ? new InstanceLock(locks, cluster.logger) : undefined;
+    this.#extension = workerExtensions.get(work);
     this.#consumer = new Consumer(cluster, topics, settings.consume, {
       ...parts,
       createMembership: workerMembership(parts, lock),
+      rules: this.#extension?.readingRules,
     });
     const { core, decoding, retries } = insideOf(this.#consumer);
     decoding.warnsOfRerun = false;
@@ -86,7 +88,6 @@ export class Worker implements AsyncDisposable {
       ? new WorkerTransactions(this.#consumer, core, settings, (error) => this.#fail(error))
       : undefined;
     this.#calls = new WorkerCalls(core, settings, guardedWork(core, work), this.#transactions);
-    this.#extension = workerExtensions.get(work);
     this.#extension?.attach((error) => this.#fail(error));
     this.#calls.isExtended = this.#extension !== undefined;
     this.#backlog = new WorkerBacklog(core);

@@ -48,6 +48,10 @@ export class DatabaseWorker implements WorkerExtension {
     return this.#start.isStandingBy;
   }
 
+  get readingRules(): GroupStart {
+    return this.#start;
+  }
+
   attach(fail: (error: unknown) => void): void {
     this.isAttached = true;
     this.#fail = fail;

@@ -3,6 +3,7 @@
  * join either, because the asynchronous context also reaches the work of other requests, as through a queue.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
+import type { KafkaError } from "../../client/errors.ts";
 import { invalidOption } from "../../client/producer/records/producer-error.ts";
 import { sharedByCopies } from "../../core/package-copies.ts";
 
@@ -20,10 +21,10 @@ export function enclose<T>(name: string, open: Enclosing, work: () => Promise<T>
   return enclosing.run(new Map(enclosing.getStore()).set(name, open), work);
 }
 
-export function refuseIfEnclosed(name: string): void {
-  if (enclosing.getStore()?.get(name)?.isRunning !== true) return;
-  throw invalidOption(
+export function refusalIfEnclosed(name: string): KafkaError | undefined {
+  if (enclosing.getStore()?.get(name)?.isRunning !== true) return undefined;
+  return invalidOption(
     "outbox.transaction was called within the function of a worker or of another transaction",
-    "Pass the enclosing call's { tx, send } to the shared function. If its work must commit by itself, pass the option { separate: true }.",
+    "Pass the enclosing call's { tx, send } to the shared function. If its work must commit by itself, pass the option { separate: true }, which takes a further connection.",
   );
 }

@@ -18,12 +18,6 @@ const RETRY_MS = 2_000;
 const LOG_EVERY = 30;
 /** A deployment that has not stopped the other group after this many tries, or five minutes, may be meant as a split. */
 const RIVAL_TRIES = 300_000 / RETRY_MS;
-const HAS_MEMBERS: StartProblem = {
-  waits: true,
-  message:
-    "a group waits, because it cannot take over the offsets of its predecessor while it has members",
-  remedy: "Stop all its instances and other workers once.",
-};
 
 /** The name under which a group's ids of a topic are stored, and the date of the first. */
 export interface IdPlace {
@@ -41,7 +35,7 @@ interface Plan {
   readonly rival?: string;
   /** The name of the ids, if only `isNew` has used it so far. */
   readonly effect?: string | undefined;
-  readonly takeOver?: () => Promise<StartProblem | undefined>;
+  readonly takeOver?: () => Promise<void>;
 }
 
 /** Lets a group begin where the program has chosen, or where its predecessor has stopped, and knows where its ids are. */
@@ -53,6 +47,8 @@ export class GroupStart {
   readonly #selection: TopicSelection;
   readonly #options: OutboxWorkerOptions;
   readonly #places = new Map<string, IdPlace>();
+  /** The offsets that the group takes over, by topic. The brokers refuse to store them while another worker of the group runs. */
+  readonly #starts = new Map<string, readonly { partition: number; offset: number }[]>();
   /** The option `idsOf`, once that group has proved to exist. A mistyped name must not be stored. */
   #former: string | undefined;
 
@@ -83,6 +79,10 @@ export class GroupStart {
       }
       await sleep(platform.clock, RETRY_MS, signal);
     }
+  }
+
+  offsetWithoutCommit(topic: string, partition: number): number | undefined {
+    return this.#starts.get(topic)?.find((one) => one.partition === partition)?.offset;
   }
 
   /** Before the first record of a topic, it looks again for a rival, which may have started at the same time. The caller holds a connection. */
@@ -145,10 +145,7 @@ export class GroupStart {
         await connections.hold(signal, () => addPlain(database, effect, topics));
     }
     if (plans.some(({ facts }) => facts.former?.isKnown)) this.#former = this.#options.idsOf;
-    for (const { topic, takeOver } of plans) {
-      const problem = await takeOver?.();
-      if (problem !== undefined) return [{ ...problem, topic }];
-    }
+    for (const { takeOver } of plans) await takeOver?.();
     for (const topic of this.#selection.names ?? [])
       await connections.hold(signal, async () =>
         this.#storePlace(await this.#storeSuccession(topic), topic),
@@ -222,16 +219,12 @@ export class GroupStart {
     const rival = await findRival(kafka, { group, topic }, relatives, signal);
     if (rival !== undefined) return { ...plan, rival };
     const { offsets, ...former } = await lookUpFormer(kafka, rows, { topic, relatives }, signal);
-    const takeOver = async (): Promise<StartProblem | undefined> => {
-      if (!former.isKnown) return undefined;
+    const takeOver = async (): Promise<void> => {
+      if (!former.isKnown) return;
       await connections.hold(signal, () => this.#storeSuccession(topic));
       if (isNew && !former.hasOffsets && rows.ofIsNew.includes(former.group)) this.#warnUnlessId();
-      if (!former.hasOffsets && facts.hasRecords) return undefined;
-      const isCopied = await copyOffsets(kafka, group, { bounds, own, offsets }, signal);
-      if (isCopied || !facts.hasRecords) return undefined;
-      // Another instance may have copied them, and joined.
-      const copied = await kafka.admin.groupOffsets(group, { signal });
-      return copied.some((one) => one.topic === topic) ? undefined : HAS_MEMBERS;
+      if (!former.hasOffsets && facts.hasRecords) return;
+      this.#starts.set(topic, await copyOffsets(kafka, group, { bounds, own, offsets }, signal));
     };
     return { ...plan, facts: idsOf === undefined ? facts : { ...facts, former }, takeOver };
   }

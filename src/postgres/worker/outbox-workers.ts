@@ -11,7 +11,7 @@ import type { Database } from "../tables/database.ts";
 import { OpenTransaction } from "../writing/open-transaction.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
 import { DatabaseWorker } from "./database-worker.ts";
-import { enclose, refuseIfEnclosed } from "./enclosing.ts";
+import { enclose, refusalIfEnclosed } from "./enclosing.ts";
 import { GroupRows } from "./group-rows.ts";
 import type { SharedRelay } from "./shared-relay.ts";
 import type { WorkerContext } from "./worker-context.ts";
@@ -40,6 +40,7 @@ export class OutboxWorkers {
   readonly #context: WorkerContext;
   #firstRows: Promise<GroupRows> | undefined;
   #hasWorker = false;
+  #hasWarnedOfNesting = false;
 
   constructor(
     outbox: Calls,
@@ -105,7 +106,7 @@ export class OutboxWorkers {
     const transaction = this.#option("transaction");
     checkWorkerFunction(work);
     const { name } = this.#settings;
-    if (!outboxTransactionOptions.read(options).separate) refuseIfEnclosed(name);
+    if (!outboxTransactionOptions.read(options).separate) this.#refuseIfEnclosed();
     const complete = async (call: OutboxCall): Promise<Awaited<T>> => {
       const result = await work(call);
       await settleList(result);
@@ -130,6 +131,16 @@ export class OutboxWorkers {
       schedule: (topic, record, due) => inTime(() => outbox.schedule(tx, topic, record, due)),
       cancel: (name) => inTime(() => outbox.cancel(tx, name)),
     };
+  }
+
+  /** It also warns once, because a listener that catches its errors would drop its work without a trace. */
+  #refuseIfEnclosed(): void {
+    const refusal = refusalIfEnclosed(this.#settings.name);
+    if (refusal === undefined) return;
+    if (!this.#hasWarnedOfNesting)
+      this.#context.kafka.cluster.logger.warn(refusal.message, { remedy: refusal.remedy });
+    this.#hasWarnedOfNesting = true;
+    throw refusal;
   }
 
   #option(method: string): OutboxTransaction<unknown> {

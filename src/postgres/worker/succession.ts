@@ -92,8 +92,8 @@ export async function lookUpFormer(
 }
 
 /**
- * Moves a group forward to its relatives' offsets, or to the start of a partition in which no group has one. Resolves with false if the
- * group has members. An instance that starts at the same time may commit older offsets, but the shared ids cover the records between them.
+ * Moves a group forward to its relatives' offsets, or to the start of a partition in which no group has one. Resolves with these offsets,
+ * which are not stored if the group has members. An instance that starts at the same time may commit older offsets, but the shared ids cover the records between them.
  */
 export async function copyOffsets(
   { admin }: Kafka,
@@ -106,7 +106,7 @@ export async function copyOffsets(
     Record<"own" | "offsets", readonly GroupOffset[]>
   >,
   signal: AbortSignal,
-): Promise<boolean> {
+): Promise<(TopicPartition & { readonly offset: number })[]> {
   const starts = bounds.flatMap(({ topic, partition, first }) => {
     const { offset = -1, leaderEpoch = null } =
       offsets.find((one) => one.partition === partition) ?? {};
@@ -117,9 +117,8 @@ export async function copyOffsets(
   });
   try {
     if (starts.length > 0) valuesOf(await admin.alterGroupOffsets(group, starts, { signal }));
-    return true;
   } catch (thrown) {
-    if (isKafkaError(thrown) && thrown.code === "UNKNOWN_MEMBER_ID") return false;
-    throw thrown;
+    if (!isKafkaError(thrown) || thrown.code !== "UNKNOWN_MEMBER_ID") throw thrown;
   }
+  return starts;
 }

@@ -176,7 +176,8 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
       added.topicId = topicIdOf(this.cluster, topic);
       added.reads = this.history.open(name);
       added.resetsTo = isDeadLetter ? "earliest" : this.rules.startOf?.(topic);
-      added.startsWithoutCommit = added.resetsTo;
+      const offset = this.rules.offsetWithoutCommit?.(topic, partition);
+      added.startsWithoutCommit = offset === undefined ? added.resetsTo : { offset };
       added.before = this.away.get(name);
       added.isPaused = added.before?.isPaused ?? false;
       this.away.delete(name);

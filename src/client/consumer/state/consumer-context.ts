@@ -9,6 +9,8 @@ import type { RecordBuffer } from "./record-buffer.ts";
 export interface ReadingRules {
   /** Where a topic is read from without a committed offset, and after an offset that is not in the log. */
   startOf?(topic: string): "earliest" | "latest";
+  /** Where a partition is read from without a committed offset, in place of the option `from`. */
+  offsetWithoutCommit?(topic: string, partition: number): number | undefined;
   /**
    * Whether a broker gets its next Fetch only when the records of the last one are processed, and their partitions are
    * no longer held. Then no waiting Fetch delays records that have to be read again. The first Fetch of a partition
