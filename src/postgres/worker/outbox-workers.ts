@@ -133,7 +133,7 @@ export class OutboxWorkers {
     };
   }
 
-  /** It also warns once, because a listener that catches its errors would drop its work without a trace. */
+  /** The first refusal is also logged, because a listener that catches its errors would drop its work without a trace. */
   #refuseIfEnclosed(): void {
     const refusal = refusalIfEnclosed(this.#settings.name);
     if (refusal === undefined) return;
