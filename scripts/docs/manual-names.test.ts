@@ -26,7 +26,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   kafkajs: "resolveOffset fromBeginning requestQueue",
   MirrorMaker: "config.properties.exclude replication.policy.class offset.lag.max",
   NestJS: "enableShutdownHooks",
-  Node: "--jitless --max-old-space-size --max-semi-space-size createRequire process.exit fs.statfs",
+  Node: "--jitless --permission --allow-fs-read --max-old-space-size --max-semi-space-size createRequire process.exit fs.statfs",
   OpenSSL: "emailAddress",
   Testcontainers: "withWaitStrategy forLogMessage asCompatibleSubstituteFor",
   Vite: "noExternal",

@@ -109,7 +109,7 @@ export class DatabaseWorker implements WorkerExtension {
     }
   }
 
-  /** Of the records that share an id, only the first is new. */
+  /** If several records share an id, only the first is new. */
   async #claimFresh(
     open: OpenTransaction,
     records: readonly ConsumerRecord[],
