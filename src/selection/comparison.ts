@@ -5,7 +5,7 @@ import { selectionRefusal } from "./refusal.ts";
 /** The length of the text that {@link parseComparisons} accepts. */
 export const COMPARISONS_LENGTH_MAX = 2000;
 
-type Operator = "=" | "!=" | "<" | "<=" | ">" | ">=";
+type Operator = "=" | "!=" | "<" | "<=" | ">" | ">=" | "is";
 
 /** Longer spellings come first, so that `<=` is not read as `<`. */
 const OPERATORS: ReadonlyMap<string, Operator> = new Map([
@@ -20,16 +20,22 @@ const OPERATORS: ReadonlyMap<string, Operator> = new Map([
   ["<", "<"],
   [">", ">"],
 ]);
-const LITERAL = String.raw`"(?:[^"\\]|\\.)*"|'[^']*'|[^\s"'=<>!&|()“”‘’]+`;
+const QUOTED = String.raw`"(?:[^"\\]|\\.)*"|'[^']*'`;
+const LITERAL = String.raw`${QUOTED}|[^\s"'=<>!&|()“”‘’]+`;
+const END = String.raw`($|\s*&&\s*(?=.)|\s+and\s+)`;
 const COMPARISON = new RegExp(
-  String.raw`^([^=<>!&|()]+)(${[...OPERATORS.keys()].join("|")})\s*(${LITERAL})(?:$|\s*&&\s*(?=.)|\s+and\s+)`,
+  String.raw`^([^=<>!&|()]+)(${[...OPERATORS.keys()].join("|")})\s*(${LITERAL})${END}`,
   "iu",
 );
+/** `is "5"` takes what a count shows as 5, of any type. `is readable` and `is unreadable` ask whether the field can be read. */
+const IS = new RegExp(String.raw`^([^=<>!"']+?)\s(is)\s+(${QUOTED}|(?:un)?readable)${END}`, "iu");
 const SYNTAX =
   'Write it like value.total > 100 or value.city = "New York", with =, !=, <, <=, > or >=. Join several with "and"; there is no "or".';
 
 /** A comparison of a field with a constant, such as `value.total > 100`. */
 export interface Comparison {
+  /** The comparison as the user wrote it. */
+  readonly text: string;
   readonly field: Field;
   readonly operator: Operator;
   /** Null stands for a field that is null or missing. */
@@ -54,10 +60,19 @@ export function parseComparisons(text: string): Comparison[] {
   }
   const comparisons: Comparison[] = [];
   for (let rest = text.trim(); rest !== "";) {
-    const [matched = "", name = "", spelling = "", literal = ""] = COMPARISON.exec(rest) ?? [];
-    const operator = OPERATORS.get(spelling);
+    const is = IS.exec(rest);
+    const [matched = "", name = "", spelling = "", literal = "", end = ""] =
+      is ?? COMPARISON.exec(rest) ?? [];
+    const operator = is === null ? OPERATORS.get(spelling) : "is";
     if (operator === undefined) throw selectionRefusal(`"${rest}" is not a comparison`, SYNTAX);
-    comparisons.push(checked({ field: parseField(name), operator, constant: constantOf(literal) }));
+    comparisons.push(
+      checked({
+        text: matched.slice(0, matched.length - end.length),
+        field: parseField(name),
+        operator,
+        constant: constantOf(literal),
+      }),
+    );
     rest = rest.slice(matched.length);
   }
   return comparisons;
@@ -77,6 +92,7 @@ function constantOf(literal: string): Constant | null {
 
 function checked(comparison: Comparison): Comparison {
   const { field, operator, constant } = comparison;
+  if (operator === "is") return comparison;
   if (constant === null && operator !== "=" && operator !== "!=")
     throw selectionRefusal(`nothing is ${operator} null`, "Compare null with = or !=.");
   const isWord = constant !== null && (constant.isQuoted || decimalOf(constant.text) === undefined);

@@ -14,6 +14,8 @@ export interface Problem {
   readonly code: string;
   readonly message: string;
   readonly remedy?: string;
+  /** The condition of a search that was refused. */
+  readonly condition?: { readonly name: string; readonly value: string };
 }
 
 /**

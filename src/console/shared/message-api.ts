@@ -1,5 +1,6 @@
 /** Types of the console's API for reading, producing and replaying records. */
 
+import type { Condition } from "./conditions.ts";
 import type { SchemaChoice, SchemaLabel } from "./schema-api.ts";
 import type { Warned } from "./warned.ts";
 
@@ -44,19 +45,17 @@ export interface MessageRow {
  * `GET /api/topics/:name/messages`: one page, newest last. Query parameters:
  * - `from`: `newest` (default), `oldest`, `offset:N` or `time:MS`
  * - `to`: the records end before `offset:N` or `time:MS`
- * - `partition`: all partitions if missing
+ * - `first`: `newest` or `oldest`, the end of the range at which the list begins. With it, `from` is only the start of the range,
+ *   and no page goes beyond it
+ * - `partition`, `search`, `key`, `where`, `uncommitted` and `leftOut`: see {@link Condition}
  * - `limit`: 50 by default, at most 500
- * - `search`: text in key, value or headers, case-insensitive
- * - `key`: the exact key
- * - `where`: comparisons such as `value.total > 100`
- * - `uncommitted=1`: also the records of open and aborted transactions
  * - `bytes`: limit for each key and value in the response, 2,048 by default, at most 1 MiB
  * - `before` or `after`: the cursor of another page
  * - `span`: the `scanned` of a page that was `partial`. With it the search continues at full speed
  * - `columns`: fields such as `value.status`, separated by commas
  *
  * `GET /api/topics/:name/messages.ndjson` takes the same parameters and sends whole messages, one per line. Without a
- * search and from `newest` these are the newest 500, otherwise all up to the end or up to the cursor `until`.
+ * search, without `first` and from `newest` these are the newest 500, otherwise all up to the end or up to the cursor `until`.
  * `messages.csv` is the same for spreadsheets. Their header `moldau-held-back` has the text of {@link MessagePage.heldBack}.
  */
 export interface MessagePage {
@@ -79,7 +78,7 @@ export interface MessagePage {
 }
 /**
  * `GET /api/topics/:name/tail`: server-sent events with new messages, at most 200 a second. `rate` counts those that were
- * left out. Query parameters: `partition`, `search`, `key`, `where`, `uncommitted`, `columns` and `bytes` as for a page,
+ * left out. Query parameters: the conditions, `columns` and `bytes` as for a page,
  * but `bytes` is at most 64 KiB.
  *
  * With the id of an event in `after`, or in the header `Last-Event-ID`, the stream continues after that event.
@@ -153,6 +152,8 @@ export interface Produced {
 export interface ReplayRequest {
   readonly target: string;
   readonly partition?: number;
+  /** Copies only the records that meet these. `uncommitted` and `filter` are refused. */
+  readonly conditions?: readonly Condition[];
   readonly from: { readonly offset: number } | { readonly timeMs: number } | "earliest";
   readonly to: { readonly offset: number } | { readonly timeMs: number } | "end";
   /** Limit in records per second; no limit if missing. */

@@ -1,0 +1,113 @@
+/** The conditions of the search bar. The page and the server check them with the same code. */
+import { MoldauError } from "../../core/errors.ts";
+import { parseComparisons } from "../../selection/comparison.ts";
+import { selectionRefusal } from "../../selection/refusal.ts";
+
+/** The conditions that one request may have. */
+export const CONDITIONS_MAX = 50;
+
+const NAMES = ["search", "key", "partition", "where", "uncommitted", "leftOut", "filter"] as const;
+const LEFT_OUT_KINDS = ["unreadable", "type", "schema"];
+/** Text that begins like JSON is searched as it is. */
+const LIKE_COMPARISON = /^[^"'[{<].*[=<>]|^[=>]|^\S+\s+is\s+(?:["']|(?:un)?readable$)/is;
+
+/**
+ * A condition is one query parameter, in the address of the page and in each route that chooses records. A record must have
+ * every `search` and meet every `where`, and have one of the `key`s and one of the `partition`s.
+ *
+ * - `search`: text in the key, the value or a header
+ * - `key`: the exact key
+ * - `partition`: a number
+ * - `where`: comparisons
+ * - `uncommitted`: `1` adds the records of open and aborted transactions
+ * - `leftOut`: in place of the matches, the records that the other conditions could not decide, for this kind of reason
+ * - `filter`: JavaScript, which only the page runs. It sends `filtered=1` instead
+ */
+export interface Condition {
+  readonly name: (typeof NAMES)[number];
+  readonly value: string;
+}
+
+/** The conditions among query parameters, in their order. */
+export function conditionsIn(query: Iterable<readonly [string, string]>): Condition[] {
+  return [...query].flatMap(([given, value]) => {
+    const name = NAMES.find((known) => known === given);
+    const isOff = value === "" || (name === "uncommitted" && value !== "1");
+    return name === undefined || isOff ? [] : { name, value };
+  });
+}
+
+/** The condition that a user has typed. It may be invalid; see {@link problemIn}. */
+export function readCondition(typed: string): Condition {
+  const text = typed.trim();
+  if (text === "uncommitted") return { name: "uncommitted", value: "1" };
+  if (text.startsWith("js:")) return { name: "filter", value: text.slice(3).trim() };
+  if (text.startsWith("left out:")) return { name: "leftOut", value: text.slice(9).trim() };
+  if (!LIKE_COMPARISON.test(text)) return { name: "search", value: unquoted(text) };
+  const [, partition] = /^partition\s*=+\s*(\d+)$/.exec(text) ?? [];
+  if (partition !== undefined) return { name: "partition", value: partition };
+  const [, key = ""] = /^key\s*=+\s*("(?:[^"\\]|\\.)*"|'[^']*'|[[{].*|[^\s"']+)$/s.exec(text) ?? [];
+  if (key !== "null" && unquoted(key) !== "") return { name: "key", value: unquoted(key) };
+  return { name: "where", value: text };
+}
+
+/** A condition as a user would type it. */
+export function conditionText({ name, value }: Condition): string {
+  if (name === "where") return value;
+  if (name === "uncommitted") return name;
+  if (name === "filter") return `js: ${value}`;
+  if (name === "leftOut") return `left out: ${value}`;
+  const start = name === "search" ? "" : `${name} = `;
+  const plain = readCondition(start + value);
+  const isSame = name === "partition" || (plain.name === name && plain.value === value);
+  return start + (isSame ? value : JSON.stringify(value));
+}
+
+/** Why a condition is invalid. Only the server knows the partitions and the hidden fields of a topic. */
+export function problemIn({ name, value }: Condition): MoldauError | undefined {
+  if (value === "") return selectionRefusal("the condition is empty", "Complete it or remove it.");
+  if (name === "partition" && !/^\d{1,9}$/.test(value))
+    return selectionRefusal(`"${value}" is not a valid partition`, "Use a whole number.");
+  if (name === "leftOut" && !LEFT_OUT_KINDS.includes(value)) {
+    const remedy = `Use one of ${LEFT_OUT_KINDS.join(", ")}.`;
+    return selectionRefusal(`no record is left out as "${value}"`, remedy);
+  }
+  try {
+    if (name === "where") parseComparisons(value);
+    return undefined;
+  } catch (thrown) {
+    if (thrown instanceof MoldauError) return thrown;
+    throw thrown;
+  }
+}
+
+/** What each use of a selection cannot apply, and why. It applies everything else. `range` stands for `from` and `to`. */
+export const NOT_APPLIED: Readonly<
+  Record<
+    "records" | "count" | "live" | "download" | "replay",
+    Partial<Record<Condition["name"] | "range", string>>
+  >
+> = {
+  records: {},
+  count: { filter: "The server counts, and JavaScript runs only in the browser." },
+  live: { range: "The live list has only new records." },
+  download: {},
+  replay: {
+    filter: "The server copies, and JavaScript runs only in the browser.",
+    uncommitted: "A replay copies only committed records.",
+  },
+};
+
+/** Chooses exactly the records of one bar of a count. A range of times is faster, but may miss records that were written late. */
+export function timeCondition(fromMs: number, stepMs: number): Condition {
+  return { name: "where", value: `timestamp >= ${fromMs} and timestamp < ${fromMs + stepMs}` };
+}
+
+function unquoted(text: string): string {
+  if (/^'[^']*'$/.test(text)) return text.slice(1, -1);
+  try {
+    return text.startsWith('"') ? String(JSON.parse(text)) : text;
+  } catch {
+    return text;
+  }
+}
