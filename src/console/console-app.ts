@@ -30,6 +30,7 @@ import { schemaRoutes } from "./routes/schema-routes.ts";
 import { securityRoutes } from "./routes/security-routes.ts";
 import { streamRoutes } from "./routes/stream-routes.ts";
 import { topicRoutes } from "./routes/topic-routes.ts";
+import { trailRoutes } from "./routes/trail-routes.ts";
 import type { BrokerInsight } from "./sampling/broker-insight.ts";
 import { sessionRoutes } from "./sessions/session-routes.ts";
 import type { Sessions } from "./sessions/sessions.ts";
@@ -119,6 +120,7 @@ export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: strin
   topicRoutes(app, state);
   noteRoutes(app, state);
   messageRoutes(app, state);
+  trailRoutes(app, state);
   questionRoutes(app, state);
   groupRoutes(app, state);
   deadLetterRoutes(app, state);

@@ -18,6 +18,8 @@ import { WaitingGroups } from "./waiting-groups.ts";
 
 /** The number of records in a trail. */
 export const TRAIL_RECORDS_MAX = 1000;
+/** A search without a range goes back this far. */
+export const TRAIL_REACH_MS = 24 * 3_600_000;
 const KEY = parseField("key");
 const TRACE_PARENT = parseField("headers.traceparent");
 /** A trace id alone, or the whole header of W3C Trace Context. An id of zeros is invalid. */
@@ -26,6 +28,8 @@ const TRACE_ID = /^(?:[\da-f]{2}-)?(?!0{32})([\da-f]{32})(?:-.*)?$/i;
 /** What the records of a trail share. A record needs only one of the two. */
 export interface TrailMarks {
   readonly key?: Buffer | undefined;
+  /** The key as it was typed, if it had spaces around it. Records with this key belong to the trail too. */
+  readonly untrimmedKey?: Buffer | undefined;
   readonly traceId?: string | undefined;
 }
 
@@ -45,6 +49,8 @@ export interface TrailStep<Shown> {
   readonly letter: DeadLetter | undefined;
   /** The groups that read the topic and have not committed an offset beyond the record. */
   readonly waitingGroups: readonly string[];
+  /** The waiting groups that have no members. */
+  readonly emptyGroups: readonly string[];
 }
 
 export interface Trail<Shown> {
@@ -66,6 +72,21 @@ export function parseTraceId(text: string): string {
   if (id !== undefined) return id;
   const remedy = "Use its 32 hexadecimal digits, or the whole value of the header traceparent.";
   throw selectionRefusal(`"${text}" is not a trace id`, remedy);
+}
+
+/**
+ * The marks for a text that is a key, a trace id or a header `traceparent`. A hash has the form of a trace id, so such a text
+ * is searched as both.
+ * @throws MoldauError if the text is blank
+ */
+export function marksOfText(text: string): TrailMarks {
+  const trimmed = text.trim();
+  if (trimmed === "") throw nothingToFollow();
+  return {
+    key: Buffer.from(trimmed),
+    untrimmedKey: trimmed === text ? undefined : Buffer.from(text),
+    traceId: traceIdIn(trimmed.replace(/^traceparent\s*[:=]\s*/i, "")),
+  };
 }
 
 /** The key and the trace id of a record, unless they are hidden. A decoded key also finds the same key under another schema id. */
@@ -119,11 +140,15 @@ export async function followRecord<Shown>(
       Number(first.letter !== undefined) - Number(second.letter !== undefined) ||
       Number(first.foundBy === "trace") - Number(second.foundBy === "trace"),
   );
-  const steps = inOrder.map(({ step, place }, index) => ({
-    ...step,
-    afterMs: index === 0 ? undefined : step.timestamp - inOrder[index - 1]!.step.timestamp,
-    waitingGroups: groups.before(place),
-  }));
+  const steps = inOrder.map(({ step, place }, index) => {
+    const waitingGroups = groups.before(place);
+    return {
+      ...step,
+      afterMs: index === 0 ? undefined : step.timestamp - inOrder[index - 1]!.step.timestamp,
+      waitingGroups,
+      emptyGroups: waitingGroups.filter((group) => groups.isEmpty(group)),
+    };
+  });
   return { steps, topics, notes: [...notes, ...scan.notes(), ...finder.notes(), ...groups.notes] };
 }
 
@@ -154,12 +179,13 @@ async function chooseTopics(
 class MarkFinder {
   readonly #decoder: RecordDecoder;
   readonly #byKey: RecordFilter | undefined;
+  readonly #untrimmedKey: Buffer | undefined;
   readonly #traceId: string | undefined;
   readonly #hiding = { key: new Set<string>(), "trace id": new Set<string>() };
 
-  constructor({ key, traceId }: TrailMarks, decoder: RecordDecoder) {
-    if (key === undefined && traceId === undefined)
-      throw selectionRefusal("there is nothing to follow", "Name a key or a trace id.");
+  constructor({ key, untrimmedKey, traceId }: TrailMarks, decoder: RecordDecoder) {
+    if (key === undefined && traceId === undefined) throw nothingToFollow();
+    this.#untrimmedKey = untrimmedKey;
     this.#decoder = decoder;
     this.#byKey = key && new RecordFilter({ key }, decoder);
     this.#traceId = traceId;
@@ -180,7 +206,7 @@ class MarkFinder {
   }
 
   #find(record: SelectableRecord, hasKey: boolean): FoundBy {
-    if (hasKey) return "key";
+    if (hasKey || this.#hasUntrimmedKey(record)) return "key";
     if (this.#byKey !== undefined && this.#decoder.hides(record, KEY))
       this.#hiding.key.add(record.topic);
     if (this.#traceId === undefined) return undefined;
@@ -188,12 +214,22 @@ class MarkFinder {
     if (header === HIDDEN) this.#hiding["trace id"].add(record.topic);
     return traceIdIn(header) === this.#traceId ? "trace" : undefined;
   }
+
+  #hasUntrimmedKey(record: SelectableRecord): boolean {
+    const key = this.#untrimmedKey;
+    if (key === undefined || record.key?.equals(key) !== true) return false;
+    return this.#decoder.shown(record).key?.equals(key) === true;
+  }
 }
 
 type FoundBy = TrailStep<unknown>["foundBy"] | undefined;
 
 function traceIdIn(header: unknown): string | undefined {
   return typeof header === "string" ? TRACE_ID.exec(header)?.[1]?.toLowerCase() : undefined;
+}
+
+function nothingToFollow(): Error {
+  return selectionRefusal("there is nothing to follow", "Name a key or a trace id.");
 }
 
 function tooManyRecords(): Error {

@@ -19,6 +19,7 @@ interface TopicReader {
 export class WaitingGroups {
   readonly notes: string[] = [];
   readonly #readers = new Map<string, TopicReader[]>();
+  readonly #empty = new Set<string>();
 
   /** Reads the groups that the user may describe. */
   async load(cluster: Cluster): Promise<void> {
@@ -27,6 +28,7 @@ export class WaitingGroups {
       const listed = await listGroups(cluster, call);
       const lags = await groupLagOf(cluster, listed, { ...call, withMembers: true });
       for (const { name: group, value } of lags) {
+        if (value?.description?.members.length === 0) this.#empty.add(group);
         // A group skips most of its dead letter topic.
         const read = value?.partitions.filter(({ isDeadLetterTopic }) => !isDeadLetterTopic) ?? [];
         for (const [topic, partitions] of Map.groupBy(read, (one) => one.topic)) {
@@ -52,5 +54,10 @@ export class WaitingGroups {
     const readers = this.#readers.get(topic) ?? [];
     const waiting = readers.filter(({ committed }) => (committed.get(partition) ?? 0) <= offset);
     return waiting.map(({ group }) => group).sort();
+  }
+
+  /** Whether the group is known to have no members, so that it reads nothing until one joins. */
+  isEmpty(group: string): boolean {
+    return this.#empty.has(group);
   }
 }

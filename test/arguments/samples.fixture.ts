@@ -18,6 +18,7 @@ export const SAMPLES: Readonly<Record<keyof typeof WORLDS, string>> = {
     consume orders --group billing
     tail orders
     count orders
+    follow k1
     follow --key-is k1
     follow --trace TRACE
     follow --record orders-0@2

@@ -283,6 +283,25 @@ const ALL: readonly FrontEnd[] = [
   trail("key"),
   trail("trace"),
   {
+    name: "the trail of a typed key or trace id",
+    covers: ["GET /api/trail"],
+    takes: `${BOUNDS} key trace`,
+    accepts: ({ key, trace }) => (key === undefined) !== (trace === undefined),
+    meaning: "selects",
+    async ask(cluster, question) {
+      const { key, trace, ...range } = question;
+      const query = new URLSearchParams(pathOf(range, "trail").split("?")[1]);
+      query.set("find", key ?? trace ?? "");
+      if (!query.has("from")) query.set("from", "oldest");
+      const answer = await json<{ steps: { topic: string; record: Json }[] }>(
+        cluster,
+        `/api/trail?${query}`,
+      );
+      const own = answer.steps.filter(({ topic }) => topic === question.topic);
+      return { records: own.map(({ record }) => placeOf(record)), said: saidIn(answer) };
+    },
+  },
+  {
     name: "the live tail",
     isVariant: true,
     covers: ["GET /api/topics/:name/tail"],

@@ -114,7 +114,7 @@ test("follow shows the records of a key or a trace in time order, with dead lett
   );
   assert.match(
     await ok(`${line} -o table`),
-    /orders-0@1 +waits for shipping +key 1 +\{"id":1\}\n.*\+12 ms +payments-0@0 .*\n.*\+30 seconds +dead-0@0 +dead letter of billing/,
+    /orders-0@1 +waits for shipping \(no members\) +key 1 +\{"id":1\}\n.*\+12 ms +payments-0@0 .*\n.*\+30 seconds +dead-0@0 +dead letter of billing/,
   );
   await checkListing(line, ok);
   assert.deepEqual(await field(`follow --trace ${TRACED.traceparent}`, "topic"), [
@@ -136,6 +136,49 @@ test("follow shows the records of a key or a trace in time order, with dead lett
   assert.match(
     (await run("count orders --by value.id")).stderr,
     /a record cannot be decoded, because/,
+  );
+});
+
+test("follow takes a key or a trace id without a flag, and says which waiting groups have no members", async () => {
+  await using features = await Features.start();
+  const { run, ok, field } = commandsOf(features);
+  await ok("topic create payments -p 1");
+  const producer = features.kafka.producer();
+  const long = Buffer.from("0000000000000011", "hex");
+  await producer.sendAll("orders", [
+    { key: "order-7", value: "old", timestamp: features.cluster.clock.nowMs() - 2 * DAY_MS },
+    { key: "order-7", value: "placed", headers: TRACED },
+    { key: TRACE, value: "hashed" },
+    { key: "payments", value: "named" },
+    { key: long, value: "binary" },
+  ]);
+  await producer.send("payments", { key: "order-7", value: "paid" });
+  for (const [line, values] of [
+    ["order-7", ["placed", "paid"]],
+    ["order-7 --from 3d", ["old", "placed", "paid"]],
+    [TRACE, ["hashed", "placed"]],
+    [TRACED.traceparent, ["placed"]],
+    ["17", ["binary"]],
+    ["payments", ["named"]],
+    ["payments --key-is order-7", ["paid"]],
+  ] as const)
+    assert.deepEqual((await field(`follow ${line}`, "value")).sort(), values.toSorted(), line);
+  assert.match((await run("follow payments")).stderr, /as a key\..* moldau tail payments\n/);
+  const { code, stderr } = await run("follow payments order-7");
+  assert.equal(code, 2);
+  assert.match(stderr, /moldau follow payments --key-is order-7/);
+  const start = [{ topic: "payments", partition: 0, offset: 0 }];
+  await features.kafka.admin.alterGroupOffsets("finished", start);
+  const member = features.kafka.consume("payments", {
+    group: "slow",
+    from: "earliest",
+    commit: "manual",
+  });
+  await member.poll(30_000);
+  const [, paid] = jsonLines(await ok("follow order-7"));
+  assert.deepEqual(
+    [paid?.["waitingGroups"], paid?.["emptyGroups"]],
+    [["finished", "slow"], ["finished"]],
   );
 });
 

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Masks } from "../../src/console/messages/masks.ts";
 import type { Problem } from "../../src/console/shared/api.ts";
-import type { CountAnswer, TrailAnswer } from "../../src/console/shared/question-api.ts";
+import type { CountAnswer } from "../../src/console/shared/question-api.ts";
+import type { TrailAnswer } from "../../src/console/shared/trail-api.ts";
 import { letter } from "../client/dead-letters.fixture.ts";
 import { Features } from "./pairs/features.fixture.ts";
 

@@ -100,6 +100,7 @@ export const ON_ONE_BROKER: readonly Step<Features>[] = [
   "record tail orders -e",
   "count created --by key --sum value",
   "record count orders",
+  "follow 3",
   "follow --key-is 3",
   "record follow created --record created-0@2",
   "topic list",

@@ -63,6 +63,7 @@ function Screen(): JSX.Element {
 
 /** The pages about the cluster as a whole. */
 function ClusterScreen({ first, name }: { first: string; name: string }): JSX.Element {
+  if (first === "follow") return <FollowScreen />;
   if (first === "security") {
     return (
       <Lazy
@@ -84,20 +85,21 @@ function ClusterScreen({ first, name }: { first: string; name: string }): JSX.El
 }
 
 function TopicScreen({ name, tab }: { name: string; tab: string }): JSX.Element {
-  if (tab === "follow") {
-    return (
-      <Lazy
-        key="follow"
-        load={() => import("./pages/follow.tsx")}
-        pick={(m) => <m.Follow topic={name} />}
-      />
-    );
-  }
+  if (tab === "follow") return <FollowScreen topic={name} />;
   return (
     <Lazy
       key={`topic ${name}`}
       load={() => import("./pages/topic.tsx")}
       pick={(m) => <m.Topic name={name} tab={tab} />}
+    />
+  );
+}
+
+function FollowScreen({ topic }: { topic?: string }): JSX.Element {
+  return (
+    <Lazy
+      load={() => import("./pages/follow.tsx")}
+      pick={(m) => (topic === undefined ? <m.FollowText /> : <m.FollowRecord topic={topic} />)}
     />
   );
 }

@@ -3,12 +3,15 @@ import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { Position } from "../../../client/consumer/consumer-options.ts";
 import type { DeadLetter } from "../../../client/failures/letter-formats.ts";
 import { countText, durationText } from "../../../core/quantity-text.ts";
+import { shellWord } from "../../../core/shell-word.ts";
 import { binaryKeyOf } from "../../../selection/binary-key.ts";
 import { valueText } from "../../../selection/field.ts";
 import {
   followRecord,
   marksOf,
+  marksOfText,
   parseTraceId,
+  TRAIL_REACH_MS,
   type TrailMarks,
   type TrailStep,
 } from "../../../selection/follow-record.ts";
@@ -36,9 +39,6 @@ import { queryCommand } from "../query-command.ts";
 import { answerQuestion } from "./question.ts";
 import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
 
-/** By default the search reaches this far from now, or from the record of `--record`. */
-const REACH_MS = 24 * 3_600_000;
-
 const stepShape = shape("TrailStep", "one record with the key or the trace id", {
   ...recordShape.fields,
   foundBy: field.choice(["key", "trace"], "what the record shares"),
@@ -47,6 +47,7 @@ const stepShape = shape("TrailStep", "one record with the key or the trace id", 
     field.text("for an entry of a dead letter topic: its kind, group and error"),
   ),
   waitingGroups: field.list(field.text(""), "groups that have not committed beyond the record"),
+  emptyGroups: field.list(field.text(""), "the waiting groups that have no members"),
 });
 
 type Step = RecordJson & ReturnType<typeof factsOf>;
@@ -55,8 +56,15 @@ export const follow = queryCommand({
   name: "follow",
   about: "Show the records with one key or trace id in all topics, as a timeline",
   details:
-    "It reads committed records. A time in --from or --until refers to the timestamp of each record.",
-  args: [{ name: "[topic...]", about: "default: all but internal topics", completes: "topics" }],
+    "Name a key or a trace id. With --key-is, --trace or --record, the arguments are the topics to search instead. It reads committed records. A time in --from or --until refers to the timestamp of each record.",
+  args: [
+    {
+      name: "[topic...]",
+      about:
+        "a key or trace id; with --key-is, --trace or --record: topics (default: all but internal ones)",
+      completes: "topics",
+    },
+  ],
   options: {
     "key-is": selector({ takes: "text", about: "find the records with this key" }),
     trace: selector({ takes: "id", about: "find the records with this trace id in traceparent" }),
@@ -68,7 +76,8 @@ export const follow = queryCommand({
     until: readingOptions.until,
   },
   examples: [
-    ["moldau follow --key-is order-17", "what happened to this order in the last 24 hours"],
+    ["moldau follow order-17", "what happened to this order in the last 24 hours"],
+    ["moldau follow orders payments --key-is order-17", "search only these topics"],
     ["moldau follow orders payments --record orders-0@17", "start from one record"],
   ],
   shape: stepShape,
@@ -83,8 +92,13 @@ export const follow = queryCommand({
     const { key } = conditionsOf(options);
     const traceId = options.trace === undefined ? undefined : parseTraceId(options.trace);
     const place = options.record === undefined ? undefined : parseRecordPosition(options.record);
-    if ((place === undefined) === ((key ?? traceId) === undefined))
+    if (place !== undefined && (key ?? traceId) !== undefined)
       throw usageProblem("name what to follow: either --record, or --key-is, --trace or both");
+    const word = (place ?? key ?? traceId) === undefined ? wordOf(args) : undefined;
+    const named =
+      word === undefined
+        ? { key, traceId, topics: args.length > 0 ? args : undefined }
+        : marksOfText(word);
     const [givenFrom, givenUntil] = (["from", "until"] as const).map((name) =>
       options[name] === undefined ? undefined : parsePosition(options[name], nowMs, name),
     );
@@ -94,14 +108,7 @@ export const follow = queryCommand({
     const start = place && (await startAt(cluster, place, decoder).catch(throwUndecodable));
     const until = givenUntil ?? dayAfter(start?.timestamp ?? nowMs, nowMs);
     const from = givenFrom ?? dayBefore(start?.timestamp ?? nowMs, until);
-    const request = {
-      key,
-      traceId,
-      ...start?.marks,
-      topics: args.length > 0 ? args : undefined,
-      from,
-      until,
-    };
+    const request = { ...named, ...start?.marks, from, until };
     const schemas = serde && new SchemaDecoder(terminal, serde);
     const show = async (record: PrintableRecord): Promise<RecordJson> => {
       const [decoded = record] = (await schemas?.prepare([record])) ?? [];
@@ -124,7 +131,7 @@ export const follow = queryCommand({
         const hint = givenFrom === undefined ? " For older records, add --from." : "";
         await write(
           terminal.stderr,
-          `Searched ${countText(topics.length, "topic")} ${range}.${hint}\n`,
+          `Searched ${countText(topics.length, "topic")} ${range}.${hint}\n${topicHint(word, topics)}`,
         );
       },
     );
@@ -132,6 +139,26 @@ export const follow = queryCommand({
 });
 
 export const recordFollow = alias("record follow", follow);
+
+/** The key or trace id of a command without a flag that names one. */
+function wordOf(args: readonly string[]): string {
+  const [word = ""] = args;
+  if (args.length > 1) {
+    const topics = args.slice(0, -1).map(shellWord).join(" ");
+    throw usageProblem(
+      `name one key or trace id, not ${args.length}`,
+      `to search only some topics, write: moldau follow ${topics} --key-is ${shellWord(args.at(-1)!)}`,
+    );
+  }
+  if (word.trim() !== "") return word;
+  throw usageProblem("name a key or a trace id to follow", "for example: moldau follow order-17");
+}
+
+/** `tail -f` and `kubectl logs --follow` suggest that this command prints the new records of a topic. */
+function topicHint(word: string | undefined, topics: readonly string[]): string {
+  if (word === undefined || !topics.includes(word)) return "";
+  return `"${word}" was searched as a key. For the new records of that topic, use: moldau tail ${word}\n`;
+}
 
 async function startAt(
   cluster: Cluster,
@@ -157,19 +184,20 @@ async function startAt(
 
 function dayBefore(timeMs: number, until: LogPosition): LogPosition {
   const timestampMs =
-    Math.min(timeMs, until.kind === "time" ? until.timestampMs : timeMs) - REACH_MS;
+    Math.min(timeMs, until.kind === "time" ? until.timestampMs : timeMs) - TRAIL_REACH_MS;
   return timestampMs > 0 ? { kind: "time", timestampMs } : { kind: "earliest" };
 }
 
 /** A record without a timestamp has -1, so its search has no limits. */
 function dayAfter(timeMs: number, nowMs: number): LogPosition {
-  const timestampMs = timeMs + REACH_MS;
+  const timestampMs = timeMs + TRAIL_REACH_MS;
   return timeMs >= 0 && timestampMs < nowMs ? { kind: "time", timestampMs } : { kind: "latest" };
 }
 
-function factsOf({ timestamp, foundBy, afterMs, letter, waitingGroups }: TrailStep<unknown>) {
+function factsOf(step: TrailStep<unknown>) {
+  const { timestamp, foundBy, afterMs, letter, waitingGroups, emptyGroups } = step;
   const deadLetter = letter === undefined ? null : letterText(letter);
-  return { timestamp, foundBy, afterMs: afterMs ?? null, deadLetter, waitingGroups };
+  return { timestamp, foundBy, afterMs: afterMs ?? null, deadLetter, waitingGroups, emptyGroups };
 }
 
 function letterText({ kind, group, name, message }: DeadLetter): string {
@@ -193,12 +221,18 @@ function keyLabel({ key, keyBase64, keySchema }: Step): string | null {
   return binary === undefined ? `0x${bytes.toString("hex")}` : `${binary.text} (${binary.type})`;
 }
 
+function stateOf({ deadLetter, waitingGroups, emptyGroups }: Step): string {
+  const groups = waitingGroups.map((name) =>
+    emptyGroups.includes(name) ? `${name} (no members)` : name,
+  );
+  const waiting = groups.length > 0 && `waits for ${groups.join(", ")}`;
+  return [deadLetter, waiting].filter(Boolean).join("; ");
+}
+
 function columnsAt(nowMs: number): Column<Step>[] {
   const content = (step: Step, part: "key" | "value"): string | null =>
     step[part] === null ? null : valueText(step[part] ?? step[`${part}Base64`]);
   const gap = (ms: number): string => (ms < 10_000 ? `+${ms} ms` : `+${durationText(ms)}`);
-  const state = ({ deadLetter, waitingGroups: groups }: Step): string =>
-    [deadLetter, groups.length > 0 && `waits for ${groups.join(", ")}`].filter(Boolean).join("; ");
   return [
     ...(["topic", "partition", "offset"] as const).map((name) => ({
       field: name,
@@ -219,7 +253,7 @@ function columnsAt(nowMs: number): Column<Step>[] {
     { field: "foundBy", title: "found by", wide: true },
     {
       title: "state",
-      of: state,
+      of: stateOf,
       peopleOnly: true,
       shrinks: true,
       color: ({ deadLetter }) => (deadLetter === null ? "yellow" : "red"),

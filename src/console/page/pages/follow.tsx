@@ -1,18 +1,23 @@
 import type { JSX } from "preact";
-import type { TrailAnswer, TrailRow } from "../../shared/question-api.ts";
+import { readBeginning } from "../../shared/message-cursor.ts";
+import type { TrailAnswer, TrailRow } from "../../shared/trail-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
-import { followCommand } from "../parts/code/list-snippets.ts";
 import { Button } from "../parts/common/button.tsx";
+import { DraftInput } from "../parts/common/draft-input.tsx";
 import { Input } from "../parts/common/field.tsx";
 import { Card, Page } from "../parts/common/page.tsx";
-import { TimeInput } from "../parts/messages/message-controls.tsx";
+import { searches } from "../parts/frame/find-box.tsx";
+import { followCommand, type TrailQuery } from "../parts/frame/follow-command.ts";
 import { PayloadLine } from "../parts/messages/payload.tsx";
 import { AnswerState } from "../parts/messages/search-state.tsx";
-import { useAnswer } from "../state/answer.ts";
+import { useAnswer, type Asking } from "../state/answer.ts";
 import { apiPath } from "../state/api.ts";
 import * as format from "../state/format.ts";
-import { rangeText, wantedOf } from "../state/message-pages.ts";
+import { topics as knownTopics } from "../state/live.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";
+
+const WEEK_MS = 7 * 24 * 3_600_000;
+const TOPICS_NAMED_MAX = 8;
 
 const FOLLOWED = [
   ["", "Key or trace id"],
@@ -27,15 +32,52 @@ const LETTER_KINDS = {
   unknown: ["", "entry for a dead letter"],
 } as const;
 
+/** The records of all topics that have the key or the trace id that was typed into the box. */
+export function FollowText(): JSX.Element {
+  const find = route.value.query.get("find") ?? "";
+  if (find.trim() !== "") return <Found find={find} />;
+  return (
+    <Page title="Timeline">
+      <p>Type a key or a trace id into the box, to see its records in all topics.</p>
+    </Page>
+  );
+}
+
+function Found({ find }: { find: string }): JSX.Element {
+  const query = trailQuery();
+  const asking = useAnswer<TrailAnswer>(apiPath(["trail"], { find, ...query }), searches.value);
+  const { answer } = asking;
+  const name = find.trim();
+  return (
+    <Page
+      title={`Timeline of ${name}`}
+      about={
+        knownTopics.value.has(name) ? (
+          <>
+            This page searches for a key. There is also{" "}
+            <a class="in-text" href={linkTo(["topics", name])}>
+              a topic with this name
+            </a>
+            .
+          </>
+        ) : undefined
+      }
+      actions={answer && <AsCode of={{ cli: followCommand(answer, query, { find }) }} />}
+    >
+      <Timeline asking={asking} query={query} />
+    </Page>
+  );
+}
+
 /** The records of all topics that have the key or the trace id of the record in the address. */
-export function Follow({ topic }: { topic: string }): JSX.Element {
+export function FollowRecord({ topic }: { topic: string }): JSX.Element {
   const at = route.value.query.get("at") ?? "";
   const [partition = "", offset = ""] = at.split(":");
-  const wanted = wantedOf(route.value.query);
-  const { from, to, by } = wanted;
-  const path = apiPath(["topics", topic, "messages", partition, offset, "trail"], { from, to, by });
+  const query = trailQuery();
+  const path = apiPath(["topics", topic, "messages", partition, offset, "trail"], query);
   const asking = useAnswer<TrailAnswer>(path);
   const { answer } = asking;
+  const record = `${topic}-${partition}@${offset}`;
   return (
     <Page
       title="Follow a record"
@@ -44,62 +86,153 @@ export function Follow({ topic }: { topic: string }): JSX.Element {
           Record {offset} of {topic}-{partition}
         </a>
       }
-      actions={
-        answer && (
-          <AsCode of={{ cli: followCommand(answer, wanted, `${topic}-${partition}@${offset}`) }} />
-        )
-      }
+      actions={answer && <AsCode of={{ cli: followCommand(answer, query, { record }) }} />}
     >
+      <Timeline asking={asking} query={query} start={{ topic, at }} />
+    </Page>
+  );
+}
+
+function trailQuery(): TrailQuery {
+  const { query } = route.value;
+  return { from: query.get("from") ?? "", to: query.get("to") ?? "", by: query.get("by") ?? "" };
+}
+
+function Timeline({
+  asking,
+  query,
+  start,
+}: {
+  asking: Asking<TrailAnswer>;
+  query: TrailQuery;
+  /** The record from which the search began. */
+  start?: { readonly topic: string; readonly at: string };
+}): JSX.Element {
+  const { answer } = asking;
+  const isEmpty = answer?.steps.length === 0;
+  const hasChoice = start !== undefined || answer?.traceId !== undefined || query.by !== "";
+  return (
+    <>
       <div class="row">
-        <Input
-          aria-label="What to follow"
-          options={FOLLOWED}
-          value={by}
-          onInput={(choice) => setQuery({ by: choice }, false)}
-        />
-        <label class="row">
-          From <TimeInput name="from" label="From" position={from} />
-        </label>
-        <label class="row">
-          Before <TimeInput name="to" label="Before" position={to} />
-        </label>
-        <Button onClick={() => setQuery({ from: "", to: "" }, false)}>Any time</Button>
+        {hasChoice ? (
+          <Input
+            aria-label="What to follow"
+            options={FOLLOWED}
+            value={query.by}
+            onInput={(by) => setQuery({ by }, false)}
+          />
+        ) : null}
+        <TimeField name="from" label="From" atMs={timeOf(query.from) ?? answer?.fromMs} />
+        <TimeField name="to" label="Before" atMs={timeOf(query.to)} />
+        {isEmpty ? null : <Button onClick={searchAnyTime}>Any time</Button>}
         <Button onClick={asking.again}>Refresh</Button>
       </div>
       <Card flush>
         <AnswerState asking={asking} />
         {answer && (
           <div class="card-body page">
-            <Summary answer={answer} range={rangeText(wanted)} />
-            <ol class="trail" aria-label="Timeline">
-              {answer.steps.map((step, index) => (
-                <Step
-                  key={index}
-                  step={step}
-                  isStart={step.topic === topic && placeOf(step) === at}
-                />
-              ))}
-            </ol>
+            <Summary answer={answer} query={query} />
+            {isEmpty ? (
+              <WiderRanges fromMs={answer.fromMs} query={query} />
+            ) : (
+              <ol class="trail" aria-label="Timeline">
+                {answer.steps.map((step, index) => (
+                  <Step
+                    key={index}
+                    step={step}
+                    isStart={step.topic === start?.topic && placeOf(step) === start.at}
+                  />
+                ))}
+              </ol>
+            )}
           </div>
         )}
       </Card>
-    </Page>
+    </>
   );
 }
 
-function Summary({ answer, range }: { answer: TrailAnswer; range: string }): JSX.Element {
+function TimeField({
+  name,
+  label,
+  atMs,
+}: {
+  name: "from" | "to";
+  label: string;
+  atMs: number | undefined;
+}): JSX.Element {
+  const commit = (value: string): void => {
+    const chosenMs = Date.parse(value);
+    if (!Number.isNaN(chosenMs)) setQuery({ [name]: `time:${Math.max(0, chosenMs)}` }, false);
+  };
+  const value = atMs === undefined ? "" : format.dateAndTime(atMs).replace(" ", "T");
+  return (
+    <label class="row">
+      {label}{" "}
+      <DraftInput type="datetime-local" step={1} label={label} value={value} onCommit={commit} />
+    </label>
+  );
+}
+
+function WiderRanges({
+  fromMs,
+  query,
+}: {
+  fromMs: number | undefined;
+  query: TrailQuery;
+}): JSX.Element {
+  if (["", "oldest"].includes(query.from) && fromMs === undefined && query.to === "")
+    return <p class="muted">The key must match exactly, including its case.</p>;
+  const weekMs = Math.max(0, (fromMs ?? 0) - WEEK_MS);
+  return (
+    <div class="row">
+      <span class="muted">Search a wider range:</span>
+      {weekMs === 0 ? null : (
+        <Button onClick={() => setQuery({ from: `time:${weekMs}` }, false)}>7 more days</Button>
+      )}
+      <Button onClick={searchAnyTime}>Any time</Button>
+    </div>
+  );
+}
+
+function searchAnyTime(): void {
+  setQuery({ from: "oldest", to: "" }, false);
+}
+
+function timeOf(text: string): number | undefined {
+  const position = readBeginning(text);
+  return position?.kind === "time" ? position.timeMs : undefined;
+}
+
+function rangeText({ fromMs }: TrailAnswer, { from, to }: TrailQuery): string {
+  if (from === "" && to === "" && fromMs !== undefined) return "in the last 24 hours";
+  const words = (text: string, atMs = timeOf(text)): string | undefined => {
+    if (atMs !== undefined) return format.dateAndTime(atMs);
+    return text.startsWith("offset:") ? text.replace(":", " ") : undefined;
+  };
+  return `from ${words(from, fromMs) ?? "the beginning"} until ${words(to) ?? "now"}`;
+}
+
+function Summary({ answer, query }: { answer: TrailAnswer; query: TrailQuery }): JSX.Element {
   const { key, traceId, steps, topics } = answer;
   const tookMs = steps.reduce((sum, { afterMs = 0 }) => sum + afterMs, 0);
+  // A typed trace id is also searched as a key, which is worth a line only if a record has that key.
+  const isOnlyTrace =
+    traceId !== undefined &&
+    route.value.query.has("find") &&
+    steps.length > 0 &&
+    steps.every(({ foundBy }) => foundBy === "trace");
+  const more = topics.length - TOPICS_NAMED_MAX;
   return (
     <div role="status" class="answer-summary">
       <p>
         <strong>{format.plural(steps.length, "record")}</strong>
         {steps.length > 1 ? ` within ${gapText(tookMs)}` : ""}. The search read the committed
         records of <span title={topics.join(", ")}>{format.plural(topics.length, "topic")}</span>{" "}
-        {range}.
+        {rangeText(answer, query)}.
       </p>
       <dl class="trail-marks">
-        {key && (
+        {key && !isOnlyTrace && (
           <>
             <dt>Key</dt>
             <dd>
@@ -113,13 +246,22 @@ function Summary({ answer, range }: { answer: TrailAnswer; range: string }): JSX
             <dd class="mono">{traceId}</dd>
           </>
         )}
+        {steps.length === 0 && topics.length > 0 && (
+          <>
+            <dt>Topics</dt>
+            <dd>
+              {topics.slice(0, TOPICS_NAMED_MAX).join(", ")}
+              {more > 0 ? ` and ${format.count(more)} more` : ""}
+            </dd>
+          </>
+        )}
       </dl>
     </div>
   );
 }
 
 function Step({ step, isStart }: { step: TrailRow; isStart: boolean }): JSX.Element {
-  const { topic, record, afterMs, letter, waitingGroups } = step;
+  const { topic, record, afterMs, letter, waitingGroups, emptyGroups } = step;
   return (
     <li class={letter?.kind === "letter" ? "failed" : ""}>
       <div class="row">
@@ -160,7 +302,10 @@ function Step({ step, isStart }: { step: TrailRow; isStart: boolean }): JSX.Elem
         <p class="row" title="These groups have not committed an offset beyond the record.">
           <span class="badge warn">not reached by</span>
           {waitingGroups.map((name) => (
-            <GroupLink key={name} name={name} />
+            <span key={name}>
+              <GroupLink name={name} />
+              {emptyGroups.includes(name) ? <span class="muted"> (no members)</span> : null}
+            </span>
           ))}
         </p>
       )}

@@ -1,8 +1,6 @@
 /** The command and the program that find the records of a list, a count or a timeline. */
 import { commandFor, shellWord } from "../../../../core/shell-word.ts";
 import { readBeginning, type Beginning } from "../../../shared/message-cursor.ts";
-import { exactText } from "../../../shared/message-line.ts";
-import type { TrailAnswer } from "../../../shared/question-api.ts";
 import type { PartitionRow } from "../../../shared/topic-api.ts";
 import { cluster } from "../../state/live.ts";
 import { isNarrowed, type Wanted } from "../../state/message-pages.ts";
@@ -59,23 +57,6 @@ export function replayCommand(topic: string, target: string, wanted: Wanted): st
   const hasHyphen = topic.startsWith("-") || target.startsWith("-");
   return ["moldau replay", ...(hasHyphen ? [...flags, "--", ...names] : [...names, ...flags])].join(
     " ",
-  );
-}
-
-export function followCommand(
-  { key, traceId = "" }: TrailAnswer,
-  wanted: Wanted,
-  record: string,
-): string {
-  const isWord = key === undefined || (key.kind !== "binary" && key.text !== "" && !key.truncated);
-  const marks = isWord
-    ? { "--key-is": key ? exactText(key) : "", "--trace": traceId }
-    : { "--record": record };
-  const note =
-    isWord || wanted.by === "" ? "" : "# unlike the page, this also follows the trace id\n";
-  return (
-    note +
-    ["moldau follow", ...flagsOf(marks), ...wholeRangeFlags(wanted), ...clusterFlags()].join(" ")
   );
 }
 

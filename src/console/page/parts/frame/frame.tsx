@@ -7,6 +7,7 @@ import { short } from "../../state/format.ts";
 import { call } from "../../state/api.ts";
 import { session } from "../../state/session.ts";
 import { ClusterSwitch } from "./cluster-switch.tsx";
+import { FindBox } from "./find-box.tsx";
 import { showProblem } from "../common/toast.tsx";
 import { Button } from "../common/button.tsx";
 import { Icon, type IconName } from "../common/icons.tsx";
@@ -39,6 +40,7 @@ export function Frame({ children }: { children: ComponentChildren }): JSX.Elemen
           <img src="./icon.svg" alt="" /> Moldau
         </a>
         <ClusterSwitch />
+        <FindBox />
         <nav class="nav" aria-label="Screens">
           {entries.filter(isShown).map(([path, title, icon]) => (
             <a key={path} href={`#/${path}`} {...(path === here ? { "aria-current": "page" } : {})}>

@@ -3,6 +3,7 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import { go } from "../../state/router.ts";
 import { Dialog } from "../common/dialog.tsx";
 import { Table } from "../common/table.tsx";
+import { FIND_BOX_ID } from "./find-box.tsx";
 import { toggleTheme } from "./theme.ts";
 
 const shortcuts: Readonly<Record<string, string>> = {
@@ -28,6 +29,7 @@ const descriptions = [
   ["g n", "Nodes"],
   ["g a", "Security: ACLs"],
   ["g u", "Security: users"],
+  ["f", "Find a key or trace id in all topics"],
   ["/", "Search on this page"],
   ["j, k", "Next and previous record"],
   ["Enter", "Open the record"],
@@ -63,7 +65,10 @@ export function Keys(): JSX.Element | null {
       if (event.key === "g") goPressedMs = event.timeStamp;
       else if (event.key === "?") show(true);
       else if (event.key === "d") toggleTheme();
-      else if (event.key === "/") {
+      else if (event.key === "f") {
+        event.preventDefault();
+        document.getElementById(FIND_BOX_ID)?.focus();
+      } else if (event.key === "/") {
         const search = document.querySelector<HTMLInputElement>("input[type=search]");
         if (search !== null) {
           event.preventDefault();
