@@ -295,7 +295,7 @@ const ALL: readonly FrontEnd[] = [
       if (!query.has("from")) query.set("from", "oldest");
       const answer = await json<{ steps: { topic: string; record: Json }[] }>(
         cluster,
-        `/api/trail?${query}`,
+        `/api/trail?${query.toString()}`,
       );
       const own = answer.steps.filter(({ topic }) => topic === question.topic);
       return { records: own.map(({ record }) => placeOf(record)), said: saidIn(answer) };

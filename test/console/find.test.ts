@@ -10,7 +10,7 @@ const TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";
 const PARENT = `00-${TRACE}-00f067aa0ba902b7-01`;
 
 function pathOf(find: string, more: Record<string, string> = {}): string {
-  return `/api/trail?${new URLSearchParams({ find, ...more })}`;
+  return `/api/trail?${new URLSearchParams({ find, ...more }).toString()}`;
 }
 
 test("a typed text finds keys and trace ids in the last 24 hours, in each form that people paste", async () => {
