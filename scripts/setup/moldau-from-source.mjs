@@ -5,6 +5,8 @@ const entries = {
   moldau: "../../src/index.ts",
   "moldau/client": "../../src/client/index.ts",
   "moldau/kafkajs": "../../src/kafkajs/index.ts",
+  "moldau/live": "../../src/live/index.ts",
+  "moldau/browser": "../../src/live/browser.ts",
   "moldau/postgres": "../../src/postgres/index.ts",
   "moldau/streams": "../../src/streams/index.ts",
   "moldau/testing": "../../src/testing/index.ts",

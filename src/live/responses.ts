@@ -1,0 +1,144 @@
+/** Connects a viewer to the response of a web framework. */
+import { Readable } from "node:stream";
+import type { LiveSelections } from "./selection.ts";
+import { isClosed, pageOf, Viewer, type Page } from "./viewer.ts";
+
+/** Compression and nginx would hold frames back, and a shared cache would give them to another user. */
+const HEADERS = {
+  "content-type": "text/event-stream; charset=utf-8",
+  "cache-control": "no-store, no-transform",
+  "x-accel-buffering": "no",
+};
+const CLOSED_HEADERS = { "cache-control": "no-store", "retry-after": "1" };
+/** How much may wait in a web stream. */
+const QUEUE_BYTES = 64 * 1024;
+
+/** The response of Node's `http` or `http2`, or of Express. */
+export interface LiveServerResponse {
+  readonly req: { readonly method?: string | undefined; readonly httpVersionMajor: number };
+  readonly destroyed?: boolean;
+  readonly stream?: { readonly destroyed: boolean };
+  readonly writableEnded: boolean;
+  writeHead(status: number, headers: Record<string, string>): unknown;
+  removeHeader(name: string): void;
+  write(chunk: Uint8Array): boolean;
+  end(): unknown;
+  destroy(): unknown;
+  on(event: "close" | "drain", listener: () => void): unknown;
+}
+
+/** The `reply` of Fastify. */
+export interface LiveReply {
+  readonly raw: LiveServerResponse;
+  code(status: number): unknown;
+  headers(headers: Record<string, string>): unknown;
+  send(payload?: never): unknown;
+  hijack(): unknown;
+}
+
+/**
+ * Answers a request with a stream of the selected rows, which `watchLive` reads. It keeps the headers that were set before.
+ * The stream ends after at most five minutes, and the page then requests it again. A closed view answers with status 503.
+ *
+ * @param response The response of Node's `http` or `http2` or of Express, or the `reply` of Fastify.
+ * @throws KafkaError `INVALID_ARGUMENT` if `selections` has anything but selections
+ */
+export function sendLive(
+  response: LiveServerResponse | LiveReply,
+  selections: LiveSelections,
+): void {
+  const page = pageOf(selections);
+  const raw = "hijack" in response ? response.raw : response;
+  // Such a response has already emitted "close".
+  const hasLeft = raw.destroyed === true || raw.stream?.destroyed === true;
+  const status = isClosed(page) ? 503 : 200;
+  const hasBody = status === 200 && !hasLeft && raw.req.method !== "HEAD";
+  const headers: Record<string, string> = { ...(status === 200 ? HEADERS : CLOSED_HEADERS) };
+  if (raw.req.httpVersionMajor === 1) {
+    // A connection that is kept alive would delay `server.close()`, and bring the page back to the closing server.
+    headers["connection"] = "close";
+    // Then the body needs no chunks, and a frame is one write instead of four.
+    if (hasBody) raw.removeHeader("transfer-encoding");
+  }
+  if ("hijack" in response) {
+    response.code(status);
+    response.headers(headers);
+    // `send` runs the hooks of plugins, such as the one that sets cookies. `hijack` keeps Fastify from sending again.
+    response.send((hasBody ? readableOf(page, raw) : undefined) as never);
+    response.hijack();
+    return;
+  }
+  response.writeHead(status, headers);
+  if (hasBody) writeTo(response, page);
+  else response.end();
+}
+
+/**
+ * Like {@link sendLive}, for frameworks whose routes return a web `Response`, such as Hono.
+ *
+ * @throws KafkaError `INVALID_ARGUMENT` if `selections` has anything but selections
+ */
+export function liveResponse(selections: LiveSelections): Response {
+  const page = pageOf(selections);
+  if (isClosed(page)) return new Response(null, { status: 503, headers: CLOSED_HEADERS });
+  let viewer: Viewer | undefined;
+  const body = new ReadableStream<Uint8Array>(
+    {
+      // The viewer begins with the first read, because a framework drops the body of a HEAD request without cancelling it.
+      pull(controller) {
+        viewer?.drained();
+        viewer ??= new Viewer(
+          {
+            write(frame) {
+              controller.enqueue(frame);
+              return controller.desiredSize! > -QUEUE_BYTES;
+            },
+            end: () => controller.close(),
+            destroy: () => controller.error(new Error("the browser does not read its live views")),
+          },
+          page,
+        );
+      },
+      cancel: () => viewer?.left(),
+    },
+    { highWaterMark: 0, size: (frame) => frame.byteLength },
+  );
+  return new Response(body, { headers: HEADERS });
+}
+
+function writeTo(response: LiveServerResponse, page: Page): void {
+  const viewer = new Viewer(
+    {
+      // The program may end the response itself, as at a logout.
+      write: (frame) => !response.writableEnded && response.write(frame),
+      end: () => void response.end(),
+      destroy: () => void response.destroy(),
+    },
+    page,
+  );
+  response.on("drain", () => viewer.drained());
+  response.on("close", () => viewer.left());
+}
+
+function readableOf(page: Page, raw: LiveServerResponse): Readable {
+  let viewer: Viewer | undefined;
+  const body: Readable = new Readable({
+    read() {
+      viewer?.drained();
+      viewer ??= new Viewer(
+        {
+          write: (frame) => body.push(frame),
+          end: () => void body.push(null),
+          destroy: () => void raw.destroy(),
+        },
+        page,
+      );
+    },
+    destroy(error, done) {
+      viewer?.left();
+      done(error);
+    },
+  });
+  raw.on("close", () => body.destroy());
+  return body;
+}

@@ -1,0 +1,201 @@
+import type { Cluster } from "../client/cluster/cluster.ts";
+import type { ConsumerRecord } from "../client/reading/consumer-record.ts";
+import { RecordDecodeError, TopicDecoder } from "../client/reading/topic-decoder.ts";
+import { outageIn, RegistryWait } from "../client/topics/registry-wait.ts";
+import type { AnyTopic, Topic } from "../client/topics/topic.ts";
+import { messageOf, MoldauError } from "../core/errors.ts";
+import { hasLongNumber, isInteger } from "../core/exact-json.ts";
+import { holdsRoundedNumber, shareDigits } from "../schemas/json-numbers.ts";
+import { bigintAsNumber, stringifyJson } from "../schemas/json-writer.ts";
+import { UnusableSchema } from "../schemas/schema-problem.ts";
+import { Row } from "./rows.ts";
+import { channelId, keyId } from "./selection.ts";
+
+/** A warning is repeated after this time at the earliest. */
+const WARN_EVERY_MS = 60_000;
+
+const WARNINGS = {
+  key: {
+    message: "a live view skips a record whose key it cannot use",
+    remedy:
+      "Give each record a key, and declare the codec of the keys. If they are objects, choose a field with the option key.",
+  },
+  value: {
+    message: "a live view hides a row",
+    remedy: "Check the codec of the values, and the options channel and show.",
+  },
+  window: {
+    message: "an earlier window has replaced a later one in a live view, because both have one key",
+    remedy:
+      "Write each window with a key of its own: to(topic, { key: ({ start }, { key }) => [key, start] }).",
+  },
+};
+
+/** The record that the options `channel` and `show` get. It is never a tombstone. */
+export type LiveRecord<T> =
+  T extends Topic<infer _KIn, infer K, infer _VIn, infer V, infer H, infer N>
+    ? ConsumerRecord<K extends Uint8Array ? string : NonNullable<K>, NonNullable<V>, H, N>
+    : ConsumerRecord<string, unknown>;
+
+export interface Callbacks {
+  readonly key?: ((record: { readonly key: unknown }) => unknown) | undefined;
+  readonly channel?: ((record: ConsumerRecord) => unknown) | undefined;
+  readonly show?: ((record: ConsumerRecord) => unknown) | undefined;
+}
+
+/**
+ * Turns records into rows. It decodes them itself, because a consumer that skips a bad value would leave the former row of
+ * its key on the pages.
+ */
+export class RowDecoder {
+  /** How many records were skipped or hidden because of an error. */
+  badRecords = 0;
+  readonly #cluster: Cluster;
+  readonly #topic: AnyTopic;
+  readonly #callbacks: Callbacks;
+  readonly #decoder: TopicDecoder;
+  readonly #warnedMs = new Map<string, number>();
+
+  constructor(cluster: Cluster, topic: AnyTopic, callbacks: Callbacks) {
+    this.#cluster = cluster;
+    this.#topic = topic;
+    this.#callbacks = callbacks;
+    // Only `show` can lose the digits of a rounded number.
+    this.#decoder = new TopicDecoder(topic, cluster.platform, (message, facts) => {
+      if (callbacks.show !== undefined) cluster.logger.warn(message, facts);
+    });
+  }
+
+  /** The result is `undefined` for a record without a usable key. It waits while the schema registry is unavailable. */
+  rowOf(record: ConsumerRecord, signal: AbortSignal): Row | undefined | Promise<Row | undefined> {
+    try {
+      const decoding = record.isTombstone ? null : this.#decoder.decode(record);
+      if (decoding === undefined) return this.#shown(record);
+      if (decoding !== null) {
+        return decoding.then(
+          () => this.#shown(record),
+          () => this.#decodeWithCare(record, signal),
+        );
+      }
+    } catch {
+      // The second attempt finds out whether the key is usable, and reports the error.
+    }
+    return this.#decodeWithCare(record, signal);
+  }
+
+  warn(kind: keyof typeof WARNINGS, at: Pick<Row, "partition" | "offset">, thrown?: unknown): void {
+    if (kind !== "window") this.badRecords++;
+    const nowMs = this.#cluster.platform.clock.monotonicMs();
+    if (nowMs - (this.#warnedMs.get(kind) ?? -Infinity) < WARN_EVERY_MS) return;
+    this.#warnedMs.set(kind, nowMs);
+    const cause = thrown instanceof RecordDecodeError ? thrown.cause : thrown;
+    const { message, remedy } = WARNINGS[kind];
+    this.#cluster.logger.warn(message, {
+      topic: this.#topic.name,
+      partition: at.partition,
+      offset: at.offset,
+      ...(thrown !== undefined && { reason: messageOf(cause) }),
+      remedy: (cause instanceof MoldauError ? cause.remedy : undefined) ?? remedy,
+    });
+  }
+
+  async #decodeWithCare(record: ConsumerRecord, signal: AbortSignal): Promise<Row | undefined> {
+    let row: Row | undefined;
+    const attempt = async (): Promise<Row | undefined> => {
+      row ??= this.#keyed(record, await this.#decoder.decodeKey(record));
+      if (row === undefined || record.isTombstone) return row;
+      await this.#decoder.decode(record);
+      return this.#shown(record);
+    };
+    for (;;) {
+      try {
+        return await attempt();
+      } catch (thrown) {
+        const cause = thrown instanceof RecordDecodeError ? thrown.cause : thrown;
+        // A schema that this process cannot fetch or use does not make the record invalid.
+        if (cause instanceof UnusableSchema) throw cause;
+        let outage = outageIn(thrown);
+        if (outage === undefined) {
+          this.warn(row === undefined ? "key" : "value", record, thrown);
+          return row;
+        }
+        const wait = new RegistryWait(this.#cluster, this.#topic.name, signal);
+        while (outage !== undefined) outage = await wait.retry(outage, attempt);
+        signal.throwIfAborted();
+      }
+    }
+  }
+
+  #keyed(record: ConsumerRecord, decoded: unknown): Row | undefined {
+    try {
+      if (decoded === null) throw new TypeError("the record has no key");
+      const digits = lostDigits(this.#topic.key, decoded, record, "keyBytes");
+      if (digits !== undefined && !isInteger(digits)) throw new TypeError("the key was rounded");
+      const key = digits === undefined ? decoded : BigInt(digits);
+      const choose = this.#callbacks.key;
+      return new Row(keyId(choose === undefined ? key : settled(choose({ key }))), record);
+    } catch (thrown) {
+      this.warn("key", record, thrown);
+      return undefined;
+    }
+  }
+
+  #shown(record: ConsumerRecord): Row | undefined {
+    const row = this.#keyed(record, record.key);
+    if (row === undefined) return undefined;
+    const { channel, show } = this.#callbacks;
+    const value: unknown = record.value;
+    try {
+      row.windowStart = windowStartOf(value);
+      // The channel comes first, because `show` may remove its field from the value.
+      const name = settled(channel?.(record)) ?? undefined;
+      const inChannel = name === undefined ? undefined : channelId(name);
+      const shown = show === undefined ? value : withDigitsOf(value, settled(show(record)));
+      if (shown === undefined) return row;
+      const json =
+        (shown === value
+          ? lostDigits(this.#topic.value, value, record, "valueBytes")
+          : undefined) ?? stringifyJson(shown, bigintAsNumber);
+      if (json === undefined) throw new TypeError(`JSON cannot hold a ${typeof shown}`);
+      // Unlike a template, `join` makes one flat string, which takes less memory.
+      row.json = ["[", row.id, ",", json, "]"].join("");
+      row.channel = inChannel;
+    } catch (thrown) {
+      this.warn("value", row, thrown);
+    }
+    return row;
+  }
+}
+
+/** The digits of a key or value that is a bare JSON number. It has no enclosing object that could remember them. */
+function lostDigits(
+  codec: { readonly name: string },
+  decoded: unknown,
+  record: ConsumerRecord,
+  part: "keyBytes" | "valueBytes",
+): string | undefined {
+  if (typeof decoded !== "number" || codec.name !== "json") return undefined;
+  const digits = String(record[part]).trim();
+  return Number(digits) === decoded && hasLongNumber(digits) ? digits : undefined;
+}
+
+/** A field that `show` has copied under the same name keeps its digits. */
+function withDigitsOf(value: unknown, shown: unknown): unknown {
+  if (!isObject(value) || !holdsRoundedNumber(value)) return shown;
+  return isObject(shown) && !holdsRoundedNumber(shown) ? shareDigits(value, shown) : shown;
+}
+
+function settled(result: unknown): unknown {
+  if (!(result instanceof Promise)) return result;
+  result.catch(() => undefined);
+  throw new TypeError("the callbacks of a live view must not be asynchronous");
+}
+
+function windowStartOf(value: unknown): number | undefined {
+  if (!isObject(value) || typeof value["start"] !== "number") return undefined;
+  return "end" in value && "value" in value ? value["start"] : undefined;
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null;
+}
