@@ -1,12 +1,12 @@
 /** Counts the records of a selection by a field, or adds up a field. */
 import type { Cluster } from "../client/cluster/cluster.ts";
-import { isInteger, isRawNumber } from "../core/exact-json.ts";
 import { countText } from "../core/quantity-text.ts";
 import { Turns } from "../platform/turns.ts";
-import { compareDecimals, decimalOf, formatDecimal, numberOf, type Decimal } from "./decimal.ts";
-import { FieldReader } from "./field-reader.ts";
-import { valueText, type Field } from "./field.ts";
+import { decimalOf, formatDecimal, numberOf, type Decimal } from "./decimal.ts";
+import { countedText, FieldReader } from "./field-reader.ts";
+import type { Field } from "./field.ts";
 import { partsOf, UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
+import type { LeftOutRecords } from "./record-filter.ts";
 import { SelectionScan, type ScanProgress } from "./selection-scan.ts";
 import { selectionRefusal } from "./refusal.ts";
 import type { SelectableRecord, Selection } from "./selection.ts";
@@ -65,29 +65,65 @@ export interface RecordCount {
 /**
  * @throws MoldauError if a field is hidden, or has a value that is too long
  */
-export async function countRecords(
+export function countRecords(
   cluster: Cluster,
   request: CountRequest,
-  { decoder, signal, onProgress }: QuestionOptions,
+  options: QuestionOptions,
 ): Promise<RecordCount> {
-  const { clock } = cluster.platform;
-  const scan = new SelectionScan(cluster, request, { decoder, signal });
-  const tally = new Tally(request, decoder, clock.nowMs());
-  const parts = partsOf([request.by, request.sum]);
-  const turns = new Turns(clock);
-  for await (const records of scan.batches()) {
-    for (const record of records) {
-      const loading = decoder.load(record, parts);
-      if (loading !== undefined) await loading;
-      tally.add(record);
-      if (turns.isOverAfter(record.sizeBytes)) await turns.next();
-    }
-    await onProgress?.(scan.progress);
+  return new RecordCounter(cluster, request, options).run();
+}
+
+export interface CounterOptions extends QuestionOptions {
+  /** Gets each record of the range, and `onCounted` then those that are counted. */
+  readonly onChecked?: (record: SelectableRecord) => void;
+  readonly onCounted?: (record: SelectableRecord) => void;
+}
+
+/** The records that a count has left out, because its field `by` or else its field `sum` cannot be read. */
+export interface UnreadableRecords extends Omit<LeftOutRecords, "kind"> {
+  readonly field: Field;
+}
+
+/** A count that tells what it has found while it runs. */
+export class RecordCounter {
+  readonly scan: SelectionScan;
+  readonly #tally: Tally;
+  readonly #request: CountRequest;
+  readonly #options: CounterOptions;
+  readonly #turns: Turns;
+
+  constructor(cluster: Cluster, request: CountRequest, options: CounterOptions) {
+    const { clock } = cluster.platform;
+    this.scan = new SelectionScan(cluster, request, options);
+    this.#tally = new Tally(request, options.decoder, clock.nowMs());
+    this.#request = request;
+    this.#options = options;
+    this.#turns = new Turns(clock);
   }
-  return tally.result(scan.notes());
+
+  get unreadable(): readonly UnreadableRecords[] {
+    return this.#tally.unreadable.filter((records) => records !== undefined);
+  }
+
+  async run(): Promise<RecordCount> {
+    const { decoder, onProgress, onCounted } = this.#options;
+    const parts = partsOf([this.#request.by, this.#request.sum]);
+    for await (const records of this.scan.batches()) {
+      for (const record of records) {
+        const loading = decoder.load(record, parts);
+        if (loading !== undefined) await loading;
+        if (this.#tally.add(record)) onCounted?.(record);
+        if (this.#turns.isOverAfter(record.sizeBytes)) await this.#turns.next();
+      }
+      await onProgress?.(this.scan.progress);
+    }
+    return this.#tally.result(this.scan.notes());
+  }
 }
 
 class Tally {
+  /** For `by` and for `sum`. */
+  readonly unreadable: (UnreadableRecords | undefined)[] = [undefined, undefined];
   readonly #request: CountRequest;
   readonly #by: FieldReader | undefined;
   readonly #sum: FieldReader | undefined;
@@ -112,10 +148,22 @@ class Tally {
     this.#series.cover(untilMs);
   }
 
-  add(record: SelectableRecord): void {
+  /** Returns whether the record is counted. */
+  add(record: SelectableRecord): boolean {
     const field = this.#by?.read(record) ?? null;
     const summand = this.#sum?.read(record);
-    if (field === UNREADABLE || summand === UNREADABLE) return;
+    if (field === UNREADABLE || summand === UNREADABLE) {
+      const at = field === UNREADABLE ? 0 : 1;
+      const reader = (at === 0 ? this.#by : this.#sum)!;
+      const records = (this.unreadable[at] ??= {
+        field: reader.field,
+        count: 0,
+        reasons: new Set(),
+      });
+      records.count++;
+      records.reasons.add(reader.doubtAbout(record).reason);
+      return false;
+    }
     const value = field === null ? null : this.#textOf(field);
     const amount = this.#sum === undefined ? ONE : decimalOf(summand);
     this.#count++;
@@ -127,6 +175,7 @@ class Tally {
     if (amount === undefined) this.#withoutNumber++;
     else if (record.timestamp < 0 || record.timestamp > TIMESTAMP_MAX) this.#withoutTime++;
     else this.#series.add(this.#hasOneSeries ? null : value, record.timestamp, amount);
+    return true;
   }
 
   result(notes: readonly string[]): RecordCount {
@@ -152,8 +201,9 @@ class Tally {
   }
 
   *#notes(): Generator<string> {
-    yield* this.#by?.notes() ?? [];
-    yield* this.#sum?.notes() ?? [];
+    const withLeftOut = this.#request.countsLeftOut !== true;
+    yield* this.#by?.notes({ withLeftOut }) ?? [];
+    yield* this.#sum?.notes({ withLeftOut }) ?? [];
     if (this.#withoutNumber > 0)
       yield `The sum leaves out ${countText(this.#withoutNumber, "record")} in which ${this.#request.sum?.text} is missing or not a number.`;
     if (this.#withoutTime > 0)
@@ -178,19 +228,11 @@ class Tally {
   }
 
   #textOf(field: unknown): string {
-    const text = isRawNumber(field) ? shortestText(field) : valueText(field);
+    const text = countedText(field);
     if (text.length <= VALUE_LENGTH_MAX) return text;
     throw selectionRefusal(
       `${this.#request.by?.text} has a value of more than ${VALUE_LENGTH_MAX} characters`,
       'Narrow the selection, choose another field, or pipe "moldau consume" into DuckDB.',
     );
   }
-}
-
-/** 12.50 keeps its text only in a record with a long number, and belongs to the row of 12.5. */
-function shortestText(number: unknown): string {
-  const text = valueText(number);
-  const [exact, rounded] = [decimalOf(number), decimalOf(Number(text))];
-  const isSame = exact && rounded && compareDecimals(exact, rounded) === 0;
-  return isSame && !isInteger(text) ? String(Number(text)) : text;
 }

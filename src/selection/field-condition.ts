@@ -3,11 +3,11 @@ import { parseDate, parseTimestamp } from "../schemas/iso-times.ts";
 import type { FieldType } from "../schemas/value-outline.ts";
 import { holds, type Comparison, type Constant } from "./comparison.ts";
 import { compareDecimals, decimalOf, nearestFloat, type Decimal } from "./decimal.ts";
-import { FieldReader, recordsText } from "./field-reader.ts";
+import { countedText, FieldReader, recordsText } from "./field-reader.ts";
 import { isBinary, KeyPattern } from "./key-pattern.ts";
 import { UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
 import { isSameJson, jsonIn } from "./same-json.ts";
-import type { SelectableRecord } from "./selection.ts";
+import type { Doubt, SelectableRecord } from "./selection.ts";
 
 /** A number with separators, such as 1,000, 1_000 or 1.000,50. */
 const FORMATTED_NUMBER = /^[+-]?\d[\d.]*[,_][\d.,_]*\d$/;
@@ -31,6 +31,7 @@ export class FieldCondition {
   readonly #decoder: RecordDecoder;
   readonly #reader: FieldReader;
   readonly #isEquality: boolean;
+  readonly #asksReadable: boolean;
   /** The constant as each type that it can have. */
   readonly #number: Decimal | undefined;
   readonly #float: number | undefined;
@@ -46,14 +47,17 @@ export class FieldCondition {
   #hasUnlikeString = false;
   #hasFitted = false;
   #isOrderInDoubt = false;
+  /** Why the last record has not passed, if the comparison could not decide about it. */
+  doubt: Doubt | undefined;
 
   constructor(comparison: Comparison, decoder: RecordDecoder) {
     const { field, operator, constant } = comparison;
     const { text = "", isQuoted = true } = constant ?? {};
     this.#comparison = comparison;
     this.#decoder = decoder;
-    this.#reader = new FieldReader(field, decoder);
+    this.#reader = new FieldReader(field, decoder, { name: "where", value: comparison.text });
     this.#isEquality = operator === "=" || operator === "!=";
+    this.#asksReadable = operator === "is" && !isQuoted;
     this.#number = decimalOf(text);
     this.#float = this.#number && nearestFloat(Number(text));
     this.#instant = timeOf(text, "timestamp-nanos");
@@ -71,22 +75,32 @@ export class FieldCondition {
   passes(record: SelectableRecord): boolean {
     const { operator, constant } = this.#comparison;
     const value = this.#reader.read(record) ?? null;
-    if (value === UNREADABLE) return false;
+    this.doubt = undefined;
+    if (this.#asksReadable) return (value === UNREADABLE) === /^un/i.test(constant?.text ?? "");
+    if (value === UNREADABLE) {
+      this.doubt = this.#reader.doubtAbout(record);
+      return false;
+    }
+    if (operator === "is") return value !== null && countedText(value) === constant?.text;
     if (constant === null) return holds(operator, value === null ? 0 : undefined);
     if (this.#key !== undefined && this.#isBinaryForm(record, this.#key))
       return holds(operator, this.#fit(0));
     return holds(operator, this.#orderOf(value, constant, record));
   }
 
-  *notes(isCounted: boolean): Generator<string> {
+  *notes(options: {
+    readonly isCounted: boolean;
+    readonly withLeftOut: boolean;
+  }): Generator<string> {
     const { field, constant } = this.#comparison;
-    yield* this.#reader.notes(isCounted);
+    if (!this.#asksReadable) yield* this.#reader.notes(options);
     if (constant === null) return;
     for (const [what, count] of this.#misfits) {
-      const records = recordsText(count, isCounted);
-      yield this.#isEquality
-        ? `The constant ${constant.text} never equals ${field.text} in ${records} in which that field is ${what}.`
-        : `The answer leaves out ${records} in which ${field.text} is ${what}.`;
+      const records = recordsText(count, options.isCounted);
+      if (this.#isEquality)
+        yield `The constant ${constant.text} never equals ${field.text} in ${records} in which that field is ${what}.`;
+      else if (options.withLeftOut)
+        yield `The answer leaves out ${records} in which ${field.text} is ${what}.`;
     }
     if (!constant.isQuoted && FORMATTED_NUMBER.test(constant.text))
       yield `${constant.text} is not a number. Write a number like 1000.5, and put a string in quotes.`;
@@ -205,6 +219,8 @@ export class FieldCondition {
 
   #misfit(what: string): undefined {
     this.#misfits.set(what, (this.#misfits.get(what) ?? 0) + 1);
+    if (!this.#isEquality)
+      this.doubt = { kind: "type", reason: `${this.#comparison.field.text} is ${what}` };
     return undefined;
   }
 }

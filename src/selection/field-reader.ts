@@ -1,21 +1,25 @@
+import { isInteger, isRawNumber } from "../core/exact-json.ts";
 import { countText } from "../core/quantity-text.ts";
-import type { Field } from "./field.ts";
+import { compareDecimals, decimalOf } from "./decimal.ts";
+import { valueText, type Field } from "./field.ts";
 import { HIDDEN, longKeyNote, UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
-import { selectionRefusal } from "./refusal.ts";
-import type { SelectableRecord } from "./selection.ts";
+import { selectionRefusal, type NamedCondition } from "./refusal.ts";
+import type { Doubt, SelectableRecord } from "./selection.ts";
 
 /** Reads one field of many records, and remembers what could make an answer misleading. */
 export class FieldReader {
-  readonly #field: Field;
+  readonly field: Field;
   readonly #decoder: RecordDecoder;
+  readonly #condition: NamedCondition | undefined;
   #read = 0;
   #present = 0;
   #unreadable = 0;
   #mayHaveSchema = false;
   readonly #withLongKeys = new Set<string>();
 
-  constructor(field: Field, decoder: RecordDecoder) {
-    this.#field = field;
+  constructor(field: Field, decoder: RecordDecoder, condition?: NamedCondition) {
+    this.#condition = condition;
+    this.field = field;
     this.#decoder = decoder;
   }
 
@@ -25,26 +29,41 @@ export class FieldReader {
    * @throws MoldauError if a mask hides the field, because the answer would reveal it or be wrong
    */
   read(record: SelectableRecord): unknown {
-    const value = this.#decoder.field(record, this.#field);
+    const value = this.#decoder.field(record, this.field);
     if (value === HIDDEN) {
       throw selectionRefusal(
-        `${this.#field.text} is hidden in ${record.topic}, so it can be neither compared nor counted`,
+        `${this.field.text} is hidden in ${record.topic}, so it can be neither compared nor counted`,
         "Choose another field.",
+        this.#condition,
       );
     }
     this.#read++;
     if (value === UNREADABLE) this.#unreadable++;
     else if (value !== undefined) this.#present++;
-    if (this.#field.text === "key" && value !== UNREADABLE)
+    if (this.field.text === "key" && value !== UNREADABLE)
       this.#mayHaveSchema ||= record.key?.length === 8 && this.#decoder.lacksSchema(record, "key");
-    if (this.#field.root === "key" && !this.#withLongKeys.has(record.topic))
+    if (this.field.root === "key" && !this.#withLongKeys.has(record.topic))
       if (this.#decoder.mayBeLong(record)) this.#withLongKeys.add(record.topic);
     return value;
   }
 
-  *notes(isCounted = true): Generator<string> {
-    const { text, root } = this.#field;
-    if (this.#unreadable > 0) {
+  /** Why the field of a record is {@link UNREADABLE}. */
+  doubtAbout(record: SelectableRecord): Doubt {
+    const { root } = this.field;
+    if (root !== "key" && root !== "value")
+      return { kind: "unreadable", reason: "the header is not text" };
+    if (this.#decoder.lacksSchema(record, root)) return unknownSchema(root);
+    if (this.#decoder.schemaOf(record, root) === undefined)
+      return { kind: "unreadable", reason: `the ${root} is not JSON` };
+    return {
+      kind: "schema",
+      reason: `the ${root} has no fields in its schema, or does not fit it`,
+    };
+  }
+
+  *notes({ isCounted = true, withLeftOut = true } = {}): Generator<string> {
+    const { text, root } = this.field;
+    if (withLeftOut && this.#unreadable > 0) {
       const part = root === "headers" ? "header" : root;
       yield `The answer leaves out ${recordsText(this.#unreadable, isCounted)} in which ${text} cannot be read. Such a ${part} is not JSON, or its schema is unknown.`;
     }
@@ -59,8 +78,21 @@ export class FieldReader {
   }
 
   get #absenceNote(): string {
-    return `None of the records that were checked has the field ${this.#field.text}.`;
+    return `None of the records that were checked has the field ${this.field.text}.`;
   }
+}
+
+export function unknownSchema(part: string): Doubt {
+  return { kind: "schema", reason: `the schema of the ${part} is unknown` };
+}
+
+/** A value as a count shows it. 12.50 keeps its text only in a record with a long number, and belongs to the row of 12.5. */
+export function countedText(value: unknown): string {
+  const text = valueText(value);
+  if (!isRawNumber(value)) return text;
+  const [exact, rounded] = [decimalOf(value), decimalOf(Number(text))];
+  const isSame = exact && rounded && compareDecimals(exact, rounded) === 0;
+  return isSame && !isInteger(text) ? String(Number(text)) : text;
 }
 
 export function recordsText(count: number, isCounted: boolean): string {

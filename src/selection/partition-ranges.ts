@@ -113,7 +113,10 @@ async function partitionsOf(
     const missing = partitions?.find((partition) => partition >= all.length);
     if (missing !== undefined) {
       const remedy = `Choose from 0 to ${all.length - 1}.`;
-      throw selectionRefusal(`${topic} has no partition ${missing}`, remedy);
+      throw selectionRefusal(`${topic} has no partition ${missing}`, remedy, {
+        name: "partition",
+        value: String(missing),
+      });
     }
     return all
       .filter(({ partition }) => partitions?.includes(partition) !== false)

@@ -1,12 +1,14 @@
 import type { MessageSchema } from "../schemas/schema-format.ts";
 import { FieldCondition } from "./field-condition.ts";
+import { unknownSchema } from "./field-reader.ts";
 import { valueText } from "./field.ts";
 import { KeyCondition } from "./key-condition.ts";
 import { listNames } from "./partition-ranges.ts";
 import { partsOf, type Part, type RecordDecoder } from "./record-decoder.ts";
 import {
-  hasConditions,
+  searchesContent,
   type Conditions,
+  type Doubt,
   type RecordContent,
   type SelectableRecord,
 } from "./selection.ts";
@@ -14,13 +16,21 @@ import { TextPattern } from "./text-pattern.ts";
 
 type IsIn = (text: string, isAscii?: boolean) => boolean;
 
+/** The records that were left out for one kind of reason. */
+export interface LeftOutRecords {
+  readonly kind: Doubt["kind"];
+  count: number;
+  readonly reasons: Set<string>;
+}
+
 /** Decides which records meet the conditions of a selection. It never finds what a mask hides. */
 export class RecordFilter {
   readonly #decoder: RecordDecoder;
-  readonly #key: KeyCondition | undefined;
-  readonly #text: TextPattern | undefined;
-  readonly #isText: IsIn;
-  readonly #isPattern: IsIn | undefined;
+  readonly #keys: readonly KeyCondition[];
+  /** A test for each text, and for the regular expression. */
+  readonly #searches: readonly ((record: SelectableRecord) => boolean)[];
+  readonly #leftOut: Map<Doubt["kind"], LeftOutRecords> | undefined;
+  readonly #wantedKinds: readonly string[];
   readonly #fields: readonly FieldCondition[];
   /** The parts whose schemas the conditions need. */
   readonly #parts: readonly Part[];
@@ -32,17 +42,31 @@ export class RecordFilter {
   readonly #masked = new Set<string>();
 
   constructor(conditions: Conditions, decoder: RecordDecoder) {
-    const { key, keyType, text = "", pattern, where = [], isSearchedLater = false } = conditions;
-    this.#isSearch = isSearchedLater || hasConditions({ key, text, pattern });
+    const {
+      key,
+      keys = [],
+      keyType,
+      text = "",
+      texts = [],
+      pattern,
+      where = [],
+      leftOut = [],
+    } = conditions;
+    this.#isSearch = conditions.isSearchedLater === true || searchesContent(conditions);
     this.#decoder = decoder;
-    this.#key = key && new KeyCondition(key, keyType, decoder);
-    this.#text = text === "" ? undefined : new TextPattern(text);
-    this.#isText = (content, isAscii) => this.#text?.isIn(content, isAscii) === true;
-    this.#isPattern = pattern && ((content) => pattern.test(content));
+    this.#keys = (key ? [key, ...keys] : keys).map(
+      (one) => new KeyCondition(one, keyType, decoder),
+    );
+    const searches = [text, ...texts].filter(Boolean).map((one) => this.#searchFor(one));
+    const isPattern: IsIn | undefined = pattern && ((content) => pattern.test(content));
+    if (isPattern) searches.push((record) => this.#hasPattern(record, isPattern));
+    this.#searches = searches;
+    this.#wantedKinds = leftOut;
+    this.#leftOut = conditions.countsLeftOut === true || leftOut.length > 0 ? new Map() : undefined;
     this.#fields = where.map((comparison) => new FieldCondition(comparison, decoder));
     const parts = partsOf(where.map(({ field }) => field));
-    if (key !== undefined) parts.push("key");
-    this.#parts = text === "" && pattern === undefined ? parts : ["key", "value"];
+    if (this.#keys.length > 0) parts.push("key");
+    this.#parts = searches.length === 0 ? parts : ["key", "value"];
   }
 
   /**
@@ -63,9 +87,16 @@ export class RecordFilter {
    * answer comes from several filters, their notes without counts can be merged.
    */
   notes({ isCounted = true, withMasks = true } = {}): string[] {
-    const notes = this.#fields.flatMap((condition) => [...condition.notes(isCounted)]);
-    for (const note of this.#key?.notes() ?? []) notes.push(note);
-    const undecoded = new Set([...this.#undecoded, ...(this.#key?.undecodedTopics() ?? [])]);
+    const options = { isCounted, withLeftOut: this.#leftOut === undefined };
+    const refuted = this.refutedNotes();
+    const notes = [
+      ...this.#fields.flatMap((condition) => [...condition.notes(options)]),
+      ...this.#keys.flatMap((key) => [...key.notes()]).filter((note) => !refuted.includes(note)),
+    ];
+    const undecoded = new Set([
+      ...this.#undecoded,
+      ...this.#keys.flatMap((key) => key.undecodedTopics()),
+    ]);
     if (undecoded.size > 0) {
       notes.push(
         `The answer may lack records in ${listNames([...undecoded])} that seem to have a schema, and could not be decoded. Name their schema registry, as with --registry.`,
@@ -81,42 +112,82 @@ export class RecordFilter {
 
   /** The notes that such a merge must drop, because this filter has seen records that contradict them. */
   refutedNotes(): string[] {
-    return [this.#key, ...this.#fields].flatMap((condition) => [
-      ...(condition?.refutedNotes() ?? []),
-    ]);
+    return [...this.#keys, ...this.#fields].flatMap((condition) => [...condition.refutedNotes()]);
   }
 
+  /** It is empty without `countsLeftOut`. */
+  leftOut(): LeftOutRecords[] {
+    return [...(this.#leftOut?.values() ?? [])];
+  }
+
+  /** Only a filter that counts what it leaves out asks the further conditions about a record that one could not decide. */
   #matches(record: SelectableRecord): boolean {
-    if (this.#isSearch && !this.#masked.has(record.topic) && this.#decoder.isMasked(record))
+    const [decoder, leftOut] = [this.#decoder, this.#leftOut];
+    if (this.#isSearch && !this.#masked.has(record.topic) && decoder.isMasked(record))
       this.#masked.add(record.topic);
-    if (this.#key?.passes(record) === false) return false;
-    if (
-      (this.#text !== undefined && !this.#hasText(record, this.#text)) ||
-      (this.#isPattern !== undefined && !this.#hasPattern(record, this.#isPattern))
-    ) {
-      if (this.#decoder.lacksSchema(record, "value") || this.#decoder.lacksSchema(record, "key"))
-        this.#undecoded.add(record.topic);
-      return false;
+    let doubt: Doubt | undefined;
+    if (!this.#hasKey(record)) {
+      // A key of 8 bytes is more likely a number.
+      if (!leftOut || record.key?.length === 8 || !decoder.lacksSchema(record, "key")) return false;
+      doubt = unknownSchema("key");
     }
-    for (const condition of this.#fields) if (!condition.passes(record)) return false;
-    return true;
+    for (const isFoundIn of this.#searches) {
+      if (isFoundIn(record)) continue;
+      const part = decoder.lacksSchema(record, "value") ? "value" : "key";
+      if (!decoder.lacksSchema(record, part)) return false;
+      this.#undecoded.add(record.topic);
+      if (!leftOut) return false;
+      doubt ??= unknownSchema(part);
+    }
+    for (const condition of this.#fields) {
+      if (condition.passes(record)) continue;
+      if (!leftOut || condition.doubt === undefined) return false;
+      doubt ??= condition.doubt;
+    }
+    if (doubt === undefined) return this.#wantedKinds.length === 0;
+    const { kind, reason } = doubt;
+    if (this.#wantedKinds.length > 0) return this.#wantedKinds.includes(kind);
+    const records = leftOut?.get(kind) ?? { kind, count: 0, reasons: new Set<string>() };
+    records.count++;
+    records.reasons.add(reason);
+    leftOut?.set(kind, records);
+    return false;
   }
 
-  #hasText(record: SelectableRecord, text: TextPattern): boolean {
-    return (
-      this.#hasTextIn(record, "value", text) ||
-      this.#hasTextIn(record, "key", text) ||
-      this.#isInHeaders(record, this.#isText)
-    );
+  #hasKey(record: SelectableRecord): boolean {
+    for (const key of this.#keys) if (key.passes(record)) return true;
+    return this.#keys.length === 0;
   }
 
-  #hasTextIn(record: SelectableRecord, part: Part, text: TextPattern): boolean {
+  #searchFor(written: string): (record: SelectableRecord) => boolean {
+    const text = new TextPattern(written);
+    const isIn: IsIn = (content, isAscii) => text.isIn(content, isAscii);
+    // A mask writes these characters, so the bytes before it must not decide whether they are found.
+    const masksFirst = /[*"]/.test(written);
+    return (raw) => {
+      const isMasked = masksFirst && this.#decoder.isMasked(raw);
+      const content = isMasked ? this.#decoder.shown(raw) : raw;
+      return (
+        this.#hasTextIn(raw, "value", text, isIn, content) ||
+        this.#hasTextIn(raw, "key", text, isIn, content) ||
+        this.#isInHeaders(raw, isIn, content)
+      );
+    };
+  }
+
+  #hasTextIn(
+    record: SelectableRecord,
+    part: Part,
+    text: TextPattern,
+    isIn: IsIn,
+    content: RecordContent,
+  ): boolean {
     const bytes = record[part];
     if (bytes === null) return false;
     const schema = this.#decoder.schemaOf(record, part);
-    if (schema !== undefined && !mayBeIn(schema, bytes, text)) return false;
+    if (schema !== undefined && content === record && !mayBeIn(schema, bytes, text)) return false;
     const decoded = schema && this.#decoder.decoded(record, part);
-    if (decoded === undefined) return this.#isInBytes(record, part, this.#isText);
+    if (decoded === undefined) return this.#isInBytes(record, part, isIn, content);
     return text.isIn(JSON.stringify(decoded));
   }
 
@@ -137,8 +208,13 @@ export class RecordFilter {
   }
 
   /** Masking is slow, so only a record that has the text is masked and searched again. */
-  #isInBytes(record: SelectableRecord, part: Part, isIn: IsIn): boolean {
-    const bytes = record[part];
+  #isInBytes(
+    record: SelectableRecord,
+    part: Part,
+    isIn: IsIn,
+    content: RecordContent = record,
+  ): boolean {
+    const bytes = content[part];
     if (bytes === null) return false;
     const text = bytes.toString("utf8");
     if (!isIn(text, text.length === bytes.length)) return false;
@@ -146,8 +222,8 @@ export class RecordFilter {
     return shown === bytes || (shown !== null && isIn(shown.toString("utf8")));
   }
 
-  #isInHeaders(record: SelectableRecord, isIn: IsIn): boolean {
-    return hasHeader(record, isIn) && hasHeader(this.#decoder.shown(record), isIn);
+  #isInHeaders(record: SelectableRecord, isIn: IsIn, content: RecordContent = record): boolean {
+    return hasHeader(content, isIn) && hasHeader(this.#decoder.shown(record), isIn);
   }
 }
 

@@ -13,7 +13,7 @@ import {
   type SelectedRanges,
 } from "./partition-ranges.ts";
 import type { RecordDecoder } from "./record-decoder.ts";
-import { RecordFilter } from "./record-filter.ts";
+import { RecordFilter, type LeftOutRecords } from "./record-filter.ts";
 import type { Selection } from "./selection.ts";
 
 const PREFETCH_BYTES_MAX = 8 * MIB;
@@ -21,6 +21,8 @@ const PREFETCH_BYTES_MAX = 8 * MIB;
 /** A signal ends the scan early, and its notes then say so. */
 export interface ScanOptions extends ResolveOptions {
   readonly decoder: RecordDecoder;
+  /** Gets each record of the range before the conditions do. */
+  readonly onChecked?: ((record: ConsumerRecord) => void) | undefined;
 }
 
 /** In offsets, so it includes markers and gaps. */
@@ -63,6 +65,10 @@ export class SelectionScan {
     ];
   }
 
+  leftOut(): LeftOutRecords[] {
+    return this.#filter.leftOut();
+  }
+
   /** Yields the matches in the order of each partition. A batch may be empty, so that the caller can show the progress. */
   async *batches(): AsyncGenerator<readonly ConsumerRecord[], void, undefined> {
     const { signal } = this.#options;
@@ -81,8 +87,13 @@ export class SelectionScan {
     topic: string,
     ranges: readonly PartitionRange[],
   ): AsyncGenerator<readonly ConsumerRecord[], void, undefined> {
-    const { signal, mustBeComplete } = this.#options;
-    const { accepts, unavailable } = this.#selected;
+    const { signal, mustBeComplete, onChecked } = this.#options;
+    const { accepts: isInRange, unavailable } = this.#selected;
+    const accepts: SelectedRanges["accepts"] = (record, range) => {
+      if (isInRange?.(record, range) === false) return false;
+      onChecked?.(record);
+      return true;
+    };
     const { withUncommitted } = this.#selection;
     const scan = { ranges, accepts, signal, withUncommitted, filter: this.#filter };
     try {

@@ -1,4 +1,6 @@
 /** The routes of the console. */
+import assert from "node:assert/strict";
+import type { SearchAnswer } from "../../src/console/shared/search-api.ts";
 import { jsonLines } from "../cli/moldau.fixture.ts";
 import { jsonRequest } from "../console/console-client.fixture.ts";
 import type { AwkwardCluster } from "./awkward-cluster.fixture.ts";
@@ -9,6 +11,7 @@ import {
   hasStart,
   placeOf,
   spell,
+  timeOf,
   type Answer,
   type FrontEnd,
   type Position,
@@ -21,6 +24,8 @@ const PAGES_MAX = 100;
 /** How long a live tail gets for its records. */
 const TAIL_MS = 3000;
 const MESSAGES = "GET /api/topics/:name/messages";
+
+const SEARCH = "GET /api/topics/:name/search";
 
 type Json = Record<string, unknown>;
 
@@ -72,6 +77,10 @@ export function saidIn(...answers: readonly Json[]): string {
   return all.filter((note) => typeof note === "string" && !refuted.includes(note)).join("\n");
 }
 
+function saidInSearch({ notes, leftOut }: SearchAnswer): string {
+  return [...notes, ...leftOut.map(({ text }) => text)].join("\n");
+}
+
 export async function orRefusal(asking: Promise<Answer>): Promise<Answer> {
   try {
     return await asking;
@@ -110,9 +119,16 @@ async function pagesBeyond(
 }
 
 /** Pages to one end. With `turns`, the answer is that of the way back from there. */
-function list(from: "oldest" | "newest", { turns = false, order = "time" } = {}): FrontEnd["ask"] {
+function list(
+  from: "oldest" | "newest",
+  { turns = false, order = "time", isBounded = false } = {},
+): FrontEnd["ask"] {
   return async (cluster, question) => {
-    const path = pathOf(question, "messages", { from, order, limit: limitOf(question) });
+    const path = pathOf(question, "messages", {
+      [isBounded ? "first" : "from"]: from,
+      order,
+      limit: limitOf(question),
+    });
     const [away, back] =
       from === "oldest" ? (["newer", "older"] as const) : (["older", "newer"] as const);
     const first = await json<Page>(cluster, path);
@@ -150,7 +166,8 @@ function download(from: "oldest" | "newest", more: Json = {}): FrontEnd["ask"] {
   };
 }
 
-function replayOf({ from, until, partition }: Question, target: string): Json {
+function replayOf({ from, until, partition, key, text, where }: Question, target: string): Json {
+  const conditions = Object.entries({ key, search: text, where }).filter(([, value]) => value);
   const as = {
     offset: (offset: number): Json => ({ offset }),
     time: (timeMs: number) => ({ timeMs }),
@@ -158,6 +175,7 @@ function replayOf({ from, until, partition }: Question, target: string): Json {
   return {
     target,
     partition,
+    conditions: conditions.map(([name, value]) => ({ name, value })),
     from: from ? spell(from, as) : "earliest",
     to: until ? spell(until, as) : "end",
   };
@@ -192,6 +210,19 @@ const WITHOUT_START = "until.offset until.minute partition key text where uncomm
 const ALL: readonly FrontEnd[] = [
   { ...LIST, name: "the list, forward", takes: `${CHOICE} uncommitted`, ask: list("oldest") },
   { ...LIST, name: "the list, backward", takes: WITHOUT_START, ask: list("newest") },
+  {
+    ...LIST,
+    name: "the list of the search bar",
+    takes: `${CHOICE} uncommitted`,
+    ask: list("newest", { isBounded: true }),
+  },
+  {
+    ...LIST,
+    name: "the list of the search bar, to its end and back",
+    isVariant: true,
+    takes: `${CHOICE} uncommitted`,
+    ask: list("oldest", { isBounded: true, turns: true }),
+  },
   {
     ...LIST,
     name: "the list in any order",
@@ -237,6 +268,14 @@ const ALL: readonly FrontEnd[] = [
     ask: download("newest"),
   },
   {
+    name: "the download of the search bar",
+    isVariant: true,
+    covers: [`${MESSAGES}.ndjson`],
+    takes: `${CHOICE} uncommitted`,
+    meaning: "selects",
+    ask: download("newest", { first: "newest" }),
+  },
+  {
     name: "the download between two cursors",
     isVariant: true,
     covers: [`${MESSAGES}.ndjson`],
@@ -278,6 +317,39 @@ const ALL: readonly FrontEnd[] = [
     async ask(cluster, question) {
       const answer = await json(cluster, pathOf(question, "count"));
       return { count: Number(answer["count"]), said: saidIn(answer) };
+    },
+  },
+  {
+    name: "the count of the search bar",
+    covers: [SEARCH],
+    takes: `${CHOICE} uncommitted`,
+    meaning: "selects",
+    async ask(cluster, question) {
+      const bars = `${timeOf({ minute: -100 })},600000,30`;
+      const answer = await json<SearchAnswer>(cluster, pathOf(question, "search", { bars }));
+      // Both figures must be right, so a wrong one is reported.
+      const inBars = answer.bars.matches.reduce((sum, count) => sum + count, 0);
+      return { count: inBars === answer.count ? inBars : NaN, said: saidInSearch(answer) };
+    },
+  },
+  {
+    name: "the records of each row of a count",
+    isVariant: true,
+    covers: [SEARCH],
+    takes: `${CHOICE} uncommitted`,
+    meaning: "selects",
+    async ask(cluster, question) {
+      const by = question.topic.endsWith("-keys") ? "key" : "value.region";
+      const answer = await json<SearchAnswer>(cluster, pathOf(question, "search", { by }));
+      const records: string[] = [];
+      for (const { count, conditions = [] } of answer.rows) {
+        const query = new URLSearchParams(conditions.map(({ name, value }): [string, string] => [name, value]));
+        const path = pathOf(question, "messages", { first: "oldest", limit: 500 });
+        const { messages } = await json<Page>(cluster, `${path}&${query.toString()}`);
+        assert.equal(messages.length, count, query.toString());
+        for (const message of messages) records.push(placeOf(message));
+      }
+      return { records, said: saidInSearch(answer) };
     },
   },
   trail("key"),
@@ -334,7 +406,7 @@ const ALL: readonly FrontEnd[] = [
   {
     name: "the console's replay",
     covers: ["POST /api/topics/:name/replay"],
-    takes: `${BOUNDS} partition`,
+    takes: CHOICE,
     meaning: "selects",
     async ask(cluster, question) {
       const target = await cluster.emptyLike("outbox");
@@ -352,7 +424,7 @@ const ALL: readonly FrontEnd[] = [
   {
     name: "the dry run of the console's replay",
     covers: ["POST /api/topics/:name/replay"],
-    takes: `${BOUNDS} partition`,
+    takes: CHOICE,
     meaning: "selects",
     async ask(cluster, question) {
       const path = `/api/topics/${question.topic}/replay?dryRun=true`;

@@ -4,6 +4,7 @@ import { after, describe, test } from "node:test";
 import { AwkwardCluster } from "./awkward-cluster.fixture.ts";
 import { COMMANDS } from "./commands.fixture.ts";
 import { DEAD_LETTERS } from "./dead-letters.fixture.ts";
+import { HISTOGRAM } from "./histogram.fixture.ts";
 import { judge } from "./judge.fixture.ts";
 import { LIBRARY } from "./library.fixture.ts";
 import { NUMBERS } from "./numbers.fixture.ts";
@@ -18,7 +19,7 @@ const SHOWN_CHARACTERS_MAX = 500;
 export const FRONT_ENDS: readonly FrontEnd[] = [...COMMANDS, ...ROUTES, ...LIBRARY];
 
 /** The rows that are no question about a range. */
-export const SINGLE_ROWS: readonly Rows[] = [...NUMBERS, ...DEAD_LETTERS, ...OTHER_ROWS];
+export const SINGLE_ROWS: readonly Rows[] = [...NUMBERS, ...DEAD_LETTERS, ...OTHER_ROWS, HISTOGRAM];
 
 function canAsk({ takes, accepts }: FrontEnd, question: Question): boolean {
   const parts = takes.split(" ");

@@ -47,7 +47,7 @@ after(() => cluster?.close());
 function requestOf(topic: string, changes: Partial<PageRequest> = {}): PageRequest {
   return {
     topic,
-    partition: undefined,
+    partitions: undefined,
     beginning: { kind: "newest" },
     before: undefined,
     after: undefined,

@@ -184,14 +184,16 @@ test("a route refuses a parameter that would choose records, if it would ignore 
     "text=a",
     "grep=a",
     "key-is=a",
-    "where=key=a&where=key=b",
-    "partition=0&partition=1",
+    "to=offset:1&to=offset:2",
+    "from=oldest&from=newest",
   ];
   for (const route of [
     "messages",
     "messages.ndjson",
     "messages.csv",
     "count",
+    "search",
+    "histogram",
     "tail",
     "messages/0/0/trail",
   ]) {
@@ -207,6 +209,7 @@ test("a route refuses a parameter that would choose records, if it would ignore 
   for (const [query, fields] of [
     ["?key=a", {}],
     ["", { where: "key = a" }],
+    ...["filter", "uncommitted", "text"].map((name) => ["", { conditions: [{ name, value: "1" }] }] as const),
   ] as const) {
     const response = await client.fetch(
       `${ORDERS}/replay${query}`,

@@ -2,6 +2,7 @@ import { isTooLarge } from "../../client/reading/unreadable-records.ts";
 import { MoldauError, messageOf } from "../../core/errors.ts";
 import type { Problem } from "../shared/api.ts";
 import { RegistryRefusal } from "../../schemas/registry-client.ts";
+import { ConditionRefusal } from "../../selection/refusal.ts";
 import { remedyForUser } from "../../client/missing-permission.ts";
 
 type Status = 400 | 401 | 403 | 404 | 409 | 413 | 429 | 500 | 503;
@@ -52,6 +53,7 @@ export function problemOf(
     code,
     message,
     ...(remedy === undefined ? {} : { remedy: remedyForUser(remedy, user) }),
+    ...(error instanceof ConditionRefusal && { condition: error.condition }),
   };
   // Not 401, which would end the session at the console.
   if (error instanceof RegistryRefusal && [401, 403].includes(error.status)) {

@@ -31,6 +31,7 @@ export async function* downloadMessages(
 ): AsyncGenerator<MessageRow, void, undefined> {
   const request: Download = {
     ...asked,
+    first: asked.first && "oldest",
     mustBeComplete: true,
     bytesMax: KEPT_BYTES_MAX,
     finish: async (rows) => {
@@ -39,7 +40,9 @@ export async function* downloadMessages(
     },
   };
   const isNewest =
-    asked.beginning.kind === "newest" && asked.after === undefined && !hasConditions(asked);
+    asked.beginning.kind === "newest" &&
+    (asked.first ?? asked.after) === undefined &&
+    !hasConditions(asked);
   const turns = new Turns(state.kafka.cluster.platform.clock);
   for await (const page of isNewest ? newestPage(state, request) : allPages(state, request)) {
     for (const slice of slicesOf(page)) {
@@ -83,7 +86,7 @@ async function* newestPage(
   for (const partition of request.partitions) {
     let { before } = request;
     for (let limit = NEWEST_MESSAGES; limit > 0;) {
-      const page = await readPage(state, { ...request, partition, before, limit });
+      const page = await readPage(state, { ...request, partitions: [partition], before, limit });
       newest = inTimeOrder([...page.messages, ...newest]).slice(-NEWEST_MESSAGES);
       limit -= page.messages.length;
       if (page.older === undefined) break;

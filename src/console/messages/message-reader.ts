@@ -36,6 +36,8 @@ export interface PageRequest extends RecordChoice {
   readonly topic: string;
   /** Fails if a partition is unavailable, or if records are deleted before they are read. */
   readonly mustBeComplete?: boolean;
+  /** The end of the range at which the list begins. With it, no page has records before the start of the range. */
+  readonly first?: "newest" | "oldest" | undefined;
   readonly before: Cursor | undefined;
   readonly after: Cursor | undefined;
   /** The page ends before these offsets. Default: the end of the topic. */
@@ -78,10 +80,14 @@ export class MessageReader {
     const { topic, beginning, before, after, until, withUncommitted, signal } = request;
     const range = rangeOf(topic, request);
     const selected = await rangesOf(this.#kafka, range, request.mustBeComplete);
-    const ranges = selected.ranges.map((one) => endingAt(one, until?.get(one.partition)));
+    const ranges = selected.ranges
+      .map((one) => (request.first === undefined ? one : { ...one, first: one.from }))
+      .map((one) => endingAt(one, until?.get(one.partition)));
     const filter = new RecordFilter(request, this.decoder());
     const source = { ...selected, ranges, filter };
-    const isBackward = before !== undefined || (after === undefined && beginning.kind === "newest");
+    const isBackward =
+      before !== undefined ||
+      (after === undefined && (request.first ?? beginning.kind) === "newest");
     const page = await (isBackward
       ? this.#backward(request, source)
       : this.#forward(request, source));
@@ -110,7 +116,10 @@ export class MessageReader {
   /** First and end offsets of one partition or of all, including open transactions. */
   async bounds(topic: string, partition: number | undefined): Promise<Map<number, Bounds>> {
     return boundsOf(
-      await rangesOf(this.#kafka, rangeOf(topic, { partition, withUncommitted: true })),
+      await rangesOf(
+        this.#kafka,
+        rangeOf(topic, { partitions: only(partition), withUncommitted: true }),
+      ),
     );
   }
 
@@ -121,8 +130,8 @@ export class MessageReader {
     signal?: AbortSignal,
   ): Promise<readonly MessageRow[]> {
     if (rows.length === 0) return rows;
-    const only = rows.length === 1 ? rows[0]?.partition : undefined;
-    const bounds = boundsOf(await rangesOf(this.#kafka, rangeOf(topic, { partition: only })));
+    const partitions = rows.length === 1 ? only(rows[0]?.partition) : undefined;
+    const bounds = boundsOf(await rangesOf(this.#kafka, rangeOf(topic, { partitions })));
     const decided = rows.filter(({ partition, offset }) => {
       const end = bounds.get(partition)?.end;
       if (end === undefined) throw incompleteRead(`partition ${partition} has lost its leader`);
@@ -185,7 +194,7 @@ export class MessageReader {
     offset: number,
     key: Buffer,
   ): Promise<{ readonly record: RawRecord | undefined; readonly scanned: number }> {
-    const { ranges } = await rangesOf(this.#kafka, rangeOf(topic, { partition }));
+    const { ranges } = await rangesOf(this.#kafka, rangeOf(topic, { partitions: [partition] }));
     const outcome = await takeBackwards<number>(this.#kafka.cluster, {
       topic,
       ranges,
@@ -343,6 +352,10 @@ function shareOf(
   // In the order of time any partition may have the whole page, so each one is read that far.
   if (isAnyOrder !== true) return { perPartition: limit, inPage: limit };
   return { perPartition: Math.ceil(limit / Math.max(1, partitions)), inPage: Infinity };
+}
+
+function only(partition: number | undefined): number[] | undefined {
+  return partition === undefined ? undefined : [partition];
 }
 
 function placeOf({ partition, offset }: Place): string {

@@ -13,8 +13,14 @@ import {
   type RangeRequest,
   type SelectedRanges,
 } from "../../selection/partition-ranges.ts";
+import { RecordFilter } from "../../selection/record-filter.ts";
+import { selectionRefusal } from "../../selection/refusal.ts";
 import { scanRanges } from "../../selection/selection-scan.ts";
-import { BadRequest, wholeIn } from "../shared/checks.ts";
+import type { Selection } from "../../selection/selection.ts";
+import { BadRequest, fields, listOf, text, wholeIn } from "../shared/checks.ts";
+import { conditionsIn, NOT_APPLIED } from "../shared/conditions.ts";
+import type { ConsoleState } from "../state/console-state.ts";
+import { readConditions } from "./selection-query.ts";
 import { afterChanges } from "../audit/change-outcome.ts";
 import type { ReplayProgress, ReplayRequest } from "../shared/message-api.ts";
 import { ExpiringRecords } from "../../changes/risks/copy-risks.ts";
@@ -34,7 +40,7 @@ const PARTITION_MAX = 2 ** 31 - 1;
  * does the partition if the target has one with this number. A target that does not exist is created like the source.
  */
 export async function replay(
-  kafka: Kafka,
+  { kafka, reader }: ConsoleState,
   topic: string,
   request: ReplayRequest,
   onProgress: (progress: ReplayProgress) => Promise<void>,
@@ -42,7 +48,8 @@ export async function replay(
 ): Promise<void> {
   const { clock } = kafka.cluster.platform;
   const { target, perSecond } = request;
-  const range = rangeOf(topic, request);
+  const range = selectionOf(topic, request);
+  const filter = new RecordFilter(range, reader.decoder());
   const selected = await rangesOf(kafka, range, true);
   const total = countOffsets(selected);
   const partitions = await prepareTarget(kafka, topic, target);
@@ -57,7 +64,7 @@ export async function replay(
   const batches = scanRanges(
     kafka.cluster,
     topic,
-    { ...selected, signal },
+    { ...selected, filter, signal },
     { onOutOfRange: "fail" },
   );
   let progressMs = clock.monotonicMs();
@@ -87,17 +94,18 @@ export async function replay(
   }
   if (writer.error !== undefined) throw afterChanges(writer.written, writer.error);
   if (signal.aborted) return;
-  const warnings = warned([...notesOf(range, selected), ...expiring.warnings()]);
+  const warnings = warned([...notesOf(range, selected), ...filter.notes(), ...expiring.warnings()]);
   await onProgress({ copied: writer.written, total: writer.written, done: true, ...warnings });
 }
 
 /** The dry run of {@link replay}: counts the records in the range, and names the groups that get the copies. */
 export async function planReplay(
-  kafka: Kafka,
+  { kafka, reader }: ConsoleState,
   topic: string,
   request: ReplayRequest,
 ): Promise<Pick<ReplayProgress, "total" | "isEstimate" | "warnings">> {
-  const range = rangeOf(topic, request);
+  const range = selectionOf(topic, request);
+  const filter = new RecordFilter(range, reader.decoder());
   const selected = await rangesOf(kafka, range, true);
   const readers = await copyReaderWarnings(kafka.cluster, {
     source: topic,
@@ -107,15 +115,15 @@ export async function planReplay(
   const count =
     offsets > COUNTED_OFFSETS_MAX
       ? { total: countOffsets(selected), isEstimate: true }
-      : { total: await countCopies(kafka, topic, request.target, selected) };
-  return { ...count, ...warned([...notesOf(range, selected), ...readers]) };
+      : { total: await countCopies(kafka, topic, request.target, { ...selected, filter }) };
+  return { ...count, ...warned([...notesOf(range, selected), ...filter.notes(), ...readers]) };
 }
 
 async function countCopies(
   { cluster }: Kafka,
   topic: string,
   target: string,
-  selected: SelectedRanges,
+  selected: SelectedRanges & { readonly filter: RecordFilter },
 ): Promise<number> {
   let count = 0;
   for await (const records of scanRanges(cluster, topic, selected))
@@ -135,16 +143,35 @@ function countOffsets({ ranges }: SelectedRanges): number {
   );
 }
 
-function rangeOf(topic: string, { target, partition, from, to }: ReplayRequest): RangeRequest {
+function selectionOf(topic: string, request: ReplayRequest): Selection {
+  const { target, partition, from, to } = request;
   if (target === topic) {
     throw new BadRequest(
       "A topic cannot be replayed into itself, because the replay would never end.",
       "Choose another target topic.",
     );
   }
-  const partitions =
-    partition === undefined ? undefined : [wholeIn(partition, 0, PARTITION_MAX, "The partition")];
-  return { topics: [topic], partitions, from: positionOf(from), until: positionOf(to) };
+  const given = listOf(fields({ name: text, value: text }))(
+    request.conditions ?? [],
+    '"conditions"',
+  );
+  const conditions = given.map((one) => {
+    const [condition] = conditionsIn([[one.name, one.value]]);
+    const reason = condition ? NOT_APPLIED.replay[condition.name] : "Check its name and its value.";
+    if (condition !== undefined && reason === undefined) return condition;
+    throw selectionRefusal(`a replay cannot apply the condition "${one.name}"`, reason ?? "", one);
+  });
+  if (partition !== undefined)
+    conditions.push({
+      name: "partition",
+      value: String(wholeIn(partition, 0, PARTITION_MAX, "The partition")),
+    });
+  return {
+    ...readConditions(conditions),
+    topics: [topic],
+    from: positionOf(from),
+    until: positionOf(to),
+  };
 }
 
 /** Throws {@link BadRequest} if the value is not a position. */

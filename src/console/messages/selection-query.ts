@@ -3,9 +3,10 @@ import type { Context } from "hono";
 import type { LogPosition } from "../../client/admin/log-positions.ts";
 import { parseComparisons } from "../../selection/comparison.ts";
 import type { RangeRequest } from "../../selection/partition-ranges.ts";
+import { selectionRefusal } from "../../selection/refusal.ts";
 import type { Conditions, Selection } from "../../selection/selection.ts";
-import { wholeNumber } from "../http/request.ts";
 import { BadRequest } from "../shared/checks.ts";
+import { CONDITIONS_MAX, conditionsIn, problemIn, type Condition } from "../shared/conditions.ts";
 import { readBeginning, type Beginning } from "../shared/message-cursor.ts";
 
 export type Query = Readonly<Record<string, string | undefined>>;
@@ -13,7 +14,7 @@ export type Query = Readonly<Record<string, string | undefined>>;
 /** The records of one topic that a request asks for. */
 export interface RecordChoice extends Conditions {
   /** Default: all partitions. */
-  readonly partition: number | undefined;
+  readonly partitions: readonly number[] | undefined;
   readonly beginning: Beginning;
   /** The records end before this position. Default: the end of the topic. */
   readonly to?: LogPosition | undefined;
@@ -22,7 +23,8 @@ export interface RecordChoice extends Conditions {
 }
 
 /** The names by which this API or the command line chooses records. */
-const CHOOSING = ["from", "to", "partition", "key", "search", "where", "uncommitted"];
+const CHOOSING = ["from", "to", "partition", "key", "search", "where", "uncommitted", "leftOut"];
+const REPEATABLE = ["partition", "key", "search", "where", "leftOut"];
 const GUESSED = ["until", "partitions", "key-is", "text", "grep"];
 
 /** Refuses a parameter or a field that would choose records if the route took it. Other unknown names change no answer. */
@@ -42,44 +44,78 @@ export function queryOf(
 ): Query {
   const names = [...taken, ...more];
   refuseUnusedChoices(req.query(), names);
-  const repeated = names.find((name) => new Set(req.queries(name)).size > 1);
+  const repeated = names.find(
+    (name) => !REPEATABLE.includes(name) && new Set(req.queries(name)).size > 1,
+  );
   if (repeated === undefined) return req.query();
-  const remedy = repeated === "where" ? 'Join the comparisons with "and".' : undefined;
-  throw new BadRequest(`"${repeated}" can be given only once.`, remedy);
+  throw new BadRequest(`"${repeated}" can be given only once.`);
+}
+
+/** The conditions among the parameters of a request. */
+export function conditionsOf({ req }: Context): Condition[] {
+  return conditionsIn(
+    Object.entries(req.queries()).flatMap(([name, values]) =>
+      values.map((value) => [name, value] as const),
+    ),
+  );
 }
 
 /** @throws MoldauError if a parameter is not understood */
-export function readRecordChoice(query: Query): RecordChoice {
-  const { from = "newest", to = "", partition = "", key = "", search, where = "" } = query;
+export function readRecordChoice(
+  query: Query,
+  conditions: readonly Condition[] = [],
+): RecordChoice {
+  const { from = "newest", to = "" } = query;
   const beginning = readBeginning(from);
   if (beginning === undefined) {
     const remedy = "Use newest, oldest, offset:N or time:MILLISECONDS.";
     throw new BadRequest(`"${from}" is not a valid position.`, remedy);
   }
   return {
-    partition: partition === "" ? undefined : wholeNumber(partition, "partition"),
+    ...readConditions(conditions),
     beginning,
     to: to === "" ? undefined : readEnd(to),
-    withUncommitted: query["uncommitted"] === "1",
-    key: key === "" ? undefined : Buffer.from(key),
-    text: search,
     isSearchedLater: query["filtered"] === "1",
-    where: parseComparisons(where),
+  };
+}
+
+/** @throws MoldauError if a condition is invalid, and says which */
+export function readConditions(
+  conditions: readonly Condition[],
+): Omit<RecordChoice, "beginning" | "to"> {
+  if (conditions.length > CONDITIONS_MAX)
+    throw new BadRequest(`A search can have at most ${CONDITIONS_MAX} conditions.`);
+  for (const condition of conditions) {
+    const { message, remedy = "" } = problemIn(condition) ?? {};
+    if (message !== undefined) throw selectionRefusal(message, remedy, condition);
+  }
+  const all = (wanted: Condition["name"]): string[] => [
+    ...new Set(conditions.filter(({ name }) => name === wanted).map(({ value }) => value)),
+  ];
+  const partitions = all("partition").map(Number);
+  return {
+    partitions: partitions.length === 0 ? undefined : partitions,
+    withUncommitted: all("uncommitted").length > 0,
+    keys: all("key").map((key) => Buffer.from(key)),
+    texts: all("search"),
+    // A refusal names the whole condition, which may have several comparisons.
+    where: all("where").flatMap((text) => parseComparisons(text).map((one) => ({ ...one, text }))),
+    leftOut: all("leftOut"),
   };
 }
 
 /** All committed records of a choice. */
 export function selectionOf(topic: string, choice: RecordChoice): Selection {
-  const { key, text, where } = choice;
-  return { ...rangeOf(topic, choice), withUncommitted: false, key, text, where };
+  const { keys, texts, where, leftOut } = choice;
+  return { ...rangeOf(topic, choice), withUncommitted: false, keys, texts, where, leftOut };
 }
 
 /** A list that begins with the newest records can go back to the first one. */
 export function rangeOf(topic: string, choice: Partial<RecordChoice>): RangeRequest {
-  const { partition, beginning = { kind: "oldest" }, to = { kind: "latest" } } = choice;
+  const { partitions, beginning = { kind: "oldest" }, to = { kind: "latest" } } = choice;
   return {
     topics: [topic],
-    partitions: partition === undefined ? undefined : [partition],
+    partitions,
     withUncommitted: choice.withUncommitted === true,
     from: positionOf(beginning),
     until: to,

@@ -13,6 +13,7 @@ import { RecordFilter } from "../../selection/record-filter.ts";
 import { matchesOf } from "../../selection/selection-scan.ts";
 import type { EventStream } from "../http/event-stream.ts";
 import { wholeNumber } from "../http/request.ts";
+import type { Condition } from "../shared/conditions.ts";
 import type { TailEvents } from "../shared/message-api.ts";
 import { readColumns } from "../shared/message-fields.ts";
 import type { ConsoleState } from "../state/console-state.ts";
@@ -53,9 +54,15 @@ export class Tail {
   #isLost: boolean;
 
   /** The query is that of `TailEvents`. `lastEventId` is the header of a browser that reconnects by itself. */
-  constructor(state: ConsoleState, topic: string, query: Query, lastEventId: string | undefined) {
+  constructor(
+    state: ConsoleState,
+    topic: string,
+    query: Query,
+    conditions: readonly Condition[],
+    lastEventId: string | undefined,
+  ) {
     const { bytes, columns = "" } = query;
-    const choice = readRecordChoice(query);
+    const choice = readRecordChoice(query, conditions);
     this.#state = state;
     this.#topic = topic;
     this.#range = {

@@ -2,6 +2,7 @@ import type { Hono } from "hono";
 import { ConfigResourceType } from "../../client/admin/config-values.ts";
 import { messageOf } from "../../core/errors.ts";
 import { sleep } from "../../platform/waiting.ts";
+import { conditionsOf } from "../messages/selection-query.ts";
 import { Tail } from "../messages/tail.ts";
 import type { TailEvents } from "../shared/message-api.ts";
 import { configRoutes } from "./config-routes.ts";
@@ -43,7 +44,12 @@ export function clusterRoutes(app: Hono, state: ConsoleState): void {
       tail === undefined
         ? undefined
         : (out, signal) =>
-            keepTail(state, () => new Tail(state, tail, query, lastEventId), out, signal),
+            keepTail(
+              state,
+              () => new Tail(state, tail, query, conditionsOf(context), lastEventId),
+              out,
+              signal,
+            ),
     );
   });
   app.get("/api/flow", () => follow(state, listenToFlow));
@@ -85,8 +91,8 @@ async function keepTail(
       await send(out, signal);
     } catch (thrown) {
       if (signal.aborted) return;
-      const { remedy } = problemOf(thrown).body;
-      const event = { message: messageOf(thrown), ...(remedy === undefined ? {} : { remedy }) };
+      const { code: _code, ...problem } = problemOf(thrown).body;
+      const event = { ...problem, message: messageOf(thrown) };
       await out.send("problem", event satisfies TailEvents["problem"]);
     }
     if (!signal.aborted) await sleep(clock, TAIL_RETRY_MS, signal);

@@ -17,6 +17,7 @@ import { decoded, decodedRow } from "../messages/decoded-rows.ts";
 import type { RawRecord } from "../messages/message-row.ts";
 import type { FinishRows } from "../messages/page-rows.ts";
 import {
+  conditionsOf,
   queryOf,
   rangeOf,
   readRecordChoice,
@@ -42,6 +43,7 @@ import { continuing } from "../audit/change-outcome.ts";
 import { downloadMessages } from "../messages/download.ts";
 import { checkCopyStaysHidden } from "../messages/check-copy.ts";
 import { respondToAction } from "../http/respond.ts";
+import { searchRoutes } from "./search-routes.ts";
 
 const LIMIT = 50;
 const LIMIT_MAX = 500;
@@ -51,6 +53,8 @@ const BUCKETS_MAX = 200;
 const DOWNLOAD_CHUNK_CHARACTERS = 64 * 1024;
 
 export function messageRoutes(app: Hono, state: ConsoleState): void {
+  searchRoutes(app, state);
+
   app.get("/api/topics/:name/messages", async (context) => {
     const request = pageRequestOf(context, context.req.param("name"));
     const columns = readColumns(context.req.query("columns") ?? "");
@@ -84,6 +88,7 @@ export function messageRoutes(app: Hono, state: ConsoleState): void {
       state,
       req.param("name"),
       queryOf(context),
+      conditionsOf(context),
       req.header("last-event-id"),
     ).open();
     const out = state.streams.open();
@@ -168,7 +173,7 @@ function writingRoutes(app: Hono, state: ConsoleState): void {
     if (request.perSecond !== undefined) numberIn(request.perSecond, 1, 1_000_000, "The rate");
     const name = context.req.param("name");
     return respondToAction(context, {
-      check: () => planReplay(state.kafka, name, request),
+      check: () => planReplay(state, name, request),
       perform: () => streamReplay(context, state, name, request),
     });
   });
@@ -207,7 +212,7 @@ function streamReplay(
   return out.events(async () => {
     const onProgress = (progress: ReplayProgress): Promise<void> => out.send("progress", progress);
     try {
-      const copying = replay(state.kafka, name, request, onProgress, out.signal);
+      const copying = replay(state, name, request, onProgress, out.signal);
       await continuing(context, out.signal, copying);
     } catch (thrown) {
       await onProgress({
@@ -222,14 +227,17 @@ function streamReplay(
 
 function pageRequestOf(context: Context, topic: string, more?: readonly string[]): PageRequest {
   const query = queryOf(context, undefined, more);
-  const { limit, order = "time", complete, before, after, bytes, span } = query;
+  const { limit, order = "time", complete, before, after, bytes, span, first } = query;
+  if (first !== undefined && first !== "newest" && first !== "oldest")
+    throw new BadRequest(`A list cannot begin with "${first}".`, "Use newest or oldest.");
   if (order !== "time" && order !== "any") {
     throw new BadRequest(`"${order}" is not a valid order.`, "Use time or any.");
   }
   const isAnyOrder = order === "any";
   const limitMax = isAnyOrder ? ANY_ORDER_LIMIT_MAX : LIMIT_MAX;
   return {
-    ...readRecordChoice(query),
+    ...readRecordChoice(query, conditionsOf(context)),
+    first,
     topic,
     isAnyOrder,
     before: cursorOf(before),

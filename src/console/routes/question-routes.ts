@@ -3,7 +3,12 @@ import { countRecords, type QuestionOptions } from "../../selection/count-record
 import { parseField } from "../../selection/field.ts";
 import { progressReporter } from "../http/event-stream.ts";
 import { problemOf } from "../http/problem.ts";
-import { queryOf, readRecordChoice, selectionOf } from "../messages/selection-query.ts";
+import {
+  conditionsOf,
+  queryOf,
+  readRecordChoice,
+  selectionOf,
+} from "../messages/selection-query.ts";
 import type { CountAnswer } from "../shared/question-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 
@@ -11,7 +16,7 @@ export function questionRoutes(app: Hono, state: ConsoleState): void {
   const { cluster } = state.kafka;
   app.get("/api/topics/:name/count", (context) => {
     const query = queryOf(context);
-    const choice = readRecordChoice(query);
+    const choice = readRecordChoice(query, conditionsOf(context));
     const [by, sum] = [query["by"], query["sum"]].map((text) =>
       text ? parseField(text) : undefined,
     );

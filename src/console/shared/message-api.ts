@@ -1,5 +1,6 @@
 /** Types of the console's API for reading, producing and replaying records. */
 
+import type { Problem } from "./api.ts";
 import type { Condition } from "./conditions.ts";
 import type { SchemaChoice, SchemaLabel } from "./schema-api.ts";
 import type { Warned } from "./warned.ts";
@@ -99,7 +100,7 @@ export interface TailEvents {
   /** Says what the list lacks. It replaces the earlier notes. */
   readonly notes: readonly string[];
   /** The stream ends after this event. That of `/api/live` continues, and tries again. */
-  readonly problem: { readonly message: string; readonly remedy?: string };
+  readonly problem: Omit<Problem, "code">;
 }
 /** `GET /api/topics/:name/messages/:partition/:offset`: the whole message, and the previous one with the same key. */
 export interface MessageDetail {

@@ -16,7 +16,10 @@ export interface Histogram {
   /** The start of the first bar, and the length of each. Bars begin at whole times of UTC. */
   readonly fromMs: number;
   readonly stepMs: number;
-  /** At most 100 bars, and none if no record with a timestamp is on the brokers' disks. Markers and gaps take offsets too. */
+  /**
+   * At most 100 bars, and none if no record with a timestamp is on the brokers' disks. Markers, aborted records and
+   * the gaps of compaction take offsets too. A record that was written after one with a later timestamp is in the bar of that one.
+   */
   readonly offsets: readonly number[];
   /** The offsets that are only in the bucket, and in no bar. The bars before `untilMs` may lack offsets. */
   readonly inBucket?: { readonly offsets: number; readonly untilMs: number };
