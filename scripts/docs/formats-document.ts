@@ -44,6 +44,7 @@ export function formatsDocument(): string {
     "damage-formats.md",
     "throttle-formats.md",
     "stream-formats.md",
+    "live-formats.md",
     "tiering-formats.md",
     "backup-formats.md",
   ]) {

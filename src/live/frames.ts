@@ -1,4 +1,4 @@
-/** The frames of a stream. Pages of one version read the frames of later ones, so README.md describes them as a format. */
+/** The frames of a stream. Pages of one version read the frames of later ones, so `docs/internals/formats.md` describes them. */
 
 export interface RowsFrame {
   /** The page has every change that the view had at this time of the server's monotonic clock. */
