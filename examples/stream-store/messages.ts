@@ -49,4 +49,18 @@ export interface Stage {
   readonly replays: number;
   /** Address of the broker's console, if it has one. */
   readonly console?: string;
+  /** By the name of the service, such as `payments`. */
+  readonly statuses?: Readonly<Record<string, ServiceStatus>>;
+  /** The ids of the shop's own brokers whose process has ended and is not ready again. */
+  readonly brokersDown?: readonly number[];
+  /** The name of the replay that was started last. */
+  readonly newestReplay?: string;
+}
+
+/** `restarting` follows a crash. */
+export type Status = "starting" | "running" | "stopping" | "stopped" | "restarting";
+
+export interface ServiceStatus {
+  readonly status: Status;
+  readonly sinceMs: number;
 }

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { catalog, priceOf } from "./catalog.ts";
 import { openDatabase, transaction } from "./database.ts";
-import { orderId, orderNumber, OrderSet } from "./order-set.ts";
+import { orderId, orderNumber } from "./order-set.ts";
 import { pause } from "./service.ts";
 import { orders, PARTITIONS_PER_REGION, regions, type Order, type Region } from "./topics.ts";
 
@@ -18,15 +18,22 @@ const WAITING_MAX = 100_000;
 const BATCH_MAX = 500;
 const RETRY_MS = 500;
 const PIECES_MAX = 10;
+/** `outbox` has the orders that are still to be sent, and `accepted` keeps the number of every order. */
+const TABLES = `
+  CREATE TABLE IF NOT EXISTS outbox (number INTEGER PRIMARY KEY, placed TEXT, traceparent TEXT);
+  CREATE TABLE IF NOT EXISTS accepted (number INTEGER PRIMARY KEY);
+  CREATE TRIGGER IF NOT EXISTS accept AFTER INSERT ON outbox
+    BEGIN INSERT OR IGNORE INTO accepted VALUES (NEW.number); END;
+  INSERT OR IGNORE INTO accepted SELECT number FROM outbox`;
 
 export class OrderDesk {
   /** Generated orders per second. */
   traffic = 0;
-  readonly placed: OrderSet;
   readonly #database: DatabaseSync;
   readonly #insert: StatementSync;
   readonly #waiting: StatementSync;
   readonly #done: StatementSync;
+  readonly #accepted: StatementSync;
   readonly #producer: Producer;
   readonly #timer: NodeJS.Timeout;
   readonly #sending: Promise<void>;
@@ -36,19 +43,18 @@ export class OrderDesk {
   #isClosed = false;
   #wake: () => void = () => undefined;
 
-  private constructor(kafka: Kafka, database: DatabaseSync, placed: OrderSet, last: number) {
-    this.placed = placed;
+  private constructor(kafka: Kafka, database: DatabaseSync, lastInLog: number) {
     this.#database = database;
     this.#insert = database.prepare("INSERT INTO outbox VALUES (?, ?, ?)");
     this.#waiting = database.prepare(
       `SELECT number, placed, traceparent FROM outbox ORDER BY number LIMIT ${BATCH_MAX}`,
     );
     this.#done = database.prepare("DELETE FROM outbox WHERE number <= ?");
-    const { count, newest } = database
-      .prepare("SELECT COUNT(*) AS count, MAX(number) AS newest FROM outbox")
-      .get() as { readonly count: number; readonly newest: number | null };
-    this.#waitingCount = count;
-    this.#next = Math.max(last, newest ?? 0) + 1;
+    this.#accepted = database.prepare(
+      "SELECT number FROM accepted WHERE number > ? AND number <= ?",
+    );
+    this.#waitingCount = this.#numberFrom("SELECT COUNT(*) FROM outbox") ?? 0;
+    this.#next = Math.max(lastInLog, this.#numberFrom("SELECT MAX(number) FROM accepted") ?? 0) + 1;
     this.#producer = kafka.producer({
       // Each region has its own partitions.
       partitioner: ({ key, headers, partitionCount }) => {
@@ -63,25 +69,34 @@ export class OrderDesk {
 
   /** Reads the existing orders from the topic and the database, to continue their numbers. */
   static async open(kafka: Kafka, folder: string): Promise<OrderDesk> {
-    const placed = new OrderSet();
     let last = 0;
     const earlier = kafka.consume(orders, {
       from: "earliest",
       until: "end",
       onDecodeError: "skip",
     });
-    for await (const { value } of earlier) {
-      placed.add(value.id);
-      last = Math.max(last, orderNumber(value.id) ?? 0);
-    }
-    const database = openDatabase(
-      join(folder, "shop.db"),
-      "CREATE TABLE IF NOT EXISTS outbox (number INTEGER PRIMARY KEY, placed TEXT, traceparent TEXT)",
-    );
-    for (const row of database.prepare("SELECT number FROM outbox").iterate()) {
-      placed.add(orderId(Number(row["number"])));
-    }
-    return new OrderDesk(kafka, database, placed, last);
+    for await (const { value } of earlier) last = Math.max(last, orderNumber(value.id));
+    return new OrderDesk(kafka, openDatabase(join(folder, "shop.db"), TABLES), last);
+  }
+
+  /** The number of the newest order. */
+  get last(): number {
+    return this.#next - 1;
+  }
+
+  /** How many orders wait for the brokers. */
+  get unsent(): number {
+    return this.#waitingCount;
+  }
+
+  /** The brokers have acknowledged all orders before this number. */
+  get firstUnsent(): number {
+    return this.#numberFrom("SELECT MIN(number) FROM outbox") ?? this.#next;
+  }
+
+  /** The numbers of the accepted orders after `after`, up to `last`. */
+  *acceptedBetween(after: number, last: number): Generator<number> {
+    for (const { number } of this.#accepted.iterate(after, last)) yield Number(number);
   }
 
   /** Stores an order in the database. A poison order is paid with a voucher that the gateway does not know yet. */
@@ -98,7 +113,6 @@ export class OrderDesk {
     };
     this.#insert.run(number, JSON.stringify(order), traceparent());
     this.#waitingCount++;
-    this.placed.add(order.id);
     this.#wake();
     return order;
   }
@@ -134,6 +148,11 @@ export class OrderDesk {
         await pause(RETRY_MS);
       }
     }
+  }
+
+  #numberFrom(query: string): number | undefined {
+    const [value] = Object.values(this.#database.prepare(query).get() ?? {});
+    return typeof value === "number" ? value : undefined;
   }
 
   #generate(): void {

@@ -8,21 +8,27 @@ export class OrderSet {
     return this.#size;
   }
 
-  /** Adds an order. Returns false if the set already has it, or if the id is invalid. */
-  add(id: string): boolean {
-    const number = orderNumber(id);
-    if (number === undefined) return false;
+  has(number: number): boolean {
+    return ((this.#bits[number >> 3] ?? 0) & (1 << (number & 7))) !== 0;
+  }
+
+  /** Adds an order. Returns false if the set already has it. */
+  add(number: number): boolean {
+    if (this.has(number)) return false;
     const at = number >> 3;
     if (at >= this.#bits.length) {
       const grown = new Uint8Array(Math.max(at + 1, this.#bits.length * 2));
       grown.set(this.#bits);
       this.#bits = grown;
     }
-    const bit = 1 << (number & 7);
-    if (((this.#bits[at] ?? 0) & bit) !== 0) return false;
-    this.#bits[at] = (this.#bits[at] ?? 0) | bit;
+    this.#bits[at] = (this.#bits[at] ?? 0) | (1 << (number & 7));
     this.#size++;
     return true;
+  }
+
+  *[Symbol.iterator](): Generator<number> {
+    for (let number = 0; number < this.#bits.length * 8; number++)
+      if (this.has(number)) yield number;
   }
 }
 
@@ -31,7 +37,7 @@ export function orderId(number: number): string {
   return `order-${number}`;
 }
 
-export function orderNumber(id: string): number | undefined {
-  const match = /^order-(\d{1,8})$/.exec(id);
-  return match === null ? undefined : Number(match[1]);
+/** The number of an id that has passed the schema of its topic. */
+export function orderNumber(id: string): number {
+  return Number(id.slice("order-".length));
 }

@@ -10,6 +10,7 @@ const cli =
   process.env["MOLDAU_BIN"] ?? fileURLToPath(new URL("../../src/cli/bin.ts", import.meta.url));
 /** Delay before the cluster is restarted. */
 const RESTART_MS = 3000;
+const LOOK_EVERY_MS = 100;
 /**
  * With shorter times than usual, others take over from a killed broker or service within seconds, and a broker that is back
  * soon leads its partitions again.
@@ -39,11 +40,13 @@ export interface OwnClusterOptions {
   readonly tier: string | undefined;
   /** Port of the first broker. The others have the next ones. */
   readonly port: number;
-  /** Called when the cluster is up or down. */
+  /** Called when the cluster or one of its brokers is up or down. */
   readonly onChange: () => void;
 }
 
 export class OwnCluster {
+  /** The ids of the brokers whose process has ended and is not ready again. */
+  brokersDown: readonly number[] = [];
   readonly #options: OwnClusterOptions;
   readonly #readyFile: string;
   #process: ChildProcess | undefined;
@@ -55,6 +58,7 @@ export class OwnCluster {
   constructor(options: OwnClusterOptions) {
     this.#options = options;
     this.#readyFile = join(options.folder, "broker.json");
+    setInterval(() => this.#lookAtBrokers(), LOOK_EVERY_MS).unref();
   }
 
   get isUp(): boolean {
@@ -134,6 +138,15 @@ export class OwnCluster {
     onChange();
   }
 
+  #lookAtBrokers(): void {
+    // While the cluster starts again, there is no file, and the old processes count.
+    const ready = existsSync(this.#readyFile) ? this.#readReadyFile() : this.#ready;
+    const down = (ready?.nodes ?? []).filter(({ pid }) => !signal(pid, 0)).map(({ id }) => id);
+    if (down.join() === this.brokersDown.join()) return;
+    this.brokersDown = down;
+    this.#options.onChange();
+  }
+
   #restart(): void {
     if (this.#isStopping) return;
     this.start().catch((thrown: unknown) => {
@@ -165,10 +178,14 @@ function firstPort({ bootstrap }: ReadyFile): string {
 }
 
 function kill(pid: number | undefined): void {
-  if (pid === undefined) return;
+  if (pid !== undefined) signal(pid, "SIGKILL");
+}
+
+/** Returns false if the process has ended. The signal 0 only asks for that. */
+function signal(pid: number, name: "SIGKILL" | 0): boolean {
   try {
-    process.kill(pid, "SIGKILL");
+    return process.kill(pid, name);
   } catch {
-    // It has already ended.
+    return false;
   }
 }

@@ -10,8 +10,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { connect } from "moldau/client";
-import type { Action, FromService, Stage, ToService } from "./messages.ts";
+import type { Action, FromService, ServiceStatus, Stage, ToService } from "./messages.ts";
 import { OwnCluster } from "./own-cluster.ts";
+import { nextStatuses, serviceOf } from "./service-statuses.ts";
 import { allTopics } from "./topics.ts";
 
 const { values } = parseArgs({
@@ -62,10 +63,14 @@ let vouchersUntilMs = 0;
 let isBlackFriday = false;
 let perSecond = Number(values["orders-per-second"]);
 let replays = 0;
+let newestReplay: string | undefined;
 let address = "";
 /** Names of the services that should run, and the processes of those that do. */
 const wanted = new Set<string>();
 const running = new Map<string, ChildProcess>();
+/** Names of the services whose process has reported that it works. */
+const ready = new Set<string>();
+let statuses: Readonly<Record<string, ServiceStatus>> = {};
 
 function bootstrap(): string {
   return values.bootstrap ?? cluster?.bootstrap ?? "";
@@ -75,7 +80,7 @@ function bootstrap(): string {
 
 /** `payments-2` runs `services/payments.ts`. */
 function fileOf(name: string): string {
-  return fileURLToPath(new URL(`services/${name.replace(/-\d+$/, "")}.ts`, import.meta.url));
+  return fileURLToPath(new URL(`services/${serviceOf(name)}.ts`, import.meta.url));
 }
 
 function startService(name: string): Promise<void> {
@@ -101,23 +106,25 @@ function startService(name: string): Promise<void> {
       if (received.kind === "action") void act(received.action).catch(report);
       else {
         if (received.address !== undefined) address = received.address;
+        ready.add(name);
         sendState(name);
         resolve();
       }
     });
     child.on("exit", (code) => {
       if (running.get(name) === child) running.delete(name);
+      ready.delete(name);
+      if (code === 0) wanted.delete(name);
       sendStage();
       resolve();
-      if (!wanted.has(name) || isStopping) return;
-      if (code === 0) wanted.delete(name);
-      else setTimeout(() => void startService(name), RESTART_MS);
+      if (wanted.has(name) && !isStopping) setTimeout(() => void startService(name), RESTART_MS);
     });
   });
 }
 
 async function stopService(name: string): Promise<void> {
   wanted.delete(name);
+  sendStage();
   const child = running.get(name);
   if (child === undefined) return;
   const ended = new Promise((resolve) => child.once("exit", resolve));
@@ -155,6 +162,7 @@ function sendTraffic(): void {
 }
 
 function sendStage(): void {
+  statuses = nextStatuses(statuses, { wanted, running: running.keys(), ready });
   const stage: Stage = {
     services: [...running].map(([name, child]) => ({ name, pid: child.pid ?? 0 })),
     payments: paymentsRunning().length,
@@ -164,6 +172,9 @@ function sendStage(): void {
     perSecond,
     broker: cluster === undefined ? "elsewhere" : cluster.isUp ? "up" : "down",
     replays,
+    statuses,
+    brokersDown: cluster?.brokersDown ?? [],
+    ...(newestReplay === undefined ? {} : { newestReplay }),
     ...(cluster?.console === undefined ? {} : { console: cluster.console }),
   };
   send("shop", { kind: "stage", stage });
@@ -212,8 +223,8 @@ async function act(action: Action): Promise<void> {
       sendTraffic();
       break;
     case "replay":
-      replays++;
-      await startService(`${REPLAY_PREFIX}${replays}`);
+      newestReplay = `${REPLAY_PREFIX}${++replays}`;
+      await startService(newestReplay);
       break;
     case "kill-broker":
       cluster?.killBroker(action.id);

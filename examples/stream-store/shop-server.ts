@@ -1,17 +1,19 @@
 /** The HTTP server of the shop: accepts orders and sends events to the page. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { Kafka } from "moldau/client";
 import { catalog, priceOf } from "./catalog.ts";
+import type { ShopWindow } from "./measuring/shop-window.ts";
 import type { Action } from "./messages.ts";
 import type { OrderDesk } from "./order-desk.ts";
+import { sendStates, sendSummaries } from "./page-events.ts";
 import { servePage } from "./page-files.ts";
-import type { ShopWindow } from "./shop-window.ts";
 import { regions, type Order, type Region } from "./topics.ts";
 
 const BODY_MAX = 10_000;
 const QUANTITY_MAX = 99;
-const TELL_EVERY_MS = 500;
 
 export interface ShopServerOptions {
+  readonly kafka: Kafka;
   readonly desk: OrderDesk;
   readonly window: ShopWindow;
   /** Called for each action on the page. */
@@ -31,7 +33,7 @@ export function shopServer(options: ShopServerOptions): Server {
 }
 
 async function answer(
-  { desk, window, onAction, rerun }: ShopServerOptions,
+  { kafka, desk, window, onAction, rerun }: ShopServerOptions,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -57,21 +59,9 @@ async function answer(
     }
   }
   if (pathname === "/api/catalog") return reply(response, 200, { catalog, regions });
-  if (pathname === "/api/events") return sendEvents(window, request, response);
+  if (pathname === "/api/state") return sendStates(response, window);
+  if (pathname === "/api/events") return sendSummaries(response, window, kafka);
   return servePage(pathname, response);
-}
-
-function sendEvents(window: ShopWindow, request: IncomingMessage, response: ServerResponse): void {
-  response.writeHead(200, { "content-type": "text/event-stream", "cache-control": "no-store" });
-  const send = (kind: string, value: unknown): void => {
-    response.write(`event: ${kind}\ndata: ${JSON.stringify(value)}\n\n`);
-  };
-  send("view", window.view());
-  const timer = setInterval(() => {
-    send("view", window.view());
-    send("drivers", window.drivers());
-  }, TELL_EVERY_MS);
-  request.on("close", () => clearInterval(timer));
 }
 
 /** Whether another site sent the request, or used another host name. Links to the page are allowed. */

@@ -13,7 +13,7 @@
  */
 import type { DeadLetterList } from "moldau/client";
 import type { WindowResult } from "moldau/streams";
-import type { Stage } from "./messages.ts";
+import type { Stage, Status } from "./messages.ts";
 import type { FraudAlert, Location, Order, Region, Sales } from "./topics.ts";
 
 export interface ShopState {
@@ -22,13 +22,17 @@ export interface ShopState {
   readonly stage: Stage | null;
   /** Orders that the shop has accepted in a second, over the last two seconds. It is known without the brokers. */
   readonly ordersPerSecond: number | null;
+  /** The orders in the shop's database that no broker has acknowledged yet. It is known without the brokers. */
+  readonly unsent: number;
   readonly check: OrderCheck | null;
   /** The partitions of `orders`. */
   readonly log: { readonly atMs: number; readonly partitions: readonly OrderPartition[] } | null;
   readonly cluster: { readonly atMs: number; readonly brokers: readonly Broker[] } | null;
   readonly services: Readonly<Record<ServiceName, ServiceState>>;
   /** The orders that `payments` retries, at most one for each partition, and its dead letters by cause. */
-  readonly failures: ({ readonly atMs: number } & Pick<DeadLetterList, "failing" | "causes">) | null;
+  readonly failures:
+    | ({ readonly atMs: number } & Pick<DeadLetterList, "failing" | "causes">)
+    | null;
   readonly totals: Totals | null;
   /** The newest replay since the start of the demo. Its verdict is its row of the live view `sales`. */
   readonly replay: Replay | null;
@@ -105,8 +109,8 @@ export interface Broker {
 }
 
 export interface ServiceState {
-  /** `restarting` follows a crash. Null until the supervisor has reported. */
-  readonly status: "starting" | "running" | "stopping" | "stopped" | "restarting" | null;
+  /** Null until the supervisor has reported. */
+  readonly status: Status | null;
   /** When the status began. */
   readonly sinceMs: number | null;
   /** The numbers of the instances that have a process: 2 for `payments-2`, and 1 for a service with one instance. */

@@ -17,7 +17,7 @@ const orderId = z.string().regex(/^order-\d{1,8}$/);
 /** Optional, because other programs may write events without them. */
 const headers = { source: "string?", traceparent: "string?" } as const;
 
-const order = z.object({
+export const order = z.object({
   id: orderId,
   region: z.enum(regions),
   item: z.string(),
@@ -147,6 +147,16 @@ export const dailyRevenue = topic("shop.daily-revenue", {
   partitions: 1,
 });
 
+/** The revenue of each region, in cents. */
+export type RegionRevenue = Readonly<Record<Region, number>>;
+
+/** Each change of the revenue of a day by region. */
+export const dailySales = topic("shop.daily-sales", {
+  key: "string",
+  value: json<WindowResult<RegionRevenue | null>>(),
+  partitions: 1,
+});
+
 /** Position of a driver on a map of 1000 by 400. */
 export interface Location {
   readonly driver: string;
@@ -174,5 +184,11 @@ export const allTopics = [
   failedOrders,
   sales,
   dailyRevenue,
+  dailySales,
   driverLocations,
 ] as const;
+
+/** The page shows names without `shop.`. */
+export function shortName(name: string): string {
+  return name.replace(/^shop\./, "");
+}

@@ -3,12 +3,15 @@
  * offsets of the newest live figures. At the same offsets both must have the same totals.
  */
 import type { Kafka } from "moldau/client";
-import { runService } from "../service.ts";
+import { pause, runService } from "../service.ts";
 import { addToSales, noSales, salesEvent } from "../sales-figures.ts";
 import { fraudAlerts, orders, sales, type Sales } from "../topics.ts";
 
 /** Among so many offsets of `sales` there are live figures: a replay adds only one record. */
 const NEWEST_SALES = 1000;
+/** At full speed a replay ends before the page can show it. So it takes about 40 steps, with a pause and a commit after each. */
+const STEPS = 40;
+const STEP_MS = 100;
 
 await runService("batch-analytics", async ({ kafka, name, stopping, send }) => {
   const live = await newestLiveSales(kafka);
@@ -17,17 +20,18 @@ await runService("batch-analytics", async ({ kafka, name, stopping, send }) => {
   const consumer = kafka.consume([orders, fraudAlerts], {
     group: `shop.${name}`,
     until: "end",
+    commit: { everyMs: STEP_MS },
     onDecodeError: "skip",
     signal: stopping,
   });
   send({ kind: "ready" });
-  for await (const batch of consumer.batches({ max: 1000 })) {
-    for (const record of batch) {
-      const event = salesEvent(record.value, record);
-      if (event.offset >= (live.offsets[event.place] ?? 0) || seen.has(event.id)) continue;
-      seen.add(event.id);
-      figures = addToSales(figures, event);
-    }
+  const perStep = Math.ceil((live.orders + 1) / STEPS);
+  for await (const record of consumer) {
+    const event = salesEvent(record.value, record);
+    if (event.offset >= (live.offsets[event.place] ?? 0) || seen.has(event.id)) continue;
+    seen.add(event.id);
+    figures = addToSales(figures, event);
+    if (seen.size % perStep === 0) await pause(STEP_MS);
   }
   const isSame = figures.orders === live.orders && figures.revenue === live.revenue;
   const producer = kafka.producer();

@@ -3,21 +3,23 @@
  * services or the broker are down.
  */
 import type { Server } from "node:http";
+import { ShopWindow } from "../measuring/shop-window.ts";
 import { OrderDesk } from "../order-desk.ts";
 import { runService } from "../service.ts";
 import { shopServer } from "../shop-server.ts";
-import { ShopWindow } from "../shop-window.ts";
 
 const PORT = 8090;
 
-await runService("shop", async ({ kafka, stopping, folder, onMessage, send }) => {
+await runService("shop", async (service) => {
+  const { kafka, folder, onMessage, send } = service;
   const desk = await OrderDesk.open(kafka, folder);
-  const window = new ShopWindow(kafka, stopping, desk.placed);
+  const window = new ShopWindow(service, desk);
   onMessage((message) => {
     if (message.kind === "traffic") desk.traffic = message.perSecond;
     if (message.kind === "stage") window.stage = message.stage;
   });
   const server = shopServer({
+    kafka,
     desk,
     window,
     onAction: (action) => send({ kind: "action", action }),

@@ -7,7 +7,7 @@ import { readFileSync, rmSync } from "node:fs";
 import * as net from "node:net";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import type { View } from "../../../examples/stream-store/shop-window.ts";
+import type { View } from "../../../examples/stream-store/measuring/summary.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";

@@ -4,8 +4,10 @@ import { spawn, type ChildProcess } from "node:child_process";
 import * as http from "node:http";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import type { View } from "../../../examples/stream-store/shop-window.ts";
+import type { View } from "../../../examples/stream-store/measuring/summary.ts";
+import type { ShopState } from "../../../examples/stream-store/shop-state.ts";
 import type { Order } from "../../../examples/stream-store/topics.ts";
+import { valuesOf } from "../../../src/client/admin/outcome.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
@@ -92,21 +94,36 @@ export async function act(of: Show, action: object): Promise<void> {
   assert.equal(status, 202);
 }
 
-/** The page's view once it meets the condition. Like a page, it asks again while the shop is away. */
-export async function viewWhen(
+/** The summary of `/api/events` once it meets the condition. */
+export function viewWhen(of: Show, about: string, holds: (view: View) => boolean): Promise<View> {
+  return eventWhen(of, { path: "/api/events", name: "view" }, about, holds);
+}
+
+/** The page's state once it meets the condition. */
+export function stateWhen(
   of: Show,
   about: string,
-  holds: (view: View) => boolean,
-): Promise<View> {
+  holds: (state: ShopState) => boolean,
+): Promise<ShopState> {
+  return eventWhen(of, { path: "/api/state", name: "state" }, about, holds);
+}
+
+/** Like a page, it asks again while the shop is down. */
+function eventWhen<T>(
+  of: Show,
+  { path, name }: { readonly path: string; readonly name: string },
+  about: string,
+  holds: (value: T) => boolean,
+): Promise<T> {
   const limit = AbortSignal.timeout(WAIT_MS);
-  const follow = async (): Promise<View> => {
+  const follow = async (): Promise<T> => {
     let last = "";
     try {
-      for await (const event of eventsOf(of, limit)) {
-        if (!event.startsWith("event: view")) continue;
-        last = event.slice(event.indexOf("data: ") + 6);
-        const view = JSON.parse(last) as View;
-        if (holds(view)) return view;
+      for await (const event of eventsOf(of, path, limit)) {
+        if (event.name !== name) continue;
+        last = event.data;
+        const value = JSON.parse(last) as T;
+        if (holds(value)) return value;
       }
     } catch (thrown) {
       if (!(thrown instanceof TypeError) && !limit.aborted) throw thrown;
@@ -116,14 +133,21 @@ export async function viewWhen(
   return eventually(nodeClock, about, follow, { withinMs: WAIT_MS });
 }
 
-async function* eventsOf(of: Show, signal: AbortSignal): AsyncGenerator<string, void, undefined> {
-  const response = await fetch(`${of.address}/api/events`, { signal });
+export async function* eventsOf(
+  of: Show,
+  path: string,
+  signal: AbortSignal,
+): AsyncGenerator<{ readonly name: string; readonly data: string }, void, undefined> {
+  const response = await fetch(`${of.address}${path}`, { signal });
   let text = "";
   for await (const chunk of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
     text += chunk;
     const events = text.split("\n\n");
     text = events.pop() ?? "";
-    yield* events;
+    for (const event of events) {
+      const [, name = "", data = ""] = /^event: (.*)\ndata: (.*)$/s.exec(event) ?? [];
+      yield { name, data };
+    }
   }
 }
 
@@ -143,6 +167,47 @@ export async function ordersOf(of: Show): Promise<SeenOrder[]> {
   for await (const { partition, offset, value } of records)
     orders.push({ partition, offset, order: JSON.parse(String(value)) as Order });
   return orders.sort((a, b) => a.partition - b.partition || a.offset - b.offset);
+}
+
+/** Places an order through the API, and returns its id. */
+export async function place(of: Show, path = "/api/orders"): Promise<string> {
+  const body = { region: "EU", item: "Kettle", quantity: 1 };
+  const { status, text } = await request(of, path, { method: "POST", body });
+  assert.equal(status, 202);
+  return (JSON.parse(text) as Order).id;
+}
+
+/**
+ * Stops the traffic and `payments`, places an order, and deletes it from the log with the paid orders before it. Returns
+ * its id.
+ */
+export async function loseOrder(of: Show): Promise<string> {
+  await act(of, { kind: "traffic", perSecond: 0 });
+  const { atMs } = await stateWhen(
+    of,
+    "the traffic has stopped",
+    (state) => state.stage?.perSecond === 0,
+  );
+  await stateWhen(
+    of,
+    "no order waits",
+    ({ check }) => check !== null && check.atMs > atMs && check.waiting + check.inShop === 0,
+  );
+  await act(of, { kind: "stop-payments" });
+  await stateWhen(
+    of,
+    "payments has stopped",
+    ({ services }) => services.payments.status === "stopped",
+  );
+  const id = await place(of);
+  await stateWhen(of, "the order waits", ({ check }) => check?.waiting === 1);
+  const { partition, offset } =
+    (await ordersOf(of)).find(({ order }) => order.id === id) ?? assert.fail(`no ${id} in the log`);
+  await using kafka = await connect(of.bootstrap, { clientId: "test" });
+  valuesOf(
+    await kafka.admin.deleteRecords([{ topic: "shop.orders", partition, before: offset + 1 }]),
+  );
+  return id;
 }
 
 /** The number of orders that are only in the bucket. */
