@@ -1,7 +1,7 @@
 /**
  * Bundles the code of a small package with its libraries. It is CommonJS alone, which every loader and bundler takes,
- * so `import` and `require` get the same classes. It is not minified, because Node prints the whole line of an
- * uncaught error.
+ * so `import` and `require` get the same classes. Moldau's own files are not minified, because Node prints
+ * the whole line of an uncaught error.
  */
 import { join } from "node:path";
 import { transformSync } from "esbuild";
@@ -113,14 +113,14 @@ export async function bundleCode({
   }
 }
 
-/** Files that consist mostly of dependencies lose their whitespace. Moldau's own code stays readable in stack traces. */
+/** Files that consist mostly of dependencies are minified, with short lines. Stack traces keep the names of functions. */
 function fileOf({ code, modules }: OutputChunk): string {
   const foreignLength = Object.entries(modules)
     .filter(([id]) => id.includes("node_modules"))
     .reduce((sum, [, { renderedLength }]) => sum + renderedLength, 0);
   const linked = linkedFile(code);
   if (foreignLength < code.length / 2) return linked;
-  return transformSync(linked, { minifyWhitespace: true, lineLimit: 160, target: TARGET }).code;
+  return transformSync(linked, { minify: true, keepNames: true, lineLimit: 160, target: TARGET }).code;
 }
 
 /**
