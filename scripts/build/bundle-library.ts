@@ -14,6 +14,8 @@ const dist = join(root, "dist");
 const entries = [
   "index",
   "client/index",
+  "live/index",
+  "live/browser",
   "postgres/index",
   "streams/index",
   "testing/index",

@@ -73,6 +73,13 @@ const pages: readonly Page[] = [
     folders: ["src/postgres"],
   },
   {
+    name: "live",
+    title: "Live views",
+    about:
+      "`moldau/live` sends the newest value of each key to browsers, where `moldau/browser` receives it.",
+    folders: ["src/live"],
+  },
+  {
     name: "testing",
     title: "Test kit",
     about: "`moldau/testing` runs a real broker in the process of a test.",

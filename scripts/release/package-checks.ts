@@ -13,6 +13,7 @@ import { followFirstPages } from "./first-pages.ts";
 import { runFrozenFunctions } from "./frozen-function.ts";
 import { programPackages, runDocumentedPrograms } from "./documented-programs.ts";
 import { binary, environmentOf, programStep, root, run, runNpm, type Step } from "../lib.ts";
+import { runLiveViews } from "./live-views.ts";
 import { fetchNode } from "./nodes.ts";
 import {
   runOtherRuntimes,
@@ -219,6 +220,7 @@ export function packageChecks(chosenNodeVersions: readonly string[]): Step[] {
     { name: "bun, deno and bundles", run: otherRuntimes },
     { name: "small packages on each node", run: () => smallPackagesOnEachNode(versions) },
     ...applicationSteps(tarball, programs),
+    { name: "live views", run: () => inProject([tarball, ...SMALL_PACKAGES], runLiveViews) },
     { name: "frozen functions", run: () => runFrozenFunctions(programs) },
     ...packageManagerSteps(tarball),
     { name: "examples/nestjs", run: nestjsExample },

@@ -120,7 +120,8 @@ function fileOf({ code, modules }: OutputChunk): string {
     .reduce((sum, [, { renderedLength }]) => sum + renderedLength, 0);
   const linked = linkedFile(code);
   if (foreignLength < code.length / 2) return linked;
-  return transformSync(linked, { minify: true, keepNames: true, lineLimit: 160, target: TARGET }).code;
+  return transformSync(linked, { minify: true, keepNames: true, lineLimit: 160, target: TARGET })
+    .code;
 }
 
 /**

@@ -9,14 +9,18 @@ import { usedDeclarations } from "./used-declarations.ts";
 export const STANDARD_SCHEMA_TYPES = "node_modules/@standard-schema/spec/dist/index.d.ts";
 
 /** The declarations that a package needs, in the folder `types`. Those of a subpath begin beside its code, where every resolver looks. */
-export function declarationsOf({ entry, subpaths }: CodeOptions): Files {
+export function declarationsOf({ entry, subpaths }: CodeOptions, others: readonly string[]): Files {
   const files: Files = {
     "types/index.d.ts": `export * from "./moldau/${entry.replace(/ts$/, "js")}";\n`,
     "types/standard-schema.d.ts": fs.readFileSync(join(root, STANDARD_SCHEMA_TYPES), "utf8"),
   };
   for (const name of subpaths)
     files[`${name}.d.ts`] = `export * from "./types/moldau/${name}/index.js";\n`;
-  const entries = [entry.replace(/\.ts$/, ""), ...subpaths.map((name) => `${name}/index`)];
+  const entries = [
+    entry.replace(/\.ts$/, ""),
+    ...subpaths.map((name) => `${name}/index`),
+    ...others,
+  ];
   const read = (module: string): string =>
     fs.readFileSync(join(root, "dist", `${module}.d.ts`), "utf8").replaceAll("\r\n", "\n");
   for (const [module, text] of usedDeclarations(entries, read)) {

@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { moldauVersion } from "../../../src/core/version.ts";
 import { root } from "../../lib.ts";
+import { BROWSER_EXPORT, BROWSER_MODULE, browserFiles } from "./browser-files.ts";
 import { bundleCode, entryFile, type CodeOptions, type Files } from "./code.ts";
 import { declarationsOf, STANDARD_SCHEMA_TYPES } from "./declarations.ts";
 import { noticesFor } from "./notices.ts";
@@ -16,6 +17,8 @@ export interface SmallPackage extends CodeOptions {
   readonly usage: string;
   /** The files in front of the bundle, which exports `names`. */
   readonly entryFiles: (names: readonly string[], version: string) => Files;
+  /** The modules, besides the entry point and the subpaths, whose types `entryFiles` refer to. */
+  readonly otherTypes: readonly string[];
 }
 
 const large = JSON.parse(fs.readFileSync(join(root, "package.json"), "utf8")) as {
@@ -39,13 +42,15 @@ await kafka.producer({ createTopics: true }).send("greetings", { value: "hello" 
 await kafka.close();
 \`\`\``,
   entry: "index.ts",
-  subpaths: ["postgres"],
+  subpaths: ["postgres", "live"],
   optionalPeers: [...COMMON_PEERS, "@opentelemetry/api", "aws-msk-iam-sasl-signer-js"],
   unused: [],
   entryFiles: (names) => ({
     "index.js": entryFile(names, "./lib"),
     "index.d.ts": 'export * from "./types/index.js";\n',
+    ...browserFiles(),
   }),
+  otherTypes: [BROWSER_MODULE],
 };
 
 export const dropInPackage: SmallPackage = {
@@ -61,6 +66,7 @@ export const dropInPackage: SmallPackage = {
   // The drop-in leaves spans to the instrumentations of kafkajs.
   unused: ["@opentelemetry/api"],
   entryFiles: tracedFiles,
+  otherTypes: [],
 };
 
 export const smallPackages = [clientPackage, dropInPackage];
@@ -73,6 +79,7 @@ function exportsOf(subpaths: readonly string[]): object {
     ...Object.fromEntries(
       subpaths.map((name) => [`./${name}`, { types: `./${name}.d.ts`, default: `./${name}.js` }]),
     ),
+    "./browser": BROWSER_EXPORT,
     "./index": main,
     "./index.js": main,
     "./package.json": "./package.json",
@@ -128,7 +135,7 @@ export async function writeSmallPackage(
   const files: Files = {
     ...code.files,
     ...small.entryFiles(code.names, small.version),
-    ...(withTypes && declarationsOf(small)),
+    ...(withTypes && declarationsOf(small, small.otherTypes)),
     "package.json": `${JSON.stringify(manifestOf(small), undefined, 2)}\n`,
     "README.md": readmeOf(small),
     LICENSE: fs.readFileSync(join(root, "LICENSE"), "utf8"),

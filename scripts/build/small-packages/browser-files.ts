@@ -1,0 +1,31 @@
+/** Makes `moldau-client/browser`. It imports nothing, so a server can send the ES module to browsers as it is. */
+import * as fs from "node:fs";
+import { join } from "node:path";
+import { transformSync, type Format } from "esbuild";
+import { root } from "../../lib.ts";
+import type { Files } from "./code.ts";
+
+/** The module's path in `src` and in `dist`, without an extension. */
+export const BROWSER_MODULE = "live/browser";
+
+const asModule = { types: "./browser.d.mts", default: "./browser.mjs" };
+
+/** With `module-sync`, `require.resolve` names the file for browsers too. Jest needs CommonJS. */
+export const BROWSER_EXPORT = {
+  import: asModule,
+  "module-sync": asModule,
+  default: { types: "./browser.d.ts", default: "./browser.js" },
+};
+
+export function browserFiles(): Files {
+  const source = fs.readFileSync(join(root, "src", `${BROWSER_MODULE}.ts`), "utf8");
+  const codeAs = (format: Format): string =>
+    transformSync(source, { loader: "ts", format, platform: "node", target: "es2022" }).code;
+  const types = `export * from "./types/moldau/${BROWSER_MODULE}.js";\n`;
+  return {
+    "browser.mjs": codeAs("esm"),
+    "browser.js": codeAs("cjs"),
+    "browser.d.mts": types,
+    "browser.d.ts": types,
+  };
+}
