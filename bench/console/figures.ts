@@ -56,7 +56,7 @@ export async function firstLoad(note: Note, turns: number): Promise<void> {
 }
 
 /** Waits until the broker is idle, with all records on disk. */
-async function settle(pid: number): Promise<void> {
+export async function settle(pid: number): Promise<void> {
   for (let quiet = 0; quiet < 4;) {
     const before = cpuSeconds(pid);
     await sleep(1000);

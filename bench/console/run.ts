@@ -1,4 +1,4 @@
-/** `npm run bench -- console [--quick] [load|live|messages|search|large|idle|throughput]…`: measures the console. */
+/** `npm run bench -- console [--quick] [load|live|messages|topic|search|large|idle|throughput]…`: measures the console. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -8,8 +8,18 @@ import { printConditions, printTable, summary } from "../report.ts";
 import { bundleBroker } from "./console-broker.ts";
 import { firstLoad, idle, large, liveness, messages, throughput, type Note } from "./figures.ts";
 import { search } from "./search.ts";
+import { topicPage } from "./topic-page.ts";
 
-const parts = ["load", "live", "messages", "search", "large", "idle", "throughput"] as const;
+const parts = [
+  "load",
+  "live",
+  "messages",
+  "topic",
+  "search",
+  "large",
+  "idle",
+  "throughput",
+] as const;
 type Part = (typeof parts)[number];
 
 export async function measureConsole(args: readonly string[]): Promise<void> {
@@ -37,6 +47,7 @@ export async function measureConsole(args: readonly string[]): Promise<void> {
   if (wants("load")) await firstLoad(note, quick ? 2 : 5);
   if (wants("live")) await liveness(note, quick ? 5 : 20);
   if (wants("messages")) await messages(note, quick ? 1e6 : 1e7);
+  if (wants("topic")) await topicPage(note, quick ? 1e5 : 1e7);
   if (wants("search")) await search(note, quick ? 3 : 5);
   if (wants("large")) await large(note);
   if (wants("idle")) await idle(note, quick ? 2 : 8);

@@ -2,6 +2,7 @@ import { isBinary, KeyPattern } from "./key-pattern.ts";
 import { listNames } from "./partition-ranges.ts";
 import type { RecordDecoder } from "./record-decoder.ts";
 import type { KeyType, SelectableRecord } from "./selection.ts";
+import { MASK_TEXT } from "./value-at.ts";
 
 const OTHER_FORM =
   "No key matches, and some keys have another form: they are binary, or have other fields. Write the key as a list of the records shows it.";
@@ -9,6 +10,8 @@ const OTHER_FORM =
 /** Decides which records have a key, and remembers what could make the answer misleading. */
 export class KeyCondition {
   readonly #pattern: KeyPattern;
+  /** Such a key finds no hidden key, because a match would reveal that this is its true text. */
+  readonly #hasMaskText: boolean;
   readonly #type: KeyType | undefined;
   readonly #decoder: RecordDecoder;
   readonly #undecoded = new Set<string>();
@@ -23,12 +26,15 @@ export class KeyCondition {
 
   constructor(key: Buffer, type: KeyType | undefined, decoder: RecordDecoder) {
     this.#pattern = new KeyPattern(key);
+    this.#hasMaskText = key.includes(MASK_TEXT);
     this.#type = type;
     this.#decoder = decoder;
   }
 
   passes(record: SelectableRecord): boolean {
     const { key } = record;
+    if (this.#hasMaskText && this.#decoder.isMasked(record))
+      if (this.#decoder.shown(record).key?.includes(MASK_TEXT) === true) return false;
     const isMatch = key !== null && this.#isMatch(record, key);
     this.#hasMatched ||= isMatch;
     return isMatch;

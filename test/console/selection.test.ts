@@ -209,7 +209,9 @@ test("a route refuses a parameter that would choose records, if it would ignore 
   for (const [query, fields] of [
     ["?key=a", {}],
     ["", { where: "key = a" }],
-    ...["filter", "uncommitted", "text"].map((name) => ["", { conditions: [{ name, value: "1" }] }] as const),
+    ...["filter", "uncommitted", "text"].map(
+      (name) => ["?dryRun=true", { conditions: [{ name, value: "1" }] }] as const,
+    ),
   ] as const) {
     const response = await client.fetch(
       `${ORDERS}/replay${query}`,

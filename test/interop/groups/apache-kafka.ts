@@ -7,6 +7,7 @@ import { loginsPart } from "../parts/logins.ts";
 import { refusedLoginsPart } from "../parts/refused-logins.ts";
 import { swapPart } from "../parts/swap.ts";
 import { tieringPart } from "../parts/tiering.ts";
+import { searchBarPart } from "../parts/search-bar.ts";
 
 /** Moldau's answers and files are compared with those of Apache Kafka. */
 export const apacheKafka: Group = [
@@ -21,4 +22,5 @@ export const apacheKafka: Group = [
     "clean stop",
     "kill -9",
   ]),
+  searchBarPart,
 ];
