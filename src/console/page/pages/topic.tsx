@@ -8,7 +8,7 @@ import type {
   TopicRow,
 } from "../../shared/topic-api.ts";
 import { Button } from "../parts/common/button.tsx";
-import { useCollapse } from "../parts/common/collapse.tsx";
+import { Menu, MenuItem } from "../parts/common/menu.tsx";
 import { Field } from "../parts/common/field.tsx";
 import { FormDialog } from "../parts/common/form-dialog.tsx";
 import { Table } from "../parts/common/table.tsx";
@@ -19,26 +19,34 @@ import { DeadLetters } from "../parts/dead-letters/cause-list.tsx";
 import { Icon } from "../parts/common/icons.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
 import { ProduceDialog } from "../parts/messages/produce-dialog.tsx";
-import { ReplayDialog } from "../parts/messages/replay-dialog.tsx";
 import { DamageNotice } from "../parts/topics/damage-notice.tsx";
 import { TieringTable } from "../parts/topics/tiering-table.tsx";
-import { TopicNote } from "../parts/topics/topic-description.tsx";
+import {
+  isEmptyNote,
+  NoteDialog,
+  TopicNote,
+  useTopicNote,
+} from "../parts/topics/topic-description.tsx";
 import { TopicSelect } from "../parts/common/topic-select.tsx";
 import { StateBadge } from "../parts/groups/state-badge.tsx";
-import { AsCode } from "../parts/code/code.tsx";
+import { CodeDialog } from "../parts/code/code.tsx";
 import { deleteTopicSnippets, morePartitionsSnippets } from "../parts/code/change-snippets.ts";
 import { messagesSnippets } from "../parts/code/list-snippets.ts";
-import { topicSnippets, type ShownCode } from "../parts/code/snippets.ts";
+import { topicSnippets } from "../parts/code/snippets.ts";
 import { showToast } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet, useReloadOnChange } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { cluster, health, topics } from "../state/live.ts";
-import { wantedOf } from "../state/message-pages.ts";
+import { wantedOf } from "../state/wanted.ts";
+import { problemIn } from "../../shared/conditions.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
 import { Messages } from "./messages.tsx";
 import { Figure, RecordFigure, Unknown } from "../parts/common/figure.tsx";
 import { callWithUndo, UndoOutlook } from "../parts/backup/undo.tsx";
 import { usePlan } from "../parts/common/plan.tsx";
+import type { TopicNoteChange } from "../../shared/topic-note.ts";
+import "../topic.css";
+import "../search-bar.css";
 
 const OLD_TRANSACTIONS =
   "If the last transaction in a partition was over a day ago, the count may include markers and aborted records.";
@@ -76,16 +84,17 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
   const [written, setWritten] = useState(0);
   const close = (): void => setDialog(undefined);
   const partitions = live?.partitions ?? 1;
-  const snippets =
-    tab === "messages"
-      ? messagesSnippets(name, wantedOf(route.value.query), value?.partitionRows)
-      : topicSnippets(name, tab);
+  const { note, reload: reloadNote } = useTopicNote(name, live);
+  const wanted = tab === "messages" ? wantedOf(route.value.query) : undefined;
+  const isBlocked = wanted?.conditions.some(problemIn) === true;
   return (
     <Page
       title={name}
       crumbs={<a href="#/topics">Topics</a>}
       badge={live?.isInternal === true ? <span class="badge">internal</span> : null}
-      actions={isGone ? undefined : <Actions snippets={snippets} onOpen={setDialog} />}
+      actions={
+        isGone ? undefined : <Actions note={note} isBlocked={isBlocked} onOpen={setDialog} />
+      }
     >
       {isGone ? <ProblemNotice problem={problem} /> : null}
       <DamageNotice detail={value} />
@@ -93,22 +102,10 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
         <div class="topic-summary">
           {/* The totals above a table come from the same answer as its rows. */}
           <TopicFacts topic={isListed ? (value ?? live) : live} />
-          <TopicNote key={name} topic={live} />
+          <TopicNote note={note} />
         </div>
       )}
-      {isGone ? null : (
-        <nav class="tabs" aria-label="Parts of the topic">
-          {tabs.map(([key, title]) => (
-            <a
-              key={key}
-              href={linkTo(["topics", name, key])}
-              {...(key === tab ? { "aria-current": "page" } : {})}
-            >
-              {title}
-            </a>
-          ))}
-        </nav>
-      )}
+      {isGone ? null : <Tabs name={name} tab={tab} />}
       {isGone ? null : (
         <TabContent
           tab={tab}
@@ -128,8 +125,24 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
           onDone={() => setWritten(written + 1)}
         />
       ) : null}
-      {dialog === "replay" ? (
-        <ReplayDialog topic={name} partitions={partitions} onClose={close} />
+      {dialog === "code" && !isBlocked ? (
+        <CodeDialog
+          of={
+            wanted ? messagesSnippets(name, wanted, value?.partitionRows) : topicSnippets(name, tab)
+          }
+          onClose={close}
+        />
+      ) : null}
+      {dialog === "note" && note !== undefined ? (
+        <NoteDialog
+          topic={name}
+          before={note}
+          onClose={close}
+          onDone={() => {
+            close();
+            reloadNote();
+          }}
+        />
       ) : null}
       {dialog === "empty" ? (
         <DeleteRecordsDialog
@@ -148,36 +161,56 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
   );
 }
 
-type TopicDialog = "produce" | "replay" | "empty" | "delete";
+function Tabs({ name, tab }: { name: string; tab: string }): JSX.Element {
+  return (
+    <nav class="tabs" aria-label="Parts of the topic">
+      {tabs.map(([key, title]) => (
+        <a
+          key={key}
+          href={linkTo(["topics", name, key])}
+          {...(key === tab ? { "aria-current": "page" } : {})}
+        >
+          {title}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
+type TopicDialog = "produce" | "code" | "note" | "empty" | "delete";
 
 function Actions({
-  snippets,
+  note,
+  isBlocked,
   onOpen,
 }: {
-  snippets: ShownCode;
+  note: TopicNoteChange | undefined;
+  /** The search bar has an invalid condition, which no code can express. */
+  isBlocked: boolean;
   onOpen: (dialog: TopicDialog) => void;
 }): JSX.Element {
-  const more = useCollapse("More");
   return (
     <>
-      <Button data-changes kind="primary" onClick={() => onOpen("produce")}>
-        <Icon name="plus" size={16} /> Produce
+      <Button disabled={isBlocked} onClick={() => onOpen("code")}>
+        <Icon name="code" size={16} /> <span class="wide-label">As code</span>
       </Button>
-      {more.button}
-      {more.isOpen && (
-        <>
-          <Button data-changes onClick={() => onOpen("replay")}>
-            Replay
-          </Button>
-          <AsCode of={snippets} />
-          <Button data-changes kind="danger" onClick={() => onOpen("empty")}>
-            Delete records
-          </Button>
-          <Button data-changes kind="danger" onClick={() => onOpen("delete")}>
-            Delete
-          </Button>
-        </>
-      )}
+      <Button data-changes kind="primary" onClick={() => onOpen("produce")}>
+        <Icon name="plus" size={16} /> <span class="wide-label">Produce</span>
+      </Button>
+      <span data-changes>
+        <Menu name="More actions" kind="quiet icon" label={<Icon name="dots" />}>
+          <MenuItem icon="edit" disabled={note === undefined} onClick={() => onOpen("note")}>
+            {isEmptyNote(note) ? "Add a description" : "Edit the description"}
+          </MenuItem>
+          <hr />
+          <MenuItem icon="clear" isDanger onClick={() => onOpen("empty")}>
+            Delete records…
+          </MenuItem>
+          <MenuItem icon="trash" isDanger onClick={() => onOpen("delete")}>
+            Delete the topic…
+          </MenuItem>
+        </Menu>
+      </span>
     </>
   );
 }

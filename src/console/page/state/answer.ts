@@ -1,5 +1,6 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Problem } from "../../shared/api.ts";
+import type { SearchProgress } from "../../shared/search-api.ts";
 import { problemOf } from "./api.ts";
 import { getEvents } from "./post-events.ts";
 
@@ -8,6 +9,8 @@ export interface Asking<T> {
   readonly answer?: T;
   readonly problem?: Problem;
   readonly share?: number;
+  /** What a search has found so far. It stays after a stop. */
+  readonly found?: SearchProgress | undefined;
   readonly stop: () => void;
   readonly again: () => void;
 }
@@ -17,8 +20,12 @@ const INTERRUPTED = {
   message: "The console's server has not finished its answer.",
 };
 
-/** Asks a route of `question-api.ts`, and asks again when the path or `times` changes. */
-export function useAnswer<T>(path: string, times = 0): Asking<T> {
+function progressOf(data: number | SearchProgress): { share: number; found?: SearchProgress } {
+  return typeof data === "number" ? { share: data } : { share: data.share, found: data };
+}
+
+/** Asks a route of `question-api.ts` or `search-api.ts`, and asks again when the path or `times` changes. Without a path it waits. */
+export function useAnswer<T>(path: string | undefined, times = 0): Asking<T> {
   const [state, setState] = useState<Omit<Asking<T>, "stop" | "again">>({ share: 0 });
   const [attempt, setAttempt] = useState(0);
   const running = useRef<AbortController | undefined>(undefined);
@@ -27,8 +34,9 @@ export function useAnswer<T>(path: string, times = 0): Asking<T> {
     const show = (next: typeof state): void => (abort.signal.aborted ? undefined : setState(next));
     let last: typeof state = { problem: INTERRUPTED };
     show({ share: 0 });
+    if (path === undefined) return undefined;
     getEvents(path, abort.signal, (kind, data) => {
-      if (kind === "progress") show({ share: data as number });
+      if (kind === "progress") show(progressOf(data as number | SearchProgress));
       else last = kind === "done" ? { answer: data as T } : { problem: data as Problem };
     }).then(
       () => show(last),
@@ -38,7 +46,7 @@ export function useAnswer<T>(path: string, times = 0): Asking<T> {
   }, [path, times, attempt]);
   const stop = (): void => {
     running.current?.abort();
-    setState({});
+    setState((before) => (before.share === undefined ? before : { found: before.found }));
   };
   return { ...state, stop, again: () => setAttempt(attempt + 1) };
 }

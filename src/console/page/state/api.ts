@@ -156,17 +156,23 @@ export function useFresh<T>(
 }
 
 /** A path of the API with escaped segments. */
-export function apiPath(words: readonly (string | number)[], query: Query = {}): string {
+export function apiPath(
+  words: readonly (string | number)[],
+  query: Query = {},
+  pairs: Pairs = [],
+): string {
   const path = words.map((word) => encodeURIComponent(String(word))).join("/");
-  const text = queryText(query);
+  const text = queryText(query, pairs);
   return `api/${path}${text === "" ? "" : `?${text}`}`;
 }
 
 type Query = Readonly<Record<string, string | number | undefined>>;
+/** Parameters whose names may repeat. */
+type Pairs = readonly (readonly [string, string])[];
 
 /** Query parameters as text, without the empty ones. */
-export function queryText(query: Query): string {
-  const search = new URLSearchParams();
+export function queryText(query: Query, pairs: Pairs = []): string {
+  const search = new URLSearchParams(pairs.map((pair) => [...pair]));
   for (const [name, value] of Object.entries(query)) {
     if (value !== undefined && value !== "") search.set(name, String(value));
   }

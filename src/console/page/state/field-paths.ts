@@ -1,4 +1,5 @@
 import type { MessageRow, Payload } from "../../shared/message-api.ts";
+import { isExactNumber, parseJson } from "./json.ts";
 
 /** Levels of objects within a message. */
 const DEPTH_MAX = 4;
@@ -10,8 +11,8 @@ export function fieldPaths(rows: readonly MessageRow[], max: number): readonly s
     counts.set(path, (counts.get(path) ?? 0) + 1);
   };
   for (const { key, value, headers } of rows) {
-    for (const path of pathsIn(jsonOf(value), "value")) add(path);
-    for (const path of pathsIn(jsonOf(key), "key")) add(path);
+    for (const [path] of leavesOf(jsonOf(value))) add(`value.${path}`);
+    for (const [path] of leavesOf(jsonOf(key))) add(`key.${path}`);
     for (const name of new Set(headers.map((header) => header.key))) add(`headers.${name}`);
   }
   return [...counts]
@@ -20,20 +21,25 @@ export function fieldPaths(rows: readonly MessageRow[], max: number): readonly s
     .map(([path]) => path);
 }
 
-function* pathsIn(value: unknown, path: string, depth = 0): Generator<string> {
+/** The innermost fields of an object, with their paths. */
+export function* leavesOf(
+  value: unknown,
+  names: readonly string[] = [],
+): Generator<readonly [path: string, value: unknown]> {
   const isObject = typeof value === "object" && value !== null && !Array.isArray(value);
-  const entries = isObject ? Object.entries(value) : [];
-  if (entries.length === 0 || depth >= DEPTH_MAX) {
-    if (depth > 0) yield path;
+  const entries = isObject && !isExactNumber(value) ? Object.entries(value) : [];
+  if (entries.length === 0 || names.length >= DEPTH_MAX) {
+    if (names.length > 0) yield [names.join("."), value];
     return;
   }
-  for (const [name, item] of entries) yield* pathsIn(item, `${path}.${name}`, depth + 1);
+  for (const [name, item] of entries) yield* leavesOf(item, [...names, name]);
 }
 
-function jsonOf({ kind, text, decoded }: Payload): unknown {
+/** The content of a payload that is JSON and whole. Its numbers keep their digits. */
+export function jsonOf({ kind, text, decoded }: Payload): unknown {
   if (decoded === undefined && kind !== "json") return undefined;
   try {
-    return JSON.parse(decoded?.text ?? text);
+    return parseJson(decoded?.text ?? text);
   } catch {
     // The list has only its beginning.
     return undefined;

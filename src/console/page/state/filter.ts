@@ -62,18 +62,25 @@ type Answer =
  * access to the page and the network.
  */
 export class MessageFilter {
-  readonly #source: string;
+  readonly #sources: readonly string[];
   /** The names of the fields with a decimal that JavaScript cannot hold. */
   readonly #rounded = new Set<string>();
   #worker: Worker | undefined;
   #id = 0;
 
-  constructor(source: string) {
-    this.#source = source;
+  /** A message has to match all of the filters. */
+  constructor(sources: readonly string[]) {
+    this.#sources = sources;
   }
 
   /** The messages that match the filter. Rejects if the filter fails. */
   async keep(messages: readonly MessageRow[]): Promise<readonly MessageRow[]> {
+    let kept = messages;
+    for (const source of this.#sources) kept = await this.#keep(source, kept);
+    return kept;
+  }
+
+  async #keep(source: string, messages: readonly MessageRow[]): Promise<readonly MessageRow[]> {
     if (messages.length === 0) return messages;
     this.#worker ??= new Worker("./filter-worker.js");
     const worker = this.#worker;
@@ -98,16 +105,16 @@ export class MessageFilter {
         fail("The filter could not be started.");
       };
       const inputs = messages.map((message) => inputOf(message, this.#rounded));
-      worker.postMessage({ id, source: this.#source, messages: inputs });
+      worker.postMessage({ id, source, messages: inputs });
     });
     return messages.filter((_message, index) => kept[index] === true);
   }
 
   /** Says if the filter has seen rounded numbers in a field that it names. */
   notes(): string[] {
-    return [...this.#rounded].some((name) => this.#source.includes(name))
+    return [...this.#rounded].some((name) => this.#sources.join().includes(name))
       ? [
-          "JavaScript has rounded long decimals for the filter. To compare all their digits, write the condition under Where.",
+          "JavaScript has rounded long decimals for the filter. To compare all their digits, write a comparison without js:.",
         ]
       : [];
   }

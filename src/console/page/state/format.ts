@@ -155,3 +155,9 @@ export function dateAndTime(ms: number): string {
 export function partition(of: { readonly topic: string; readonly partition: number }): string {
   return `${of.topic}-${of.partition}`;
 }
+
+/** A time for an input of type `datetime-local`, with its milliseconds if it has any. */
+export function inputTime(ms: number): string {
+  const at = new Date(ms - new Date(ms).getTimezoneOffset() * 60_000);
+  return Number.isNaN(at.getTime()) ? "" : at.toISOString().slice(0, ms % 1000 === 0 ? 19 : 23);
+}

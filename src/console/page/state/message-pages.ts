@@ -1,14 +1,22 @@
 import type { MessagePage, MessageRow } from "../../shared/message-api.ts";
-import { readBeginning, readCursor } from "../../shared/message-cursor.ts";
+import { readCursor } from "../../shared/message-cursor.ts";
 import { messageLine } from "../../shared/message-line.ts";
 import { csvHead, csvLine, type CsvLayout } from "../../shared/message-csv.ts";
-import { readColumns } from "../../shared/message-fields.ts";
+import { readColumns, writeColumns } from "../../shared/message-fields.ts";
 import { PageNotes } from "../../shared/page-notes.ts";
 import type { TopicDetail } from "../../shared/topic-api.ts";
-import { dateAndTime } from "./format.ts";
 import { parseJson } from "./json.ts";
 import { ApiError, apiPath, call } from "./api.ts";
 import { MessageFilter } from "./filter.ts";
+import {
+  columnsOf,
+  isNarrowed,
+  isNewestFirst,
+  pairsOf,
+  startOf,
+  valuesOf,
+  type Wanted,
+} from "./wanted.ts";
 
 const PAGE = 50;
 /** Records per request with a filter, depending on their size. */
@@ -18,69 +26,10 @@ export const FILTER_BYTES_MAX = 1024 * 1024;
 /** Approximate size of one response with a filter. */
 const FILTER_PAGE_BYTES = 2 * 1024 * 1024;
 
-/** The list options in the address of the page. */
-export interface Wanted {
-  readonly from: string;
-  /** The end of the range; empty for none. */
-  readonly to: string;
-  readonly partition: string;
-  readonly search: string;
-  /** The exact key; empty for any. */
-  readonly key: string;
-  /** Comparisons, which the server runs. */
-  readonly where: string;
-  /** `1` to include the records of open and aborted transactions. */
-  readonly uncommitted: string;
-  /** JavaScript, which the browser runs. */
-  readonly filter: string;
-  readonly isTail: boolean;
-  /** The page counts the records by the field `by`, and adds up the field `sum`. */
-  readonly isCount: boolean;
-  readonly by: string;
-  readonly sum: string;
-  /** Fields that are columns of the list, as `writeColumns` writes them. */
-  readonly columns: string;
-}
-
-/** Whether the list has only messages that match something. */
-export function isNarrowed({ search, key, where, filter }: Wanted): boolean {
-  return search !== "" || key !== "" || where !== "" || filter !== "";
-}
-
-/** The query parameters with which the server chooses the records. */
-export function choiceOf({ from, to, partition, search, key, where, uncommitted, filter }: Wanted) {
-  return { from, to, partition, search, key, where, uncommitted, filtered: filter && "1" };
-}
-
-/** The range of a question, such as "from offset 5 until now". */
-export function rangeText({ from, to }: Wanted): string {
-  const [start = "the beginning", end = "now"] = [from, to].map(readBeginning).map((position) => {
-    if (position?.kind === "time") return dateAndTime(position.timeMs);
-    return position?.kind === "offset" ? `offset ${position.offset}` : undefined;
-  });
-  return `from ${start} until ${end}`;
-}
-
-export function wantedOf(query: URLSearchParams): Wanted {
-  return {
-    from: query.get("from") ?? "newest",
-    to: query.get("to") ?? "",
-    partition: query.get("partition") ?? "",
-    search: query.get("search") ?? "",
-    key: query.get("key") ?? "",
-    where: query.get("where") ?? "",
-    uncommitted: query.get("uncommitted") === "1" ? "1" : "",
-    filter: query.get("filter") ?? "",
-    isTail: query.get("tail") === "1",
-    isCount: query.get("count") === "1",
-    by: query.get("by") ?? "",
-    sum: query.get("sum") ?? "",
-    columns: query.get("columns") ?? "",
-  };
-}
-
 export interface Shown {
   readonly messages: readonly MessageRow[];
+  /** The fields whose values the messages have. */
+  readonly columns: readonly string[];
   readonly older: string | undefined;
   readonly newer: string | undefined;
   readonly scanned: number;
@@ -93,6 +42,7 @@ export interface Shown {
 
 export const NOTHING: Shown = {
   messages: [],
+  columns: [],
   older: undefined,
   newer: undefined,
   scanned: 0,
@@ -121,7 +71,8 @@ export async function readPage(
 ): Promise<void> {
   const isSearch = isNarrowed(wanted);
   const kept = isSearch && cursor !== undefined ? before : NOTHING;
-  const filter = wanted.filter === "" ? undefined : new MessageFilter(wanted.filter);
+  const filter = filterOf(wanted);
+  const columns = columnsOf(wanted);
   let limit: number = FILTER_PAGE.min;
   let next = cursor;
   let found = kept.messages;
@@ -133,7 +84,10 @@ export async function readPage(
     for (;;) {
       const page = await call<MessagePage>(
         "GET",
-        pathOf(topic, wanted, next, filter === undefined ? {} : filterPage(limit)),
+        pathOf(topic, wanted, next, {
+          columns: writeColumns(columns),
+          ...(filter && filterPage(limit)),
+        }),
         undefined,
         signal,
       );
@@ -141,7 +95,7 @@ export async function readPage(
       const matching = filter === undefined ? page.messages : await filter.keep(page.messages);
       if (signal.aborted) return;
       limit = nextLimit(limit, page.messages);
-      const forwards = next === undefined ? wanted.from !== "newest" : "newer" in next;
+      const forwards = next === undefined ? !isNewestFirst(wanted) : "newer" in next;
       found = forwards ? [...found, ...matching] : [...matching, ...found];
       // Pages for a filter may overlap in time.
       if (filter !== undefined) found = found.toSorted((a, b) => a.timestamp - b.timestamp);
@@ -157,7 +111,7 @@ export async function readPage(
       if (forwards || next === undefined) heldBack = page.heldBack;
       total ??= Math.max(1, page.scanned + page.remaining);
       const progress = Math.max(0, 1 - page.remaining / total);
-      show({ messages: found, ...edge, scanned, progress, notes, refutedNotes, heldBack });
+      show({ messages: found, columns, ...edge, scanned, progress, notes, refutedNotes, heldBack });
       const on = forwards ? page.newer : page.older;
       if (!isSearch || found.length >= enough || on === undefined) return;
       next = forwards ? { newer: on } : { older: on, span: page.partial && page.scanned };
@@ -165,6 +119,12 @@ export async function readPage(
   } finally {
     filter?.close();
   }
+}
+
+/** The JavaScript of a selection, if it has any. */
+export function filterOf(wanted: Wanted): MessageFilter | undefined {
+  const sources = valuesOf(wanted, "filter");
+  return sources.length === 0 ? undefined : new MessageFilter(sources);
 }
 
 /** Why messages are not decoded, if the registry is the reason. */
@@ -189,10 +149,7 @@ export interface DownloadProgress {
 
 export type DownloadFormat = "ndjson" | "csv";
 
-/**
- * All messages that match the filter, from the start position of the list to the current end, as lines of a file. If the
- * list shows the newest messages, this reads the whole topic.
- */
+/** All messages of a selection with JavaScript, up to the current end of the topic, as lines of a file. */
 export async function readMatches(
   topic: string,
   wanted: Wanted,
@@ -200,7 +157,7 @@ export async function readMatches(
   signal: AbortSignal,
   onProgress: (progress: DownloadProgress) => void,
 ): Promise<{ readonly lines: string[]; readonly notes: readonly string[] }> {
-  const filter = new MessageFilter(wanted.filter);
+  const filter = new MessageFilter(valuesOf(wanted, "filter"));
   const { partitionRows } = await call<TopicDetail>(
     "GET",
     apiPath(["topics", topic]),
@@ -210,7 +167,7 @@ export async function readMatches(
   const ends = new Map(
     partitionRows.map(({ partition, endOffset }) => [partition, endOffset ?? 0]),
   );
-  const begin = { ...wanted, from: wanted.from === "newest" ? "oldest" : wanted.from };
+  const begin = { ...wanted, from: startOf(wanted) || "oldest", first: "oldest" };
   const found: { readonly timestamp: number; readonly line: string }[] = [];
   let cursor: PageCursor | undefined;
   let limit: number = FILTER_PAGE.min;
@@ -241,8 +198,9 @@ export async function readMatches(
   return { lines: [...head, ...lines], notes: [...notes.all(), ...filter.notes()] };
 }
 
-function layoutOf({ columns, uncommitted }: Wanted): CsvLayout {
-  return { columns: readColumns(columns), hasTransactions: uncommitted !== "", showsKeys: true };
+function layoutOf(wanted: Wanted): CsvLayout {
+  const hasTransactions = valuesOf(wanted, "uncommitted").length > 0;
+  return { columns: readColumns(wanted.columns), hasTransactions, showsKeys: true };
 }
 
 /** Whether a cursor has reached the given end offset of each of its partitions. */
@@ -273,7 +231,7 @@ async function lineOf(
     from: `offset:${offset}`,
     partition,
     columns: wanted.columns,
-    uncommitted: wanted.uncommitted,
+    uncommitted: valuesOf(wanted, "uncommitted")[0],
     showKeys: 1,
     until: `${partition}:${offset + 1}`,
   });
@@ -294,21 +252,16 @@ function nextLimit(limit: number, messages: readonly MessageRow[]): number {
   return Math.max(FILTER_PAGE.min, Math.min(FILTER_PAGE.max, limit * 4, fitting));
 }
 
-function pathOf(
+/** The request for a page. */
+export function pathOf(
   topic: string,
-  wanted: Wanted,
+  { from, to, first, conditions }: Wanted,
   cursor: PageCursor | undefined,
-  bounds: Partial<ReturnType<typeof filterPage>>,
+  more: Readonly<Record<string, string | number>>,
 ): string {
-  return apiPath(["topics", topic, "messages"], {
-    ...choiceOf(wanted),
-    columns: wanted.columns,
-    limit: PAGE,
-    ...bounds,
-    ...(cursor === undefined
-      ? {}
-      : "older" in cursor
-        ? { before: cursor.older, span: cursor.span }
-        : { after: cursor.newer }),
-  });
+  const position =
+    cursor &&
+    ("older" in cursor ? { before: cursor.older, span: cursor.span } : { after: cursor.newer });
+  const query = { from, to, first, limit: PAGE, ...more, ...position };
+  return apiPath(["topics", topic, "messages"], query, pairsOf(conditions));
 }

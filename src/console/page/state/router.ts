@@ -37,13 +37,14 @@ addEventListener("hashchange", () => {
 /** The current route. */
 export const route = computed(() => current.value);
 
-/** The link to a page, without empty query parameters. */
+/** The link to a page, without empty query parameters. The names in `pairs` may repeat. */
 export function linkTo(
   path: readonly string[],
   query: Readonly<Record<string, string | number | undefined>> = {},
+  pairs: readonly (readonly [string, string])[] = [],
 ): string {
   const words = path.map((word) => encodeURIComponent(word)).join("/");
-  const search = new URLSearchParams();
+  const search = new URLSearchParams(pairs.map((pair) => [...pair]));
   for (const [name, value] of Object.entries(query)) {
     if (value !== undefined && value !== "") search.set(name, String(value));
   }
@@ -65,6 +66,6 @@ export function setQuery(
   replace = true,
 ): void {
   const { path, query } = current.value;
-  const merged: Record<string, string | number | undefined> = Object.fromEntries(query);
-  go(linkTo(path, { ...merged, ...changes }), replace);
+  const kept = [...query].filter(([name]) => !Object.hasOwn(changes, name));
+  go(linkTo(path, changes, kept), replace);
 }

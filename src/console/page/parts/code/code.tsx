@@ -46,8 +46,32 @@ export function WithAddress({ children }: { children: ComponentChildren }): Comp
 }
 
 /** Buttons that show what the page does as commands and as a TypeScript program. */
-export function AsCode({ of: { cli, typescript } }: { of: ShownCode }): JSX.Element {
+export function AsCode({ of }: { of: ShownCode }): JSX.Element {
   const [shown, show] = useState<"cli" | "typescript" | undefined>(undefined);
+  return (
+    <>
+      <span class="joined" role="group" aria-label="Show as code">
+        <Button onClick={() => show("cli")}>
+          <Icon name="code" size={16} /> As CLI
+        </Button>
+        {isNarrow.value || of.typescript === undefined ? null : (
+          <Button onClick={() => show("typescript")}>As TypeScript</Button>
+        )}
+      </span>
+      {shown && <CodeDialog of={of} first={shown} onClose={() => show(undefined)} />}
+    </>
+  );
+}
+
+export function CodeDialog({
+  of: { cli, typescript },
+  first = "cli",
+  onClose,
+}: {
+  of: ShownCode;
+  first?: "cli" | "typescript";
+  onClose: () => void;
+}): JSX.Element {
   const parts = [
     <section key="cli" class="page" style={{ gap: "8px" }}>
       <h3>On the command line</h3>
@@ -61,20 +85,8 @@ export function AsCode({ of: { cli, typescript } }: { of: ShownCode }): JSX.Elem
     ),
   ];
   return (
-    <>
-      <span class="joined" role="group" aria-label="Show as code">
-        <Button onClick={() => show("cli")}>
-          <Icon name="code" size={16} /> As CLI
-        </Button>
-        {isNarrow.value || typescript === undefined ? null : (
-          <Button onClick={() => show("typescript")}>As TypeScript</Button>
-        )}
-      </span>
-      {shown === undefined ? null : (
-        <Dialog title="Show as code" onClose={() => show(undefined)} wide>
-          <WithAddress>{shown === "cli" ? parts : parts.reverse()}</WithAddress>
-        </Dialog>
-      )}
-    </>
+    <Dialog title="Show as code" onClose={onClose} wide>
+      <WithAddress>{first === "cli" ? parts : parts.reverse()}</WithAddress>
+    </Dialog>
   );
 }

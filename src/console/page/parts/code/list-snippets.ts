@@ -3,7 +3,9 @@ import { commandFor, shellWord } from "../../../../core/shell-word.ts";
 import { readBeginning, type Beginning } from "../../../shared/message-cursor.ts";
 import type { PartitionRow } from "../../../shared/topic-api.ts";
 import { cluster } from "../../state/live.ts";
-import { isNarrowed, type Wanted } from "../../state/message-pages.ts";
+import { isNarrowed, isNewestFirst, valuesOf, type Wanted } from "../../state/wanted.ts";
+import { conditionText, type Condition } from "../../../shared/conditions.ts";
+import type { ReplayRequest } from "../../../shared/message-api.ts";
 import {
   addressFlag,
   literal,
@@ -21,43 +23,72 @@ export function messagesSnippets(
   wanted: Wanted,
   partitions: readonly PartitionRow[] | undefined,
 ): ShownCode {
-  if (wanted.isCount) return { cli: countCommand(topic, wanted) };
-  const { isTail, uncommitted, filter } = wanted;
+  if (wanted.view === "count") return { cli: countCommand(topic, wanted) };
+  const isTail = wanted.view === "live";
   const asked = isTail ? wanted : forConsume(wanted, partitions);
   const flags = [
     ...(isTail ? ["--from latest"] : rangeFlags(startOf(asked), readBeginning(wanted.to))),
     ...conditionFlags(asked),
-    ...(uncommitted === "" ? [] : ["--uncommitted"]),
+    ...valuesOf(wanted, "uncommitted").map(() => "--uncommitted"),
     ...(isTail ? [] : ["--until-end"]),
     ...clusterFlags(),
   ];
-  const note = "# without the JavaScript filter, which only the TypeScript program has\n";
   return {
-    cli: (filter === "" ? "" : note) + commandFor(isTail ? "tail" : "consume", topic, flags),
-    typescript: selectingProgram(topic, wanted),
+    cli: gapNotes(wanted, "#", ["filter"]) + commandFor(isTail ? "tail" : "consume", topic, flags),
+    typescript: gapNotes(wanted, "//", []) + selectingProgram(topic, wanted),
   };
 }
 
 function countCommand(topic: string, wanted: Wanted): string {
   const fields = flagsOf({ "--by": wanted.by, "--sum": wanted.sum });
   const flags = [...wholeRangeFlags(wanted), ...conditionFlags(wanted), ...fields];
-  return commandFor("count", topic, [...flags, ...clusterFlags()]);
+  return (
+    gapNotes(wanted, "#", ["filter", "uncommitted"]) +
+    commandFor("count", topic, [...flags, ...clusterFlags()])
+  );
 }
 
-/** Copies the records that a list finds without its JavaScript filter. */
-export function replayCommand(topic: string, target: string, wanted: Wanted): string {
-  const range = wanted.isTail ? [] : wholeRangeFlags(wanted);
+/** Commands and programs take one text and one key. A comment names each condition that they lack. */
+function gapNotes(
+  { conditions }: Pick<Wanted, "conditions">,
+  comment: "#" | "//",
+  lacking: readonly Condition["name"][],
+): string {
+  return conditions
+    .filter(({ name }, at) => {
+      const isFurther = conditions.findIndex((other) => other.name === name) < at;
+      const isSingle = name === "search" || name === "key";
+      return name === "leftOut" || lacking.includes(name) || (isSingle && isFurther);
+    })
+    .map((condition) => {
+      // A line break would end the comment, and a shell without comments would run the rest.
+      const text = conditionText(condition).replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, " ");
+      return `${comment} This cannot apply the condition ${comment === "#" ? shellWord(text) : text}\n`;
+    })
+    .join("");
+}
+
+/** The command for a replay with conditions. */
+export function replayCommand(topic: string, request: ReplayRequest): string {
+  const { target, partition, from, to, perSecond } = request;
+  const conditions = [...(request.conditions ?? [])];
+  if (partition !== undefined) conditions.push({ name: "partition", value: String(partition) });
   const flags = [
     "--create --keep-partitions",
-    ...range,
-    ...conditionFlags(wanted),
+    ...rangeFlags(beginningOf(from) ?? { kind: "oldest" }, beginningOf(to)),
+    ...conditionFlags({ conditions }),
+    ...flagsOf({ "--rate": String(perSecond ?? "") }),
     ...clusterFlags(),
   ];
   const names = [topic, target].map(shellWord);
   const hasHyphen = topic.startsWith("-") || target.startsWith("-");
-  return ["moldau replay", ...(hasHyphen ? [...flags, "--", ...names] : [...names, ...flags])].join(
-    " ",
-  );
+  const words = hasHyphen ? [...flags, "--", ...names] : [...names, ...flags];
+  return gapNotes({ conditions }, "#", []) + ["moldau replay", ...words].join(" ");
+}
+
+function beginningOf(position: ReplayRequest["from" | "to"]): Beginning | undefined {
+  if (typeof position === "string") return undefined;
+  return "offset" in position ? { kind: "offset", ...position } : { kind: "time", ...position };
 }
 
 function wholeRangeFlags({ from, to }: Wanted): string[] {
@@ -69,21 +100,23 @@ function wholeRangeFlags({ from, to }: Wanted): string[] {
 function forConsume(wanted: Wanted, partitions: readonly PartitionRow[] | undefined): Wanted {
   const from = startOf(wanted);
   if (from.kind !== "offset") return wanted;
+  const chosen = valuesOf(wanted, "partition");
   const isInAll = partitions
-    ?.filter(({ partition }) => ["", String(partition)].includes(wanted.partition))
+    ?.filter(({ partition }) => chosen.length === 0 || chosen.includes(String(partition)))
     .every(
       ({ startOffset = Infinity, endOffset = 0 }) =>
         startOffset <= from.offset && from.offset < endOffset,
     );
   if (isInAll === true) return wanted;
-  const where = [`offset >= ${from.offset}`, wanted.where.trim()].filter(Boolean).join(" and ");
-  return { ...wanted, from: "oldest", where };
+  const bound: Condition = { name: "where", value: `offset >= ${from.offset}` };
+  return { ...wanted, from: "oldest", conditions: [bound, ...wanted.conditions] };
 }
 
 /** Where the code begins. A search goes back to the first record, although its list begins with the newest. */
 function startOf(wanted: Wanted): Beginning {
   const from = readBeginning(wanted.from) ?? { kind: "newest" };
-  const isSearch = from.kind === "newest" && (isNarrowed(wanted) || wanted.to !== "");
+  const isSearch =
+    from.kind === "newest" && (isNarrowed(wanted) || wanted.to !== "" || !isNewestFirst(wanted));
   // Retention may have deleted offset 0.
   return isSearch || wanted.from === "offset:0" ? { kind: "oldest" } : from;
 }
@@ -98,8 +131,16 @@ function positionWord(position: Beginning): string {
   return position.kind === "oldest" ? "earliest" : `-${NEWEST}`;
 }
 
-function conditionFlags({ partition, key, search, where }: Wanted): string[] {
-  return flagsOf({ "-p": partition, "--key-is": key, "--text": search, "--where": where });
+/** The conditions as commands and programs take them. */
+function choiceOf(wanted: Pick<Wanted, "conditions">) {
+  const [[key = ""], [text = ""]] = [valuesOf(wanted, "key"), valuesOf(wanted, "search")];
+  return { key, text, where: valuesOf(wanted, "where").join(" and ") };
+}
+
+function conditionFlags(wanted: Pick<Wanted, "conditions">): string[] {
+  const { key, text, where } = choiceOf(wanted);
+  const partitions = valuesOf(wanted, "partition").join();
+  return flagsOf({ "-p": partitions, "--key-is": key, "--text": text, "--where": where });
 }
 
 /** The flags that have a value. After a space, a value with a leading hyphen would look like a flag. */
@@ -119,22 +160,27 @@ function positionOption(position: Beginning): string {
   return position.kind === "oldest" ? '"earliest"' : `{ last: ${NEWEST} }`;
 }
 
-function partitionsOption({ partition }: Wanted): string[] {
-  return partition === "" ? [] : [`partitions: [${Number(partition)}]`];
+function partitionsOption(wanted: Wanted): string[] {
+  const partitions = valuesOf(wanted, "partition").map(Number);
+  return partitions.length === 0 ? [] : [`partitions: [${partitions.join(", ")}]`];
 }
 
 function selectingProgram(topic: string, wanted: Wanted): string {
-  const { key, search: text, where, filter } = wanted;
+  const filters = valuesOf(wanted, "filter").map(filterBody);
+  const filter =
+    filters.length < 2
+      ? (filters[0] ?? "")
+      : `return ${filters.map((body) => `(() => {\n    ${body}\n    })()`).join(" && ")};`;
   const to = readBeginning(wanted.to);
   const range = [
     `from: ${positionOption(startOf(wanted))}`,
     ...(to === undefined ? [] : [`until: ${positionOption(to)}`]),
   ];
   const options = [
-    ...(wanted.isTail ? ['from: "latest"', 'until: "never"'] : range),
-    ...(wanted.uncommitted === "" ? [] : ['isolation: "read_uncommitted"']),
+    ...(wanted.view === "live" ? ['from: "latest"', 'until: "never"'] : range),
+    ...valuesOf(wanted, "uncommitted").map(() => 'isolation: "read_uncommitted"'),
     ...partitionsOption(wanted),
-    ...Object.entries({ key, text, where })
+    ...Object.entries(choiceOf(wanted))
       .filter(([, value]) => value !== "")
       .map(([name, value]) => `${name}: ${literal(value)}`),
     ...(cluster.value?.registry === undefined ? [] : [`registry: ${registryOption()}`]),
@@ -160,10 +206,13 @@ function withExactIntegers(code: string): string {
   );
 }
 
-/** The filter as a function with the same parameters as on the page. */
-function filterFunction(filter: string): string {
+function filterBody(filter: string): string {
   const text = withExactIntegers(filter.trim());
-  const body = /\breturn\b/.test(text) ? text : `return Boolean(${text.replace(/;$/, "")}\n    );`;
+  return /\breturn\b/.test(text) ? text : `return Boolean(${text.replace(/;$/, "")}\n    );`;
+}
+
+/** The filter as a function with the same parameters as on the page. */
+function filterFunction(body: string): string {
   return `/** Integers that a number would round, such as 64-bit ids, become bigints. */
 function exact(_name: string, value: unknown, context?: { source?: string }): unknown {
   if (typeof value !== "number" || Number.isSafeInteger(value)) return value;

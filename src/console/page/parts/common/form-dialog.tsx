@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { AsCode } from "../code/code.tsx";
-import type { Snippets } from "../code/snippets.ts";
+import type { ShownCode } from "../code/snippets.ts";
 import { Button } from "./button.tsx";
 import { Dialog } from "./dialog.tsx";
 import { Field } from "./field.tsx";
@@ -29,7 +29,7 @@ interface FormDialogProps {
   readonly confirm?: { readonly noun: string; readonly name: string } | undefined;
   readonly canStop?: boolean;
   readonly buttons?: ComponentChildren;
-  readonly code?: Snippets | undefined;
+  readonly code?: ShownCode | undefined;
   readonly children: ComponentChildren;
   readonly onInput?: () => void;
   readonly onClose: () => void;

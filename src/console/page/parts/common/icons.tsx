@@ -21,6 +21,18 @@ const paths = {
   play: "M7 5l12 7-12 7z",
   pause: "M8 5v14M16 5v14",
   columns: "M4 5h16v14H4zM10 5v14M15 5v14",
+  search: "M11 4a7 7 0 1 0 0 14 7 7 0 0 0 0-14ZM20 20l-4-4",
+  clock: "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18ZM12 7v5l3 2",
+  down: "M7 10l5 5 5-5",
+  dots: "M4 12a1 1 0 1 0 2 0 1 1 0 0 0-2 0ZM11 12a1 1 0 1 0 2 0 1 1 0 0 0-2 0ZM18 12a1 1 0 1 0 2 0 1 1 0 0 0-2 0Z",
+  follow:
+    "M6 4a2 2 0 1 0 0 4 2 2 0 0 0 0-4ZM6 16a2 2 0 1 0 0 4 2 2 0 0 0 0-4ZM6 8v8M12 6h8M12 12h5M12 18h8",
+  download: "M12 4v11M7 11l5 5 5-5M5 20h14",
+  bars: "M6 19v-7M12 19V5M18 19V9",
+  warning: "M12 4 3 20h18ZM12 10v4M12 17h.01",
+  edit: "M4 20l1-4L16 5l3 3L8 19Z",
+  clear: "M4 6h16M4 12h8M4 18h8M16 13l5 5M21 13l-5 5",
+  trash: "M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13",
 } as const;
 
 export type IconName = keyof typeof paths;

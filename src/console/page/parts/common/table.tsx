@@ -7,6 +7,7 @@ export interface TableColumn<Row> {
   /** Classes of the title and the cells: `num` aligns numbers, and `hide-narrow` hides the column on a phone. */
   readonly class?: string;
   readonly cell: (row: Row) => ComponentChildren;
+  readonly headProps?: JSX.IntrinsicElements["th"];
   readonly cellProps?: (row: Row) => JSX.IntrinsicElements["td"];
 }
 
@@ -53,7 +54,7 @@ export function Table<Row>(props: TableProps<Row>): JSX.Element {
           <thead>
             <tr>
               {columns.map((column, at) => (
-                <th key={at} class={column.class}>
+                <th key={at} class={column.class} {...column.headProps}>
                   {column.title}
                 </th>
               ))}

@@ -69,7 +69,9 @@ export function Keys(): JSX.Element | null {
         event.preventDefault();
         document.getElementById(FIND_BOX_ID)?.focus();
       } else if (event.key === "/") {
-        const search = document.querySelector<HTMLInputElement>("input[type=search]");
+        const search = document.querySelector<HTMLInputElement>(
+          "input[type=search], .search-bar input",
+        );
         if (search !== null) {
           event.preventDefault();
           search.focus();

@@ -1,9 +1,10 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { MessageRow } from "../../../shared/message-api.ts";
-import { COLUMNS_MAX, writeColumns } from "../../../shared/message-fields.ts";
+import { COLUMNS_MAX, readColumns, writeColumns } from "../../../shared/message-fields.ts";
 import { fieldPaths } from "../../state/field-paths.ts";
 import { route, setQuery } from "../../state/router.ts";
+import { comparedColumns, type Wanted } from "../../state/wanted.ts";
 import { Dialog } from "../common/dialog.tsx";
 import { Button } from "../common/button.tsx";
 import { Check, Input, toggled } from "../common/field.tsx";
@@ -29,22 +30,22 @@ export function useColumnsOf(topic: string): void {
 /** Chooses fields of the messages as columns of the list. */
 export function ColumnsButton({
   topic,
-  columns,
+  wanted,
   rows,
 }: {
   topic: string;
-  columns: readonly string[];
+  wanted: Wanted;
   rows: readonly MessageRow[];
 }): JSX.Element {
   const [isOpen, open] = useState(false);
   return (
     <>
-      <Button onClick={() => open(true)}>
-        <Icon name="columns" size={16} /> Columns
+      <Button kind="quiet" onClick={() => open(true)}>
+        <Icon name="columns" size={16} /> <span class="wide-label">Columns</span>
       </Button>
       {isOpen ? (
         <ColumnsDialog
-          columns={columns}
+          wanted={wanted}
           offered={fieldPaths(rows, OFFERED_MAX)}
           onClose={() => open(false)}
           onChange={(chosen) => {
@@ -59,20 +60,21 @@ export function ColumnsButton({
 }
 
 function ColumnsDialog({
-  columns,
+  wanted,
   offered,
   onClose,
   onChange,
 }: {
-  columns: readonly string[];
+  wanted: Wanted;
   offered: readonly string[];
   onClose: () => void;
   onChange: (columns: readonly string[]) => void;
 }): JSX.Element {
+  const [columns, compared] = [readColumns(wanted.columns), comparedColumns(wanted)];
   const [typed, setTyped] = useState("");
   // The fields of the list may change while it is open.
   const [fields] = useState(offered);
-  const listed = [...columns, ...fields.filter((field) => !columns.includes(field))];
+  const listed = [...new Set([...columns, ...fields])];
   const isFull = columns.length >= COLUMNS_MAX;
   const add = (event: Event): void => {
     event.preventDefault();
@@ -92,8 +94,8 @@ function ColumnsDialog({
       }
     >
       <p class="muted">
-        Fields of the records, each in a column of its own. They are part of the address, and this
-        browser remembers them for the topic.
+        This browser remembers the columns of the topic, and CSV files have them.
+        {compared.length > 0 && " The list also shows the fields that the search compares."}
       </p>
       {listed.length === 0 ? <p>The records in the list have no fields.</p> : null}
       <div class="choices-list mono" role="group" aria-label="Fields">
@@ -120,6 +122,9 @@ function ColumnsDialog({
           Add
         </Button>
       </form>
+      <Check checked={wanted.isRaw} onInput={(isOn) => setQuery({ raw: isOn ? 1 : "" })}>
+        Show the raw value
+      </Check>
     </Dialog>
   );
 }

@@ -1,68 +1,127 @@
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { apiPath, queryText } from "../../state/api.ts";
+import { apiPath } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import {
-  choiceOf,
-  isNarrowed,
   readMatches,
   type DownloadFormat,
   type DownloadProgress,
-  type Wanted,
 } from "../../state/message-pages.ts";
 import { saveFile } from "../../state/save-file.ts";
-import { showProblem, showToast } from "../common/toast.tsx";
+import {
+  hasRange,
+  isNarrowed,
+  pairsOf,
+  startOf,
+  valuesOf,
+  type Wanted,
+} from "../../state/wanted.ts";
 import { Button } from "../common/button.tsx";
+import { Icon } from "../common/icons.tsx";
+import { Menu, MenuItem } from "../common/menu.tsx";
+import { showProblem, showToast } from "../common/toast.tsx";
+import { ReplayDialog } from "./replay-dialog.tsx";
 
 const types: Readonly<Record<DownloadFormat, string>> = {
   ndjson: "application/x-ndjson",
   csv: "text/csv",
 };
 
-/** Downloads the messages of the list, as JSON lines or for spreadsheets. The label says which ones. */
-export function DownloadMessages({
+const FILES = [
+  ["ndjson", "JSON lines"],
+  ["csv", "CSV"],
+] as const;
+
+/** Downloads the records of a selection, or copies them to another topic. */
+export function DownloadOrReplay({
   topic,
+  partitions,
   wanted,
 }: {
   topic: string;
+  partitions: number;
   wanted: Wanted;
 }): JSX.Element {
-  if (wanted.filter !== "") return <DownloadMatches topic={topic} wanted={wanted} />;
-  const { from, columns } = wanted;
-  const label = isNarrowed(wanted)
-    ? "Download all matches"
-    : from === "newest"
-      ? "Download newest 500"
-      : from === "oldest"
-        ? "Download all"
-        : "Download from here";
-  const link = (file: DownloadFormat): { href: string; download: string; onClick: () => void } => ({
-    onClick: () => {
-      if (isNarrowed(wanted)) fetchNotes(topic, wanted).then(showNotes, showProblem);
-    },
-    href: apiPath(["topics", topic, `messages.${file}`], {
-      ...choiceOf(wanted),
-      ...(file === "csv" ? { columns, showKeys: 1 } : {}),
-    }),
+  const [isReplaying, setReplaying] = useState(false);
+  const { progress, start, stop } = useFilteredDownload(topic, wanted);
+  const isFiltered = valuesOf(wanted, "filter").length > 0;
+  const isSearch = isNarrowed(wanted);
+  const isPart = hasRange(wanted) || valuesOf(wanted, "partition").length > 0;
+  const what = isSearch ? "all matches" : isPart ? "the selected records" : "all records";
+  const link = (file: DownloadFormat, from?: string) => ({
+    href: downloadPath(topic, wanted, file, { ...(from && { from }) }),
     download: `${topic}.${file}`,
   });
+  const download = (file: DownloadFormat): void => {
+    if (isFiltered) void start(file);
+    else if (isSearch) fetchNotes(topic, wanted).then(showNotes, showProblem);
+  };
+  if (progress !== undefined) {
+    return (
+      <Button onClick={stop}>
+        Stop download ({format.count(progress.found)} of {format.count(progress.scanned)})
+      </Button>
+    );
+  }
   return (
-    <span class="joined" role="group" aria-label="Download">
-      <a class="button" {...link("ndjson")}>
-        {label}
-      </a>
-      <a class="button" aria-label={`${label} as CSV`} {...link("csv")}>
-        CSV
-      </a>
-    </span>
+    <>
+      <Menu name="Download or replay" kind="quiet" label={LABEL}>
+        {FILES.map(([file, name]) => (
+          <MenuItem
+            key={file}
+            icon="download"
+            file={isFiltered ? undefined : link(file)}
+            onClick={() => download(file)}
+          >
+            Download {what} as {name}
+          </MenuItem>
+        ))}
+        {(isSearch || hasRange(wanted) ? [] : FILES).map(([file, name]) => (
+          <MenuItem key={name} icon="download" file={link(file, "newest")}>
+            Download the newest 500 as {name}
+          </MenuItem>
+        ))}
+        <div data-changes>
+          <hr />
+          <MenuItem icon="refresh" onClick={() => setReplaying(true)}>
+            Replay to another topic…
+          </MenuItem>
+        </div>
+      </Menu>
+      {isReplaying && (
+        <ReplayDialog
+          topic={topic}
+          partitions={partitions}
+          wanted={wanted}
+          onClose={() => setReplaying(false)}
+        />
+      )}
+    </>
   );
+}
+
+const LABEL = (
+  <>
+    <Icon name="download" size={16} /> <span class="wide-label">Download or replay</span>
+    <Icon name="down" size={16} />
+  </>
+);
+
+function downloadPath(
+  topic: string,
+  wanted: Wanted,
+  file: DownloadFormat,
+  more: Readonly<Record<string, string>>,
+): string {
+  const layout = file === "csv" ? { columns: wanted.columns, showKeys: 1 } : {};
+  const query = { from: startOf(wanted) || "oldest", to: wanted.to, ...layout, ...more };
+  return apiPath(["topics", topic, `messages.${file}`], query, pairsOf(wanted.conditions));
 }
 
 /** The browser saves the file without the page, so the search runs once more for its notes. */
 async function fetchNotes(topic: string, wanted: Wanted): Promise<readonly string[]> {
-  const query = { ...choiceOf(wanted), notes: "only" };
   const { notes, error, message } = (await (
-    await fetch(apiPath(["topics", topic, "messages.ndjson"], query))
+    await fetch(downloadPath(topic, wanted, "ndjson", { notes: "only" }))
   ).json()) as { notes?: string[]; error?: string; message?: string };
   return notes ?? [error ?? message ?? ""];
 }
@@ -72,10 +131,10 @@ function showNotes(notes: readonly string[]): void {
 }
 
 /** Filters run in the browser, so the page reads the topic and creates the file itself. */
-function DownloadMatches({ topic, wanted }: { topic: string; wanted: Wanted }): JSX.Element {
+function useFilteredDownload(topic: string, wanted: Wanted) {
   const [progress, setProgress] = useState<DownloadProgress | undefined>(undefined);
   const running = useRef<AbortController | undefined>(undefined);
-  const choice = queryText({ ...choiceOf(wanted), filter: wanted.filter });
+  const choice = JSON.stringify([wanted.conditions, startOf(wanted), wanted.to]);
   useEffect(() => () => running.current?.abort(), [topic, choice]);
   const start = async (file: DownloadFormat): Promise<void> => {
     const abort = new AbortController();
@@ -90,19 +149,5 @@ function DownloadMatches({ topic, wanted }: { topic: string; wanted: Wanted }): 
     }
     setProgress(undefined);
   };
-  if (progress === undefined) {
-    return (
-      <span class="joined" role="group" aria-label="Download">
-        <Button onClick={() => start("ndjson")}>Download all matches</Button>
-        <Button aria-label="Download all matches as CSV" onClick={() => start("csv")}>
-          CSV
-        </Button>
-      </span>
-    );
-  }
-  return (
-    <Button onClick={() => running.current?.abort()}>
-      Stop download ({format.count(progress.found)} of {format.count(progress.scanned)})
-    </Button>
-  );
+  return { progress, start, stop: () => running.current?.abort() };
 }

@@ -148,7 +148,7 @@ export function MessageDialog({
   );
 }
 
-function followLink(topic: string, { partition, offset, timestamp }: MessageRow): string {
+export function followLink(topic: string, { partition, offset, timestamp }: MessageRow): string {
   const range = {
     from: `time:${Math.max(0, timestamp - REACH_MS)}`,
     to: `time:${timestamp + REACH_MS}`,

@@ -1,227 +1,236 @@
 import type { JSX } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect } from "preact/hooks";
 import { largest } from "../../../../core/lists.ts";
 import type { MessageRow } from "../../../shared/message-api.ts";
-import { readCursor } from "../../../shared/message-cursor.ts";
 import * as format from "../../state/format.ts";
-import { isNarrowed, type Wanted } from "../../state/message-pages.ts";
 import { setQuery } from "../../state/router.ts";
+import {
+  comparedColumns,
+  hasRange,
+  isNewestFirst,
+  startOf,
+  type Wanted,
+} from "../../state/wanted.ts";
+import { useWidth } from "../../state/width.ts";
+import { Button } from "../common/button.tsx";
+import { Icon } from "../common/icons.tsx";
+import { Table, type TableColumn } from "../common/table.tsx";
 import { isTyping } from "../frame/keys.tsx";
+import { followLink } from "./message-dialog.tsx";
 import { FormatBadge, headerText, PayloadLine } from "./payload.tsx";
 import { TransactionBadge } from "./transaction-mark.tsx";
-import { Button } from "../common/button.tsx";
-import { Table, type TableColumn } from "../common/table.tsx";
+import { ValueFields, valueLayoutOf } from "./value-fields.tsx";
 
-export function MessageRows({
-  rows,
-  columns,
-  asked,
-  onOpen,
-}: {
+/** The width of a character in a cell, and the padding of a cell. */
+const CHARACTER_PX = 7.6;
+const PADDING_PX = 25;
+const VALUE_PX_MIN = 240;
+const HEADERS_PX = 100;
+/** The headers of a list of this width are shown as text, and otherwise as their number. */
+const WIDE_PX = 1300;
+const BADGE_PX = 100;
+const NUMBER = /^-?\d+(?:\.\d+)?$/;
+
+interface RowsProps {
+  topic: string;
+  wanted: Wanted;
   rows: readonly MessageRow[];
   /** Fields that have a column each. The rows have their values. */
   columns: readonly string[];
-  /** Rows with this offset are highlighted. */
-  asked: number | undefined;
   onOpen: (row: MessageRow) => void;
-}): JSX.Element {
-  const [selected, select] = useState(-1);
-  useLayoutEffect(() => {
-    const onKey = (event: KeyboardEvent): void => {
-      const { target } = event;
-      if (isTyping(event) || event.ctrlKey || event.metaKey || event.altKey) return;
-      if (document.querySelector("dialog[open]") !== null) return;
-      if (event.key === "j") select((index) => Math.min(rows.length - 1, index + 1));
-      else if (event.key === "k") select((index) => Math.max(0, index - 1));
-      else if (event.key === "Enter" && target === document.body) {
-        const row = rows[selected];
-        if (row === undefined) return;
-        // The dialog takes the focus at once. Without this, Enter would press its first button.
-        event.preventDefault();
-        onOpen(row);
-      }
-    };
-    addEventListener("keydown", onKey);
-    return () => removeEventListener("keydown", onKey);
-  }, [rows, selected]);
-  const list = useRef<HTMLDivElement>(null);
-  useLayoutEffect(() => {
-    list.current?.querySelector("tr.selected")?.scrollIntoView({ block: "nearest" });
-  }, [selected]);
+}
+
+/** A column with its width in pixels. */
+type Column = TableColumn<MessageRow> & { readonly width?: number };
+
+export function MessageRows(props: RowsProps): JSX.Element {
+  const { wanted, rows, onOpen } = props;
+  const [list, width] = useWidth();
+  useRowKeys(list);
+  const before = [...placeColumns(props), ...fieldColumns(props)];
+  const last = lastColumn(props, width >= WIDE_PX);
+  const taken = [...before, last].reduce((sum, column) => sum + (column.width ?? 0), 0);
+  const asked = wanted.view === "records" && wanted.from;
   return (
-    <div ref={list} style={{ "--columns": String(columns.length), ...widthsOf(rows) }}>
+    <div ref={list} style={{ "--width-min": `${taken + VALUE_PX_MIN}px` }}>
       <Table
         label="Records"
         class="messages link-rows"
         rows={rows}
         keyOf={(row) => `${row.partition} ${row.offset}`}
-        rowProps={(row, index) => ({
-          class: index === selected ? "selected" : "",
-          "aria-current": row.offset === asked ? "location" : undefined,
+        rowProps={(row) => ({
+          "aria-current": asked === `offset:${row.offset}` ? "location" : undefined,
           onClick: () => onOpen(row),
         })}
-        columns={columnsFor(rows, columns)}
+        columns={[...before, valueColumn(props, Math.max(VALUE_PX_MIN, width - taken)), last].map(
+          (column) => ({
+            ...column,
+            headProps: {
+              ...column.headProps,
+              style: { width: column.width && `${column.width}px` },
+            },
+          }),
+        )}
       />
     </div>
   );
 }
 
-function columnsFor(
-  rows: readonly MessageRow[],
-  fields: readonly string[],
-): (TableColumn<MessageRow> | false)[] {
-  const hasHeaders = rows.some(({ headers }) => headers.length > 0);
-  const hasSchemas = rows.some(({ value }) => (value.schema ?? value.undecodable) !== undefined);
+/** The keys j and k move the focus from row to row. */
+function useRowKeys(list: { current: HTMLElement | null }): void {
+  useLayoutEffect(() => {
+    const onKey = (event: KeyboardEvent): void => {
+      const step = { j: 1, k: -1 }[event.key];
+      if (step === undefined || isTyping(event) || event.ctrlKey || event.metaKey || event.altKey)
+        return;
+      if (document.querySelector("dialog[open]") !== null) return;
+      const rows = [...(list.current?.querySelectorAll("tbody tr") ?? [])];
+      const at = rows.findIndex((row) => row.contains(document.activeElement));
+      rows[Math.max(0, at + step)]?.querySelector("button")?.focus();
+    };
+    addEventListener("keydown", onKey);
+    return () => removeEventListener("keydown", onKey);
+  }, []);
+}
+
+function widthOf(lengths: readonly number[], least: number, most = Infinity): number {
+  return Math.ceil(Math.min(most, largest(lengths, least)) * CHARACTER_PX + PADDING_PX);
+}
+
+function placeColumns({ rows, wanted }: RowsProps): Column[] {
+  const keyLength = ({ key }: MessageRow): number =>
+    (key.decoded?.text ?? key.text).length * (key.kind === "binary" && !key.decoded ? 3 : 1);
+  const isNewest = wanted.view === "live" || isNewestFirst(wanted);
+  const other = isNewest ? "oldest" : "newest";
+  const turn = (): void =>
+    setQuery(
+      hasRange(wanted)
+        ? { from: startOf(wanted), first: other }
+        : { from: isNewest ? other : "", first: "" },
+      false,
+    );
   return [
     {
-      title: (
-        <>
-          Part<span class="visually-hidden">ition</span>.
-        </>
+      title:
+        wanted.view === "live" ? (
+          "Time"
+        ) : (
+          <Button kind="bare" title={`Show the ${other} records first`} onClick={turn}>
+            Time <span aria-hidden="true">{isNewest ? "↓" : "↑"}</span>
+          </Button>
+        ),
+      headProps: { "aria-sort": isNewest ? "descending" : "ascending" },
+      class: "time",
+      width: widthOf(
+        rows.map((row) => format.time(row.timestamp).length),
+        6,
       ),
-      class: "num",
-      cell: (row) => row.partition,
+      cell: (row) => {
+        const [seconds, fraction] = format.time(row.timestamp).split(/(?=\.)/);
+        return (
+          <>
+            {seconds}
+            <span class="muted">{fraction}</span>
+          </>
+        );
+      },
+      cellProps: (row) => ({ title: format.fullTime(row.timestamp) }),
     },
     {
+      title: "Key",
+      class: "key",
+      width: widthOf(rows.map(keyLength), 6, 24),
+      cell: (row) => <PayloadLine payload={row.key} />,
+    },
+    { title: "Partition", class: "num partition", width: 76, cell: (row) => row.partition },
+    {
       title: "Offset",
-      class: "num",
+      class: "num offset",
+      width: widthOf(
+        rows.map((row) => format.count(row.offset).length + 1),
+        6,
+      ),
       cell: (row) => (
         <Button kind="bare" aria-label={`Open record ${row.offset} of partition ${row.partition}`}>
           {format.count(row.offset)}
         </Button>
       ),
     },
-    {
-      title: "Time",
-      class: "time",
-      cell: (row) => format.time(row.timestamp),
-      cellProps: (row) => ({ title: format.fullTime(row.timestamp) }),
-    },
-    { title: "Key", class: "key", cell: (row) => <PayloadLine payload={row.key} /> },
-    ...fields.map((field, index): TableColumn<MessageRow> => ({
-      title: <span title={field}>{shortName(field)}</span>,
-      class: "field-column",
-      cell: (row) => row.fields?.[index] ?? <span class="muted">–</span>,
-      cellProps: (row) => ({
-        "data-name": shortName(field),
-        title: row.fields?.[index] ?? undefined,
-      }),
-    })),
-    {
-      title: "Value",
-      class: "value",
-      cell: (row) => (
-        <div>
-          <TransactionBadge row={row} />
-          <PayloadLine payload={row.value} isValue />
-          {hasSchemas ? <FormatBadge payload={row.value} /> : null}
-        </div>
-      ),
-    },
-    hasHeaders && {
-      title: "Headers",
-      class: "hide-narrow muted",
-      cell: (row) => (
-        <div title={headersText(row)}>
-          <span class="header-count">{row.headers.length || "–"}</span>
-          <span class="message-value header-text">{headersText(row)}</span>
-        </div>
-      ),
-    },
   ];
 }
 
-function headersText({ headers }: MessageRow): string {
-  return headers.map(({ key, value }) => `${key}: ${headerText(value)}`).join(", ");
+function fieldColumns({ rows, columns, wanted }: RowsProps): Column[] {
+  const compared = comparedColumns(wanted);
+  return columns.map((field, index) => {
+    const texts = rows.flatMap((row) => row.fields?.[index] ?? []);
+    const isNumber = texts.length > 0 && texts.every((text) => NUMBER.test(text));
+    return {
+      title: <span title={field}>{field}</span>,
+      class: `field-column${isNumber ? " num" : ""}${compared.includes(field) ? " compared" : ""}`,
+      width: widthOf(
+        texts.map(({ length }) => length),
+        Math.ceil(field.length * 0.95),
+        26,
+      ),
+      cell: (row) => row.fields?.[index] ?? <span class="muted">–</span>,
+      cellProps: (row) => ({
+        "data-name": field.replace(/^value\./, ""),
+        title: row.fields?.[index] ?? undefined,
+      }),
+    };
+  });
 }
 
-/** Characters of the longest offset, time and key. These columns are no wider, so that the value gets the rest. */
-function widthsOf(rows: readonly MessageRow[]): Readonly<Record<string, string>> {
-  const longest = (lengthOf: (row: MessageRow) => number): string =>
-    String(largest(rows.map(lengthOf), 0));
+function valueColumn({ rows, columns, wanted }: RowsProps, width: number): Column {
+  const hasSchemas = rows.some(({ value }) => (value.schema ?? value.undecodable) !== undefined);
+  const badges = Number(hasSchemas) + Number(rows.some((row) => row.transaction !== undefined));
+  const room = (width - PADDING_PX - badges * BADGE_PX) / CHARACTER_PX;
+  const layout = wanted.isRaw ? undefined : valueLayoutOf(rows, columns, room);
   return {
-    "--offset": longest(({ offset }) => format.count(offset).length),
-    "--time": longest(({ timestamp }) => format.time(timestamp).length),
-    "--key": longest(
-      ({ key }) =>
-        (key.decoded?.text ?? key.text).length *
-        (key.kind === "binary" && key.decoded === undefined ? 3 : 1),
+    title:
+      layout && columns.some((field) => field.startsWith("value.")) ? "Rest of the value" : "Value",
+    class: "value",
+    cell: (row) => (
+      <div>
+        <TransactionBadge row={row} />
+        {layout ? (
+          <ValueFields payload={row.value} layout={layout} />
+        ) : (
+          <PayloadLine payload={row.value} isValue />
+        )}
+        {hasSchemas ? <FormatBadge payload={row.value} /> : null}
+      </div>
     ),
   };
 }
 
-function shortName(column: string): string {
-  return column.replace(/^value\./, "");
-}
-
-export function NoMessages({
-  wanted,
-  isBusy,
-  older,
-  onProduce,
-}: {
-  wanted: Wanted;
-  isBusy: boolean;
-  /** The cursor of older messages, if there are any. */
-  older: string | undefined;
-  onProduce: () => void;
-}): JSX.Element | null {
-  if (isBusy && !wanted.isTail) return null;
-  const isSearch = isNarrowed(wanted) || wanted.partition !== "" || wanted.to !== "";
-  const isAtOffset = wanted.from.startsWith("offset:") && !isNarrowed(wanted) && wanted.to === "";
-  if (!wanted.isTail && isAtOffset && older !== undefined) {
-    return <BeyondEnd offset={Number(wanted.from.slice("offset:".length))} older={older} />;
-  }
-  if (!wanted.isTail && isSearch) {
-    return (
-      <div class="empty">
-        <p>
-          No record matches.
-          {older !== undefined ? " Older records were not searched yet." : ""}
-        </p>
-        <Button
-          onClick={() =>
-            setQuery({ search: "", key: "", where: "", filter: "", partition: "", to: "" }, false)
-          }
-        >
-          Show all
-        </Button>
-      </div>
-    );
-  }
-  return (
-    <div class="empty">
-      <p>
-        {wanted.isTail
-          ? "No new records yet. They appear here within a second."
-          : wanted.from === "newest"
-            ? "No records. The topic is empty, its retention has deleted all records, or none is committed."
-            : "No records at or after this position."}
-      </p>
-      <Button data-changes onClick={onProduce}>
-        Produce a record
-      </Button>
-    </div>
-  );
-}
-
-/** Partitions whose ends are listed. */
-const ENDS_MAX = 12;
-
-/** No partition has a record at or after the offset. The cursor of the older messages has the ends. */
-function BeyondEnd({ offset, older }: { offset: number; older: string }): JSX.Element {
-  const ends = [...(readCursor(older) ?? [])].sort(([a], [b]) => a - b);
-  const listed = ends
-    .slice(0, ENDS_MAX)
-    .map(([partition, end]) => `Partition ${partition} ends at offset ${format.count(end)}.`);
-  return (
-    <div class="empty">
-      <p>No record has offset {format.count(offset)} or a higher one yet.</p>
-      <p>
-        {listed.join(" ")}
-        {ends.length > ENDS_MAX ? ` ${ends.length - ENDS_MAX} more end before it too.` : ""}
-      </p>
-      <Button onClick={() => setQuery({ from: undefined }, false)}>Show the newest</Button>
-    </div>
-  );
+/** The headers. The link Follow covers them in the row that has the pointer or the focus. */
+function lastColumn({ topic, rows }: RowsProps, isWide: boolean): Column {
+  const hasHeaders = rows.some(({ headers }) => headers.length > 0);
+  const asText = isWide && hasHeaders;
+  return {
+    title: hasHeaders ? "Headers" : <span class="visually-hidden">Headers</span>,
+    class: `headers hide-narrow${asText ? "" : " num"}`,
+    width: asText ? 2.5 * HEADERS_PX : HEADERS_PX,
+    cell: (row) => {
+      const text = row.headers.map(({ key, value }) => `${key}: ${headerText(value)}`).join(", ");
+      return (
+        <>
+          <span class={asText ? "message-value muted" : "muted"} title={text}>
+            {asText ? text : hasHeaders && (row.headers.length || "–")}
+          </span>
+          {(row.key.kind !== "null" || row.headers.length > 0) && (
+            <a
+              class="button small follow"
+              href={followLink(topic, row)}
+              aria-label={`Follow record ${row.offset} of partition ${row.partition}`}
+              onClick={(event) => event.stopPropagation()}
+            >
+              <Icon name="follow" size={14} /> Follow
+            </a>
+          )}
+        </>
+      );
+    },
+  };
 }

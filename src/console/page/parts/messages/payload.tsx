@@ -54,7 +54,7 @@ export function PayloadLine({
   );
 }
 
-/** A binary key in the form in which "Exact key" finds it. */
+/** A binary key in the form in which `key =` finds it. */
 function BinaryKeyLine({ payload }: { payload: Payload }): JSX.Element {
   const hex = `0x${hexOf(bytesOf(payload), "")}`;
   const key = binaryKeyOf(bytesOf(payload));

@@ -1,130 +1,100 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
-import type { MessagePage } from "../../../shared/message-api.ts";
-import type { CountAnswer } from "../../../shared/question-api.ts";
-import { useAnswer } from "../../state/answer.ts";
-import { apiPath, useGet } from "../../state/api.ts";
-import { fieldPaths } from "../../state/field-paths.ts";
+import { largest } from "../../../../core/lists.ts";
+import type { SearchAnswer } from "../../../shared/search-api.ts";
 import * as format from "../../state/format.ts";
-import { choiceOf, rangeText, type Wanted } from "../../state/message-pages.ts";
-import { setQuery } from "../../state/router.ts";
+import { go, setQuery } from "../../state/router.ts";
+import { selectionLink, type Wanted } from "../../state/wanted.ts";
 import { Button } from "../common/button.tsx";
 import { Field } from "../common/field.tsx";
-import { Card } from "../common/page.tsx";
 import { Table } from "../common/table.tsx";
 import { CountChart, seriesColor } from "./count-chart.tsx";
-import { AnswerState, Notes } from "./search-state.tsx";
 
-const OFFERED_MAX = 60;
-const HOUR_MS = 3_600_000;
-
-/** Counts the records that the controls above it choose. */
-export function RecordCount({
-  topic,
+/** The field to count by, and the field to add up. */
+export function CountForm({
   wanted,
-  times,
+  fields,
+  onRepeat,
 }: {
-  topic: string;
   wanted: Wanted;
-  times: number;
-}): JSX.Element {
-  const { by, sum } = wanted;
-  const path = apiPath(["topics", topic, "count"], { ...choiceOf(wanted), by, sum });
-  const asking = useAnswer<CountAnswer>(path, times);
-  return (
-    <Card flush>
-      <CountForm topic={topic} wanted={wanted} onSubmit={asking.again} />
-      <Notes
-        notes={
-          wanted.filter === ""
-            ? []
-            : ["The count does not use the JavaScript filter. Write the condition under Where."]
-        }
-      />
-      <AnswerState asking={asking} />
-      {asking.answer && <Counted answer={asking.answer} wanted={wanted} />}
-    </Card>
-  );
-}
-
-function CountForm({
-  topic,
-  wanted,
-  onSubmit,
-}: {
-  topic: string;
-  wanted: Wanted;
-  onSubmit: () => void;
+  fields: readonly string[];
+  onRepeat: () => void;
 }): JSX.Element {
   const [by, setBy] = useState(wanted.by);
   const [sum, setSum] = useState(wanted.sum);
   useLayoutEffect(() => setBy(wanted.by), [wanted.by]);
   useLayoutEffect(() => setSum(wanted.sum), [wanted.sum]);
-  const newest = useGet<MessagePage>(apiPath(["topics", topic, "messages"])).state.value.value;
-  const offered = [...fieldPaths(newest?.messages ?? [], OFFERED_MAX), "key", "partition"];
+  const isNew = by !== wanted.by || sum !== wanted.sum;
+  const apply = (): void => (isNew ? setQuery({ by, sum }, false) : undefined);
   const submit = (event: Event): void => {
     event.preventDefault();
-    setQuery({ by, sum }, false);
-    onSubmit();
+    if (isNew) apply();
+    else onRepeat();
   };
-  const lastHour = (): void =>
-    setQuery({ by, sum, from: `time:${Date.now() - HOUR_MS}`, to: "" }, false);
-  const input = { class: "mono", list: "count-fields", spellcheck: false };
+  const leave = ({ currentTarget, relatedTarget }: FocusEvent): void => {
+    if (!(relatedTarget instanceof Node && (currentTarget as Node).contains(relatedTarget)))
+      apply();
+  };
+  const input = { class: "mono", list: "count-fields", spellcheck: false, autocomplete: "off" };
   return (
-    <div class="card-head count-tools">
-      <form class="row" onSubmit={submit} aria-label="Count">
-        <Field {...input} label="Count by" placeholder="value.region" value={by} onInput={setBy} />
-        <Field {...input} label="Add up" placeholder="value.total" value={sum} onInput={setSum} />
-        <datalist id="count-fields">
-          {offered.map((field) => (
-            <option key={field} value={field} />
-          ))}
-        </datalist>
-        <Button type="submit" kind="primary">
-          Count
-        </Button>
-        <Button onClick={lastHour}>Last hour</Button>
-      </form>
-      <Button onClick={() => setQuery({ count: "", by: "", sum: "" }, false)}>
-        Show the records
-      </Button>
-    </div>
+    <form class="row count-form" onSubmit={submit} onFocusOut={leave} aria-label="Count">
+      <Field {...input} label="Count by" placeholder="value.region" value={by} onInput={setBy} />
+      <Field {...input} label="Add up" placeholder="value.total" value={sum} onInput={setSum} />
+      <datalist id="count-fields">
+        {fields.map((field) => (
+          <option key={field} value={field} />
+        ))}
+      </datalist>
+      <Button type="submit">Apply</Button>
+    </form>
   );
 }
 
-function Counted({ answer, wanted }: { answer: CountAnswer; wanted: Wanted }): JSX.Element {
-  const { count, sum, rows } = answer;
+/** The chart and the rows of a count. A row leads to its records. */
+export function Counted({ answer, wanted }: { answer: SearchAnswer; wanted: Wanted }): JSX.Element {
+  const { sum } = answer;
+  if (wanted.by === "" && sum === undefined)
+    return (
+      <p class="empty muted">Choose a field under Count by to see a row for each of its values.</p>
+    );
+  // The count has not applied the JavaScript, so the records of a row do not depend on it either.
+  const counted = wanted.conditions.filter(({ name }) => name !== "filter");
+  const rows = (wanted.by === "" ? [] : answer.rows).map((row, index) => ({
+    ...row,
+    index,
+    link: row.conditions && selectionLink([...counted, ...row.conditions], { count: "", tail: "" }),
+  }));
+  const most = largest(
+    rows.map(({ count }) => count),
+    1,
+  );
   return (
     <>
-      <div class="card-body page">
-        <p role="status" class="answer-summary">
-          <strong>{format.plural(count, "record")}</strong> {rangeText(wanted)}.
-          {sum === undefined ? "" : ` The sum of ${wanted.sum} is ${format.decimal(sum)}.`}
-        </p>
+      <div class="card-body">
         <CountChart answer={answer} what={sum === undefined ? "Records" : `Sum of ${wanted.sum}`} />
       </div>
-      {wanted.by === "" || rows.length === 0 ? null : (
+      {rows.length > 0 && (
         <Table
           label="Counts"
-          class="counts"
-          rows={rows.map((row, index) => ({ ...row, index }))}
+          class="counts link-rows"
+          rows={rows}
+          rowProps={({ link }) => ({
+            onClick: ({ target }) =>
+              link && !(target instanceof Element && target.closest("a")) && go(link),
+          })}
           columns={[
             {
               title: wanted.by,
               class: "mono",
-              cell: ({ value, index, isPartial }) => (
-                <>
-                  {answer.series ? null : (
-                    <span class="swatch" style={{ background: seriesColor(index) }} />
-                  )}
-                  {value || <em class="muted">{value === null ? "missing or null" : "empty"}</em>}
-                  {isPartial && (
-                    <>
-                      {" "}
-                      <span class="badge warn">partial</span>
-                    </>
-                  )}
-                </>
+              cell: (row) => <CountedValue {...row} hasColor={!answer.series} />,
+            },
+            {
+              title: "Share",
+              class: "share hide-narrow",
+              cell: (row) => (
+                <div class="meter" aria-hidden="true">
+                  <span style={{ width: `${(row.count / most) * 100}%` }} />
+                </div>
               ),
             },
             { title: "Records", class: "num", cell: (row) => format.count(row.count) },
@@ -135,6 +105,32 @@ function Counted({ answer, wanted }: { answer: CountAnswer; wanted: Wanted }): J
             },
           ]}
         />
+      )}
+    </>
+  );
+}
+
+function CountedValue({
+  value,
+  index,
+  isPartial,
+  link,
+  hasColor,
+}: SearchAnswer["rows"][number] & {
+  index: number;
+  link: string | undefined;
+  hasColor: boolean;
+}): JSX.Element {
+  const text = value || <em>{value === null ? "missing or null" : "empty"}</em>;
+  return (
+    <>
+      {hasColor && <span class="swatch" style={{ background: seriesColor(index) }} />}
+      {link === undefined ? text : <a href={link}>{text}</a>}
+      {isPartial && (
+        <>
+          {" "}
+          <span class="badge warn">partial</span>
+        </>
       )}
     </>
   );

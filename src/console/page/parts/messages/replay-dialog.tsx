@@ -5,11 +5,11 @@ import { readBeginning } from "../../../shared/message-cursor.ts";
 import { apiPath } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { topicList } from "../../state/live.ts";
-import { isNarrowed, wantedOf, type Wanted } from "../../state/message-pages.ts";
-import { linkTo, route } from "../../state/router.ts";
+import { linkTo } from "../../state/router.ts";
+import { valuesOf, type Wanted } from "../../state/wanted.ts";
+import { conditionText, NOT_APPLIED, type Condition } from "../../../shared/conditions.ts";
 import { postForEvents } from "../../state/post-events.ts";
 import { replaySnippets } from "../code/change-snippets.ts";
-import { Code, WithAddress } from "../code/code.tsx";
 import { replayCommand } from "../code/list-snippets.ts";
 import { Dialog } from "../common/dialog.tsx";
 import { Button } from "../common/button.tsx";
@@ -20,25 +20,28 @@ import { partitionOptions } from "../topics/partition-options.ts";
 import { showToast, showProblem } from "../common/toast.tsx";
 import { LossNotice } from "../topics/loss-notice.tsx";
 import { usePlan } from "../common/plan.tsx";
-import { localTime } from "./message-controls.tsx";
 
-/** Copies a range of records to another topic. */
+/** Copies the records of a selection to another topic. */
 export function ReplayDialog({
   topic,
   partitions,
+  wanted,
   onClose,
 }: {
   topic: string;
+  wanted: Wanted;
   partitions: number;
   onClose: () => void;
 }): JSX.Element {
   const [target, setTarget] = useState(`${topic}-replay`);
-  const wanted = wantedOf(route.value.query);
   const range = rangeFieldsOf(wanted);
-  const [partition, setPartition] = useState(
-    Number(wanted.partition) < partitions ? wanted.partition : "",
-  );
-  const [kind, setKind] = useState<RangeKind>(range?.kind ?? "all");
+  const [only = "", ...others] = valuesOf(wanted, "partition");
+  // The field holds a single partition of the topic.
+  const fits = others.length === 0 && Number(only) < partitions;
+  const [partition, setPartition] = useState(fits ? only : "");
+  const shown = wanted.conditions.filter(({ name }) => name !== "partition" || !fits);
+  const conditions = shown.filter(({ name }) => NOT_APPLIED.replay[name] === undefined);
+  const [kind, setKind] = useState<RangeKind>(range?.kind ?? "page");
   const [from, setFrom] = useState(range?.from ?? "");
   const [to, setTo] = useState(range?.to ?? "");
   const [perSecond, setPerSecond] = useState("");
@@ -47,8 +50,9 @@ export function ReplayDialog({
   const request: ReplayRequest = {
     target,
     ...(partition === "" ? {} : { partition: Number(partition) }),
-    from: positionOf(kind, from) ?? "earliest",
-    to: positionOf(kind, to) ?? "end",
+    ...(conditions.length === 0 ? {} : { conditions }),
+    from: positionOf(kind, kind === "page" ? wanted.from : from) ?? "earliest",
+    to: positionOf(kind, kind === "page" ? wanted.to : to) ?? "end",
     ...(perSecond === "" ? {} : { perSecond: Number(perSecond) }),
   };
   const path = apiPath(["topics", topic, "replay"]);
@@ -88,14 +92,18 @@ export function ReplayDialog({
       title={`Replay ${topic}`}
       submit={{ label: "Replay", run }}
       canStop
-      code={replaySnippets(topic, partitions, request)}
+      code={
+        conditions.length === 0
+          ? replaySnippets(topic, partitions, request)
+          : { cli: replayCommand(topic, request) }
+      }
       onClose={onClose}
     >
       <p class="muted">
         Appends committed records with their keys, values, headers and timestamps to another topic.
         If it does not exist, it is created with the same settings.
       </p>
-      <IgnoredChoice topic={topic} target={target} wanted={wanted} hasRange={range !== undefined} />
+      <Conditions conditions={shown} />
       <Field label="Target topic" required list="replay-topics" value={target} onInput={setTarget}>
         <datalist id="replay-topics">
           {topicList.value.slice(0, 200).map(({ name }) => (
@@ -107,13 +115,15 @@ export function ReplayDialog({
         <Field
           label="Partition"
           options={partitionOptions(partitions)}
+          disabled={!fits}
           value={partition}
           onInput={setPartition}
         />
         <Field
           label="Records"
           options={[
-            ["all", "all"],
+            ["all", conditions.length === 0 ? "all" : "all that match"],
+            ...(range === undefined ? [["page", "in the range of the page"] as const] : []),
             ["time", "in a time range"],
             ["offset", "in an offset range"],
           ]}
@@ -124,7 +134,7 @@ export function ReplayDialog({
             setTo("");
           }}
         />
-        {kind === "all" ? null : (
+        {kind === "all" || kind === "page" ? null : (
           <>
             <Field
               label={kind === "time" ? "From" : "From offset"}
@@ -157,58 +167,51 @@ export function ReplayDialog({
   );
 }
 
-/** Says which choices of the page a replay cannot follow, and how to copy the records of the list. */
-function IgnoredChoice({
-  topic,
-  target,
-  wanted,
-  hasRange,
-}: {
-  topic: string;
-  target: string;
-  wanted: Wanted;
-  hasRange: boolean;
-}): JSX.Element | null {
-  if (hasRange && !isNarrowed(wanted)) return null;
-  const isFiltered = wanted.filter !== "";
+/** The conditions of the search bar, and why a replay cannot apply some of them. */
+function Conditions({ conditions }: { conditions: readonly Condition[] }): JSX.Element {
+  const applied = conditions.filter(({ name }) => NOT_APPLIED.replay[name] === undefined);
+  const ignored = conditions.filter((condition) => !applied.includes(condition));
   return (
-    <div class="notice warning" role="note">
-      <p>
-        {isNarrowed(wanted) && <strong>The search on the page does not apply here. </strong>}
-        {!hasRange && <strong>The range on the page does not fit these fields. </strong>}
-        Replay copies all records that the fields below select.{" "}
-        {isFiltered
-          ? "To copy only the matches, choose Download all matches on the page, and import the file with moldau replay --from-file."
-          : "To copy only the matches, run this command:"}
-      </p>
-      {!isFiltered && (
-        <WithAddress>
-          <Code text={replayCommand(topic, target, wanted)} label="command for the matches" />
-        </WithAddress>
+    <>
+      {applied.length > 0 && (
+        <div class="row" role="group" aria-label="Conditions of the replay">
+          Only the records that match
+          {applied.map(conditionText).map((text) => (
+            <code key={text} class="condition">
+              {text}
+            </code>
+          ))}
+        </div>
       )}
-    </div>
+      {ignored.map((condition) => (
+        <div key={conditionText(condition)} class="notice warning" role="note">
+          <strong>
+            <code>{conditionText(condition)}</code> does not apply here.
+          </strong>
+          {NOT_APPLIED.replay[condition.name]}
+          {condition.name === "filter" &&
+            " To copy only its matches, download them and import the file with moldau replay --from-file."}
+        </div>
+      ))}
+    </>
   );
 }
 
-type RangeKind = "all" | "time" | "offset";
+type RangeKind = "all" | "time" | "offset" | "page";
 
 /** The range of the page, or `undefined` if the fields cannot hold it, such as an offset together with a time. */
 function rangeFieldsOf(wanted: Wanted): { kind: RangeKind; from: string; to: string } | undefined {
   const fields = { kind: "all" as RangeKind, from: "", to: "" };
-  for (const end of wanted.isTail ? [] : (["from", "to"] as const)) {
+  for (const end of wanted.view === "live" ? [] : (["from", "to"] as const)) {
     const at = readBeginning(wanted[end]);
     if (at?.kind !== "time" && at?.kind !== "offset") continue;
     if (fields.kind !== "all" && fields.kind !== at.kind) return undefined;
     fields.kind = at.kind;
-    fields[end] = at.kind === "offset" ? String(at.offset) : exactLocalTime(at.timeMs);
+    fields[end] = at.kind === "offset" ? String(at.offset) : format.inputTime(at.timeMs);
     // A local time is ambiguous in the hour in which the clocks are set back.
     if (at.kind === "time" && Date.parse(fields[end]) !== at.timeMs) return undefined;
   }
   return fields;
-}
-
-function exactLocalTime(ms: number): string {
-  return localTime(ms) + (ms % 1000 === 0 ? "" : `.${String(ms % 1000).padStart(3, "0")}`);
 }
 
 /** The position at which a range begins or ends, or `undefined` if the field is empty. */
@@ -217,6 +220,11 @@ function positionOf(
   text: string,
 ): { readonly offset: number } | { readonly timeMs: number } | undefined {
   if (kind === "all" || text === "") return undefined;
+  if (kind === "page") {
+    const at = readBeginning(text);
+    if (at?.kind === "time") return { timeMs: at.timeMs };
+    return at?.kind === "offset" ? { offset: at.offset } : undefined;
+  }
   return kind === "time" ? { timeMs: Date.parse(text) } : { offset: Number(text) };
 }
 

@@ -18,48 +18,43 @@ import { FormDialog } from "../common/form-dialog.tsx";
 import { Markdown } from "./markdown.tsx";
 import { refusedBy, showToast } from "../common/toast.tsx";
 
-/** The description and labels of a topic, with a button to change them. */
-export function TopicNote({ topic }: { topic: TopicRow }): JSX.Element {
-  const path = apiPath(["topics", topic.name, "note"]);
+/** The description and labels of a topic, which are `undefined` until the server has answered. */
+export function useTopicNote(
+  name: string,
+  topic: TopicRow | undefined,
+): { readonly note: TopicNoteChange | undefined; readonly reload: () => void } {
+  const path = topic && apiPath(["topics", name, "note"]);
   const { state, reload } = useGet<TopicNoteChange>(path);
-  const [isOpen, open] = useState(false);
-  const note = state.value.path === path ? state.value.value : undefined;
   // Another user may change it.
-  useReloadOnChange(reload, topic.noteOffset);
-  const { description = "", labels = [] } = note ?? {};
+  useReloadOnChange(reload, topic?.noteOffset);
+  return { note: state.value.path === path ? state.value.value : undefined, reload };
+}
+
+export function isEmptyNote(note: TopicNoteChange | undefined): boolean {
+  return note === undefined || (note.description === "" && note.labels.length === 0);
+}
+
+export function TopicNote({ note }: { note: TopicNoteChange | undefined }): JSX.Element | null {
+  if (note === undefined || isEmptyNote(note)) return null;
   return (
     <div class="topic-note">
-      {description === "" ? null : (
+      {note.description === "" ? null : (
         <div class="about" tabIndex={0} role="region" aria-label="Description">
-          <Markdown text={description} />
+          <Markdown text={note.description} />
         </div>
       )}
       <div class="row">
-        {labels.map((label) => (
+        {note.labels.map((label) => (
           <a key={label} class="badge accent" href={linkTo(["topics"], { label })}>
             {label}
           </a>
         ))}
-        <Button data-changes kind="bare" disabled={note === undefined} onClick={() => open(true)}>
-          {description === "" && labels.length === 0 ? "Add a description" : "Edit description"}
-        </Button>
       </div>
-      {isOpen && note !== undefined ? (
-        <NoteDialog
-          topic={topic.name}
-          before={note}
-          onClose={() => open(false)}
-          onDone={() => {
-            open(false);
-            reload();
-          }}
-        />
-      ) : null}
     </div>
   );
 }
 
-function NoteDialog({
+export function NoteDialog({
   topic,
   before,
   onClose,

@@ -1,0 +1,122 @@
+/** The selection of the topic page, which its address keeps. */
+import { parseComparisons } from "../../../selection/comparison.ts";
+import { conditionsIn, problemIn, type Condition } from "../../shared/conditions.ts";
+import { readBeginning } from "../../shared/message-cursor.ts";
+import { COLUMNS_MAX, readColumns } from "../../shared/message-fields.ts";
+import { go, linkTo, route } from "./router.ts";
+
+export type View = "records" | "count" | "live";
+
+export interface Wanted {
+  readonly conditions: readonly Condition[];
+  /** `newest` and `oldest` leave the start of the range open. */
+  readonly from: string;
+  /** The end of the range; empty for none. */
+  readonly to: string;
+  /** The end of the range at which the list begins. If it is empty, the list begins at `from`, and can page back beyond it. */
+  readonly first: string;
+  readonly view: View;
+  /** The count is by the field `by`, and adds up the field `sum`. */
+  readonly by: string;
+  readonly sum: string;
+  /** The columns that the user has chosen, as `writeColumns` writes them. */
+  readonly columns: string;
+  /** The list shows each value as it was written. */
+  readonly isRaw: boolean;
+}
+
+export function wantedOf(query: URLSearchParams): Wanted {
+  const text = (name: string): string => query.get(name) ?? "";
+  return {
+    conditions: conditionsIn(query).flatMap(singleComparisons),
+    from: text("from") || "newest",
+    to: text("to"),
+    first: text("first"),
+    view: text("count") === "1" ? "count" : text("tail") === "1" ? "live" : "records",
+    by: text("by"),
+    sum: text("sum"),
+    columns: text("columns"),
+    isRaw: text("raw") === "1",
+  };
+}
+
+/** Each of the comparisons that "and" joins gets a chip of its own. */
+function singleComparisons(condition: Condition): Condition[] {
+  if (condition.name !== "where" || problemIn(condition) !== undefined) return [condition];
+  return parseComparisons(condition.value).map(({ text }) => ({ name: "where", value: text }));
+}
+
+type Changes = Readonly<Record<string, string | number | undefined>>;
+
+/** The address of this page with other conditions. */
+export function selectionLink(conditions: readonly Condition[], changes: Changes = {}): string {
+  const { path, query } = route.peek();
+  const others = [...query].filter((pair) => conditionsIn([pair]).length === 0);
+  const pairs = conditions.map(({ name, value }) => [name, value] as const);
+  return linkTo(path, { ...Object.fromEntries(others), at: "", ...changes }, pairs);
+}
+
+export function setConditions(conditions: readonly Condition[], changes?: Changes): void {
+  go(selectionLink(conditions, changes));
+}
+
+/** Changes the range, whose ends are empty if they are open. The list keeps its order. */
+export function setRange(wanted: Wanted, from: string, to: string, replace = false): void {
+  const first = isNewestFirst(wanted) ? "newest" : "oldest";
+  const isDefault = from === "" && to === "" && first === "newest";
+  go(selectionLink(wanted.conditions, { from, to, first: isDefault ? "" : first }), replace);
+}
+
+export function isNewestFirst({ first, from }: Wanted): boolean {
+  return (first || from) === "newest";
+}
+
+/** The start of the range; empty if it is open. */
+export function startOf({ from }: Wanted): string {
+  return from === "newest" || from === "oldest" ? "" : from;
+}
+
+export function hasRange(wanted: Wanted): boolean {
+  return startOf(wanted) !== "" || wanted.to !== "";
+}
+
+/** The time of a position, if it is one. */
+export function timeIn(position: string): number | undefined {
+  const at = readBeginning(position);
+  return at?.kind === "time" ? at.timeMs : undefined;
+}
+
+export function valuesOf(
+  { conditions }: Pick<Wanted, "conditions">,
+  name: Condition["name"],
+): string[] {
+  return conditions.filter((condition) => condition.name === name).map(({ value }) => value);
+}
+
+/** Whether records have to be read to know which of them are selected. */
+export function isNarrowed({ conditions }: Wanted): boolean {
+  return conditions.some(({ name }) => name !== "partition" && name !== "uncommitted");
+}
+
+/** The conditions as the server takes them. It is only told that the browser runs JavaScript. */
+export function pairsOf(conditions: readonly Condition[]): (readonly [string, string])[] {
+  return conditions.map(({ name, value }) =>
+    name === "filter" ? ["filtered", "1"] : [name, value],
+  );
+}
+
+/** The columns for the fields that the conditions compare. */
+export function comparedColumns(wanted: Wanted): string[] {
+  return valuesOf(wanted, "where")
+    .filter((value) => problemIn({ name: "where", value }) === undefined)
+    .flatMap((value) => parseComparisons(value))
+    .filter(({ field }) => field.path !== "")
+    .map(({ field }) => `${field.root}.${field.path}`);
+}
+
+/** The fields that have a column in the list. */
+export function columnsOf(wanted: Wanted): string[] {
+  const chosen = readColumns(wanted.columns);
+  const compared = [...new Set(comparedColumns(wanted))].filter((field) => !chosen.includes(field));
+  return [...compared.slice(0, COLUMNS_MAX - chosen.length), ...chosen];
+}
