@@ -1,9 +1,9 @@
 /** Sends the shop's measurements as server-sent events. */
 import type { ServerResponse } from "node:http";
-import type { Kafka } from "moldau/client";
+import { watchLive, type LiveViews } from "moldau/browser";
 import type { ShopWindow } from "./measuring/shop-window.ts";
 import { summaryOf } from "./measuring/summary.ts";
-import { dailyRevenue, driverLocations, sales, type Location, type Sales } from "./topics.ts";
+import type { LiveRows } from "./shop-state.ts";
 
 const STATE_EVERY_MS = 250;
 const SUMMARY_EVERY_MS = 500;
@@ -16,29 +16,17 @@ export function sendStates(response: ServerResponse, window: ShopWindow): void {
   repeat(response, STATE_EVERY_MS, () => send("state", window.state()));
 }
 
-export async function sendSummaries(
-  response: ServerResponse,
-  window: ShopWindow,
-  kafka: Kafka,
-): Promise<void> {
+/** Reads the live views from the shop's own address, as a page does. */
+export function sendSummaries(response: ServerResponse, window: ShopWindow, liveUrl: string): void {
   const send = startEvents(response);
-  const closed = new AbortController();
-  response.on("close", () => closed.abort());
-  const figures = new Map<string, Sales>();
-  const drivers = new Map<string, Location>();
-  let today: Parameters<typeof summaryOf>[2];
+  let views: LiveViews<LiveRows> = {};
+  const watch = watchLive<LiveRows>(liveUrl, (changed) => (views = changed));
+  response.on("close", watch.stop);
   repeat(response, SUMMARY_EVERY_MS, () => {
-    const view = summaryOf(window, figures, today);
+    const view = summaryOf(window, views);
     if (view !== undefined) send("view", view);
-    send("drivers", [...drivers.values()]);
+    send("drivers", [...(views.drivers?.rows.values() ?? [])]);
   });
-  const options = { from: { last: 1000 }, onDecodeError: "skip", signal: closed.signal } as const;
-  for await (const record of kafka.consume([sales, dailyRevenue, driverLocations], options)) {
-    if (record.topic === "shop.driver-locations") drivers.set(record.value.driver, record.value);
-    else if (record.topic === "shop.daily-revenue")
-      today = { ...record.value, revenue: record.value.value ?? 0 };
-    else if (record.value !== null) figures.set(record.key ?? "", record.value);
-  }
 }
 
 function startEvents(response: ServerResponse): Send {

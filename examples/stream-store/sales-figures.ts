@@ -1,6 +1,6 @@
 /** Calculates sales figures from events. The live analysis and replays use the same code. */
-import type { Meta } from "moldau/streams";
-import type { FraudAlert, Order, Sales } from "./topics.ts";
+import type { Meta, WindowResult } from "moldau/streams";
+import { TIME_ZONE, type DaySales, type FraudAlert, type Order, type Sales } from "./topics.ts";
 
 const MINUTE_MS = 60_000;
 const MINUTES_MAX = 30;
@@ -57,4 +57,26 @@ export function addToSales(sales: Sales, { order, place, offset }: SalesEvent): 
     alerts: sales.alerts,
     offsets,
   };
+}
+
+type Revenue = DaySales["byRegion"];
+
+export function noRevenue(): Revenue {
+  return { EU: 0, US: 0, Africa: 0 };
+}
+
+export function addToRevenue(revenue: Revenue, { region, amount }: Order): Revenue {
+  return { ...revenue, [region]: revenue[region] + amount };
+}
+
+export function noDay(): DaySales {
+  return { start: 0, end: 0, timeZone: TIME_ZONE, revenue: 0, byRegion: noRevenue() };
+}
+
+/** A late order of yesterday must not replace the sales of today. */
+export function newerDay(day: DaySales, update: WindowResult<Revenue | null>): DaySales {
+  const { start, end, value: byRegion } = update;
+  if (start < day.start || byRegion === null) return day;
+  const revenue = Object.values(byRegion).reduce((sum, amount) => sum + amount);
+  return { start, end, timeZone: TIME_ZONE, revenue, byRegion };
 }

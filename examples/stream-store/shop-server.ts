@@ -1,7 +1,8 @@
 /** The HTTP server of the shop: accepts orders and sends events to the page. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import type { Kafka } from "moldau/client";
+import { sendLive } from "moldau/live";
 import { catalog, priceOf } from "./catalog.ts";
+import type { LiveViews } from "./live-views.ts";
 import type { ShopWindow } from "./measuring/shop-window.ts";
 import type { Action } from "./messages.ts";
 import type { OrderDesk } from "./order-desk.ts";
@@ -13,9 +14,9 @@ const BODY_MAX = 10_000;
 const QUANTITY_MAX = 99;
 
 export interface ShopServerOptions {
-  readonly kafka: Kafka;
   readonly desk: OrderDesk;
   readonly window: ShopWindow;
+  readonly views: LiveViews;
   /** Called for each action on the page. */
   readonly onAction: (action: Action) => void;
   /** Queues the dead letters of `payments`, and resolves with their number. */
@@ -33,7 +34,7 @@ export function shopServer(options: ShopServerOptions): Server {
 }
 
 async function answer(
-  { kafka, desk, window, onAction, rerun }: ShopServerOptions,
+  { desk, window, views, onAction, rerun }: ShopServerOptions,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -60,7 +61,9 @@ async function answer(
   }
   if (pathname === "/api/catalog") return reply(response, 200, { catalog, regions });
   if (pathname === "/api/state") return sendStates(response, window);
-  if (pathname === "/api/events") return sendSummaries(response, window, kafka);
+  if (pathname === "/api/live") return sendLive(response, views);
+  if (pathname === "/api/events")
+    return sendSummaries(response, window, `http://127.0.0.1:${request.socket.localPort}/api/live`);
   return servePage(pathname, response);
 }
 

@@ -3,7 +3,7 @@
  *
  * - `GET /api/state` sends server-sent events: one `history` event with `Sample[]`, and then a `state` event with a
  *   `ShopState` four times a second.
- * - `GET /api/live` sends the `LiveRows`, for `watchLive` from `/moldau/browser.js`.
+ * - `GET /api/live` sends the `LiveRows`, for `watchLive` of `moldau/browser`.
  *
  * It posts JSON to `/api/actions` (an `Action` of `messages.ts`), `/api/orders` and `/api/poison-orders` (region, item
  * and quantity) and `/api/rerun`. `GET /api/catalog` lists the items and regions.
@@ -12,9 +12,8 @@
  * All times are those of the server, so compare them with `ShopState.atMs`.
  */
 import type { DeadLetterList } from "moldau/client";
-import type { WindowResult } from "moldau/streams";
 import type { Stage, Status } from "./messages.ts";
-import type { FraudAlert, Location, Order, Region, Sales } from "./topics.ts";
+import type { DaySales, FraudAlert, Location, Order, Region, Sales } from "./topics.ts";
 
 export interface ShopState {
   readonly atMs: number;
@@ -172,10 +171,3 @@ export interface LiveRows {
    */
   readonly today: DaySales;
 }
-
-export type DaySales = Pick<WindowResult<unknown>, "start" | "end"> &
-  Pick<Sales, "revenue"> & {
-    /** In cents. */
-    readonly byRegion: Readonly<Record<Region, number>>;
-    readonly timeZone: string;
-  };

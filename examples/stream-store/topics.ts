@@ -147,13 +147,20 @@ export const dailyRevenue = topic("shop.daily-revenue", {
   partitions: 1,
 });
 
-/** The revenue of each region, in cents. */
-export type RegionRevenue = Readonly<Record<Region, number>>;
+/** The sales of a day, which lasts from `start` to `end`. Amounts are in cents. */
+export interface DaySales {
+  readonly start: number;
+  readonly end: number;
+  readonly timeZone: string;
+  readonly revenue: number;
+  readonly byRegion: Readonly<Record<Region, number>>;
+}
 
-/** Each change of the revenue of a day by region. */
+/** The sales of the newest day with an order, under the key `live`. */
 export const dailySales = topic("shop.daily-sales", {
   key: "string",
-  value: json<WindowResult<RegionRevenue | null>>(),
+  value: json<DaySales>(),
+  tombstones: true,
   partitions: 1,
 });
 

@@ -2,9 +2,10 @@
  * `GET /api/events`: the state and the live views in one summary, twice a second, for scripts. The page does not use it,
  * because each event repeats the whole history.
  */
+import type { LiveViews } from "moldau/browser";
 import type { DeadLetterList } from "moldau/client";
 import type { Stage } from "../messages.ts";
-import type { Broker, FeedEntry, Reader, ShopState } from "../shop-state.ts";
+import type { Broker, FeedEntry, LiveRows, Reader, ShopState } from "../shop-state.ts";
 import {
   failedOrders,
   shortName,
@@ -46,14 +47,11 @@ export interface View {
 }
 
 /** Undefined until the topics have been read. */
-export function summaryOf(
-  window: ShopWindow,
-  sales: ReadonlyMap<string, Sales>,
-  today: { readonly start: number; readonly end: number; readonly revenue: number } | undefined,
-): View | undefined {
+export function summaryOf(window: ShopWindow, views: LiveViews<LiveRows>): View | undefined {
   const state = window.state();
   const { atMs, check, totals, failures, recent } = state;
-  if (check === null || totals === null) return undefined;
+  if (check === null || totals === null || !views.sales || !views.today) return undefined;
+  const [sales, today] = [views.sales.rows, views.today.rows.get("live")];
   const isToday = today !== undefined && today.start <= atMs && atMs < today.end;
   const [placed, counted] = [window.logs.placedNow(), sales.get("live")?.orders ?? 0];
   return {
@@ -78,7 +76,7 @@ export function summaryOf(
     today: { revenue: isToday ? today.revenue : 0, timeZone: TIME_ZONE },
     replays: [...sales]
       .filter(([key]) => key !== "live")
-      .map(([name, of]) => ({ name, sales: of })),
+      .map(([name, of]) => ({ name: String(name), sales: of })),
     feed: recent.events,
     alerts: recent.alerts,
     unpaid: { count: totals.everOverdue, newest: recent.overdue },

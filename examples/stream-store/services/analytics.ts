@@ -1,13 +1,21 @@
 /** Keeps the live sales figures. After a restart it continues with its stored state. */
 import { calendar, streams } from "moldau/streams";
-import { addToSales, noSales, salesEvent } from "../sales-figures.ts";
+import {
+  addToRevenue,
+  addToSales,
+  newerDay,
+  noDay,
+  noRevenue,
+  noSales,
+  salesEvent,
+} from "../sales-figures.ts";
 import { runStreams } from "../service.ts";
 import { dailyRevenue, dailySales, fraudAlerts, orders, sales, TIME_ZONE } from "../topics.ts";
 
 const app = streams("shop.live-analytics", {
   onDecodeError: "skip",
-  // This step is newer than the others, so with an existing state it first reads the orders that it has missed.
-  startFrom: { "daily-sales": "history" },
+  // These steps are newer than the others, so with an existing state they first read the orders that they have missed.
+  startFrom: { "daily-sales": "history", "newest-day": "history" },
 });
 const day = calendar({ unit: "day", timeZone: TIME_ZONE, graceMs: 3_600_000 });
 const events = app
@@ -28,11 +36,9 @@ events
 events
   .flatMap(({ order }) => (order === null ? [] : [order]))
   .window(day)
-  .aggregate("daily-sales", {
-    start: () => ({ EU: 0, US: 0, Africa: 0 }),
-    add: (sums, { region, amount }) => ({ ...sums, [region]: sums[region] + amount }),
-  })
-  .updates({ coalesce: true })
+  .aggregate("daily-sales", { start: noRevenue, add: addToRevenue })
+  .updates()
+  .aggregate("newest-day", { start: noDay, add: newerDay })
   .to(dailySales);
 
 await runStreams("analytics", app);

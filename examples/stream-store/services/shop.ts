@@ -3,6 +3,7 @@
  * services or the broker are down.
  */
 import type { Server } from "node:http";
+import { openLiveViews } from "../live-views.ts";
 import { ShopWindow } from "../measuring/shop-window.ts";
 import { OrderDesk } from "../order-desk.ts";
 import { runService } from "../service.ts";
@@ -19,9 +20,9 @@ await runService("shop", async (service) => {
     if (message.kind === "stage") window.stage = message.stage;
   });
   const server = shopServer({
-    kafka,
     desk,
     window,
+    views: openLiveViews(kafka),
     onAction: (action) => send({ kind: "action", action }),
     rerun: async () => (await kafka.admin.rerunDeadLetters("shop.payments", { all: true })).letters,
   });

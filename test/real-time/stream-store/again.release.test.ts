@@ -8,7 +8,9 @@ import * as net from "node:net";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { View } from "../../../examples/stream-store/measuring/summary.ts";
+import type { LiveRows } from "../../../examples/stream-store/shop-state.ts";
 import { connect } from "../../../src/client/connect.ts";
+import { watchLive, type LiveViews } from "../../../src/live/browser.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
@@ -17,6 +19,7 @@ import { reservePort } from "../ports.fixture.ts";
 import {
   WAIT_MS,
   act,
+  eventsOf,
   interrupt,
   isEven,
   oneBroker,
@@ -118,29 +121,43 @@ test("services that are killed in the middle of their work lose nothing", async 
 });
 
 test("drivers are on the map, and move", async () => {
-  const response = await fetch(`${show.address}/api/events`);
-  const seen = new Map<string, Set<string>>();
-  let text = "";
-  for await (const chunk of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
-    text += chunk;
-    const events = text.split("\n\n");
-    text = events.pop() ?? "";
-    for (const event of events) {
-      if (!event.startsWith("event: drivers")) continue;
-      const drivers = JSON.parse(event.slice(event.indexOf("data: ") + 6)) as {
-        driver: string;
-        x: number;
-        y: number;
-      }[];
-      for (const { driver, x, y } of drivers) {
-        assert.ok(x >= 0 && x <= 1000 && y >= 0 && y <= 400, `${driver} at ${x}, ${y}`);
-        seen.set(driver, (seen.get(driver) ?? new Set()).add(`${x} ${y}`));
-      }
-    }
-    const moved = [...seen.values()].filter((places) => places.size > 2);
-    if (moved.length === 60) break;
+  const seen = new Map<unknown, Set<string>>();
+  const watch = watchLive<LiveRows>(
+    `${show.address}/api/live`,
+    ({ drivers }) => {
+      for (const [key, { x, y }] of drivers?.rows ?? [])
+        seen.set(key, (seen.get(key) ?? new Set()).add(`${x} ${y}`));
+      if ([...seen.values()].filter((places) => places.size > 2).length === 60) watch.stop();
+    },
+    { signal: AbortSignal.timeout(WAIT_MS) },
+  );
+  await watch;
+  assert.equal([...seen.values()].filter((places) => places.size > 2).length, 60);
+  for await (const { name, data } of eventsOf(show, "/api/events", AbortSignal.timeout(WAIT_MS))) {
+    const drivers = name === "drivers" ? (JSON.parse(data) as LiveRows["drivers"][]) : [];
+    for (const { driver, x, y } of drivers)
+      assert.ok(x >= 0 && x <= 1000 && y >= 0 && y <= 400, `${driver} at ${x}, ${y}`);
+    if (drivers.length === 60) break;
   }
-  assert.equal(seen.size, 60);
+});
+
+test("the live views have the sales of the orders in the log", async () => {
+  await viewWhen(show, "the sums are even", isEven);
+  const orders = (await ordersOf(show)).map(({ order }) => order);
+  let views: LiveViews<LiveRows> = {};
+  const watch = watchLive<LiveRows>(`${show.address}/api/live`, (changed) => (views = changed));
+  const sumOf = (some: typeof orders): number => some.reduce((sum, one) => sum + one.amount, 0);
+  const agrees = (): boolean => {
+    assert.equal(views.sales?.rows.get("live")?.revenue, sumOf(orders));
+    const day = views.today?.rows.get("live") ?? assert.fail("no day has sales");
+    const own = orders.filter(({ placedMs }) => placedMs >= day.start);
+    assert.ok(own.length > 0 && own.every(({ placedMs }) => placedMs < day.end));
+    assert.equal(day.revenue, sumOf(own));
+    for (const [region, revenue] of Object.entries(day.byRegion))
+      assert.equal(revenue, sumOf(own.filter((one) => one.region === region)), region);
+    return true;
+  };
+  await eventually(nodeClock, "the views agree", agrees, { withinMs: WAIT_MS }).finally(watch.stop);
 });
 
 test("after Ctrl-C another show on the same folder goes on, and replays begin at the first order", async (t) => {

@@ -88,10 +88,17 @@ function kill({ stage }: ShopState, name: string): void {
 test("lags count records and no markers, and the partitions are those of the log", async () => {
   await stateWhen(show, "orders are shipped", ({ totals }) => (totals?.shipped ?? 0) > 10);
   await settle();
-  await stateWhen(show, "no service is behind", ({ services: { shop: _, rides: __, ...rest } }) =>
-    Object.values(rest).every(({ lag, status }) => lag?.records === 0 && status === "running"),
+  await stateWhen(show, "no service is behind", ({ services }) =>
+    Object.entries(services).every(
+      ([name, { lag, status }]) =>
+        status === "running" && (["shop", "rides"].includes(name) || lag?.records === 0),
+    ),
   );
-  const idle = await stateWhen(show, "drivers report", ({ totals }) => (totals?.perSecond.locations ?? 0) > 0);
+  const idle = await stateWhen(
+    show,
+    "drivers report",
+    ({ totals }) => (totals?.perSecond.locations ?? 0) > 0,
+  );
   const { pid } = idle.stage!.services.find(({ name }) => name === "inventory")!;
   process.kill(pid, "SIGSTOP");
   try {
@@ -152,7 +159,8 @@ test("a replay's mark travels over the log", async () => {
   await stateWhen(
     show,
     "it has ended",
-    ({ replay, log }) => replay?.isRunning === false && log?.partitions[0]?.marks.replay === undefined,
+    ({ replay, log }) =>
+      replay?.isRunning === false && log?.partitions[0]?.marks.replay === undefined,
   );
 });
 
@@ -172,13 +180,23 @@ test("kills and rebalances on Black Friday lose nothing", async () => {
     );
   kill(shared, "payments-1");
   kill(await paysMore(shared), "shop");
-  const beforeKill = await paysMore(await stateWhen(show, "it checks", ({ check }) => check !== null));
+  const beforeKill = await paysMore(
+    await stateWhen(show, "it checks", ({ check }) => check !== null),
+  );
 
   await act(show, { kind: "kill-broker", id: 2 });
-  const without = await stateWhen(show, "it is down", ({ cluster }) => cluster?.brokers[1]?.isUp === false);
+  const without = await stateWhen(
+    show,
+    "it is down",
+    ({ cluster }) => cluster?.brokers[1]?.isUp === false,
+  );
   assert.partialDeepStrictEqual(without.cluster?.brokers[1], { hasFullCopy: false });
   assert.ok(without.log?.partitions.every(({ leader }) => leader !== 2));
-  await stateWhen(show, "it has a full copy", ({ cluster }) => cluster?.brokers[1]?.hasFullCopy === true);
+  await stateWhen(
+    show,
+    "it has a full copy",
+    ({ cluster }) => cluster?.brokers[1]?.hasFullCopy === true,
+  );
   await paysMore(beforeKill);
 
   await act(show, { kind: "kill-brokers" });

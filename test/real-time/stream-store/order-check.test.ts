@@ -67,14 +67,14 @@ class Model {
       if (number === undefined) return;
       this.committed[partition] = next + 1;
       if (choice < 80) {
-checker.sawPayment(number);
-this.paid.add(number);
-} else if (choice < 86) checker.sawLetter(number, this.letters.push(number) - 1);
+        checker.sawPayment(number);
+        this.paid.add(number);
+      } else if (choice < 86) checker.sawLetter(number, this.letters.push(number) - 1);
     } else if (choice < 92) {
       const number = this.letters[random(this.letters.length)];
       if (number === undefined) return;
-checker.sawDiscard(number);
-this.discarded.add(number);
+      checker.sawDiscard(number);
+      this.discarded.add(number);
     } else if (choice < 95) this.committed[partition] = random(log.length + 1);
     else if (choice < 98)
       this.first[partition] = Math.min(log.length, this.first[partition]! + random(4));
@@ -109,7 +109,11 @@ test("each order is in the term that the definition gives, also after deletions,
         const about = `seed ${seed}, start ${start}, round ${round}`;
         assert.equal(placed, model.last, about);
         for (const [term, count] of Object.entries(terms)) {
-          assert.equal(count, numbers.filter((one) => model.termOf(one) === term).length, `${term}, ${about}`);
+          assert.equal(
+            count,
+            numbers.filter((one) => model.termOf(one) === term).length,
+            `${term}, ${about}`,
+          );
           if (count > 0) seen.add(term);
         }
         assert.equal(lostIds.length, Math.min(10, terms.lost), about);
