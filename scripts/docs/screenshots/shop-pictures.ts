@@ -1,12 +1,96 @@
-/** The pictures of the Stream Store's page. */
-import type { Browser } from "playwright-core";
-import { viewWhen, type Show } from "../../../test/real-time/stream-store/show.fixture.ts";
-import { openPage, take } from "./camera.ts";
+/** The pictures of the Stream Store's page, and the recording that opens the README. */
+import type { Browser, Page } from "playwright-core";
+import {
+  figure,
+  instancesOnBelts,
+  press,
+  setTraffic,
+  untilScene,
+} from "../../../test/real-time/stream-store/shop-page.fixture.ts";
+import { stateWhen, type Show } from "../../../test/real-time/stream-store/show.fixture.ts";
+import { openPage, take, until } from "./camera.ts";
+import { record } from "./recording.ts";
+
+/** The time to read a caption, in a recording that plays twice as fast. */
+const READING_MS = 5000;
 
 export async function shopPictures(browser: Browser, shop: Show): Promise<void> {
+  // By then the belts are full, and the charts have their minute.
+  await stateWhen(shop, "the shop has sold enough", ({ check }) => (check?.paid ?? 0) > 300);
   const page = await openPage(browser);
   await page.goto(shop.address);
-  await viewWhen(shop, "the shop has sold enough", ({ check }) => check.shipped > 200);
-  await take(page, "stream-store");
+  await untilScene(page, "healthy");
+  await page.getByText("sales today, live").waitFor();
+  await record(page, "stream-store", () => story(page));
+  await untilScene(page, "healthy");
+  await busyDay(page);
+  await badDay(page);
   await page.close();
+}
+
+/** Black Friday without payments, which then catches up, and the death of a broker. */
+async function story(page: Page): Promise<void> {
+  await page.waitForTimeout(READING_MS);
+  await press(page, "Stop payments");
+  await untilScene(page, "stopped");
+  await press(page, /Black Friday/);
+  await until(page, async () => (await figure(page, "waiting")) > 3000);
+  await press(page, /Black Friday/);
+  await press(page, "Start payments");
+  await untilScene(page, "caught-up");
+  await page.waitForTimeout(READING_MS);
+  await press(page, "Kill broker 2");
+  await untilScene(page, "broker-killed");
+  await page.waitForTimeout(READING_MS / 2);
+}
+
+async function takeScene(page: Page, name: string): Promise<void> {
+  await page.evaluate("document.activeElement.blur()");
+  await take(page, name);
+}
+
+/** The same Black Friday, with more instances. */
+async function busyDay(page: Page): Promise<void> {
+  await press(page, "Stop payments");
+  await untilScene(page, "stopped");
+  await press(page, /Black Friday/);
+  await until(page, async () => (await figure(page, "waiting")) > 6500);
+  await takeScene(page, "stream-store");
+  await press(page, "Start payments");
+  for (const count of [1, 2]) {
+    await page.getByRole("img", { name: new RegExp(`^${count} instance`) }).waitFor();
+    await press(page, "Add a payments instance");
+  }
+  await until(page, async () => {
+    const instances = await instancesOnBelts(page);
+    return [1, 2, 3].every((number) => instances.includes(number)) && !instances.includes(0);
+  });
+  await untilScene(page, "catching-up", "caught-up", "black-friday");
+  await takeScene(page, "stream-store-black-friday");
+  await press(page, /Black Friday/);
+  await untilScene(page, "healthy");
+}
+
+/** A poison order, the death of a broker, and a replay. */
+async function badDay(page: Page): Promise<void> {
+  await setTraffic(page, 20);
+  await press(page, "Send a poison order");
+  await untilScene(page, "poison");
+  await page.locator("#notice:empty").waitFor({ state: "attached" });
+  await press(page, /^Failures .* 1 dead letter/);
+  await takeScene(page, "stream-store-dead-letter");
+  await press(page, "Register the vouchers");
+  await page.getByText("The gateway knows the vouchers now").waitFor();
+  await press(page, "Run the dead letters again");
+  await page.keyboard.press("Escape");
+  await untilScene(page, "healthy");
+  await press(page, "Kill broker 2");
+  await untilScene(page, "broker-killed");
+  await takeScene(page, "stream-store-broker-killed");
+  await untilScene(page, "healthy");
+  await press(page, "Replay from the start");
+  await untilScene(page, "replay");
+  await page.getByRole("img", { name: /^Partition 0 .* replay/ }).waitFor();
+  await page.waitForTimeout(1000);
+  await takeScene(page, "stream-store-replay");
 }

@@ -1,28 +1,53 @@
-/** The Stream Store as a person uses it: everything from its page, in a real browser, and the sums in the end. */
+/** The Stream Store as a person uses it: everything from its page, with the keyboard of a real browser. */
 import assert from "node:assert/strict";
-import { spawn, type ChildProcess } from "node:child_process";
-import { join } from "node:path";
-import { after, before, test } from "node:test";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { after, afterEach, before, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
+import { catalog } from "../../../examples/stream-store/catalog.ts";
+import type { Location } from "../../../examples/stream-store/topics.ts";
+import { connect } from "../../../src/client/connect.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { violationsInBothThemes } from "../browser/accessibility.fixture.ts";
 import { launchBrowser } from "../browser/chromium.fixture.ts";
+import {
+  assertSum,
+  figure,
+  instancesOnBelts,
+  overflowOf,
+  press,
+  setTraffic,
+  untilScene,
+} from "./shop-page.fixture.ts";
+import {
+  interrupt,
+  loseOrder,
+  open,
+  ordersOf,
+  running,
+  stateWhen,
+  WAIT_MS,
+  type Show,
+} from "./show.fixture.ts";
 
-const root = fileURLToPath(new URL("../../..", import.meta.url));
-/** The limit only ends a test that has failed. */
-const WAIT_MS = 120_000;
-
-let store: ChildProcess;
+let show: Show;
 let browser: Browser;
 let page: Page;
 const dates = new Intl.DateTimeFormat("en", { timeZone: "Europe/Prague" });
 const firstDay = dates.format();
-/** The standard error of the shop, and the errors of its page. */
-let printed = "";
+/** Errors of the page, and its requests to other hosts. */
+const pageProblems: string[] = [];
+/** The length of the shop's standard error that the tests have accounted for. */
+let takenLength = 0;
 
-/** Of all topics of the shop. */
-const PARTITIONS = 25;
+/** Keeps each sum and each verdict that the page has shown. */
+const KEEP_SUMS = `
+  globalThis.shown = { sums: new Set(), verdicts: new Set() };
+  new MutationObserver(() => {
+    const terms = [...document.querySelectorAll("#sum .term:not([hidden]) b")].map((term) => term.textContent);
+    if (terms[0] !== "…") shown.sums.add(terms.join(" "));
+    shown.verdicts.add(document.querySelector("#verdict-text").textContent);
+  }).observe(document.querySelector("#check"), { subtree: true, childList: true, attributes: true });
+`;
 
 /** The warnings that each failure of these tests causes. */
 const OUTAGE_WARNINGS = [
@@ -34,47 +59,41 @@ const POISON_WARNINGS = [
 ];
 const KILLED_BROKER_WARNINGS = [
   /^a broker is unavailable, and the client keeps trying /,
+  /^a live view cannot read its topic/,
   /^partitions have no leader, and the client keeps trying /,
   /^a commit failed, so its tasks continue from their committed offsets /,
   /^[^=]+ fails and is retried .*program=shop\./,
 ];
 
 before(async () => {
-  const hooks = pathToFileURL(join(root, "scripts", "setup", "moldau-from-source.mjs")).href;
-  const file = join(root, "examples", "stream-store", "run.ts");
-  const args = ["--import", hooks, file, "--port", "0", "--broker-port", "0"];
-  store = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
-  let output = "";
-  store.stderr?.on("data", (bytes: Buffer) => (printed += bytes.toString()));
-  const address = await new Promise<string>((resolve, reject) => {
-    store.stdout?.on("data", (bytes: Buffer) => {
-      output += bytes.toString();
-      const match = /The shop is open: (\S+)/.exec(output);
-      if (match?.[1] !== undefined) resolve(match[1]);
-    });
-    store.on("exit", (code) => reject(new Error(`it ended with ${code}: ${printed}`)));
-  });
+  show = await open(["--port", "0", "--broker-port", "0"]);
   browser = await launchBrowser();
-  page = await browser.newPage();
+  page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
   page.setDefaultTimeout(WAIT_MS);
-  page.on("pageerror", (error) => (printed += `${error.message}\n`));
-  await page.goto(address);
+  page.on("pageerror", (error) => pageProblems.push(error.message));
+  page.on("request", (request) => {
+    if (!request.url().startsWith(`${show.address}/`)) pageProblems.push(request.url());
+  });
+  await page.goto(show.address);
+  await page.evaluate(KEEP_SUMS);
+});
+
+afterEach(async () => {
+  assert.deepEqual(pageProblems.splice(0), []);
+  assert.deepEqual(await overflowOf(page), { x: 0, y: 0 });
 });
 
 after(async () => {
   await browser?.close();
-  if (store === undefined || store.exitCode !== null) return;
-  const ended = new Promise((resolve) => store.once("exit", resolve));
-  store.kill("SIGTERM");
-  await ended;
+  for (const one of running) await interrupt(one);
 });
 
-const click = (name: string | RegExp) => page.getByRole("button", { name }).click();
+const printed = (): string => show.problems().slice(takenLength);
 
 /** Removes the complete lines that the shop has printed, and fails if one is not among these warnings. */
 function takeWarnings(expected: readonly RegExp[]): void {
-  const lines = printed.split("\n");
-  printed = lines.pop() ?? "";
+  const lines = printed().split("\n");
+  takenLength = show.problems().length - (lines.pop() ?? "").length;
   const unexpected = lines.filter((line) => {
     // A dead letter is logged as an error, with its stack.
     if (expected.includes(POISON_WARNINGS[1]!) && line.startsWith("    at ")) return false;
@@ -82,17 +101,6 @@ function takeWarnings(expected: readonly RegExp[]): void {
     return warning === undefined || !expected.some((pattern) => pattern.test(warning));
   });
   assert.deepEqual(unexpected, []);
-}
-
-async function numberOf(id: string): Promise<number> {
-  return Number((await page.locator(`#${id}`).innerText()).replaceAll(",", ""));
-}
-
-function lagOf(group: string): Promise<number> {
-  return page
-    .locator(`.group[data-group="${group}"] strong`)
-    .innerText()
-    .then((text) => Number(text.replaceAll(",", "")));
 }
 
 async function openConsole(hash: string): Promise<Page> {
@@ -104,121 +112,128 @@ async function openConsole(hash: string): Promise<Page> {
   return opened;
 }
 
-async function setTraffic(perSecond: number): Promise<void> {
-  await page.locator("#traffic").fill(String(perSecond));
-  await page.locator("#traffic").dispatchEvent("change");
+function until(about: string, holds: () => Promise<boolean> | boolean): Promise<unknown> {
+  return eventually(nodeClock, about, holds, { withinMs: WAIT_MS, everyMs: 200 });
 }
 
-test("an order is accepted, paid, shipped and counted, and a suspicious one is listed", async () => {
+async function untilGrown(id: string, by: number): Promise<void> {
+  const first = await figure(page, id);
+  await until(`${id} grows`, async () => (await figure(page, id)) > first + by);
+}
+
+const untilCaughtUp = () =>
+  until("payments catches up", async () => (await figure(page, "payments-lag")) < 20);
+const untilText = (id: string, text: string | RegExp) =>
+  page.locator(`#${id}`, { hasText: text }).waitFor();
+
+async function inDetails(look: () => Promise<unknown>): Promise<void> {
+  await press(page, "Details");
+  await look();
+  await page.keyboard.press("Escape");
+}
+
+test("an order from the form is accepted, shipped and counted, and a suspicious one is listed", async () => {
+  await untilScene(page, "healthy");
   // The page lists only the six newest alerts, so a backlog of other orders could displace this one at once.
-  await setTraffic(0);
-  await eventually(nodeClock, "fraud has no backlog", async () => (await lagOf("fraud")) === 0);
-  await page.locator("#item").selectOption("Cup");
-  await page.locator("#quantity").fill("12");
-  await click("Place an order");
-  const result = page.locator("#placed-order");
-  await eventually(nodeClock, "accepted", async () =>
-    /order-\d+ is accepted/.test(await result.innerText()),
-  );
-  const [id = ""] = (await result.innerText()).split(" ");
-  await page.locator("#alerts li", { hasText: id }).getByText("12 of the same").waitFor();
-  await eventually(
-    nodeClock,
-    "the alert is counted",
-    async () => (await numberOf("alert-count")) > 0,
-  );
-  await eventually(nodeClock, "it is shipped", async () => (await numberOf("shipped")) > 0);
-  await eventually(nodeClock, "it is counted", async () => (await numberOf("counted")) > 0);
-  await eventually(nodeClock, "all revenue is of today, unless midnight has passed", async () => {
-    const [all, today] = await page.locator("#revenue, #today").allInnerTexts();
-    return today === all || dates.format() !== firstDay;
+  await page.getByLabel("Usual traffic").press("Home");
+  await untilScene(page, "quiet");
+  await untilText("fraud-lag", " 0 behind");
+  await press(page, "Place an order…");
+  await page.keyboard.press("Tab");
+  await page.keyboard.type("Cup");
+  await page.keyboard.press("Tab");
+  await page.keyboard.type("12");
+  await page.keyboard.press("Enter");
+  await untilText("placed-order", /order-\d+ is accepted/);
+  const [id = ""] = (await page.locator("#placed-order").innerText()).split(" ");
+  await page.keyboard.press("Escape");
+  const { order } = (await ordersOf(show)).find((one) => one.order.id === id) ?? assert.fail(id);
+  assert.equal(order.amount, 12 * (catalog.find(({ item }) => item === "Cup")?.price ?? 0));
+  await inDetails(async () => {
+    await page.locator("#alerts li", { hasText: id }).getByText("12 of the same").waitFor();
+    await page.locator("#feed li", { hasText: `${id} shipped` }).waitFor();
   });
+  for (const total of ["fraud-total", "inventory-total", "notifications-total", "counted"]) {
+    await until(`${total} has it`, async () => (await figure(page, total)) > 0);
+  }
 });
 
-test("without payments orders go on and only their lag grows; then it catches up", async () => {
-  await setTraffic(20);
-  await click("Stop payments");
-  await eventually(nodeClock, "nobody pays", async () =>
-    /No instance runs/.test(await page.locator("#partitions").innerText()),
-  );
-  const counted = await numberOf("counted");
-  await eventually(nodeClock, "the lag grows", async () => (await lagOf("payments")) >= 60);
-  await eventually(
-    nodeClock,
-    "sales stay live",
-    async () => (await numberOf("counted")) > counted + 20,
-  );
-  assert.ok((await lagOf("fraud")) < 60, "fraud keeps up");
-  await page.locator("#unpaid li").first().waitFor();
-  await click("Start payments");
-  await eventually(nodeClock, "it catches up", async () => (await lagOf("payments")) < 30);
+test("without payments the shop sells on and only its lag grows; then it catches up", async () => {
+  await setTraffic(page, 20);
+  await press(page, "Stop payments");
+  await untilScene(page, "stopped");
+  await untilText("payments-status", /stopped for \d+ s/);
+  await untilGrown("waiting", 60);
+  await untilGrown("counted", 20);
+  await untilText("readers", "and keep up");
+  await until("orders are overdue", async () => (await figure(page, "unpaid-total")) > 0);
+  await inDetails(() => page.locator("#overdue li").first().waitFor());
+  assert.deepEqual(await instancesOnBelts(page), [0, 0, 0, 0, 0, 0]);
+  assert.deepEqual(await violationsInBothThemes(page), []);
+  await press(page, "Start payments");
+  await untilScene(page, "caught-up");
+  assert.equal(await page.locator(":focus").innerText(), "Stop payments");
 });
 
 test("on Black Friday another instance takes partitions, and the lag falls", async () => {
-  await setTraffic(5);
-  await click(/Black Friday/);
-  await eventually(
-    nodeClock,
-    "one instance is not enough",
-    async () => (await lagOf("payments")) > 300,
-  );
-  await click("Add a payments instance");
-  await click(/Black Friday/);
-  await eventually(nodeClock, "two share the partitions", async () => {
-    const rows = await page.locator(".instance").all();
-    const counts = await Promise.all(rows.map((row) => row.locator(".partition").count()));
-    return rows.length === 2 && counts.every((count) => count === 3);
-  });
-  await eventually(nodeClock, "the lag falls", async () => (await lagOf("payments")) < 30);
-  await click("Remove one");
-  await eventually(nodeClock, "one has all of them", async () => {
-    const rows = page.locator(".instance");
-    return (await rows.count()) === 1 && (await rows.first().locator(".partition").count()) === 6;
-  });
+  await setTraffic(page, 5);
+  await press(page, /Black Friday/);
+  await untilScene(page, "black-friday-behind");
+  await press(page, "Add a payments instance");
+  await press(page, /Black Friday/);
+  const untilBelts = (numbers: string) =>
+    until(
+      `the belts show ${numbers}`,
+      async () => (await instancesOnBelts(page)).toSorted((a, b) => a - b).join("") === numbers,
+    );
+  await untilBelts("111222");
+  await untilCaughtUp();
+  await press(page, "Remove a payments instance");
+  await untilBelts("111111");
 });
 
 test("a slow gateway holds up payments alone", async () => {
-  await setTraffic(20);
-  await click(/Slow payment gateway/);
-  await eventually(nodeClock, "payments lag", async () => (await lagOf("payments")) > 60);
-  assert.ok((await lagOf("fraud")) < 60, "fraud keeps up");
-  await click(/Slow payment gateway/);
-  await eventually(nodeClock, "payments catch up", async () => (await lagOf("payments")) < 30);
+  await setTraffic(page, 20);
+  await press(page, "Slow");
+  await untilScene(page, "gateway-slow");
+  await until("payments lags", async () => (await figure(page, "payments-lag")) > 60);
+  await untilText("readers", "and keep up");
+  await press(page, "Normal");
+  await untilCaughtUp();
 });
 
 test("the shop prints nothing while no handler and no broker has failed", () => {
-  assert.equal(printed, "");
+  assert.equal(printed(), "");
 });
 
 test("an outage of the gateway is retried and named, and makes no dead letter", async () => {
-  await click("Gateway fails for a minute");
-  const failing = page.locator("#failing");
+  await press(page, "Down");
+  await untilScene(page, "gateway-down");
   // The warning of the sixth error has a remedy, and that error is beyond the default limit.
-  await eventually(
-    nodeClock,
-    "an order has failed six times",
-    () => printed.includes("The handler has asked to wait"),
-    { withinMs: WAIT_MS },
+  await until("an order has failed six times", () =>
+    printed().includes("The handler has asked to wait"),
   );
-  await failing.getByText(/has been failing since .*the gateway does not answer/).waitFor();
+  await press(page, /^Failures [1-6] retrying/);
+  await untilText("failing", /has been failing since .*the gateway does not answer/);
+  await page.keyboard.press("Escape");
   const overview = await openConsole("#/");
   await overview
     .getByText(/shop\.orders-\d@\d+ has been postponed .*the gateway does not answer/)
     .waitFor();
   await overview.close();
-  if ((await page.locator("#gateway-outage").getAttribute("aria-pressed")) === "true")
-    await page.locator("#gateway-outage").click();
-  await failing.waitFor({ state: "hidden" });
-  await eventually(nodeClock, "payments catch up", async () => (await lagOf("payments")) < 30);
-  assert.equal(await page.locator("#dead-letters").isHidden(), true);
+  await press(page, "Normal");
+  await untilCaughtUp();
+  await untilText("open-failures", "0 retrying · 0 dead letters");
 });
 
-test("poison orders become dead letters, and the counts agree after their rerun in the console", async () => {
-  await setTraffic(0);
-  await click("Send a poison order");
-  await click("Send a poison order");
-  const verdict = page.locator("#verdict");
-  await verdict.getByText(/^2 dead letters$/).waitFor();
+test("poison orders become dead letters, and are paid after their rerun in the console", async () => {
+  await setTraffic(page, 0);
+  await press(page, "Send a poison order");
+  await press(page, "Send a poison order");
+  await untilScene(page, "poison");
+  await untilText("sum", "2 dead letters");
+  await press(page, /^Failures .* 2 dead letters/);
+  await untilText("causes", "2 dead letters UnknownVoucher");
   const group = await openConsole("#/groups/shop.payments");
   const cause = group
     .getByRole("listitem")
@@ -226,80 +241,158 @@ test("poison orders become dead letters, and the counts agree after their rerun 
   const times = cause.getByText(/^from shop\.orders/);
   const firstTimes = await times.innerText();
   // The cause is not fixed yet, so the letters come back with new times.
-  await click("Run the dead letters again");
+  await press(page, "Run the dead letters again");
   await page.getByText("2 letters queued").waitFor();
   await times.filter({ hasNotText: firstTimes }).waitFor();
   await cause.getByText("2 dead").waitFor();
-  await click("Register the vouchers");
+  await press(page, "Register the vouchers");
   await cause.getByRole("button", { name: "Run again" }).click();
   await group.getByRole("button", { name: "Run 2 letters again" }).click();
-  await verdict.getByText("placed = paid").waitFor();
+  await page.locator("#deadLetters").waitFor({ state: "hidden" });
   await group.getByText("There are no dead letters.").waitFor();
   await group.close();
+  assert.equal(await page.locator(":focus").innerText(), "Register the vouchers");
+  await page.keyboard.press("Escape");
   takeWarnings([...OUTAGE_WARNINGS, ...POISON_WARNINGS]);
-  await setTraffic(20);
+  await setTraffic(page, 20);
 });
 
-test("when one of three brokers is killed, others lead and everything goes on", async () => {
-  const broker = page.locator(".broker").nth(1);
-  await eventually(
-    nodeClock,
-    "it leads",
-    async () => (await broker.locator(".partition").count()) > 3,
-  );
-  await click("Kill broker 2");
-  await eventually(nodeClock, "others lead", async () => {
-    const counts = await Promise.all(
-      [0, 1, 2].map((index) => page.locator(".broker").nth(index).locator(".partition").count()),
+test("when one of three brokers is killed, its belts name other leaders and everything continues", async () => {
+  const leaders = page.locator("#belts .leader");
+  const broker = page.locator(".broker", { hasText: "Broker 2" });
+  await leaders.getByText("broker 2").first().waitFor();
+  await press(page, "Kill broker 2");
+  await Promise.all([
+    broker.getByText("down").waitFor(),
+    until("others lead", async () =>
+      /^(broker [13]){6}$/.test((await leaders.allInnerTexts()).join("")),
+    ),
+  ]);
+  await untilGrown("inventory-total", 20);
+  await broker.getByText("has a full copy").waitFor();
+  assert.equal(await page.locator(":focus").getAttribute("aria-label"), "Kill broker 2");
+  await inDetails(() => untilText("leaders", /Broker 1 .*orders-\d/));
+});
+
+test("while all brokers are down the shop keeps its orders, and the page does not claim that none is lost", async () => {
+  await press(page, "Kill all brokers");
+  await Promise.all([
+    untilScene(page, "all-killed"),
+    untilText("verdict", "checking"),
+    untilText("shop-note", /[1-9]\d+ wait in its database/),
+  ]);
+  await untilScene(page, "healthy");
+  await untilText("verdict", "0 lost");
+});
+
+test("when orders stop, all are paid, the sales equal the topic, and a replay gets the same", async () => {
+  await setTraffic(page, 0);
+  await untilScene(page, "quiet");
+  const orders = [
+    ...new Map((await ordersOf(show)).map(({ order }) => [order.id, order])).values(),
+  ];
+  assert.ok(orders.length > 500, `${orders.length} orders`);
+  for (const id of ["placed", "paid", "inventory-total", "counted"]) {
+    await until(
+      `${id} is ${orders.length}`,
+      async () => (await figure(page, id)) === orders.length,
     );
-    return counts[1] === 0 && counts[0]! + counts[2]! === PARTITIONS;
+  }
+  const salesIn = (region?: string): string => {
+    const cents = orders.reduce(
+      (sum, order) => sum + ((region ?? order.region) === order.region ? order.amount : 0),
+      0,
+    );
+    return (cents / 100).toLocaleString("en", { minimumFractionDigits: 2 });
+  };
+  const bars = ["EU", "US", "Africa"].map((region) => region + salesIn(region)).join("");
+  await inDetails(async () => {
+    await untilText("revenue", salesIn());
+    await untilText("all-regions", bars);
   });
-  const shipped = await numberOf("shipped");
-  await eventually(
-    nodeClock,
-    "orders are shipped",
-    async () => (await numberOf("shipped")) > shipped + 20,
+  await until("all sales are of today, unless midnight has passed", async () => {
+    const shown = await page.locator("#today, #regions").allTextContents();
+    return shown.join() === [salesIn(), bars].join() || dates.format() !== firstDay;
+  });
+  await press(page, "Replay from the start");
+  await page.getByRole("img", { name: /^Partition 0 .* replay [\d,]+ behind/ }).waitFor();
+  await untilScene(page, "replayed");
+  assert.equal(
+    await page.locator("#replay-verdict").innerText(),
+    `Replay of ${orders.length.toLocaleString("en")} orders: ${salesIn()}, the same as live`,
   );
-  await eventually(nodeClock, "it is back", async () => /in sync/.test(await broker.innerText()));
-  assert.equal(await page.locator("#broker").innerText(), "brokers up");
-});
-
-test("brokers that are killed lose nothing: orders are accepted meanwhile", async () => {
-  const placed = await numberOf("placed");
-  await click("Kill all brokers");
-  await eventually(
-    nodeClock,
-    "they are down",
-    async () => (await page.locator("#broker").innerText()) === "brokers down",
-  );
-  const atDeath = await numberOf("placed");
-  await eventually(
-    nodeClock,
-    "orders go on",
-    async () => (await numberOf("placed")) > Math.max(placed, atDeath) + 20,
-  );
-  await eventually(
-    nodeClock,
-    "they are up again",
-    async () => (await page.locator("#broker").innerText()) === "brokers up",
-  );
-  await eventually(nodeClock, "payments catch up", async () => (await lagOf("payments")) < 30);
-});
-
-test("placed = paid = shipped = counted, and a replay comes to the same", async () => {
-  await setTraffic(0);
-  await eventually(nodeClock, "the sums are even", async () =>
-    /placed = paid/.test(await page.locator("#verdict").innerText()),
-  );
-  const sums = await Promise.all(["placed", "paid", "shipped", "counted"].map(numberOf));
-  assert.equal(new Set(sums).size, 1, `placed, paid, shipped, counted: ${sums.join(", ")}`);
-  assert.ok((sums[0] ?? 0) > 500, `${sums[0]} orders`);
-  const revenue = Number((await page.locator("#revenue").innerText()).replaceAll(",", ""));
-  await click("Replay everything");
-  const replay = page.locator(".replay").last();
-  await replay.waitFor();
-  assert.equal(Number(await replay.getAttribute("data-orders")), sums[0]);
-  assert.equal(Number(await replay.getAttribute("data-revenue")) / 100, revenue);
   takeWarnings(KILLED_BROKER_WARNINGS);
-  assert.equal(printed, "");
+  assert.equal(printed(), "");
+});
+
+/** Whether the map has a dot at each place, in the colour for busy or free. */
+const hasDots = (drivers: readonly Location[]): string => `{
+  const map = document.querySelector("#map");
+  const drivers = ${JSON.stringify(drivers)};
+  drivers.every(({ x, y, isBusy }) => {
+    const at = [Math.floor(((x + 25) / 1050) * map.width), Math.floor(((y + 25) / 450) * map.height)];
+    const [red, , , alpha] = map.getContext("2d").getImageData(...at, 1, 1).data;
+    const isAlone = drivers.filter((other) => Math.hypot(other.x - x, other.y - y) < 30).length === 1;
+    return alpha === 255 && (!isAlone || red < 128 === isBusy);
+  });
+}`;
+
+test("when the drivers stop, the map equals their topic", async () => {
+  const { stage } = await stateWhen(
+    show,
+    "the services are known",
+    (state) => state.stage !== null,
+  );
+  const rides =
+    stage?.services.find(({ name }) => name === "rides") ?? assert.fail("rides must run");
+  process.kill(rides.pid, "SIGTERM");
+  await untilText("rides-status", "stopped");
+  await using kafka = await connect(show.bootstrap, { clientId: "test" });
+  const newest = new Map<string, Location>();
+  for await (const { key, value } of kafka.consume("shop.driver-locations", {
+    from: "earliest",
+    until: "end",
+  })) {
+    newest.set(String(key), JSON.parse(String(value)) as Location);
+  }
+  assert.equal(newest.size, 60);
+  const expected = [...newest].map(
+    ([name, { x, y, isBusy }]) => `${name} ${x}, ${y}, ${isBusy ? "busy" : "free"}`,
+  );
+  await inDetails(async () => {
+    await page.getByText("Positions of the drivers").press("Enter");
+    await until("the list equals the topic", async () => {
+      assert.deepEqual(
+        new Set(await page.locator("#driver-list li").allTextContents()),
+        new Set(expected),
+      );
+      return true;
+    });
+    assert.deepEqual(await violationsInBothThemes(page), []);
+  });
+  await until("the map has each driver", () =>
+    page.evaluate<boolean>(hasDots([...newest.values()])),
+  );
+});
+
+test("each sum so far has added up, and none had a loss", async () => {
+  const sums = await page.evaluate<string[]>("[...shown.sums]");
+  assert.ok(sums.length > 50, `${sums.length} sums`);
+  for (const sum of sums) assertSum(sum);
+  assert.deepEqual(await page.evaluate("[...shown.verdicts].sort()"), ["0 lost", "checking"]);
+});
+
+test("an order that is removed from the log is shown as lost, with its id", async () => {
+  const id = await loseOrder(show);
+  await untilText("verdict", "1 lost");
+  await untilScene(page, "lost");
+  assertSum(await page.locator("#sum").innerText());
+  await inDetails(() => untilText("lost-orders", `Lost: ${id}.`));
+});
+
+test("when the shop closes, the page says so and calls nothing live", async () => {
+  await interrupt(show);
+  await untilScene(page, "offline");
+  await untilText("today-unit", /\d+ (s|min) ago/);
+  await untilText("drivers-text", /\d+ (s|min) ago/);
 });

@@ -1,0 +1,294 @@
+/** Chooses the caption from the measured state. A caption has no running figure, because screen readers announce each change. */
+import type { ShopState } from "../shop-state.ts";
+import {
+  ageOf,
+  areAllBrokersDown,
+  gatewayOf,
+  isBehind,
+  isPaymentsStopped,
+  replayResultOf,
+  type Moment,
+  type Tone,
+} from "./moment.ts";
+import { whole } from "./words.ts";
+
+/** How long the caption tells of something that has just happened. */
+const NEWS_MS = 8000;
+/** A new scene must last this long before it replaces the caption. */
+const SETTLE_MS = 700;
+/** The lag is compared with that of this long ago. */
+const TREND_MS = 3000;
+
+export interface Caption {
+  readonly scene: string;
+  readonly tone: Tone;
+  readonly fact: string;
+  readonly effect: string;
+}
+
+function caption(scene: string, tone: Tone, fact: string, effect: string): Caption {
+  return { scene, tone, fact, effect };
+}
+
+export class Narrator {
+  #shown: Caption | undefined;
+  #next: { readonly scene: string; readonly sinceMs: number } | undefined;
+  #deadLetters: number | undefined;
+  #deadLetterMs = -Infinity;
+  #replayMs = -Infinity;
+  #behindMs = -Infinity;
+  #isFalling = false;
+
+  captionAt(moment: Moment): Caption {
+    this.#remember(moment);
+    const wanted = this.#choose(moment);
+    if (this.#next?.scene !== wanted.scene)
+      this.#next = { scene: wanted.scene, sinceMs: moment.nowMs };
+    const isSettled = moment.nowMs - this.#next.sinceMs >= SETTLE_MS;
+    // Bad news never waits, so that the caption cannot deny what the figures beside it show.
+    if (this.#shown === undefined || isSettled || wanted.tone === "bad") this.#shown = wanted;
+    return this.#shown;
+  }
+
+  #remember({ state, history, nowMs }: Moment): void {
+    const deadLetters = state.check?.deadLetters;
+    if ((deadLetters ?? 0) > (this.#deadLetters ?? Infinity)) this.#deadLetterMs = nowMs;
+    this.#deadLetters = deadLetters;
+    if (state.replay?.isRunning === true) this.#replayMs = nowMs;
+    const lag = state.services.payments.lag?.records;
+    if (lag === undefined || !isBehind(lag, state)) return;
+    this.#behindMs = nowMs;
+    // The lag falls in steps, one for each commit, so a small change leaves the trend as it is.
+    const before = history.findLast(({ atMs }) => atMs <= nowMs - TREND_MS)?.lags.payments ?? lag;
+    if (Math.abs(lag - before) > (state.ordersPerSecond ?? 0) / 2) this.#isFalling = lag < before;
+  }
+
+  /** The first scene that applies wins. */
+  #choose(moment: Moment): Caption {
+    const { state, nowMs } = moment;
+    const isNews = (atMs: number): boolean => nowMs - atMs < NEWS_MS;
+    return (
+      alarm(moment) ??
+      brokerScene(moment) ??
+      (isNews(this.#replayMs) ? replayScene(moment) : undefined) ??
+      (isNews(this.#deadLetterMs) ? poisonScene(state) : undefined) ??
+      paymentsScene(state) ??
+      lagScene(state, this.#isFalling) ??
+      poisonScene(state) ??
+      calmScene(state, isNews(this.#behindMs))
+    );
+  }
+}
+
+function alarm({ state, isConnected }: Moment): Caption | undefined {
+  if (!isConnected) {
+    return caption(
+      "offline",
+      "bad",
+      "There is no connection to the shop.",
+      "These are its last figures.",
+    );
+  }
+  const lost = state.check?.lost ?? 0;
+  if (lost === 0) return undefined;
+  return lost === 1
+    ? caption("lost", "bad", "An order is lost.", "It is neither paid nor in the log.")
+    : caption(
+        "lost",
+        "bad",
+        `${whole(lost)} orders are lost.`,
+        "They are neither paid nor in the log.",
+      );
+}
+
+function brokerScene(moment: Moment): Caption | undefined {
+  const { state } = moment;
+  const brokers = state.cluster?.brokers ?? [];
+  const keeps = "The shop keeps new orders in its database.";
+  if (areAllBrokersDown(state)) {
+    const fact = brokers.length === 1 ? "The broker is down." : "All brokers are down.";
+    return caption("all-killed", "warn", fact, keeps);
+  }
+  const [down, ...alsoDown] = brokers.filter(({ isUp }) => !isUp);
+  if (down !== undefined && alsoDown.length > 0) {
+    return caption(
+      "brokers-killed",
+      "warn",
+      "Several brokers are down.",
+      "The shop still accepts orders.",
+    );
+  }
+  if (down !== undefined) {
+    const isLed = state.log?.partitions.every(
+      ({ leader }) => leader !== null && leader !== down.id,
+    );
+    return isLed === true
+      ? caption(
+          "broker-killed",
+          "good",
+          `Broker ${down.id} is down.`,
+          "The others had copies, and have taken over.",
+        )
+      : caption(
+          "electing",
+          "warn",
+          `Broker ${down.id} is down.`,
+          "Its partitions are getting new leaders.",
+        );
+  }
+  if (ageOf(state.log, moment) !== undefined) {
+    return caption(
+      "no-answer",
+      "warn",
+      "The brokers do not answer yet.",
+      "The shop still accepts orders.",
+    );
+  }
+  const copying = brokers.find(
+    ({ hasFullCopy, replicasBehind }) => !hasFullCopy && replicasBehind > 0,
+  );
+  if (copying === undefined) return undefined;
+  return caption(
+    "copying",
+    "plain",
+    `Broker ${copying.id} is catching up.`,
+    "It copies the orders that it has missed.",
+  );
+}
+
+function replayScene(moment: Moment): Caption | undefined {
+  const result = replayResultOf(moment);
+  if (result === undefined) {
+    return caption(
+      "replay",
+      "plain",
+      "The log keeps every order.",
+      "A new service reads them all from the start.",
+    );
+  }
+  return result.isSameAsLive === true
+    ? caption(
+        "replayed",
+        "good",
+        "The replay has read every order again.",
+        "It got the same sales.",
+      )
+    : caption(
+        "replay-differs",
+        "bad",
+        "The replay got other sales.",
+        "The log and the live figures disagree.",
+      );
+}
+
+function poisonScene({ check }: ShopState): Caption | undefined {
+  if (check === null || check.deadLetters === 0) return undefined;
+  return check.deadLetters === 1
+    ? caption("poison", "warn", "An order cannot be paid.", "It is set aside, and blocks no other.")
+    : caption(
+        "poison",
+        "warn",
+        "Some orders cannot be paid.",
+        "They are set aside, and block no others.",
+      );
+}
+
+function paymentsScene(state: ShopState): Caption | undefined {
+  const { status } = state.services.payments;
+  const waits =
+    state.ordersPerSecond === 0
+      ? "New orders will wait in the log."
+      : "Orders keep coming and wait in the log.";
+  if (isPaymentsStopped(state)) {
+    const day = state.stage?.isBlackFriday === true ? " on Black Friday" : "";
+    return caption("stopped", "warn", `Payments is stopped${day}.`, waits);
+  }
+  if (status === "restarting")
+    return caption("crashed", "warn", "Payments has crashed and restarts.", waits);
+  if (status === "starting") {
+    return caption(
+      "starting",
+      "plain",
+      "Payments is starting.",
+      "The log knows where it must continue.",
+    );
+  }
+  const gateway = gatewayOf(state);
+  if (gateway === "down") {
+    return caption(
+      "gateway-down",
+      "warn",
+      "The payment gateway is down.",
+      "Payments retries, and orders wait in the log.",
+    );
+  }
+  if (gateway !== "slow") return undefined;
+  return caption(
+    "gateway-slow",
+    "warn",
+    "The payment gateway is slow.",
+    "No other service has to wait for it.",
+  );
+}
+
+function lagScene(state: ShopState, isFalling: boolean): Caption | undefined {
+  const { lag, instances } = state.services.payments;
+  if (!isBehind(lag?.records, state)) return undefined;
+  if (isFalling) {
+    return caption(
+      "catching-up",
+      "good",
+      "Payments is catching up.",
+      "It works through the orders in the log.",
+    );
+  }
+  if (state.stage?.isBlackFriday !== true) {
+    return caption(
+      "behind",
+      "warn",
+      "Payments is behind.",
+      "The orders wait in the log until it is ready.",
+    );
+  }
+  const canGrow = instances.length < (state.log?.partitions.length ?? 0);
+  const effect = canGrow ? "Add instances to share the work." : "The log holds the rush.";
+  return caption("black-friday-behind", "warn", "Black Friday is too much for payments.", effect);
+}
+
+function calmScene(state: ShopState, wasBehind: boolean): Caption {
+  const { check, stage, ordersPerSecond } = state;
+  if (check === null || check.isChecking) {
+    return caption(
+      "checking",
+      "plain",
+      "The shop is open.",
+      "It is checking where its orders are.",
+    );
+  }
+  if (check.placed === 0)
+    return caption("empty", "plain", "The log is empty.", "Place the first order.");
+  if (wasBehind)
+    return caption("caught-up", "good", "Payments has caught up.", "No order was lost.");
+  if (stage?.perSecond === 0 && (ordersPerSecond ?? 0) < 2) {
+    return caption(
+      "quiet",
+      "plain",
+      "The traffic is off.",
+      "Place an order, and watch it pass through the log.",
+    );
+  }
+  if (stage?.isBlackFriday === true) {
+    return caption(
+      "black-friday",
+      "plain",
+      "It is Black Friday.",
+      "The log takes the rush, and payments follows.",
+    );
+  }
+  return caption(
+    "healthy",
+    "plain",
+    "No service waits for another.",
+    "Stop payments, and the shop keeps selling.",
+  );
+}

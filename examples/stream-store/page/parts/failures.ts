@@ -1,0 +1,69 @@
+/** The orders that payments retries, and its dead letters with their buttons. */
+import { post } from "../actions.ts";
+import { onPress, setAttribute, setEnabled, setList, setShown, setText } from "../drawing/dom.ts";
+import { ageOf, type Moment } from "../moment.ts";
+import { plural, whole } from "../words.ts";
+
+function report(result: Promise<string>): void {
+  result.then(
+    (text) => setText("rerun-result", text),
+    (thrown: Error) => setText("rerun-result", thrown.message),
+  );
+}
+
+onPress("register-vouchers", () =>
+  report(
+    post("/api/actions", { kind: "register-vouchers" }).then(
+      () => "The gateway knows the vouchers now. Run the dead letters again.",
+    ),
+  ),
+);
+onPress("rerun", () =>
+  report(
+    post<{ readonly letters: number }>("/api/rerun", {}).then(
+      ({ letters }) =>
+        `${plural(letters, "letter")} queued, for payments alone. A letter whose voucher is still unknown comes back.`,
+    ),
+  ),
+);
+
+export function showFailures(moment: Moment): void {
+  const { failures, stage } = moment.state;
+  const causes = failures?.causes.filter(({ dead }) => dead > 0) ?? [];
+  const dead = failures === null ? undefined : causes.reduce((sum, cause) => sum + cause.dead, 0);
+  const retrying = failures?.failing.length;
+  setText("open-failures", `${whole(retrying)} retrying · ${plural(dead, "dead letter")}`);
+  setAttribute("open-failures", "data-tone", (dead ?? 0) + (retrying ?? 0) > 0 ? "bad" : "plain");
+  const age = ageOf(failures, moment);
+  setText(
+    "failing",
+    `${age === undefined ? "" : `As of ${age}: `}${retriesOf(moment, causes.length > 0)}`,
+  );
+  setList(
+    "causes",
+    causes.map(({ name, message, dead: count }) => [
+      plural(count, "dead letter"),
+      `${name}: ${message}`,
+    ]),
+  );
+  setEnabled("register-vouchers", causes.length > 0);
+  setEnabled("rerun", causes.length > 0);
+  setShown("console-group", stage?.console !== undefined);
+  if (stage?.console === undefined) return;
+  setAttribute("console-group", "href", new URL("#/groups/shop.payments", stage.console).href);
+}
+
+function retriesOf({ state: { failures } }: Moment, hasDeadLetters: boolean): string {
+  if (failures === null) return "…";
+  const [oldest] = failures.failing.toSorted((a, b) => a.sinceMs - b.sinceMs);
+  if (oldest === undefined) {
+    return hasDeadLetters
+      ? "A dead letter is an order that payments has set aside. Fix its cause, and run it again."
+      : "No order fails. Send a poison order, or set the gateway to Down.";
+  }
+  const { topic, partition, offset, sinceMs, name, message = "" } = oldest;
+  return (
+    `Payments retries ${plural(failures.failing.length, "order")}, and gives up none. ${topic}-${partition}@${offset} has been failing ` +
+    `since ${new Date(sinceMs).toLocaleTimeString()}: ${name}: ${message}.`
+  );
+}
