@@ -7,7 +7,7 @@ import { backupRoutes } from "./routes/backup-routes.ts";
 import type { ConsoleState } from "./state/console-state.ts";
 import { TextStream } from "./http/event-stream.ts";
 import { below } from "./clusters/cluster-address.ts";
-import type { OnDemandConsole } from "./clusters/on-demand-console.ts";
+import type { RecordingConsole } from "./clusters/recording-console.ts";
 import { readDryRun } from "./http/dry-run.ts";
 import { exchangeOf } from "./http/exchange.ts";
 import { problem, refuseChanges, sameSite, warnOfProxy, withPolicy } from "./http/guard.ts";
@@ -33,6 +33,7 @@ import { topicRoutes } from "./routes/topic-routes.ts";
 import { trailRoutes } from "./routes/trail-routes.ts";
 import type { BrokerInsight } from "./sampling/broker-insight.ts";
 import { sessionRoutes } from "./sessions/session-routes.ts";
+import type { UserConsole } from "./sessions/session.ts";
 import type { Sessions } from "./sessions/sessions.ts";
 import type { ClusterNames, SessionInfo } from "./shared/api.ts";
 import { serveFiles } from "./http/static-files.ts";
@@ -43,10 +44,8 @@ const HEALTH_MAX_MS = 2000;
 const METRICS_PIECE_CHARS = 64 * 1024;
 
 export interface ConsoleAppOptions {
-  /** Without logins: the state for everybody. */
-  readonly state?: ConsoleState;
-  /** The same for one of several clusters. */
-  readonly onDemand?: OnDemandConsole;
+  /** Without logins: the console for everybody. */
+  readonly shared?: RecordingConsole<UserConsole>;
   /** With logins: the sessions of the users. */
   readonly sessions?: Sessions;
   /** With several clusters: the one that these routes are for, and all. */
@@ -68,8 +67,7 @@ export interface ConsoleAppOptions {
 
 /** The console's HTTP routes. */
 export function consoleApp(options: ConsoleAppOptions): Hono {
-  const { state, onDemand, sessions, clusters, isReadOnly, disk, pageFolder, hostNames, logger } =
-    options;
+  const { shared, sessions, clusters, isReadOnly, disk, pageFolder, hostNames, logger } = options;
   const { sharing = {}, isLocal = false } = options;
   const cluster = clusters?.current;
   const app = new Hono(below(cluster));
@@ -93,16 +91,17 @@ export function consoleApp(options: ConsoleAppOptions): Hono {
     app.get("/api/session", (context) =>
       context.json({ login: "off", isReadOnly } satisfies SessionInfo),
     );
-    if (state !== undefined) app.route("/", stateRoutes(state, logger));
-    if (onDemand !== undefined) onDemandRoutes(app, onDemand);
+    if (shared !== undefined) sharedRoutes(app, shared);
   }
   serveFiles(app, disk, pageFolder);
   return app;
 }
 
-function onDemandRoutes(app: Hono, onDemand: OnDemandConsole): void {
+function sharedRoutes(app: Hono, shared: RecordingConsole<UserConsole>): void {
   for (const path of ["/api/*", "/metrics", "/health"]) {
-    app.all(path, (context) => onDemand.fetch(context.req.raw, exchangeOf(context)));
+    app.all(path, async (context) =>
+      (await shared.connected()).routes.fetch(context.req.raw, exchangeOf(context)),
+    );
   }
   app.onError((error, context) => {
     const { status, body } = problemOf(error);

@@ -3,15 +3,16 @@ export interface ProcessUsage {
   readonly residentBytes: number;
   readonly heapUsedBytes: number;
   readonly externalBytes: number;
-  /** 100 is one core. */
-  readonly cpuPercent: number;
-  readonly eventLoopP99Ms: number;
-  readonly eventLoopMaxMs: number;
+  /** 100 is one core. This and the delays are missing until an interval was measured. */
+  readonly cpuPercent?: number;
+  readonly eventLoopP99Ms?: number;
+  readonly eventLoopMaxMs?: number;
 }
 
 /** Measures CPU and event loop between its calls. */
 export interface UsageReader {
-  read(): ProcessUsage;
+  /** Measuring the event loop wakes an idle process all the time, so a reader can do without it. */
+  read(options?: { readonly withLoop: boolean }): ProcessUsage;
 }
 
 /** What a process has used since its start. Only Linux tells the optional figures. */

@@ -138,20 +138,26 @@ export class ConsoleCluster implements AsyncDisposable {
     };
   }
 
-  /** Starts a console as `moldau start` does, unless the options say otherwise. */
-  startConsole(options: Partial<ConsoleHostOptions> = {}): Promise<ConsoleClient> {
+  /** The figures of the first broker, as its console gets them. */
+  insight(isAnswering = (): boolean => true): ClusterInsight {
     const { clock, processMeter } = this.serving.platform;
     const { nodeId } = this.node;
     const answers = new NodeAnswers(this.node, processMeter);
-    const insight = new ClusterInsight({
+    return new ClusterInsight({
       clock,
       startedMs: processMeter.startedMs,
       nodeId,
       nodeIds: [nodeId],
       ask: (_id, about, question) =>
-        Promise.resolve(structuredClone(answers.answer(about, question))),
+        Promise.resolve(
+          isAnswering() ? structuredClone(answers.answer(about, question)) : undefined,
+        ),
     });
-    return this.#host({ ...this.#listening, ...this.access, insight, ...options });
+  }
+
+  /** Starts a console as `moldau start` does, unless the options say otherwise. */
+  startConsole(options: Partial<ConsoleHostOptions> = {}): Promise<ConsoleClient> {
+    return this.#host({ ...this.#listening, ...this.access, insight: this.insight(), ...options });
   }
 
   /** Starts a console for several clusters. */

@@ -33,11 +33,11 @@ interface ClientAccessOptions extends ConsoleExposure {
 
 /**
  * On this machine the console has the permissions of the command line's login. If it is shared,
- * its users log in, at the identity provider or with their passwords.
+ * its users log in, at the identity provider or with their passwords, and that login only records the charts.
  */
 export function clientAccess(
   options: ClientAccessOptions,
-): Pick<ClusterAccess, "connect" | "logIn" | "provider"> {
+): Pick<ClusterAccess, "connect" | "logIn" | "provider" | "connectRecorder"> {
   const { client, host, sharing, connect, provider, profile } = options;
   const isEncrypted = client.tls !== undefined;
   const prefix = profile === undefined ? "" : `${profile}=`;
@@ -47,7 +47,7 @@ export function clientAccess(
       const kafka = await Kafka.connect({ ...client, sasl: { mechanism: "OAUTHBEARER", token } });
       return { kafka, login: { user, mechanism: "OAUTHBEARER", isEncrypted } };
     };
-    return { provider: { options: provider, logIn } };
+    return { provider: { options: provider, logIn }, connectRecorder: client.sasl && connect };
   }
   if (sharing.login === "off") return { connect };
   if (!requiresLogin(sharing) && (isLocalHost(host) || isOpenToAll(client))) return { connect };
@@ -75,6 +75,7 @@ export function clientAccess(
     );
   }
   return {
+    connectRecorder: connect,
     logIn: (credentials) =>
       connectAs(credentials, [mechanism], isEncrypted, (sasl) =>
         Kafka.connect({ ...client, sasl }),

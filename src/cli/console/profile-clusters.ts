@@ -62,7 +62,7 @@ export function profilesOf(
   return first === undefined ? all : [first, ...all.filter((name) => name !== first)];
 }
 
-/** How the console reaches the clusters of profiles. It connects to each when a browser opens it. */
+/** How the console reaches the clusters of profiles. */
 export async function clustersOfProfiles(
   terminal: Terminal,
   options: ProfileOptions,

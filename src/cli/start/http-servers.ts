@@ -1,6 +1,7 @@
 import { readEnvironment } from "../../config/environment.ts";
 import { nodeListeners } from "../../config/listeners.ts";
 import { moldauVersion } from "../../core/version.ts";
+import type { Clock, Timer } from "../../platform/clock.ts";
 import type { ConsoleNodes, ServersPlan } from "../console/process/console-plan.ts";
 import { HttpPorts } from "../console/process/http-ports.ts";
 import { startConsole, type NodeConsole } from "../console/start-console.ts";
@@ -9,6 +10,8 @@ import type { NodeFacts } from "./banner.ts";
 import { logSettings } from "./node-logger.ts";
 import { startRegistry } from "./start-registry.ts";
 import type { StartOptions } from "./start-options.ts";
+
+const TOPICS_CHECK_MS = 2000;
 
 /** The HTTP servers beside a node or a cluster: its console and its schema registry. */
 export interface HttpServers {
@@ -20,7 +23,11 @@ export interface HttpServers {
 export async function openHttpServers(
   terminal: Terminal,
   options: StartOptions,
-  cluster: Omit<NodeConsole, "options" | "env" | "listen"> & { readonly nodes: ConsoleNodes },
+  cluster: Omit<NodeConsole, "options" | "env" | "listen"> & {
+    readonly nodes: ConsoleNodes;
+    /** Until the cluster has a topic there is nothing to record, so the console's process takes no memory. */
+    readonly hasTopics: () => boolean;
+  },
 ): Promise<HttpServers> {
   // Both read topics from a broker.
   if (cluster.bootstrap === "") {
@@ -58,11 +65,28 @@ export async function openHttpServers(
     const memoryMb = options["console-memory-mb"];
     return new ConsoleSupervisor({ terminal, logger, config, nodes, plan, memoryMb });
   });
+  // A broker for development and tests stays small, unless its console is asked for.
+  const records = page !== undefined && (!options.development || options.console !== undefined);
+  const waiting = records
+    ? when(terminal.platform.clock, cluster.hasTopics, () => void ports.keepRunning())
+    : undefined;
   return {
     facts: {
       ...(page === undefined ? {} : { console: page.url }),
       ...(registry === undefined ? {} : { schemaRegistry: registry.url }),
     },
-    close: () => ports.close(),
+    close() {
+      waiting?.cancel();
+      return ports.close();
+    },
   };
+}
+
+function when(clock: Clock, holds: () => boolean, act: () => void): Pick<Timer, "cancel"> {
+  const check = (): void => {
+    if (holds()) act();
+    else timer = clock.setTimer(TOPICS_CHECK_MS, check);
+  };
+  let timer = clock.setTimer(TOPICS_CHECK_MS, check);
+  return { cancel: () => timer.cancel() };
 }

@@ -237,7 +237,7 @@ function progressOf(
   | "program"
 > {
   return {
-    lagTrend: row?.lagTrend ?? 0,
+    ...(row?.lagTrend === undefined ? {} : { lagTrend: row.lagTrend }),
     isStuck: row?.isStuck ?? false,
     ...(row?.isStalled && { isStalled: true }),
     isRestarting: row?.isRestarting ?? false,

@@ -498,21 +498,26 @@ function* processLines(
   processes: readonly ScrapedProcess[],
 ): Generator<string, void, undefined> {
   const { resident, heap, external, started, loopP99, loopMax, connections } = families;
-  const figures: readonly (readonly [MetricFamily, (now: ProcessNow) => number])[] = [
+  const figures: readonly (readonly [MetricFamily, (now: ProcessNow) => number | undefined])[] = [
     [resident, ({ process }) => process.residentBytes],
     [heap, ({ process }) => process.heapUsedBytes],
     [external, ({ process }) => process.externalBytes],
     [started, ({ startedMs }) => startedMs / 1000],
-    [loopP99, ({ process }) => process.eventLoopP99Ms / 1000],
-    [loopMax, ({ process }) => process.eventLoopMaxMs / 1000],
+    [loopP99, ({ process }) => secondsOf(process.eventLoopP99Ms)],
+    [loopMax, ({ process }) => secondsOf(process.eventLoopMaxMs)],
     [connections, (now) => now.connections],
   ];
   for (const [family, valueOf] of figures) {
     yield family.head;
     for (const { now, node } of processes) {
-      if (now !== undefined) yield family.line(node, valueOf(now));
+      const value = now && valueOf(now);
+      if (value !== undefined) yield family.line(node, value);
     }
   }
+}
+
+function secondsOf(ms: number | undefined): number | undefined {
+  return ms === undefined ? undefined : ms / 1000;
 }
 
 function* requestLines(

@@ -32,9 +32,10 @@ export function groupRoutes(app: Hono, state: ConsoleState): void {
     const options = { validates: isDryRun(context), timeoutMs: CALL_MAX_MS };
     return respond(context, kafka, await planGroupDeletion(kafka.cluster, [group], options));
   });
-  app.get("/api/groups/:name/history", (context) =>
-    context.json(state.figures.history.of(context.req.param("name"))),
-  );
+  app.get("/api/groups/:name/history", async (context) => {
+    await state.firstSample();
+    return context.json(state.groupHistory(context.req.param("name")));
+  });
   app.post("/api/groups/:name/offsets", async (context) => {
     const dryRun = isDryRun(context);
     // A real reset must say that it is not a dry run.

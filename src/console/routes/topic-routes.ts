@@ -135,6 +135,7 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
     const lastRecordMs = newest.get(one.partition)?.timestamp ?? undefined;
     const sizeBytes = sizes === "not allowed" ? undefined : sizes.get(one.partition);
     const damagedReplicas = damage.replicasOf(name, one) ?? [];
+    const rate = state.view.partitionRate(name, one.partition);
     return {
       partition: one.partition,
       leader: one.leader ?? -1,
@@ -144,7 +145,7 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
       ...(damagedReplicas.length > 0 && { damagedReplicas }),
       ...logFigures(logs.get(one.partition), isRateUpperBound),
       ...(sizeBytes === undefined ? {} : { sizeBytes }),
-      inRecords: Math.round(state.view.partitionRate(name, one.partition) * 10) / 10,
+      ...(rate === undefined ? {} : { inRecords: Math.round(rate * 10) / 10 }),
       ...(lastRecordMs === undefined || lastRecordMs < 0 ? {} : { lastRecordMs }),
       ...knownTiering(tiering.get(one.partition)),
     };
@@ -169,8 +170,8 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
     isRateUpperBound,
     isLagUpperBound: groupRows.some((group) => isUpperBound(group, "lag")),
     sizeBytes: sizes === "not allowed" ? sizes : totalOf(sizes),
-    inRecords: live?.inRecords ?? 0,
-    inBytes: live === undefined ? 0 : live.inBytes,
+    inRecords: live?.inRecords,
+    inBytes: live?.inBytes,
     retention,
     note: state.view.noteOf(name),
     groups: groupRows.length,

@@ -11,7 +11,7 @@ export interface BrokerInsight {
   readonly nodeId: number | undefined;
   /** When the process started, in milliseconds since 1970. */
   readonly startedMs: number;
-  /** Starts to count the traffic of each client. Called when the console or its metrics are first opened. */
+  /** Starts to count the traffic of each client. Called when the console connects. */
   observe(): Observations;
   /**
    * Fetches the newest figures from the brokers. Resolves after a second
@@ -43,8 +43,8 @@ export interface BrokerStanding {
   readonly hasController: boolean;
 }
 
-/** The page and the scrapes of metrics each measure CPU and event loop over their own intervals. */
-export type FigureReader = "page" | "scrape";
+/** The page and the scrapes of metrics each measure CPU and event loop over their own intervals. `recording` asks while no page is open. */
+export type FigureReader = "page" | "scrape" | "recording";
 
 /** The figures of one broker's process. Counters never fall, also when the process starts again. */
 export interface BrokerProcess {

@@ -15,6 +15,8 @@ export interface PartitionSample {
   readonly counts?: RecordCounts;
   /** No leader has told the offsets yet, and both are 0. */
   readonly isUnknown?: true;
+  /** The leader has not answered, so the offsets are those of an earlier sample. */
+  readonly isStale?: true;
 }
 
 export interface TopicSample {
@@ -55,6 +57,8 @@ export interface GroupSample {
 /** State of the whole cluster at one time. */
 export interface ClusterSample {
   readonly atMs: number;
+  /** It is the first sample, or the first one after an outage or a suspension of this process. */
+  readonly isAfterGap?: true;
   readonly topics: readonly TopicSample[];
   readonly groups: readonly GroupSample[];
   /** The stream programs by name, including those whose group has expired. */

@@ -13,8 +13,10 @@ import { OwnerSampler } from "./owner-sampler.ts";
 import type { RecordCounter } from "../../client/admin/counting/record-counter.ts";
 import { CountSampler } from "./count-sampler.ts";
 import { ProgramSampler } from "./program-sampler.ts";
+import { DENIAL_KEPT_MS } from "../sessions/user-rights.ts";
+import { isWrongLogin } from "../sessions/wrong-login.ts";
 
-/** Two samples a second while a page is open, otherwise one in five seconds for the history of groups. */
+/** Two samples a second while a page is open, otherwise one in five seconds for the charts. */
 const WATCHED_EVERY_MS = 500;
 const UNWATCHED_EVERY_MS = 5000;
 /** The minimum pause between two samples, as a multiple of the time that one takes. It limits the load on large clusters. */
@@ -27,6 +29,8 @@ const CONFIGS_EVERY_MS = 40_000;
 const CONFIGS_CHUNK = 100;
 const CALL_MAX_MS = 5000;
 const RETRY_MS = 1000;
+/** A sample that begins so much later than planned shows that the process or the machine was suspended. */
+const LATE_MAX_MS = 15_000;
 
 const wantedConfigs = [
   "retention.ms",
@@ -66,6 +70,8 @@ export class Sampler {
   #isClosed = false;
   #watchers = 0;
   #sampledMs = 0;
+  #plannedMs = 0;
+  #hasGap = true;
   #retention = new Map<string, TopicRetention | "not allowed">();
   #configsMs = -Infinity;
 
@@ -76,6 +82,11 @@ export class Sampler {
     this.#topics = new TopicSampler(options.kafka);
     this.#counts = new CountSampler(options.counter);
     this.#groups = new GroupSampler(options.kafka);
+  }
+
+  /** Samples from now on, also if no page is ever opened. */
+  start(): void {
+    if (!this.#isRunning) this.#schedule(0);
   }
 
   /** Samples at the higher rate until the returned function is called. */
@@ -107,6 +118,7 @@ export class Sampler {
   #schedule(delayMs: number): void {
     if (this.#isClosed) return;
     this.#timer?.cancel();
+    this.#plannedMs = this.#options.clock.nowMs() + delayMs;
     this.#timer = this.#options.clock.setTimer(delayMs, () => {
       void this.#tick();
     });
@@ -117,12 +129,17 @@ export class Sampler {
     if (this.#isRunning || this.#isClosed) return;
     this.#isRunning = true;
     const beganMs = clock.monotonicMs();
-    let isFailed = false;
+    const wasWatched = this.#watchers > 0;
+    this.#hasGap ||= clock.nowMs() - this.#plannedMs > LATE_MAX_MS;
+    let retryMs: number | undefined;
     try {
       await this.#sample();
       await this.#learnRetention();
     } catch (thrown) {
-      isFailed = true;
+      this.#hasGap = true;
+      // Brokers log each login that they refuse.
+      const unwatchedMs = isWrongLogin(thrown) ? DENIAL_KEPT_MS : UNWATCHED_EVERY_MS;
+      retryMs = this.#watchers > 0 ? RETRY_MS : unwatchedMs;
       if (!this.#isClosed) {
         const reason = messageOf(thrown);
         logger.debug("the console could not read the cluster's state", { reason });
@@ -132,7 +149,8 @@ export class Sampler {
     this.#isRunning = false;
     const tookMs = clock.monotonicMs() - beganMs;
     const pauseMs = Math.min(tookMs * PAUSE_FACTOR, PAUSE_MAX_MS);
-    this.#schedule(isFailed ? RETRY_MS : Math.max(this.#everyMs - tookMs, pauseMs));
+    const isAwaited = !wasWatched && this.#watchers > 0;
+    this.#schedule(retryMs ?? (isAwaited ? 0 : Math.max(this.#everyMs - tookMs, pauseMs)));
   }
 
   async #sample(): Promise<void> {
@@ -152,7 +170,9 @@ export class Sampler {
     const programs = await this.#programs.sample(new Set(owners.values()), this.#watchers > 0);
     // Set after success only: the next sample then covers the time of a failed one too.
     this.#sampledMs = beganMs;
-    if (!this.#isClosed) onSample({ atMs, topics, groups, programs });
+    const gap = this.#hasGap && ({ isAfterGap: true } as const);
+    this.#hasGap = false;
+    if (!this.#isClosed) onSample({ atMs, ...gap, topics, groups, programs });
   }
 
   /** Leaves out the topics whose settings the user is still denied, since brokers log denials. */

@@ -26,6 +26,8 @@ interface Known {
   /** Offsets in the order of `described.partitions`; `undefined` until a leader has told them. */
   readonly starts: (number | undefined)[];
   readonly ends: (number | undefined)[];
+  /** The partitions whose leader has not told the end offset when it was last asked. */
+  readonly stale: Set<number>;
   sample: TopicSample | undefined;
 }
 
@@ -88,6 +90,7 @@ export class TopicSampler {
         described,
         starts: described.partitions.map((_one, at) => (isSame ? before.starts[at] : undefined)),
         ends: described.partitions.map((_one, at) => (isSame ? before.ends[at] : undefined)),
+        stale: isSame ? before.stale : new Set(),
         sample: undefined,
       });
       // The offsets of new partitions are unknown.
@@ -114,7 +117,7 @@ export class TopicSampler {
     for (const [name, known] of this.#topics) {
       // This broker does not count writes to partitions that other brokers lead.
       const isSeen = known.described.partitions.every(({ leader }) => isOurs(leader));
-      if (names.has(name) || !isSeen) asked.push(known);
+      if (names.has(name) || !isSeen || known.stale.size > 0) asked.push(known);
     }
     return asked;
   }
@@ -127,11 +130,16 @@ export class TopicSampler {
       const answers = await admin.listOffsets(queries, { timeoutMs: CALL_MAX_MS });
       for (const { topic, partition, value } of answers) {
         const known = this.#topics.get(topic);
-        if (known === undefined || value?.offset === undefined || value.offset === null) continue;
+        if (known === undefined) continue;
+        const offset = value?.offset ?? undefined;
+        if (at === "latest" && known.stale.has(partition) !== (offset === undefined)) {
+          if (!known.stale.delete(partition)) known.stale.add(partition);
+          known.sample = undefined;
+        }
         const index = indexOf(known.described, partition);
         const offsets = at === "latest" ? known.ends : known.starts;
-        if (index < 0 || offsets[index] === value.offset) continue;
-        offsets[index] = value.offset;
+        if (index < 0 || offset === undefined || offsets[index] === offset) continue;
+        offsets[index] = offset;
         known.sample = undefined;
       }
     }
@@ -155,7 +163,7 @@ function indexOf({ partitions }: TopicDescription, partition: number): number {
     : partitions.findIndex((one) => one.partition === partition);
 }
 
-function sampleOf({ described, starts, ends }: Known): TopicSample {
+function sampleOf({ described, starts, ends, stale }: Known): TopicSample {
   return {
     name: described.name,
     topicId: described.topicId ?? described.name,
@@ -170,6 +178,7 @@ function sampleOf({ described, starts, ends }: Known): TopicSample {
       startOffset: starts[index] ?? 0,
       endOffset: ends[index] ?? 0,
       ...(ends[index] === undefined ? { isUnknown: true } : {}),
+      ...(one.leader !== null && stale.has(one.partition) ? { isStale: true } : {}),
     })),
   };
 }

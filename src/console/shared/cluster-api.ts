@@ -15,6 +15,8 @@ export interface ClusterInfo {
   readonly product: "moldau" | "other";
   /** This user may not describe the cluster, and sees only some of its topics and figures. */
   readonly isLimited?: true;
+  /** The brokers have no authorizer, so they hide no topic and no group. Missing if they have one, or if that is unknown. */
+  readonly showsAll?: true;
   /** Finalized feature level of `metadata.version`. */
   readonly metadataVersion?: string;
   /** The console shows the connectors of a Connect cluster. */
@@ -193,7 +195,7 @@ export interface MovePlan extends Warned {
 
 /**
  * `GET /api/requests`: requests to the broker that serves the console, counted since it started. Latencies are
- * measured since the console was first opened. For any other Kafka the answer is 404.
+ * measured since the console began to record. For any other Kafka the answer is 404.
  */
 export interface RequestFigures {
   /** Without it the figures are those of all brokers. */

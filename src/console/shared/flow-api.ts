@@ -14,11 +14,11 @@ export interface FlowSample {
   readonly producers: readonly FlowClient[];
   readonly topics: readonly FlowTopic[];
   readonly groups: readonly FlowGroup[];
-  /** From a producer to a topic, or from a topic to a group. `records` and `bytes` are per second. */
+  /** From a producer to a topic, or from a topic to a group. `records` and `bytes` are per second, and missing if they are unknown. */
   readonly edges: readonly {
     readonly from: string;
     readonly to: string;
-    readonly records: number;
+    readonly records?: number;
     readonly upperBounds?: NonNullable<Counted["upperBounds"]>;
     readonly bytes?: number;
     readonly lag?: number;
@@ -38,7 +38,7 @@ export interface FlowTopic extends Counted {
   /** `topic:<name>`. */
   readonly id: string;
   readonly name: string;
-  readonly inRecords: number;
+  readonly inRecords?: number;
   /** Rate of the busiest partition divided by the mean rate; 1 if all are equal, or records are too few to tell. */
   readonly skew: number;
 }

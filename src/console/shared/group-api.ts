@@ -17,7 +17,7 @@ export interface GroupRow extends Counted {
   /** This user may list the group, but not describe it. */
   readonly isNotAllowed?: true;
   /** Change of the lag per second over the last ten seconds. */
-  readonly lagTrend: number;
+  readonly lagTrend?: number;
   /** The lag has grown for a minute. */
   readonly isFallingBehind?: true;
   readonly isStuck: boolean;
@@ -135,12 +135,14 @@ export interface Verdict {
   /** For `rebalancing`: the members that have not rejoined yet. Known only for Moldau. */
   readonly waitingFor?: readonly string[];
 }
-/** `GET /api/groups/:name/history`: lag and events since the console was first opened, at most an hour. */
+/** `GET /api/groups/:name/history`: lag and events of the last hour, as far as they were recorded. */
 export interface GroupHistory {
   readonly samples: readonly {
     readonly atMs: number;
     readonly lag: number;
     readonly committed: number;
+    /** The lag between the sample before and this one is unknown. */
+    readonly isAfterGap?: true;
   }[];
   readonly events: readonly {
     readonly atMs: number;

@@ -14,7 +14,7 @@ import type { Counted } from "./upper-bounds.ts";
  * `/api/flow`, and `/api/live?tail=TOPIC` those of `TailEvents`, with their query parameters.
  */
 export interface LiveEvents {
-  /** Figures of the last five minutes, sent once. */
+  /** Figures of the last hour, as far as they were recorded, sent once. */
   readonly history: readonly OverviewPoint[];
   readonly overview: OverviewSample;
   /** The cluster does not answer. The next `overview` event ends this state. */
@@ -30,27 +30,28 @@ export interface LiveEvents {
   readonly groups: GroupRows;
 }
 
-/** A point in the charts of the overview. */
+/** A point in the charts of the overview. A figure that is unknown is missing. */
 export interface OverviewPoint {
   readonly atMs: number;
-  readonly inRecords: number;
+  /** The console has no samples between the point before and this one. */
+  readonly isAfterGap?: true;
+  /** Without the topics whose rate is unknown. It is missing if they may have all the traffic. */
+  readonly inRecords?: number;
+  /** Known only for Moldau. */
   readonly outBytes?: number;
-  readonly totalLag: number;
+  /** Without the groups whose lag is unknown. It is missing if all are such groups. */
+  readonly totalLag?: number;
 }
 
-export interface OverviewSample extends Counted {
-  readonly atMs: number;
+export interface OverviewSample extends OverviewPoint, Counted {
   readonly topics: number;
   readonly partitions: number;
   readonly groups: number;
   readonly clients?: number;
-  readonly inRecords: number;
   readonly inBytes?: number;
-  /** Known only for Moldau. */
-  readonly outBytes?: number;
   readonly diskBytes?: number;
-  /** Without the groups whose lag is unknown; `unknownLags` counts those. */
-  readonly totalLag: number;
+  /** The numbers of topics and groups that `inRecords` and `totalLag` leave out. */
+  readonly unknownRates: number;
   readonly unknownLags: number;
   readonly underReplicated: number;
   readonly offline: number;
@@ -60,13 +61,15 @@ export interface OverviewSample extends Counted {
   readonly health?: HealthInfo;
   /** The warnings of `health`, followed by the warnings about groups. */
   readonly warnings: readonly Warning[];
+  /** The cluster has several brokers, but `outBytes`, `clients` and `process` are only those of this node. */
+  readonly onlyNode?: number;
   /** The broker's process, if it has started the console. */
   readonly process?: {
     readonly residentBytes: number;
     readonly heapUsedBytes: number;
-    readonly cpuPercent: number;
-    readonly eventLoopP99Ms: number;
-    readonly requests: number;
+    readonly cpuPercent?: number;
+    readonly eventLoopP99Ms?: number;
+    readonly requests?: number;
     readonly connections: number;
   };
 }

@@ -20,7 +20,8 @@ export interface TopicRow extends NoteRevision, Counted {
   readonly replicationFactor: number;
   readonly records?: number;
   readonly sizeBytes?: number;
-  readonly inRecords: number;
+  /** Rates are per second. They are missing until two samples in a row have the offsets. */
+  readonly inRecords?: number;
   readonly inBytes?: number;
   /** -1 for no limit. */
   readonly retentionMs?: number;
@@ -64,7 +65,7 @@ export interface PartitionRow extends Counted {
   readonly endOffset?: number;
   readonly records?: number;
   readonly sizeBytes?: number;
-  readonly inRecords: number;
+  readonly inRecords?: number;
   /** Time of the newest record. */
   readonly lastRecordMs?: number;
   /** Only in a tiered topic. */

@@ -1,5 +1,5 @@
 import type { ClusterFacts } from "../../client/admin/health/cluster-facts.ts";
-import type { BrokerInsight, Observations, ProcessNow } from "../sampling/broker-insight.ts";
+import type { BrokerInsight, FigureReader, Observations } from "../sampling/broker-insight.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import type { BrokerInfo } from "../shared/cluster-api.ts";
 import type { FlowSample } from "../shared/flow-api.ts";
@@ -7,9 +7,10 @@ import type { HealthInfo } from "../shared/health-api.ts";
 import type { OverviewSample } from "../shared/live-api.ts";
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import { brokerRowsOf } from "./broker-rows.ts";
-import type { ClusterView, ViewChanges } from "./cluster-view.ts";
+import type { ClusterView, ProducedBytes, ViewChanges } from "./cluster-view.ts";
 import { Flow } from "./flow.ts";
 import { LagHistory } from "./lag-history.ts";
+import { ProcessFigures } from "./process-figures.ts";
 import { groupWarnings, healthInfoOf, programWarnings } from "./warnings.ts";
 import { TopicDamage } from "../../client/admin/health/topic-damage.ts";
 
@@ -19,13 +20,6 @@ interface KnownNodes {
   /** The user may not describe the cluster. */
   readonly isLimited: boolean;
   readonly health: HealthInfo | undefined;
-}
-
-/** Counters of the broker's process at one time, for its rates. */
-interface Counters {
-  readonly atMs: number;
-  readonly requests: number;
-  readonly outBytes: number;
 }
 
 /**
@@ -40,14 +34,13 @@ export class ClusterFigures {
   readonly #observed: Observations | undefined;
   readonly #flow = new Flow();
   #nodes: KnownNodes = { brokers: [], controllerId: -1, isLimited: false, health: undefined };
-  readonly #fetchedBytes = new WeakMap<object, number>();
-  #counters: Counters | undefined;
-  #process: OverviewSample["process"];
+  readonly #processes: ProcessFigures | undefined;
 
   constructor(view: ClusterView, insight?: BrokerInsight, observed?: Observations) {
     this.view = view;
     this.#insight = insight;
     this.#observed = observed;
+    this.#processes = insight && observed && new ProcessFigures(insight, observed);
   }
 
   get nodes(): KnownNodes {
@@ -68,16 +61,13 @@ export class ClusterFigures {
     this.#nodes = { ...this.#nodes, health: undefined };
   }
 
-  /** Applies a sample. `hasCounters` says whether the counters of the brokers were fetched for it. */
-  apply(sample: ClusterSample, hasCounters: boolean): [ViewChanges, OverviewSample] {
-    const observed = hasCounters ? this.#observed : undefined;
-    const changes = this.view.apply(sample, observed && producedBytes(observed));
-    for (const group of sample.groups) {
-      const lag = this.view.groupRow(group.name)?.lag;
-      if (lag !== undefined) this.history.take(sample.atMs, group, lag);
-    }
+  /** Applies a sample, for which `reader` has fetched the counters of the brokers. */
+  apply(sample: ClusterSample, reader: FigureReader): [ViewChanges, OverviewSample] {
+    const changes = this.view.apply(sample, this.#producedBytes());
+    for (const group of sample.groups)
+      this.history.take(sample, group, this.view.groupRow(group.name)?.lag);
     this.history.forget(changes.groups.removed);
-    return [changes, this.#overview(sample, observed)];
+    return [changes, this.#overview(sample, reader)];
   }
 
   /** The numbers of partitions without a leader, and of those with a replica that is not in sync. */
@@ -95,29 +85,33 @@ export class ClusterFigures {
     return this.#flow.next(this.view, this.#observed, this.#insight);
   }
 
-  #overview(sample: ClusterSample, observed: Observations | undefined): OverviewSample {
+  #overview(sample: ClusterSample, reader: FigureReader): OverviewSample {
     const rows = this.view.topicRows;
     const own = rows.filter((row) => !row.isInternal);
     const groups = this.view.groupRows;
     const { brokers, health } = this.#nodes;
-    const { outBytes, process } = this.#processSample(sample.atMs, observed);
+    const inRecords = sum(own.map((row) => row.inRecords));
+    const unknownRates = own.filter((row) => row.inRecords === undefined).length;
+    const unknownLags = groups.filter(({ lag }) => lag === undefined).length;
+    const hasLag = unknownLags === 0 || unknownLags < groups.length;
     const sizes = rows.map(({ sizeBytes }) => sizeBytes);
     const rates = own.map(({ inBytes }) => inBytes);
     return {
       atMs: sample.atMs,
+      ...(sample.isAfterGap && { isAfterGap: true }),
       topics: own.length,
       partitions: sum(own.map(({ partitions }) => partitions)),
       groups: groups.length,
-      inRecords: sum(own.map(({ inRecords }) => inRecords)),
+      ...(inRecords === 0 && unknownRates > 0 ? {} : { inRecords }),
       ...(rates.includes(undefined) ? {} : { inBytes: sum(rates) }),
-      ...(outBytes === undefined ? {} : { outBytes }),
       ...(this.view.hasSizes ? { diskBytes: sum(sizes) } : {}),
-      totalLag: sum(groups.map(({ lag }) => lag)),
+      ...(hasLag ? { totalLag: sum(groups.map(({ lag }) => lag)) } : {}),
       ...upperBounds({
         inRecords: own.some((row) => isUpperBound(row, "inRecords")),
         lag: groups.some((row) => isUpperBound(row, "lag")),
       }),
-      unknownLags: groups.filter(({ lag }) => lag === undefined).length,
+      unknownRates,
+      unknownLags,
       ...this.replication(),
       fenced: brokers.filter(({ isFenced }) => isFenced).length,
       ...(health === undefined ? {} : { health }),
@@ -126,75 +120,24 @@ export class ClusterFigures {
         ...programWarnings(this.view),
         ...groupWarnings(this.view),
       ],
-      ...(process === undefined ? {} : { process, clients: process.connections }),
+      ...this.#processes?.next(sample, reader),
     };
   }
 
-  #processSample(
-    atMs: number,
-    observed: Observations | undefined,
-  ): Pick<OverviewSample, "outBytes" | "process"> {
-    const insight = this.#insight;
-    if (insight === undefined || observed === undefined) {
-      // Rates begin again with the next figures. Until then a page that opens shows the last ones of the processes.
-      this.#counters = undefined;
-      return this.#process === undefined ? {} : { process: this.#process };
-    }
-    const processes = insight.processes();
-    let requests = 0;
-    for (const one of processes) {
-      for (let key = 0; key < one.requests.length; key++) requests += one.requests[key] ?? 0;
-    }
-    const before = this.#counters;
-    // Each row adds its growth, because the sum of the rows falls when a topic is deleted.
-    let outBytes = before?.outBytes ?? 0;
-    for (const row of observed.fetched.values()) {
-      outBytes += row.bytes - (this.#fetchedBytes.get(row) ?? 0);
-      this.#fetchedBytes.set(row, row.bytes);
-    }
-    this.#counters = { atMs, requests, outBytes };
-    const seconds = Math.max(0.001, (atMs - (before?.atMs ?? 0)) / 1000);
-    const rateOf = (now: number, then = now): number =>
-      Math.max(0, Math.round((now - then) / seconds));
-    const process = {
-      ...processSums(processes.flatMap((one) => one.now("page") ?? [])),
-      requests: rateOf(requests, before?.requests),
+  #producedBytes(): ProducedBytes | undefined {
+    const [insight, observed] = [this.#insight, this.#observed];
+    if (insight === undefined || observed === undefined) return undefined;
+    return {
+      byTopic: new Map(
+        Array.from(observed.produced.values(), ({ topic, bytes }) => [topic, bytes]),
+      ),
+      covers: (brokerId) => insight.covers(brokerId),
     };
-    this.#process = process;
-    return before === undefined
-      ? { process }
-      : { process, outBytes: rateOf(outBytes, before.outBytes) };
   }
 }
 
 function sum(values: readonly (number | undefined)[]): number {
   return values.reduce<number>((all, value) => all + (value ?? 0), 0);
-}
-
-/** Bytes written to each topic so far. */
-function producedBytes({ produced }: Observations): ReadonlyMap<string, number> {
-  return new Map(Array.from(produced.values(), ({ topic, bytes }) => [topic, bytes]));
-}
-
-/** Figures of all processes together; the slowest event loop counts. */
-function processSums(
-  running: readonly ProcessNow[],
-): Omit<NonNullable<OverviewSample["process"]>, "requests"> {
-  const sums = {
-    residentBytes: 0,
-    heapUsedBytes: 0,
-    cpuPercent: 0,
-    eventLoopP99Ms: 0,
-    connections: 0,
-  };
-  for (const { process, connections } of running) {
-    sums.residentBytes += process.residentBytes;
-    sums.heapUsedBytes += process.heapUsedBytes;
-    sums.cpuPercent += process.cpuPercent;
-    sums.eventLoopP99Ms = Math.max(sums.eventLoopP99Ms, process.eventLoopP99Ms);
-    sums.connections += connections;
-  }
-  return sums;
 }
 
 /** Bytes of each topic over all its replicas. */

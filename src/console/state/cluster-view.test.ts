@@ -96,6 +96,8 @@ test("a sample returns only changed and removed rows", () => {
   const view = new ClusterView();
   const first = view.apply(sampleOf({ atMs: 0, ends: [5], committed: [2] }));
   assert.deepEqual([first.topics.changed.length, first.groups.changed.length], [1, 1]);
+  // The second sample adds the rates.
+  view.apply(sampleOf({ atMs: 500, ends: [5], committed: [2] }));
   const same = view.apply(sampleOf({ atMs: 1000, ends: [5], committed: [2] }));
   assert.deepEqual([same.topics.changed, same.groups.changed], [[], []]);
   const gone = view.apply({ atMs: 2000, topics: [], groups: [] });
@@ -175,8 +177,16 @@ test("a topic that was deleted and created again starts with new rates", () => {
   const view = new ClusterView();
   view.apply(sampleOf({ atMs: 0, ends: [1000] }));
   view.apply(sampleOf({ atMs: 1000, ends: [0], topicId: "B" }));
-  assert.equal(view.topicRow("orders")?.inRecords, 0);
+  assert.equal(view.topicRow("orders")?.inRecords, undefined);
   assert.equal(view.topicRow("orders")?.topicId, "B");
+});
+
+test("a rate after a quiet time covers the whole period between two slow samples", () => {
+  const view = new ClusterView();
+  const quiet = sampleOf({ atMs: 0, ends: [0] });
+  for (const atMs of [5000, 10_000, 15_000]) view.apply({ ...quiet, atMs });
+  view.apply(sampleOf({ atMs: 20_000, ends: [500] }));
+  assert.equal(view.topicRow("orders")?.inRecords, 100);
 });
 
 test("among a thousand topics and groups, a sample reads only the partitions of those that changed", () => {

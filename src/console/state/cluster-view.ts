@@ -87,7 +87,14 @@ interface GroupState {
   row: GroupRow;
 }
 
-const NO_RATE: Count = { records: 0, isUpperBound: false };
+/** What brokers have counted of the writes to topics. */
+export interface ProducedBytes {
+  readonly byTopic: ReadonlyMap<string, number>;
+  /** Whether the counts include the writes to this broker. */
+  readonly covers: (brokerId: number) => boolean;
+}
+
+const NO_WRITES: Count = { records: 0, isUpperBound: false };
 
 export interface ViewChanges {
   readonly topics: { readonly changed: TopicRow[]; readonly removed: string[] };
@@ -102,6 +109,7 @@ export class ClusterView {
   #topics = new Map<string, TopicState>();
   #groups = new Map<string, GroupState>();
   #sample: ClusterSample = { atMs: 0, topics: [], groups: [] };
+  #previousMs: number | undefined;
   #facts: SlowFacts = NO_FACTS;
   #usedFacts: SlowFacts = NO_FACTS;
   readonly #limits: LagLimits;
@@ -117,6 +125,11 @@ export class ClusterView {
 
   get sample(): ClusterSample {
     return this.#sample;
+  }
+
+  /** The time of the sample before the last one; `undefined` if there is a gap between the two. */
+  get previousMs(): number | undefined {
+    return this.#previousMs;
   }
 
   get topicRows(): TopicRow[] {
@@ -174,9 +187,9 @@ export class ClusterView {
   }
 
   /** Records written to a partition per second. */
-  partitionRate(topic: string, partition: number): number {
-    const ends = this.#topics.get(topic)?.partitions.get(partition);
-    return ends?.recordRate(this.partition(topic, partition)?.counts).records ?? 0;
+  partitionRate(topic: string, partition: number): number | undefined {
+    const sample = this.partition(topic, partition);
+    return sample && rateOf(sample, this.#topics.get(topic)?.partitions.get(partition))?.records;
   }
 
   retentionOf(topic: string): TopicFacts["retention"] {
@@ -214,9 +227,10 @@ export class ClusterView {
   }
 
   /** Applies a sample; returns the rows that changed. Skips topics and groups that are the same object as before. */
-  apply(sample: ClusterSample, producedBytes?: ReadonlyMap<string, number>): ViewChanges {
+  apply(sample: ClusterSample, producedBytes?: ProducedBytes): ViewChanges {
     const beforeMs = this.#sample.atMs;
     const hasNewFacts = this.#facts !== this.#usedFacts;
+    this.#previousMs = sample.isAfterGap ? undefined : beforeMs;
     this.#sample = sample;
     this.#usedFacts = this.#facts;
     const lags = this.#lags.of(sample);
@@ -232,7 +246,8 @@ export class ClusterView {
     for (const topic of sample.topics) {
       const before = this.#topics.get(topic.name);
       // A topic that was deleted and created again has a new id and starts with new rates.
-      const state = before?.row.topicId === topic.topicId ? before : undefined;
+      const state =
+        before?.row.topicId === topic.topicId && !sample.isAfterGap ? before : undefined;
       const reading = inputs.lags.byTopic.get(topic.name) ?? UNREAD;
       if (
         state !== undefined &&
@@ -259,46 +274,46 @@ export class ClusterView {
     { beforeMs, producedBytes }: TopicInputs,
     atMs: number,
   ): TopicState {
+    const isCounted = isCountedIn(producedBytes, topic);
     const written = before?.written ?? new CounterRate(RATE_WINDOW_MS);
-    const kept = before?.isCounted === (producedBytes !== undefined) ? before.bytes : undefined;
+    const kept = before?.isCounted === isCounted ? before.bytes : undefined;
     const bytes = kept ?? new CounterRate(RATE_WINDOW_MS);
     const partitions = before?.partitions ?? new Map<number, CounterRate>();
     let ends = 0;
-    const rates: Count[] = [];
+    const rates: (Count | undefined)[] = [];
     for (const partition of topic.partitions) {
-      if (partition.isUnknown) continue;
       ends += partition.endOffset;
-      let movement = partitions.get(partition.partition);
-      if (movement === undefined) {
-        movement = new CounterRate(RATE_WINDOW_MS);
+      let movement: CounterRate | undefined;
+      if (partition.isUnknown || partition.isStale) partitions.delete(partition.partition);
+      else {
+        movement = partitions.get(partition.partition) ?? new CounterRate(RATE_WINDOW_MS);
         partitions.set(partition.partition, movement);
+        movement.add(atMs, partition.endOffset, beforeMs);
       }
-      movement.add(atMs, partition.endOffset, beforeMs);
-      rates.push(movement.recordRate(partition.counts));
+      rates.push(rateOf(partition, movement));
     }
-    const rate = sumOfCounts(rates) ?? NO_RATE;
+    const rate = sumOfCounts(rates);
     const { sizes } = this.#facts;
     // Sizes are some seconds old, so they may lack a new topic.
     const isEmpty = ends === 0 && !topic.partitions.some(({ isUnknown }) => isUnknown);
     const sizeBytes =
       sizes === "not allowed" ? sizes : (sizes.get(topic.name) ?? (isEmpty ? 0 : undefined));
-    const produced = producedBytes?.get(topic.name);
+    const produced = producedBytes?.byTopic.get(topic.name);
     written.add(atMs, ends, beforeMs);
     bytes.add(atMs, produced ?? 0, beforeMs);
     const facts = {
       ...topic,
       sizeBytes,
       damaged: this.#facts.damage.countIn(topic),
-      inRecords: rate.records,
-      isRateUpperBound: rate.isUpperBound,
-      inBytes: Math.max(0, bytes.perSecond),
+      inRecords: rate?.records,
+      isRateUpperBound: rate?.isUpperBound === true,
+      inBytes: bytes.perSecond && Math.max(0, bytes.perSecond),
       retention: this.#facts.retention.get(topic.name),
       note: this.#facts.notes.get(topic.name),
       program: this.#facts.owners.get(topic.name),
       ...reading,
     };
-    const row = topicRowOf(producedBytes === undefined ? withEstimatedBytes(facts) : facts);
-    const isCounted = producedBytes !== undefined;
+    const row = topicRowOf(isCounted ? facts : withEstimatedBytes(facts));
     const counted = { isCounted, producedBytes: produced };
     return { written, bytes, partitions, sample: topic, reading, ...counted, row };
   }
@@ -328,7 +343,8 @@ export class ClusterView {
         before.row.oldestMs === oldestMs &&
         before.row.isLate === isLate &&
         !before.row.isRestarting;
-      if (isSame && before.lag.isStill && before.row.isStuck === isStuckAt(before, atMs)) {
+      const isStill = isSame && before.lag.isStill && !sample.isAfterGap;
+      if (isStill && before.row.isStuck === isStuckAt(before, atMs)) {
         states.set(group.name, before);
         continue;
       }
@@ -343,6 +359,7 @@ export class ClusterView {
         isStalled,
         atMs,
         beforeMs,
+        isAfterGap: sample.isAfterGap === true,
       });
       if (program !== undefined) next.row = { ...next.row, program };
       if (group.failure !== undefined) {
@@ -361,8 +378,20 @@ export class ClusterView {
 interface TopicInputs {
   readonly beforeMs: number;
   readonly hasNewFacts: boolean;
-  readonly producedBytes: ReadonlyMap<string, number> | undefined;
+  readonly producedBytes: ProducedBytes | undefined;
   readonly lags: Lags;
+}
+
+/** A partition without a leader takes no records. */
+function rateOf({ leader, counts }: PartitionSample, ends?: CounterRate): Count | undefined {
+  return ends?.recordRate(counts) ?? (leader < 0 ? NO_WRITES : undefined);
+}
+
+function isCountedIn(produced: ProducedBytes | undefined, { partitions }: TopicSample): boolean {
+  return (
+    produced !== undefined &&
+    partitions.every(({ leader }) => leader < 0 || produced.covers(leader))
+  );
 }
 
 function isUnchanged(
@@ -376,8 +405,9 @@ function isUnchanged(
     state.reading.lag === reading.lag &&
     state.reading.isLagUpperBound === reading.isLagUpperBound &&
     state.reading.groups === reading.groups &&
-    state.isCounted === (producedBytes !== undefined) &&
-    state.producedBytes === producedBytes?.get(topic.name) &&
+    state.row.inRecords !== undefined &&
+    state.isCounted === isCountedIn(producedBytes, topic) &&
+    state.producedBytes === producedBytes?.byTopic.get(topic.name) &&
     state.written.isStill &&
     state.bytes.isStill
   );
@@ -406,15 +436,17 @@ interface GroupInputs {
   readonly isLate: boolean;
   readonly atMs: number;
   readonly beforeMs: number;
+  readonly isAfterGap: boolean;
 }
 
 function nextGroup(
   group: GroupSample,
   before: GroupState | undefined,
-  { lag, isLagUpperBound, oldestMs, isLate, hasRecords, isStalled, atMs, beforeMs }: GroupInputs,
+  inputs: GroupInputs,
 ): GroupState {
+  const { lag, isLagUpperBound, oldestMs, isLate, hasRecords, isStalled, atMs, beforeMs } = inputs;
   const wasKnown = before?.row.lag !== undefined && lag !== undefined;
-  const movement = wasKnown ? before.lag : new CounterRate(TREND_WINDOW_MS);
+  const movement = wasKnown && !inputs.isAfterGap ? before.lag : new CounterRate(TREND_WINDOW_MS);
   movement.add(atMs, lag ?? 0, beforeMs);
   const growth = wasKnown ? before.growth : new LagGrowth();
   growth.add(atMs, lag ?? 0);
@@ -436,7 +468,7 @@ function nextGroup(
     ...(group.missing === "not allowed" ? { isNotAllowed: true } : { members: group.members }),
     topics: [...topicsOf(group)].sort(),
     ...(lag === undefined ? {} : { lag }),
-    lagTrend: roundedRate(movement.perSecond),
+    ...(movement.perSecond === undefined ? {} : { lagTrend: roundedRate(movement.perSecond) }),
     ...upperBounds({ lag: isLagUpperBound }),
     ...(growth.isGrowing && !movement.isStill && { isFallingBehind: true }),
     isStuck,
@@ -489,7 +521,8 @@ function withChangedOffsets(
 
 /** For brokers that do not count bytes: estimates them from the average record size of the topic. */
 function withEstimatedBytes(facts: TopicFacts): TopicFacts {
-  if (facts.inRecords === 0) return { ...facts, inBytes: 0 };
+  if (facts.inRecords === undefined || facts.inRecords === 0)
+    return { ...facts, inBytes: facts.inRecords };
   const recordBytes = averageRecordBytes(topicRowOf(facts), facts.retention);
   return {
     ...facts,

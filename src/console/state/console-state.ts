@@ -9,7 +9,7 @@ import type { OverviewSample } from "../shared/live-api.ts";
 import { ClusterFigures } from "./cluster-figures.ts";
 import { ClusterView } from "./cluster-view.ts";
 import { OpenStreams } from "../http/event-stream.ts";
-import type { BrokerInsight, Observations } from "../sampling/broker-insight.ts";
+import type { BrokerInsight, FigureReader, Observations } from "../sampling/broker-insight.ts";
 import type { LagLimits } from "./lag-limits.ts";
 import { forgetOld, timeQueries } from "./record-times.ts";
 import { Live } from "./live.ts";
@@ -24,6 +24,9 @@ import { MessageReader } from "../messages/message-reader.ts";
 import { Sampler } from "../sampling/sampler.ts";
 import { recentChanges } from "../sampling/recent-changes.ts";
 import { TailPositions } from "../messages/tail-position.ts";
+import type { GroupHistory } from "../shared/group-api.ts";
+import type { Recording } from "./recording.ts";
+import { MoldauError } from "../../core/errors.ts";
 import { RecordCounter } from "../../client/admin/counting/record-counter.ts";
 
 const BROKERS_EVERY_MS = 10_000;
@@ -55,6 +58,10 @@ export interface ConsoleStateOptions {
   readonly masks?: Masks | undefined;
   /** Where changes are recorded. */
   readonly audit?: Audit | undefined;
+  /** With logins: the history from before this user's login. */
+  readonly recording?: Recording | undefined;
+  /** With logins: the recording that this state fills. No user gets such a state. */
+  readonly recordsInto?: Recording | undefined;
 }
 
 /** State of the console, shared by all open pages. It decides when the cluster is asked, and passes the answers to its figures. */
@@ -76,13 +83,15 @@ export class ConsoleState {
   readonly tailPositions = new TailPositions();
   readonly insight: BrokerInsight | undefined;
   readonly observed: Observations | undefined;
-  /** When the console was first opened. */
+  /** When this state began to observe the cluster. */
   readonly sinceMs: number;
   readonly #options: ConsoleStateOptions;
   readonly #sampler: Sampler;
-  /** Whether the last sample has the counters of the brokers. */
-  #hasCounters = false;
-  /** Resolves with the next sample. */
+  #figureReader: FigureReader = "recording";
+  /** Whether a page or a scrape has waited for a sample yet. */
+  #hasWatchedSample = false;
+  #hasAuthorizer: boolean | undefined;
+  /** Resolves with the next sample that a page or a scrape waits for. */
   #next = Promise.withResolvers<void>();
   #brokers: { readonly atMs: number; readonly value: Promise<readonly BrokerInfo[]> } | undefined;
   #isAskingBrokers = false;
@@ -103,7 +112,11 @@ export class ConsoleState {
     this.figures = new ClusterFigures(this.view, insight, this.observed);
     this.counter = new RecordCounter(kafka.cluster);
     this.mayDescribeQuotas = options.mayDescribeQuotas !== false;
-    this.live = new Live(this.view, clock);
+    this.live = new Live(
+      this.view,
+      clock,
+      (atMs) => options.recording?.pointsFor(this.view, atMs, insight !== undefined) ?? [],
+    );
     this.masks = options.masks;
     this.audit = options.audit;
     const { connectCluster, masks } = options;
@@ -127,10 +140,8 @@ export class ConsoleState {
       clock,
       logger,
       recentChanges: async (sinceMs, periodMs, isWatched) => {
-        // The nodes of `--brokers` are asked only while the console is open.
-        this.#hasCounters = insight !== undefined && (isWatched || insight.nodeId !== undefined);
-        if (!this.#hasCounters) return recentChanges(undefined, undefined, sinceMs, periodMs);
-        await insight?.refresh("page");
+        this.#figureReader = isWatched ? "page" : "recording";
+        await insight?.refresh(this.#figureReader);
         return recentChanges(insight, this.observed, sinceMs, periodMs);
       },
       onSample: (sample) => this.#take(sample),
@@ -141,6 +152,16 @@ export class ConsoleState {
         this.brokers().catch(() => undefined);
       },
     });
+  }
+
+  /** Records the charts from now on, also if no page is ever opened. */
+  record(): void {
+    this.#sampler.start();
+  }
+
+  groupHistory(name: string): GroupHistory {
+    const own = this.figures.history.of(name);
+    return this.#options.recording?.groupFor(this.view, name, own) ?? own;
   }
 
   /** Samples at the higher rate until the returned function is called. */
@@ -156,16 +177,16 @@ export class ConsoleState {
   /** Resolves once the last sample is at most a second old, or after three seconds. Call {@link watch} first. */
   async fresh(): Promise<void> {
     const { clock } = this.kafka.cluster.platform;
-    if (clock.nowMs() - this.view.sample.atMs < FRESH_MS) return;
+    if (this.#hasWatchedSample && clock.nowMs() - this.view.sample.atMs < FRESH_MS) return;
     const timeout = Promise.withResolvers<void>();
     const timer = clock.setTimer(FRESH_WAIT_MAX_MS, timeout.resolve);
     await Promise.race([this.#next.promise, timeout.promise]);
     timer.cancel();
   }
 
-  /** Starts sampling if no page has done so, and waits up to three seconds for the first sample. */
+  /** For the first visitor: waits up to three seconds for a new sample. */
   async firstSample(): Promise<void> {
-    if (this.view.sample.atMs > 0) return;
+    if (this.#hasWatchedSample) return;
     const unwatch = this.watch();
     await this.fresh().finally(unwatch);
   }
@@ -182,6 +203,7 @@ export class ConsoleState {
       moldauVersion,
       product: this.insight === undefined ? "other" : "moldau",
       ...(this.figures.nodes.isLimited ? { isLimited: true as const } : {}),
+      ...((await this.#showsAll()) ? { showsAll: true as const } : {}),
       ...(level === undefined || level === null ? {} : { metadataVersion: String(level) }),
       bootstrap: this.#options.bootstrap,
       connection: this.#options.connection,
@@ -232,6 +254,19 @@ export class ConsoleState {
     return this.kafka.close();
   }
 
+  /** Whether the brokers are known to have no authorizer. A limited user is not asked, because the denial would be logged. */
+  async #showsAll(): Promise<boolean> {
+    if (this.figures.nodes.isLimited) return false;
+    this.#hasAuthorizer ??= await this.kafka.admin
+      .describeAcls({ resourceType: "cluster" }, { timeoutMs: FRESH_WAIT_MAX_MS })
+      .then(
+        () => true,
+        (thrown: unknown) =>
+          thrown instanceof MoldauError && thrown.code === "SECURITY_DISABLED" ? false : undefined,
+      );
+    return this.#hasAuthorizer === false;
+  }
+
   /** Asks the brokers when it is time, and at once if partitions have changed their state. */
   #followBrokers({ offline, underReplicated }: OverviewSample): void {
     if (this.#isAskingBrokers) return;
@@ -256,10 +291,14 @@ export class ConsoleState {
   }
 
   #take(sample: ClusterSample): void {
-    const [changes, overview] = this.figures.apply(sample, this.#hasCounters);
+    const [changes, overview] = this.figures.apply(sample, this.#figureReader);
+    this.#options.recordsInto?.take(this.figures, overview);
     this.#followBrokers(overview);
-    this.#next.resolve();
-    this.#next = Promise.withResolvers<void>();
+    if (this.#figureReader === "page") {
+      this.#hasWatchedSample = true;
+      this.#next.resolve();
+      this.#next = Promise.withResolvers<void>();
+    }
     this.live.publish(changes, overview);
     if (this.live.wantsFlow) this.live.publishFlow(this.figures.flow());
     this.notes.follow(sample);

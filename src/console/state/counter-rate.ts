@@ -23,7 +23,7 @@ export class CounterRate {
     const last = marks.at(-1);
     if (last !== undefined && last.atMs < beforeMs) {
       this.#marks = [
-        { atMs: Math.max(last.atMs, atMs - this.#windowMs), value: last.value },
+        { atMs: Math.max(last.atMs, Math.min(beforeMs, atMs - this.#windowMs)), value: last.value },
         { atMs: beforeMs, value: last.value },
         { atMs, value },
       ];
@@ -33,20 +33,22 @@ export class CounterRate {
     while (marks.length > 2 && atMs - marks[1]!.atMs >= this.#windowMs) marks.shift();
   }
 
-  /** Change per second. */
-  get perSecond(): number {
+  /** Change per second. It is unknown until there are values of two times. */
+  get perSecond(): number | undefined {
     const first = this.#marks[0];
     const last = this.#marks.at(-1);
-    if (first === undefined || last === undefined || last.atMs <= first.atMs) return 0;
+    if (first === undefined || last === undefined || last.atMs <= first.atMs) return undefined;
     return ((last.value - first.value) * 1000) / (last.atMs - first.atMs);
   }
 
   /** Records per second, if the values are offsets of a partition with these counts. */
-  recordRate(counts = ONLY_RECORDS): Count {
+  recordRate(counts = ONLY_RECORDS): Count | undefined {
+    const { perSecond } = this;
+    if (perSecond === undefined) return undefined;
     const from = this.#marks[0]?.value ?? 0;
     const to = this.#marks.at(-1)?.value ?? 0;
     if (to <= from) return { records: 0, isUpperBound: false };
-    const records = this.perSecond * (counts.between(from, to) / (to - from));
+    const records = perSecond * (counts.between(from, to) / (to - from));
     return { records, isUpperBound: records > 0 && !counts.isExact(from, to) };
   }
 

@@ -4,6 +4,7 @@ import { upperBounds as markUpperBounds } from "../shared/upper-bounds.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import { RATE_WINDOW_MS, type ClusterView } from "./cluster-view.ts";
 import { CounterRate } from "./counter-rate.ts";
+import { sumOfCounts } from "./group-lag.ts";
 import { ProducerGroups } from "./producer-groups.ts";
 import type { BrokerInsight, Observations } from "../sampling/broker-insight.ts";
 import type { Count, RecordCounts } from "../../client/admin/counting/record-counts.ts";
@@ -30,17 +31,17 @@ interface EdgeRate {
 class EdgeRates {
   readonly #rates = new Map<string, EdgeRate>();
 
-  /** Adds the current counters; returns records and bytes per second. */
+  /** Adds the current counters. Returns records and bytes per second, unless the sample before lacks the edge. */
   next(
     key: string,
-    atMs: number,
+    { sample: { atMs }, previousMs = atMs }: ClusterView,
     records: number,
     bytes: number,
     counts?: RecordCounts,
-  ): Count & { bytes: number } {
+  ): (Count & { bytes: number }) | undefined {
     let rate = this.#rates.get(key);
-    // After a longer gap the page was closed, and the old counters are useless for the current rate.
-    if (rate === undefined || atMs - rate.lastMs > RATE_WINDOW_MS) {
+    // The counters from before an outage, or from an earlier visit to the page, are useless for the current rate.
+    if (rate === undefined || rate.lastMs < previousMs) {
       rate = {
         lastMs: atMs,
         records: new CounterRate(RATE_WINDOW_MS),
@@ -51,10 +52,8 @@ class EdgeRates {
     rate.lastMs = atMs;
     rate.records.add(atMs, records);
     rate.bytes.add(atMs, bytes);
-    return {
-      ...rate.records.recordRate(counts),
-      bytes: Math.max(0, rate.bytes.perSecond),
-    };
+    const count = rate.records.recordRate(counts);
+    return count && { ...count, bytes: Math.max(0, rate.bytes.perSecond ?? 0) };
   }
 
   keepOnly(keys: ReadonlySet<string>): void {
@@ -82,7 +81,7 @@ export class Flow {
     this.#rates.keepOnly(seen);
     const edges = [...writes, ...reads];
     const rates = new Map<string, number>();
-    for (const { from, to, records } of edges) {
+    for (const { from, to, records = 0 } of edges) {
       rates.set(from, (rates.get(from) ?? 0) + records);
       rates.set(to, (rates.get(to) ?? 0) + records);
     }
@@ -132,7 +131,7 @@ export class Flow {
       const {
         name,
         lag = 0,
-        lagTrend,
+        lagTrend = 0,
         members,
         isStuck,
         isStalled,
@@ -157,6 +156,7 @@ export class Flow {
   ): FlowSample["edges"][number][] {
     const edges: FlowSample["edges"][number][] = [];
     const { atMs } = view.sample;
+    const uncounted = topicsOfSilentNodes(view.sample, insight);
     for (const traffic of observed?.producers.values() ?? []) {
       const { clientId, host, topic, records, bytes, lastMs } = traffic;
       // The brokers count all topics, also those that this user may not describe.
@@ -165,9 +165,10 @@ export class Flow {
       const software = insight?.softwareOf(clientId, host);
       clients.set(id, { id, clientId, host, ...(software === undefined ? {} : { software }) });
       const key = `${id} ${topic}`;
-      seen.add(key);
-      const rate = this.#rates.next(key, atMs, records, bytes);
-      edges.push({ from: id, to: `topic:${topic}`, ...rounded(rate) });
+      const isCounted = !uncounted.has(topic);
+      if (isCounted) seen.add(key);
+      const rate = isCounted ? this.#rates.next(key, view, records, bytes) : undefined;
+      edges.push({ from: id, to: `topic:${topic}`, ...(rate && rounded(rate)) });
     }
     return edges;
   }
@@ -180,37 +181,42 @@ export class Flow {
   ): FlowSample["edges"][number][] {
     const edges: FlowSample["edges"][number][] = [];
     for (const { name, committed, reads } of sample.groups) {
-      for (const topic of reads.keys()) {
-        if (!committed.has(topic)) {
-          edges.push({ from: `topic:${topic}`, to: `group:${name}`, records: 0, bytes: 0 });
-        }
-      }
+      // Without commits it is unknown how fast the group reads.
+      for (const topic of reads.keys())
+        if (!committed.has(topic)) edges.push({ from: `topic:${topic}`, to: `group:${name}` });
       for (const [topic, offsets] of committed) {
-        let records = 0;
-        let isUpperBound = false;
-        for (const [partition, offset] of offsets) {
+        const rates = Array.from(offsets, ([partition, offset]) => {
           const key = `${topic} ${partition} ${name}`;
           seen.add(key);
-          const counts = view.partition(topic, partition)?.counts;
-          const read = this.#rates.next(key, sample.atMs, offset, 0, counts);
-          records += read.records;
-          isUpperBound ||= read.isUpperBound;
-        }
+          return this.#rates.next(key, view, offset, 0, view.partition(topic, partition)?.counts);
+        });
+        const read = sumOfCounts(rates);
         // Groups commit offsets, not bytes, so the average record size of the topic has to do.
         const row = view.topicRow(topic);
         const recordBytes = row && averageRecordBytes(row, view.retentionOf(topic));
-        const rate = rounded({ records, bytes: records * (recordBytes ?? 0) });
-        const edge = {
+        const bytes = read?.records && recordBytes && read.records * recordBytes;
+        edges.push({
           from: `topic:${topic}`,
           to: `group:${name}`,
-          records: rate.records,
-          ...markUpperBounds({ records: isUpperBound }),
-        };
-        edges.push(recordBytes === undefined ? edge : { ...edge, ...rate });
+          ...(read && rounded({ records: read.records, bytes })),
+          ...markUpperBounds({ records: read?.isUpperBound === true }),
+        });
       }
     }
     return edges;
   }
+}
+
+/** The counters of a node that does not answer stand still, although it may be taking records. */
+function topicsOfSilentNodes(
+  { topics }: ClusterSample,
+  insight: BrokerInsight | undefined,
+): ReadonlySet<string> {
+  const silent = insight?.processes().filter(({ nodeId }) => !insight.covers(nodeId)) ?? [];
+  const led = silent.flatMap(({ nodeId }) =>
+    topics.filter(({ partitions }) => partitions.some(({ leader }) => leader === nodeId)),
+  );
+  return new Set(led.map(({ name }) => name));
 }
 
 function groupOf(
@@ -238,11 +244,14 @@ function withNamed<T extends { readonly name: string }>(
   return [...new Set([...chosen, ...all.filter(({ name }) => wanted.has(name))])];
 }
 
-function rounded({ records, bytes }: { records: number; bytes: number }): {
+function rounded({ records, bytes }: { records: number; bytes: number | undefined }): {
   records: number;
-  bytes: number;
+  bytes?: number;
 } {
-  return { records: Math.round(records * 10) / 10, bytes: Math.round(bytes) };
+  return {
+    records: Math.round(records * 10) / 10,
+    ...(bytes === undefined ? {} : { bytes: Math.round(bytes) }),
+  };
 }
 
 /** Topics with records or traffic, without internal ones. */
@@ -255,7 +264,7 @@ function topicsOf(
     .map(({ name, inRecords, upperBounds }) => ({
       id: `topic:${name}`,
       name,
-      inRecords,
+      ...(inRecords === undefined ? {} : { inRecords }),
       ...(upperBounds && { upperBounds }),
     }));
 }
@@ -267,6 +276,7 @@ function skewOf(view: ClusterView, topic: string): number {
   let most = 0;
   for (let partition = 0; partition < partitions; partition++) {
     const rate = view.partitionRate(topic, partition);
+    if (rate === undefined) return 1;
     sum += rate;
     most = Math.max(most, rate);
   }

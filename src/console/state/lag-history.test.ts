@@ -25,10 +25,10 @@ function eventsOf(history: LagHistory): string[] {
 
 test("the history has events for members that join and leave, and for the rebalances", () => {
   const history = new LagHistory();
-  history.take(0, group(), 5);
-  history.take(SECOND, group({ members: 3, assignmentHash: "b" }), 5);
-  history.take(2 * SECOND, group({ members: 3, assignmentHash: "c" }), 5);
-  history.take(3 * SECOND, group({ members: 1, assignmentHash: "d" }), 5);
+  history.take({ atMs: 0 }, group(), 5);
+  history.take({ atMs: SECOND }, group({ members: 3, assignmentHash: "b" }), 5);
+  history.take({ atMs: 2 * SECOND }, group({ members: 3, assignmentHash: "c" }), 5);
+  history.take({ atMs: 3 * SECOND }, group({ members: 1, assignmentHash: "d" }), 5);
   assert.deepEqual(eventsOf(history), [
     "joined: One member joined, 3 now",
     "rebalance: Partitions were reassigned",
@@ -40,25 +40,25 @@ test("the history has events for members that join and leave, and for the rebala
 
 test("a long rebalance is one event", () => {
   const history = new LagHistory();
-  history.take(0, group(), 5);
-  history.take(SECOND, group({ state: "PreparingRebalance", assignmentHash: "" }), 5);
-  history.take(2 * SECOND, group({ state: "CompletingRebalance", assignmentHash: "" }), 5);
-  history.take(3 * SECOND, group({ assignmentHash: "b" }), 5);
+  history.take({ atMs: 0 }, group(), 5);
+  history.take({ atMs: SECOND }, group({ state: "PreparingRebalance", assignmentHash: "" }), 5);
+  history.take({ atMs: 2 * SECOND }, group({ state: "CompletingRebalance", assignmentHash: "" }), 5);
+  history.take({ atMs: 3 * SECOND }, group({ assignmentHash: "b" }), 5);
   assert.deepEqual(eventsOf(history), ["rebalance: Partitions are being reassigned"]);
 });
 
 test("only offsets that go back are an event", () => {
   const history = new LagHistory();
-  history.take(0, group(), 5);
-  history.take(SECOND, group({}, 12), 3);
-  history.take(2 * SECOND, group({}, 4), 11);
+  history.take({ atMs: 0 }, group(), 5);
+  history.take({ atMs: SECOND }, group({}, 12), 3);
+  history.take({ atMs: 2 * SECOND }, group({}, 4), 11);
   assert.deepEqual(eventsOf(history), ["reset: Offsets set back in one partition"]);
 });
 
 test("a sample is kept every five seconds, and of equal samples only the first and the last", () => {
   const history = new LagHistory();
-  for (let at = 0; at <= 100; at++) history.take(at * SECOND, group(), 7);
-  history.take(105 * SECOND, group(), 9);
+  for (let at = 0; at <= 100; at++) history.take({ atMs: at * SECOND }, group(), 7);
+  history.take({ atMs: 105 * SECOND }, group(), 9);
   assert.deepEqual(
     history.of("billing").samples.map(({ atMs, lag }) => [atMs / SECOND, lag]),
     [
@@ -71,10 +71,22 @@ test("a sample is kept every five seconds, and of equal samples only the first a
 
 test("an hour of samples is kept, and a deleted group has none", () => {
   const history = new LagHistory();
-  for (let at = 0; at < 2000; at++) history.take(at * 5 * SECOND, group(), at);
+  for (let at = 0; at < 2000; at++) history.take({ atMs: at * 5 * SECOND }, group(), at);
   const { samples } = history.of("billing");
-  assert.equal(samples.length, 720);
+  assert.equal(samples.at(-1)!.atMs - samples[1]!.atMs, 3600 * SECOND);
   assert.equal(samples.at(-1)?.lag, 1999);
   history.forget(["billing"]);
   assert.deepEqual(history.of("billing"), { samples: [], events: [] });
+});
+
+test("a time without samples or without a known lag is a gap, even if the lag is the same afterwards", () => {
+  const history = new LagHistory();
+  for (const at of [0, 5, 10, 60, 65, 70, 75, 80, 85]) {
+    const sample = { atMs: at * SECOND, ...(at === 60 && { isAfterGap: true as const }) };
+    history.take(sample, group(), at === 75 ? undefined : 7);
+  }
+  assert.deepEqual(
+    history.of("billing").samples.map((one) => `${one.isAfterGap ? "gap " : ""}${one.atMs / SECOND}`),
+    ["0", "10", "gap 60", "70", "gap 80", "85"],
+  );
 });

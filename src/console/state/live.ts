@@ -1,4 +1,5 @@
 import type { Clock } from "../../platform/clock.ts";
+import { withPoint } from "../shared/chart-points.ts";
 import type { FlowSample } from "../shared/flow-api.ts";
 import type { HealthInfo } from "../shared/health-api.ts";
 import type { LiveEvents, OverviewPoint, OverviewSample } from "../shared/live-api.ts";
@@ -7,10 +8,6 @@ import { eventText } from "../http/event-stream.ts";
 
 /** Receives events in the text format of server-sent events. */
 export type LiveListener = (text: string) => void;
-
-/** Points kept for the charts: about five minutes. */
-const POINTS_MAX = 300;
-const POINT_EVERY_MS = 900;
 
 /** Sends changes to all open pages. Each event is formatted only once. */
 export class Live {
@@ -21,9 +18,16 @@ export class Live {
   #overview: OverviewSample | undefined;
   /** Why the cluster does not answer. */
   #trouble: LiveEvents["trouble"] | undefined;
-  #points: OverviewPoint[] = [];
+  #points: readonly OverviewPoint[] = [];
+  readonly #pointsBefore: (atMs: number) => readonly OverviewPoint[];
 
-  constructor(view: ClusterView, clock: Clock) {
+  /** `pointsBefore` has what was recorded before the first sample of this view. */
+  constructor(
+    view: ClusterView,
+    clock: Clock,
+    pointsBefore: (atMs: number) => readonly OverviewPoint[],
+  ) {
+    this.#pointsBefore = pointsBefore;
     this.#view = view;
     this.#clock = clock;
   }
@@ -35,7 +39,7 @@ export class Live {
       const atMs = this.#clock.nowMs();
       listener(eventText("topics", { atMs, changed: this.#view.topicRows, removed: [] }));
       listener(eventText("groups", { atMs, changed: this.#view.groupRows, removed: [] }));
-      listener(eventText("history", this.#points));
+      listener(this.#historyText());
       listener(eventText("overview", this.#overview));
     }
     if (this.#trouble !== undefined) listener(eventText("trouble", this.#trouble));
@@ -64,15 +68,13 @@ export class Live {
 
   /** Publishes the result of a sample. */
   publish({ topics, groups }: ViewChanges, overview: OverviewSample): void {
+    const isFirst = this.#overview === undefined;
     this.#overview = overview;
     this.#trouble = undefined;
-    const { atMs, inRecords, outBytes, totalLag } = overview;
-    const known = outBytes === undefined ? {} : { outBytes };
-    if (atMs - (this.#points.at(-1)?.atMs ?? 0) >= POINT_EVERY_MS) {
-      this.#points.push({ atMs, inRecords, totalLag, ...known });
-      if (this.#points.length > POINTS_MAX) this.#points.shift();
-    }
+    this.#points = withPoint(this.#points, overview);
     if (this.#listeners.size === 0) return;
+    const { atMs } = overview;
+    if (isFirst) this.#send(this.#historyText());
     const hasChanges = ({ changed, removed }: ViewChanges[keyof ViewChanges]): boolean =>
       changed.length > 0 || removed.length > 0;
     if (hasChanges(topics)) this.#send(eventText("topics", { atMs, ...topics }));
@@ -94,6 +96,11 @@ export class Live {
   publishFlow(flow: FlowSample): void {
     const text = eventText("flow", flow);
     for (const listener of this.#flowListeners) listener(text);
+  }
+
+  #historyText(): string {
+    const earlier = this.#pointsBefore(this.#points[0]?.atMs ?? 0);
+    return eventText("history", [...earlier, ...this.#points]);
   }
 
   #send(text: string): void {

@@ -25,7 +25,7 @@ export interface TopicFacts {
   /** Bytes of all replicas. Here and below, `undefined` is unknown. */
   readonly sizeBytes: number | "not allowed" | undefined;
   /** Records and bytes per second. */
-  readonly inRecords: number;
+  readonly inRecords: number | undefined;
   readonly inBytes: number | undefined;
   readonly retention: TopicRetention | "not allowed" | undefined;
   /** Groups that read the topic, and the sum of their lags. */
@@ -38,7 +38,7 @@ export interface TopicFacts {
 
 /** The row of a topic in lists, in live events and on the topic's own page. */
 export function topicRowOf(facts: TopicFacts): TopicRow {
-  const { partitions, retention, sizeBytes, inBytes, lag, program } = facts;
+  const { partitions, retention, sizeBytes, inRecords, inBytes, lag, program } = facts;
   const counts = partitions.map((log) => countRecords(log));
   const records = counts.reduce((sum, count) => sum + count.records, 0);
   const underReplicated =
@@ -53,7 +53,7 @@ export function topicRowOf(facts: TopicFacts): TopicRow {
     replicationFactor: facts.replicationFactor ?? partitions[0]?.replicas.length ?? 0,
     ...(partitions.some(({ isUnknown }) => isUnknown) ? {} : { records }),
     ...(typeof sizeBytes === "number" ? { sizeBytes } : {}),
-    inRecords: roundedRate(facts.inRecords),
+    ...(inRecords === undefined ? {} : { inRecords: roundedRate(inRecords) }),
     ...(inBytes === undefined ? {} : { inBytes: roundedRate(inBytes) }),
     ...(typeof retention === "object"
       ? {
@@ -82,15 +82,15 @@ export function topicRowOf(facts: TopicFacts): TopicRow {
 
 /**
  * The average size of a record in one replica, for brokers that do not count bytes. It is unknown
- * for a tiered topic, whose size lacks the records in the bucket.
+ * for a tiered topic, whose size lacks the records in the bucket, and while the size is that of an empty topic.
  */
 export function averageRecordBytes(
-  { records = 0, sizeBytes, replicationFactor }: TopicRow,
+  { records = 0, sizeBytes = 0, replicationFactor }: TopicRow,
   retention: TopicFacts["retention"],
 ): number | undefined {
-  if (sizeBytes === undefined || (typeof retention === "object" && retention.isTiered))
-    return undefined;
-  return records === 0 ? 0 : sizeBytes / replicationFactor / records;
+  const isTiered = typeof retention === "object" && retention.isTiered;
+  if (sizeBytes === 0 || records === 0 || isTiered) return undefined;
+  return sizeBytes / replicationFactor / records;
 }
 
 /** Rounds to one decimal place below 100 and to an integer above, so that rows change only visibly. */

@@ -166,7 +166,7 @@ function moreMembers({ type }: KnownGroup): string {
   return `Start more members,${limit} or make each faster.`;
 }
 
-function growth({ lagTrend }: KnownGroup): string {
+function growth({ lagTrend = 0 }: KnownGroup): string {
   const perSecond = Math.round(lagTrend);
   return perSecond < 1 ? "" : ` and grows by ${counted(perSecond, "record")} a second`;
 }

@@ -11,6 +11,7 @@ import type { ServerCertificate } from "../../platform/http-server.ts";
 import type { SaslOptions } from "../../security/sasl/sasl-options.ts";
 import type { TlsOptions } from "../../platform/network.ts";
 import { clientTlsOf, serverTlsOf } from "../../server/security/key-stores.ts";
+import { brokerCredentialsOf } from "../../server/security/node-security.ts";
 import { withRenewedTls } from "../certificate-renewal.ts";
 import { isWrongLogin } from "../../console/sessions/wrong-login.ts";
 import type { ConsoleHostOptions } from "./console-options.ts";
@@ -19,7 +20,10 @@ const CLIENT_ID = "moldau-console";
 /** With several mechanisms a user may have a password for only one. The safest comes first. */
 const MECHANISMS = ["SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"] as const;
 
-export type ConsoleAccess = Pick<ConsoleHostOptions, "connect" | "logIn" | "provider" | "tls">;
+export type ConsoleAccess = Pick<
+  ConsoleHostOptions,
+  "connect" | "logIn" | "provider" | "connectRecorder" | "tls"
+>;
 
 /** The access, or the reason why there is none. */
 export type AccessDecision =
@@ -104,12 +108,24 @@ function openAccess(source: AccessSource, listener: Listener): ConsoleAccess {
   return { connect: () => connectTo(source, listener) };
 }
 
+/** The charts are recorded with the login that the node has at the other brokers. */
+function recorderAccess(source: AccessSource): ConsoleAccess {
+  const { platform, config } = source;
+  const { brokers, interBroker } = nodeListeners(config);
+  const listener = brokers.find(({ name }) => name === interBroker);
+  if (listener === undefined) return {};
+  return {
+    connectRecorder: async () =>
+      connectTo(source, listener, (await brokerCredentialsOf(platform, config))?.sasl),
+  };
+}
+
 async function connectTo(
   source: AccessSource,
   listener: Listener,
   sasl?: SaslOptions,
 ): Promise<Kafka> {
-  // Loaded with the first connection: the client would slow down the start of the broker.
+  // Loaded only in the console's process: the client would slow down the start of the broker.
   const { connect } = await import("../../client/connect.ts");
   const tls = await tlsTo(source, listener);
   const platform =
@@ -128,6 +144,7 @@ function tokenAccess(
   const claimSetting = "sasl.oauthbearer.sub.claim.name";
   const subjectClaim = source.config.getForMechanism(listener.name, "OAUTHBEARER", claimSetting);
   return {
+    ...recorderAccess(source),
     provider: {
       options: { ...options, subjectClaim },
       logIn: async ({ user, token }) => {
@@ -155,6 +172,7 @@ function tlsOfConsole(
 function loginAccess(source: AccessSource, listener: Listener, isLocal: boolean): ConsoleAccess {
   const { config } = source;
   return {
+    ...recorderAccess(source),
     tls: tlsOfConsole(source, listener, isLocal),
     logIn: (credentials) =>
       connectAs(credentials, mechanismsOf(config, listener), usesTls(listener), (sasl) =>

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { MoldauError } from "../../core/errors.ts";
 import { simHostPlatform } from "../../platform/simulated/host-platform.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
 import { silentLogger } from "../../logging/logger.ts";
@@ -11,20 +12,19 @@ import type { ConsoleHostOptions } from "./console-options.ts";
 function machine() {
   const world = new SimWorld({ seed: 1 });
   const platform = simHostPlatform(world.host("console").start().platform);
-  const errors: string[] = [];
   const start = (options: Partial<ConsoleHostOptions> = {}) =>
     hostConsole({
       platform,
       host: "127.0.0.1",
       port: 8080,
       mayMove: false,
-      logger: { ...silentLogger, error: (message) => void errors.push(message) },
+      logger: silentLogger,
       bootstrap: "broker:9092",
       insight: undefined,
       logIn: () => assert.fail("nobody logs in"),
       ...options,
     });
-  return { clock: world.clock, http: platform.http, errors, start };
+  return { clock: world.clock, http: platform.http, start };
 }
 
 const tls = () => Promise.resolve({ cert: "cert", key: "key" });
@@ -51,17 +51,26 @@ test("a console takes another port only if it may, and gives its port back", asy
   assert.deepEqual([first.port, (await start()).port], [8080, 8080]);
 });
 
-test("a console connects with the first request, and after a failure with the next one", async () => {
-  const { start, http, errors } = machine();
-  let attempts = 0;
-  const connect = () => Promise.reject(new Error(`attempt ${++attempts}`));
-  const { url } = await start({ connect, logIn: undefined as never });
-  assert.equal(attempts, 0);
-  await assert.rejects(http.fetch(url), { code: "ECONNRESET" });
-  await assert.rejects(http.fetch(url), { code: "ECONNRESET" });
-  assert.equal(attempts, 2);
-  assert.deepEqual(errors, Array(2).fill("the console cannot be opened"));
-});
+for (const [code, attemptsInAnHour] of [
+  ["BOOTSTRAP_FAILED", 212],
+  ["SASL_AUTHENTICATION_FAILED", 6],
+] as const) {
+  test(`a console connects without a visitor, and after ${code} ${attemptsInAnHour} times an hour`, async () => {
+    const { start, http, clock } = machine();
+    let attempts = 0;
+    const connect = () => Promise.reject(new MoldauError(`attempt ${++attempts}`, { code }));
+    const host = await start({ connect, logIn: undefined as never });
+    assert.equal(attempts, 1);
+    await clock.advance(3_600_000);
+    assert.equal(attempts, attemptsInAnHour);
+    const response = await http.fetch(`${host.url}/api/cluster`);
+    assert.equal(response.ok, false);
+    assert.equal(attempts, attemptsInAnHour + 1, "a visitor does not wait for the next attempt");
+    await host.close();
+    await clock.advance(3_600_000);
+    assert.equal(attempts, attemptsInAnHour + 1);
+  });
+}
 
 test("a renewed certificate is used once it can be read, until the console is closed", async () => {
   const { start, http, clock } = machine();

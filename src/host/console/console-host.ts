@@ -3,7 +3,6 @@ import type { HttpListener, HttpService } from "../../platform/http-server.ts";
 import { NetworkError } from "../../platform/network.ts";
 import { handshakeLog, renewRegularly } from "../certificate-renewal.ts";
 import type { ClustersHostOptions, ConsoleHostOptions, ListenOptions } from "./console-options.ts";
-import type { OpenConsole } from "./open-console.ts";
 
 /** Where the console listens by default. */
 export const CONSOLE_HOST = "127.0.0.1";
@@ -18,20 +17,17 @@ export interface ConsoleHost {
   close(): Promise<void>;
 }
 
-/**
- * Listens for the console. The client and the console itself are loaded with the first connection, so that a broker
- * starts fast and an unused console costs nothing.
- */
+/** Listens for the console, and begins to record its charts. */
 export async function hostConsole(
   options: ConsoleHostOptions | ClustersHostOptions,
 ): Promise<ConsoleHost> {
   const { platform, logger, tls } = options;
-  let opened: OpenConsole | undefined;
+  // A node imports this file for the console's address, and must not load the console itself.
+  const { openConsole } = await import("./open-console.ts");
+  const opened = await openConsole(options);
   let renewal: Timer | undefined;
   const open = async (): Promise<HttpService> => {
     const certificate = await tls?.();
-    const { openConsole } = await import("./open-console.ts");
-    opened ??= await openConsole(options);
     if (tls !== undefined) renewal ??= renewRegularly(platform.clock, listener, tls);
     return { handle: opened.handle, certificate };
   };
@@ -40,7 +36,10 @@ export async function hostConsole(
   const onHandshakeFailed = handshakeLog("the console", logger, platform.clock);
   const listener: HttpListener = await listenOrMove(options, (port) =>
     platform.httpServer.listen({ host: options.host, port, open, onFailed, onHandshakeFailed }),
-  );
+  ).catch(async (thrown: unknown) => {
+    await opened.close();
+    throw thrown;
+  });
   return {
     host: options.host,
     port: listener.port,
@@ -48,7 +47,7 @@ export async function hostConsole(
     async close() {
       await listener.close();
       renewal?.cancel();
-      await opened?.close();
+      await opened.close();
     },
   };
 }

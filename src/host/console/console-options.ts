@@ -25,10 +25,12 @@ export interface ProviderAccess {
 
 /** How the console reaches a cluster. */
 export interface ClusterAccess {
-  /** Without logins: connects the console's client; called with the first connection of a browser. */
+  /** Without logins: connects the console's client. */
   readonly connect?: () => Promise<Kafka>;
   /** With logins: connects as a user. */
   readonly logIn?: (credentials: Credentials) => Promise<LoggedIn>;
+  /** With logins: connects with the credentials of the operator or the node, only to record the charts. */
+  readonly connectRecorder?: (() => Promise<Kafka>) | undefined;
   /** Users log in at an identity provider, perhaps besides `logIn`. */
   readonly provider?: ProviderAccess | undefined;
   /** The address that the console shows for clients, `host:port`. */

@@ -1,6 +1,6 @@
 import { AuditLog } from "../../console/audit/audit-log.ts";
 import { clustersApp } from "../../console/clusters/clusters-app.ts";
-import { OnDemandConsole } from "../../console/clusters/on-demand-console.ts";
+import { RecordingConsole } from "../../console/clusters/recording-console.ts";
 import { consoleApp, stateRoutes } from "../../console/console-app.ts";
 import { isLocalHost } from "../../console/http/sharing.ts";
 import type { IdentityProvider } from "../../console/sessions/identity-provider.ts";
@@ -9,6 +9,8 @@ import type { UserClient, UserConsole } from "../../console/sessions/session.ts"
 import type { UserRights } from "../../console/sessions/user-rights.ts";
 import type { ClusterNames } from "../../console/shared/api.ts";
 import { ConsoleState, type ConsoleStateOptions } from "../../console/state/console-state.ts";
+import { Recording } from "../../console/state/recording.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type { HostPlatform } from "../../platform/host-platform.ts";
 import type { HttpHandler } from "../../platform/http-server.ts";
 import type {
@@ -29,7 +31,7 @@ export interface OpenConsole {
   close(): Promise<void>;
 }
 
-/** Puts a console together. Without logins, the console of a single cluster connects to it now. */
+/** Puts a console together. It begins to connect to its clusters, and does not wait for them. */
 export function openConsole(
   options: ConsoleHostOptions | ClustersHostOptions,
 ): Promise<OpenConsole> {
@@ -74,14 +76,19 @@ async function consoleOf(
   });
   return {
     handle: app.fetch,
-    close: async () => (users.state ?? users.onDemand ?? users.sessions)?.close(),
+    async close() {
+      await Promise.all([users.shared?.close(), users.sessions?.close(), users.recorder?.close()]);
+    },
   };
 }
 
+/** Records for the users of a console with logins. It has no routes, so no request can use its client. */
+type Recorder = RecordingConsole<{ readonly state: ConsoleState }>;
+
 interface Users {
-  readonly state?: ConsoleState;
-  readonly onDemand?: OnDemandConsole;
+  readonly shared?: RecordingConsole<UserConsole>;
   readonly sessions?: Sessions;
+  readonly recorder?: Recorder | undefined;
 }
 
 /** The state for everybody, or the sessions of users. `name` is that of one of several clusters. */
@@ -94,22 +101,19 @@ async function usersOf(
   const { clock, random, disk } = platform;
   const log = auditFile === undefined ? undefined : new AuditLog({ disk, clock, path: auditFile });
   if (logIn === undefined && provider === undefined) {
-    const open = async (): Promise<ConsoleState> => {
+    const open = async (): Promise<UserConsole> => {
       const kafka = await connect?.();
       if (kafka === undefined) throw new Error("the console has no way to connect");
       const masks = hidden?.masks;
       const audit = log && { log, profile: name, mayRead: true };
       const registry = registryOf(access, { kafka, mayAlter: true });
       const shown = { insight, ...registry, connectCluster, masks, lagLimits, audit };
-      return new ConsoleState({ kafka, logger, bootstrap, connection, ...shown });
-    };
-    if (name === undefined) return { state: await open() };
-    const openOne = async (): Promise<UserConsole> => {
-      const state = await open();
+      const state = new ConsoleState({ kafka, logger, bootstrap, connection, ...shown });
       return { state, routes: stateRoutes(state, logger, name) };
     };
-    return { onDemand: new OnDemandConsole({ clock, open: openOne }) };
+    return { shared: new RecordingConsole({ clock, open, onFailed: warnerOf(logger, bootstrap) }) };
   }
+  const recording = new Recording();
   const consoleOfUser = (
     { kafka, login }: LoggedIn,
     { mayDescribe, mayDescribeConfigs, mayAlter }: UserRights,
@@ -129,6 +133,7 @@ async function usersOf(
       audit: log && { log, profile: name, user: login.user, mayRead: mayAlter },
       masks,
       lagLimits,
+      recording,
     } as const;
     const state = new ConsoleState({ kafka, logger, bootstrap, ...shown });
     return { state, routes: stateRoutes(state, logger, name) };
@@ -147,7 +152,25 @@ async function usersOf(
       accessOf: (user) => async () => clientOf(await provider.logIn(user)),
     },
   });
-  return { sessions };
+  return { sessions, recorder: recorderOf({ platform, logger }, access, recording) };
+}
+
+function recorderOf(
+  { platform: { clock }, logger }: Pick<ListenOptions, "platform" | "logger">,
+  { connectRecorder, bootstrap, insight }: ClusterAccess,
+  recordsInto: Recording,
+): Recorder | undefined {
+  if (connectRecorder === undefined) return undefined;
+  const open = async (): Promise<{ state: ConsoleState }> => {
+    const kafka = await connectRecorder();
+    return { state: new ConsoleState({ kafka, logger, bootstrap, insight, recordsInto }) };
+  };
+  return new RecordingConsole({ clock, open, onFailed: warnerOf(logger, bootstrap) });
+}
+
+function warnerOf(logger: Logger, bootstrap: string): (error: unknown) => void {
+  return (error) =>
+    logger.warn(`the console records no charts until it can connect to ${bootstrap}`, { error });
 }
 
 interface RegistryUser {

@@ -50,20 +50,26 @@ function openFiles(): number | undefined {
 class LoopDelay {
   readonly #histogram = monitorEventLoopDelay({ resolution: LOOP_RESOLUTION_MS });
   #timer: NodeJS.Timeout | undefined;
+  #atMs = -Infinity;
+  #delays: Pick<ProcessUsage, "eventLoopP99Ms" | "eventLoopMaxMs"> = {};
 
-  read(): Pick<ProcessUsage, "eventLoopP99Ms" | "eventLoopMaxMs"> {
+  read(nowMs: number): Pick<ProcessUsage, "eventLoopP99Ms" | "eventLoopMaxMs"> {
+    if (nowMs - this.#atMs < WINDOW_MS) return this.#delays;
+    this.#atMs = nowMs;
     const delayMs = (ns: number): number =>
       Math.max(0, Math.round((ns / NS_PER_MS - LOOP_RESOLUTION_MS) * 10) / 10);
-    const delays = {
-      eventLoopP99Ms: delayMs(this.#histogram.percentile(99)),
-      eventLoopMaxMs: delayMs(this.#histogram.max),
-    };
+    if (this.#histogram.count > 0) {
+      this.#delays = {
+        eventLoopP99Ms: delayMs(this.#histogram.percentile(99)),
+        eventLoopMaxMs: delayMs(this.#histogram.max),
+      };
+    }
     this.#histogram.reset();
     this.#histogram.enable();
     clearTimeout(this.#timer);
     // The process may end before.
     this.#timer = setTimeout(() => this.#histogram.disable(), UNREAD_MAX_MS).unref();
-    return delays;
+    return this.#delays;
   }
 }
 
@@ -72,10 +78,9 @@ class ProcessReader implements UsageReader {
   readonly #loop = new LoopDelay();
   #cpu = process.cpuUsage();
   #atMs = performance.now();
-  #percent = 0;
-  #delays = this.#loop.read();
+  #percent: number | undefined;
 
-  read(): ProcessUsage {
+  read({ withLoop } = { withLoop: true }): ProcessUsage {
     const { rss, heapUsed, external } = process.memoryUsage();
     const nowMs = performance.now();
     if (nowMs - this.#atMs >= WINDOW_MS) {
@@ -83,14 +88,13 @@ class ProcessReader implements UsageReader {
       this.#percent = (user + system) / 10 / (nowMs - this.#atMs);
       this.#cpu = process.cpuUsage();
       this.#atMs = nowMs;
-      this.#delays = this.#loop.read();
     }
     return {
       residentBytes: rss,
       heapUsedBytes: heapUsed,
       externalBytes: external,
-      cpuPercent: Math.round(this.#percent * 10) / 10,
-      ...this.#delays,
+      ...(this.#percent === undefined ? {} : { cpuPercent: Math.round(this.#percent * 10) / 10 }),
+      ...(withLoop && this.#loop.read(nowMs)),
     };
   }
 }

@@ -33,7 +33,7 @@ function hasEnded(pid: number): boolean {
   }
 }
 
-test("the console's process starts on demand, returns after each failure, and ends with the broker", async (t) => {
+test("the console's process starts with the first topic, returns after each failure, and ends with the broker", async (t) => {
   const scratch = scratchFolder();
   t.after(() => scratch.remove());
   const folder = scratch.path;
@@ -46,6 +46,7 @@ test("the console's process starts on demand, returns after each failure, and en
   rmSync(join(folder, "masks"));
   const { pid, console: page, schemaRegistry: registry, monitor } = broker.ready;
   await using kafka = await connect(broker.ready.bootstrap);
+  assert.deepEqual(childrenOf(pid), []);
   await kafka.admin.createTopic({ name: "orders", partitions: 1 });
   const producer = kafka.producer();
   let sent = 0;
@@ -64,7 +65,7 @@ test("the console's process starts on demand, returns after each failure, and en
   };
 
   await useBroker();
-  assert.deepEqual(childrenOf(pid), []);
+  await eventually(nodeClock, "it starts without a visitor", () => childrenOf(pid).length > 0);
   await textAt(`${registry}/subjects/s/versions`, { method: "POST", body: SCHEMA });
   for (const fault of ["buffers", "heap", "exception", "kill"]) {
     await cause(fault);

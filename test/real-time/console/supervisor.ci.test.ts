@@ -10,7 +10,7 @@ import {
   START_MS_MAX,
   STOP_MS_MAX,
 } from "../../../src/cli/console/process/console-process.ts";
-import { RESTART_MS, WAITING_MAX } from "../../../src/cli/console/process/console-supervisor.ts";
+import { RECORD_AGAIN_MS, RESTART_MS, WAITING_MAX } from "../../../src/cli/console/process/console-supervisor.ts";
 import { readOptions } from "../../../src/cli/command-line/option.ts";
 import { start } from "../../../src/cli/commands/nodes/start.ts";
 import { openHttpServers } from "../../../src/cli/start/http-servers.ts";
@@ -35,7 +35,9 @@ function keystoreOf(authority: Authority): [string, string][] {
 }
 
 /** Servers with HTTPS and logins. No user logs in, so they need no broker. */
-async function open(t: TestContext, env: Record<string, string> = {}) {
+async function open(t: TestContext, env: Record<string, string> = {},
+  { hasTopics = (): boolean => false, flags = {} } = {},
+) {
   const scratch = scratchFolder();
   const clock = new SimClock();
   const platform = { ...nodeHostPlatform, clock };
@@ -54,12 +56,13 @@ async function open(t: TestContext, env: Record<string, string> = {}) {
   const stream = new PassThrough().resume();
   const servers = await openHttpServers(
     { stdin: stream, stdout: stream, stderr: stream, env: environment(env), platform },
-    { ...readOptions(start.options), console: "0.0.0.0:0", "schema-registry": "0.0.0.0:0" },
+    { ...readOptions(start.options), console: "0.0.0.0:0", "schema-registry": "0.0.0.0:0", ...flags },
     {
       source: { platform, config, addressesOf: () => "" },
       logger: { ...silentLogger, info: log, warn: log, error: log },
       bootstrap: "unused",
       folder: scratch.path,
+      hasTopics,
       nodes: { nodeIds: [], ask: () => Promise.resolve(undefined) },
     },
   );
@@ -83,6 +86,7 @@ async function open(t: TestContext, env: Record<string, string> = {}) {
     page: Number(new URL(servers.facts.console!).port),
     registry: Number(new URL(servers.facts.schemaRegistry!).port),
     freeze: () => signal("SIGSTOP"),
+    kill: () => signal("SIGKILL"),
     thaw: () => signal("SIGCONT"),
     /** Freezes the next process before its parent can hear from it. */
     freezeAtStart: () =>
@@ -163,4 +167,26 @@ test("a process that cannot start fails its connections, and only so many wait f
   await Promise.all(closed);
   await clock.advance(RESTART_MS);
   assert.equal(logged("starting").length, 2);
+});
+
+test("the process starts without a visitor once there is a topic, and returns after a failure", async (t) => {
+  let hasTopics = false;
+  const { clock, page, logged, awaitLine, kill } = await open(t, {}, { hasTopics: () => hasTopics });
+  const dev = await open(
+    t,
+    {},
+    { hasTopics: () => true, flags: { development: true, console: undefined, port: 0 } },
+  );
+  await Promise.all([clock.advance(60_000), dev.clock.advance(60_000)]);
+  assert.deepEqual(logged("starting"), []);
+  hasTopics = true;
+  await clock.advance(2000);
+  await awaitLine("starting");
+  assert.equal(await statusAt(page, former), 401);
+  kill();
+  await awaitLine("has failed");
+  await clock.advance(RECORD_AGAIN_MS);
+  assert.equal(logged("starting").length, 2);
+  assert.equal(await statusAt(page, former), 401);
+  assert.deepEqual(dev.logged("starting"), []);
 });

@@ -88,7 +88,9 @@ export async function startCluster(
   const clients = bootstrap.map(({ host, port }) => addressText(host, port)).join(",");
   const source = { platform, config: loaded.config, addressesOf: listeners.addressesOf };
   const served = { source, logger, bootstrap: clients, nodes: figures, folder: start.folder };
-  const servers = await openHttpServers(terminal, options, served).catch(
+  // The nodes are other processes, so this one does not know their topics.
+  const hasTopics = (): boolean => true;
+  const servers = await openHttpServers(terminal, options, { ...served, hasTopics }).catch(
     async (thrown: unknown) => {
       await cluster.stop();
       throw thrown;

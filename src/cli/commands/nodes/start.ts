@@ -203,6 +203,7 @@ function serversOf(
       nodeIds: [nodeId],
       ask: (_id, about, question) => figures.answer(about, question),
     },
+    hasTopics: () => node.broker.image.topicsByName.size > 0,
     folder: logDirsOf(config)[0] ?? ".",
   });
 }

@@ -154,13 +154,14 @@ async function oneCluster(
   const client = await clusterOptions(terminal, options, settings);
   const file = options.oidc.at(-1);
   const provider = file === undefined ? undefined : readIdentityProvider(file);
-  let connecting: Promise<Kafka> | undefined;
-  const connect = (): Promise<Kafka> =>
-    (connecting ??= Kafka.connect(client, connectCall(options)));
+  const connectNow = (): Promise<Kafka> => Kafka.connect(client, connectCall(options));
+  let kafka: Kafka | undefined;
+  const connect = (): Promise<Kafka> => (kafka ? Promise.resolve(kafka) : connectNow());
   const access = clientAccess({ ...exposure, client, connect, provider });
+  // Connecting now reports a wrong address at once. With a provider, the command may have no login of its own.
+  if (provider === undefined) kafka = await connectNow();
   return {
-    // Connecting now reports a wrong address at once. With a provider, only users can connect.
-    kafka: provider === undefined ? await connect() : undefined,
+    kafka,
     ...access,
     connection: describeConnection(client, settings),
     bootstrap: client.bootstrap.join(","),

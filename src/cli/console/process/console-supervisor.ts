@@ -12,6 +12,8 @@ import { defaultMemoryMb } from "./memory-limit.ts";
 export const WAITING_MAX = 1000;
 /** The pause between two processes, so that a request that ends each of them cannot keep the machine busy. */
 export const RESTART_MS = 1000;
+/** Without a waiting connection, a process that has ended is replaced after this time. */
+export const RECORD_AGAIN_MS = 30_000;
 const NAME = "the process of console and schema registry";
 
 export interface SupervisorOptions {
@@ -23,13 +25,17 @@ export interface SupervisorOptions {
   readonly memoryMb: number | undefined;
 }
 
-/** Starts the process of console and schema registry whenever a connection waits and no such process runs. */
+/** Starts the process of console and schema registry whenever a connection waits or the charts are to be recorded. */
 export class ConsoleSupervisor {
   readonly #options: SupervisorOptions;
   readonly #waiting: Accepted[] = [];
   readonly #unwatchConfig: () => void;
   #process: ConsoleProcess | undefined;
   #pause: Timer | undefined;
+  #replacement: Timer | undefined;
+  #isKept = false;
+  /** Whether a process is to be started even if no connection waits. */
+  #isDue = false;
   #hasRefused = false;
   #isClosed = false;
 
@@ -54,10 +60,18 @@ export class ConsoleSupervisor {
     this.#options.logger.warn(`closing new connections, because ${WAITING_MAX} wait for ${NAME}`);
   }
 
+  /** Starts a process now, and replaces each one that ends after a successful start. */
+  keepRunning(): void {
+    this.#isKept = true;
+    this.#isDue = this.#process === undefined;
+    this.#continue();
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#unwatchConfig();
     this.#pause?.cancel();
+    this.#replacement?.cancel();
     this.#closeWaiting();
     await this.#process?.stop();
   }
@@ -65,22 +79,29 @@ export class ConsoleSupervisor {
   #continue(): void {
     if (this.#isClosed) this.#closeWaiting();
     else if (this.#process !== undefined) this.#process.handOver();
-    else if (this.#pause === undefined && this.#waiting.length > 0) void this.#run();
+    else if (this.#pause === undefined && (this.#isDue || this.#waiting.length > 0))
+      void this.#run();
   }
 
   async #run(): Promise<void> {
     const { logger, terminal } = this.#options;
+    this.#isDue = false;
+    this.#replacement?.cancel();
     const failure = await this.#start().catch((thrown: unknown): Failure => ({
       reason: `it cannot run: ${messageOf(thrown)}`,
     }));
     const childPid = this.#process?.pid;
     // Otherwise the same connections would start one failing process after the other.
-    if (this.#process?.isReady !== true) this.#closeWaiting();
+    const hasStarted = this.#process?.isReady === true;
+    if (!hasStarted) this.#closeWaiting();
     this.#process = undefined;
     if (failure === undefined) logger.info(`${NAME} has stopped`, { childPid });
     else logger.error(`${NAME} has failed`, { childPid, ...failure });
     if (this.#isClosed) return;
-    this.#pause = terminal.platform.clock.setTimer(RESTART_MS, () => {
+    const { clock } = terminal.platform;
+    if (this.#isKept && hasStarted)
+      this.#replacement = clock.setTimer(RECORD_AGAIN_MS, () => this.keepRunning());
+    this.#pause = clock.setTimer(RESTART_MS, () => {
       this.#pause = undefined;
       this.#continue();
     });

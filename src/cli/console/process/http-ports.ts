@@ -30,9 +30,18 @@ export class HttpPorts {
     return port;
   };
 
-  /** `load` is called with the first connection, so that unused ports cost neither time nor memory. */
+  /** `load` is called with the first connection or by {@link keepRunning}, so that unused ports cost neither time nor memory. */
   serveWith(load: Load): void {
     this.#load.resolve(load);
+  }
+
+  /** Starts the process without a connection, so that the console records its charts. */
+  async keepRunning(): Promise<void> {
+    try {
+      (await this.#loaded()).keepRunning();
+    } catch (error) {
+      this.#logger.error("the console cannot be opened", { error });
+    }
   }
 
   async close(): Promise<void> {
@@ -41,16 +50,19 @@ export class HttpPorts {
     await (await this.#supervisor?.catch(() => undefined))?.close();
   }
 
+  #loaded(): Promise<ConsoleSupervisor> {
+    return (this.#supervisor ??= this.#load.promise
+      .then((load) => load())
+      .catch((thrown: unknown) => {
+        this.#supervisor = undefined;
+        throw thrown;
+      }));
+  }
+
   async #accept(server: ServerName, socket: Socket): Promise<void> {
     socket.on("error", () => socket.destroy());
     try {
-      this.#supervisor ??= this.#load.promise
-        .then((load) => load())
-        .catch((thrown: unknown) => {
-          this.#supervisor = undefined;
-          throw thrown;
-        });
-      (await this.#supervisor).serve({ server, socket });
+      (await this.#loaded()).serve({ server, socket });
     } catch (error) {
       this.#logger.error(`the ${server} cannot be opened`, { error });
       socket.destroy();

@@ -89,6 +89,7 @@ function Traffic({
   const active = useRef(new Set<string>()).current;
   for (const id of activeIds(sample, graph)) active.add(id);
   const isIdle = !graph.boxes.some(({ id }) => active.has(id));
+  const isMeasured = sample.topics.every(({ inRecords }) => inRecords !== undefined);
   const selected = graph.boxes.find((box) =>
     [box, ...box.producers].some(({ id }) => id === selectedId),
   );
@@ -102,7 +103,9 @@ function Traffic({
         <div class="card-head">
           <Check checked={!showsIdle} onInput={() => setQuery({ idle: showsIdle ? undefined : 1 })}>
             Hide idle
-            {isIdle && !showsIdle ? " (nothing has traffic now, so everything is shown)" : ""}
+            {isIdle && isMeasured && !showsIdle
+              ? " (nothing has traffic now, so everything is shown)"
+              : ""}
           </Check>
           <div class="row">
             <span class="badge violet">service</span>

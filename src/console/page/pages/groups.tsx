@@ -15,7 +15,8 @@ import { connection } from "../state/connection.ts";
 import * as format from "../state/format.ts";
 import { cluster, groupList, overview } from "../state/live.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";
-import { Figure, RecordFigure } from "../parts/common/figure.tsx";
+import { Figure, RecordFigure, Unmeasured } from "../parts/common/figure.tsx";
+import { NoneVisible } from "../parts/frame/none-visible.tsx";
 
 const columns: readonly Column<GroupRow>[] = [
   {
@@ -87,7 +88,7 @@ const columns: readonly Column<GroupRow>[] = [
     width: "92px",
     isNumber: true,
     isOptional: true,
-    order: (group) => group.lagTrend,
+    order: (group) => group.lagTrend ?? 0,
     cell: (group) => <Trend group={group} />,
   },
 ];
@@ -97,6 +98,7 @@ const LAG_OF_NOTE = 100;
 
 function Trend({ group: { lag, lagTrend } }: { group: GroupRow }): JSX.Element {
   if (lag === undefined) return <span class="muted">–</span>;
+  if (lagTrend === undefined) return <Unmeasured />;
   if (Math.abs(lagTrend) < 0.05) return <span class="muted">steady</span>;
   const text = `${lagTrend > 0 ? "↑" : "↓"} ${format.rate(Math.abs(lagTrend))}/s`;
   if (lag < LAG_OF_NOTE) return <span class="muted">{text}</span>;
@@ -129,12 +131,12 @@ export function Groups(): JSX.Element {
       about="The consumers of a group share the partitions of its topics. Each group reads all records."
       actions={<AsCode of={groupsSnippets()} />}
     >
-      {all.length === 0 && connection.value === "connecting" ? (
+      {all.length === 0 && (connection.value !== "live" || cluster.value === undefined) ? (
         <Waiting what="the groups" />
+      ) : all.length === 0 && cluster.value?.showsAll !== true ? (
+        <NoneVisible kind="group" />
       ) : all.length === 0 ? (
-        <Card
-          title={cluster.value?.isLimited === true ? "No groups that you may see" : "No groups yet"}
-        >
+        <Card title="No groups yet">
           <div class="page">
             <p>
               A group is created when its first consumer joins. This one prints new records of a

@@ -1,5 +1,6 @@
 import type { ComponentChildren, JSX } from "preact";
-import type { OverviewPoint } from "../../shared/live-api.ts";
+import { stretchesOf, type ChartFigure } from "../../shared/chart-points.ts";
+import type { OverviewSample } from "../../shared/live-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
 import { Table } from "../parts/common/table.tsx";
@@ -14,7 +15,7 @@ import { cluster, groupList, health, history, overview, topicList } from "../sta
 import { isNarrow } from "../state/narrow.ts";
 import { linkTo } from "../state/router.ts";
 import { GroupBadge, UnusualStateBadge } from "../parts/groups/state-badge.tsx";
-import { Figure, RecordFigure, Unknown } from "../parts/common/figure.tsx";
+import { Figure, RecordFigure, Unknown, Unmeasured } from "../parts/common/figure.tsx";
 
 /** Topics and groups in the lists of the overview. */
 const LIST_MAX = 6;
@@ -52,7 +53,7 @@ export function Overview(): JSX.Element {
       <Warnings
         of={(connection.value === "waiting" ? health.value?.warnings : undefined) ?? now.warnings}
       />
-      <Figures />
+      <Figures now={now} />
       {isEmpty ? (
         <Lazy
           load={() => import("../parts/topics/getting-started.tsx")}
@@ -65,79 +66,99 @@ export function Overview(): JSX.Element {
   );
 }
 
-/** A figure with a chart of the last minutes. */
+/** A figure with a chart of the last hour. */
 function Trend({
   name,
   value,
   note,
   about,
   of,
+  as,
 }: {
   name: string;
   value: ComponentChildren;
   note: string;
   about: string;
-  /** Missing if the figure is unknown. */
-  of?: (point: OverviewPoint) => number | undefined;
+  /** Missing if the cluster does not report the figure. */
+  of: ChartFigure | undefined;
+  as: (value: number) => string;
 }): JSX.Element {
   if (of === undefined) return <Tile name={name} value={value} note={note} />;
-  const points = history.value.flatMap((point) => {
-    const known = of(point);
-    return known === undefined ? [] : [{ atMs: point.atMs, value: known }];
-  });
+  const points = history.value;
   return (
     <Tile name={name} value={value} note={note}>
-      <Spark points={points} label={`${about}, last minutes`} />
+      <Spark
+        stretches={stretchesOf(points, of)}
+        endMs={points.at(-1)?.atMs ?? 0}
+        label={`${about} over time`}
+        as={as}
+      />
     </Tile>
   );
 }
 
-function Figures(): JSX.Element | null {
-  const now = overview.value;
+const recordRate = (rate: number): string => `${format.rate(rate)}/s`;
+const byteRate = (rate: number): string => `${format.bytes(rate)}/s`;
+
+function Trends({ now }: { now: OverviewSample }): JSX.Element {
+  const { inRecords, inBytes, outBytes, totalLag, unknownRates, unknownLags, onlyNode } = now;
   const info = cluster.value;
-  if (now === undefined) return null;
-  const { process } = now;
-  const isReported = now.outBytes !== undefined || info?.product === "moldau";
-  // The brokers of a cluster report their figures while a page is open. The first ones follow soon.
+  const isReported = outBytes !== undefined || info?.product === "moldau";
   const isLimited = info?.isLimited === true;
-  const missing = isReported ? "…" : <Unknown isNotAllowed={isLimited} />;
-  const unknownLags = now.unknownLags === 0 ? "" : `, unknown for ${format.count(now.unknownLags)}`;
+  const missing = isReported ? <Unmeasured /> : <Unknown isNotAllowed={isLimited} />;
+  const lacking =
+    inRecords === undefined || unknownRates === 0
+      ? ""
+      : `, unknown for ${format.plural(unknownRates, "topic")}`;
+  const lackingLags = unknownLags === 0 ? "" : `, unknown for ${format.count(unknownLags)}`;
+  const toConsumers = `to consumers${onlyNode === undefined ? "" : `, from node ${onlyNode} only`}`;
+  return (
+    <div class="tiles trends">
+      <Trend
+        name="In"
+        value={<RecordFigure row={now} name="inRecords" as={recordRate} />}
+        note={(inBytes === undefined ? "records" : byteRate(inBytes)) + lacking}
+        about="Records in"
+        of="inRecords"
+        as={recordRate}
+      />
+      <Trend
+        name="Out"
+        value={outBytes === undefined ? missing : byteRate(outBytes)}
+        note={isReported || isLimited ? toConsumers : "not reported by this broker"}
+        about="Bytes out"
+        of={isReported ? "outBytes" : undefined}
+        as={byteRate}
+      />
+      <Trend
+        name="Lag"
+        value={
+          totalLag === undefined ? (
+            <Unknown />
+          ) : (
+            <RecordFigure row={{ ...now, lag: totalLag }} name="lag" as={format.short} />
+          )
+        }
+        note={`over ${format.plural(now.groups - unknownLags, "group")}${lackingLags}`}
+        about="Lag"
+        of="totalLag"
+        as={format.short}
+      />
+    </div>
+  );
+}
+
+function Figures({ now }: { now: OverviewSample }): JSX.Element {
+  const info = cluster.value;
+  const isLimited = info?.isLimited === true;
+  // The sums over no topics would say that the cluster is idle.
+  const seesNothing = isLimited && now.topics === 0 && now.groups === 0;
   return (
     <>
-      <div class="tiles trends">
-        <Trend
-          name="In"
-          value={
-            <RecordFigure row={now} name="inRecords" as={(rate) => `${format.rate(rate)}/s`} />
-          }
-          note={now.inBytes === undefined ? "records" : `${format.bytes(now.inBytes)}/s`}
-          about="Records in"
-          of={({ inRecords }) => inRecords}
-        />
-        <Trend
-          name="Out"
-          value={now.outBytes === undefined ? missing : `${format.bytes(now.outBytes)}/s`}
-          note={isReported || isLimited ? "to consumers" : "not reported by this broker"}
-          about="Bytes out"
-          {...(isReported ? { of: ({ outBytes }) => outBytes } : {})}
-        />
-        <Trend
-          name="Lag"
-          value={
-            now.groups > 0 && now.unknownLags === now.groups ? (
-              <Unknown />
-            ) : (
-              <RecordFigure row={{ ...now, lag: now.totalLag }} name="lag" as={format.short} />
-            )
-          }
-          note={`over ${format.plural(now.groups - now.unknownLags, "group")}${unknownLags}`}
-          about="Lag"
-          of={({ totalLag }) => totalLag}
-        />
-      </div>
+      {seesNothing ? null : <Trends now={now} />}
       <div class="tiles">
         <Tile
-          name="Topics"
+          name={isLimited ? "Your topics" : "Topics"}
           value={format.count(now.topics)}
           note={format.plural(now.partitions, "partition")}
         />
@@ -147,25 +168,7 @@ function Figures(): JSX.Element | null {
           value={<Figure of={now.diskBytes} as={format.bytes} isNotAllowed={isLimited} />}
           note="with indexes"
         />
-        {process === undefined ? null : (
-          <>
-            <Tile
-              name="Memory"
-              value={format.bytes(process.residentBytes)}
-              note={`${format.bytes(process.heapUsedBytes)} heap`}
-            />
-            <Tile
-              name="CPU"
-              value={`${process.cpuPercent.toFixed(process.cpuPercent < 10 ? 1 : 0)} %`}
-              note={`loop p99 ${Math.round(process.eventLoopP99Ms)} ms`}
-            />
-            <Tile
-              name="Clients"
-              value={format.count(process.connections)}
-              note={`${format.rate(process.requests)} requests/s`}
-            />
-          </>
-        )}
+        <Process now={now} />
         {info?.startedMs === undefined ? null : (
           <Tile
             name="Up"
@@ -174,6 +177,34 @@ function Figures(): JSX.Element | null {
           />
         )}
       </div>
+    </>
+  );
+}
+
+function Process({ now: { process, onlyNode } }: { now: OverviewSample }): JSX.Element | null {
+  if (process === undefined && cluster.value?.product !== "moldau") return null;
+  const { residentBytes, heapUsedBytes, cpuPercent, eventLoopP99Ms, connections, requests } =
+    process ?? {};
+  const text = (value: number | undefined, as: (value: number) => string): string =>
+    value === undefined ? "…" : as(value);
+  const of = onlyNode === undefined ? "" : ` of node ${onlyNode}`;
+  return (
+    <>
+      <Tile
+        name={`Memory${of}`}
+        value={text(residentBytes, format.bytes)}
+        note={`${text(heapUsedBytes, format.bytes)} heap`}
+      />
+      <Tile
+        name={`CPU${of}`}
+        value={text(cpuPercent, (percent) => `${percent.toFixed(percent < 10 ? 1 : 0)} %`)}
+        note={`loop p99 ${text(eventLoopP99Ms, (ms) => `${Math.round(ms)} ms`)}`}
+      />
+      <Tile
+        name={`Clients${of}`}
+        value={text(connections, format.count)}
+        note={`${text(requests, format.rate)} requests/s`}
+      />
     </>
   );
 }
@@ -195,7 +226,7 @@ function Brokers(): JSX.Element {
 function Busiest(): JSX.Element {
   const topics = topicList.value
     .filter((topic) => !topic.isInternal)
-    .sort((a, b) => b.inRecords - a.inRecords || (b.records ?? 0) - (a.records ?? 0))
+    .sort((a, b) => (b.inRecords ?? 0) - (a.inRecords ?? 0) || (b.records ?? 0) - (a.records ?? 0))
     .slice(0, LIST_MAX);
   const groups = [...groupList.value]
     .sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1))
@@ -236,7 +267,11 @@ function Busiest(): JSX.Element {
           class="link-rows"
           rows={groups}
           keyOf={(group) => group.name}
-          empty="No consumer groups yet. Start a consumer with a group id, and its group appears here."
+          empty={
+            cluster.value?.showsAll === true
+              ? "No consumer groups yet. Start a consumer with a group id, and its group appears here."
+              : "No groups that you may see."
+          }
           columns={[
             {
               title: "Group",

@@ -57,7 +57,7 @@ const columns: readonly Column<TopicRow>[] = [
     width: "64px",
     isNumber: true,
     isOptional: true,
-    order: (topic) => topic.inRecords,
+    order: (topic) => topic.inRecords ?? -1,
     cell: (topic) => <RecordFigure row={topic} name="inRecords" as={format.rate} />,
   },
   {

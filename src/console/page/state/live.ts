@@ -1,4 +1,5 @@
 import { computed, effect, signal } from "@preact/signals";
+import { withPoint } from "../../shared/chart-points.ts";
 import type { ClusterInfo } from "../../shared/cluster-api.ts";
 import type { FlowSample } from "../../shared/flow-api.ts";
 import type { GroupRow, GroupRows } from "../../shared/group-api.ts";
@@ -9,9 +10,6 @@ import { ApiError, call } from "./api.ts";
 import { learnSession } from "./session.ts";
 import { reconnects, connection, trouble } from "./connection.ts";
 
-/** Points kept for the charts of the overview: about five minutes. */
-const POINTS_MAX = 300;
-const POINT_EVERY_MS = 900;
 /** A hidden page closes its event streams after this time, and opens them again when it is visible. */
 const HIDDEN_MS = 5000;
 
@@ -187,10 +185,7 @@ function isLive(): void {
 function takeOverview(sample: OverviewSample): void {
   overview.value = sample;
   health.value = sample.health;
-  const { atMs, inRecords, outBytes, totalLag } = sample;
-  if (atMs - (history.peek().at(-1)?.atMs ?? 0) < POINT_EVERY_MS) return;
-  const point = { atMs, inRecords, totalLag, ...(outBytes === undefined ? {} : { outBytes }) };
-  history.value = [...history.peek().slice(1 - POINTS_MAX), point];
+  history.value = withPoint(history.peek(), sample);
 }
 
 /** Opens the stream of the flow page. */

@@ -15,15 +15,17 @@ export function processOf(node: RunningNode, meter: ProcessMeter): BrokerProcess
       return broker.observer?.latencies ?? [];
     },
     now(who) {
-      let reader = readers.get(who);
+      // A page continues the intervals of the recording, so that it has the CPU usage at once.
+      const name = who === "recording" ? "page" : who;
+      let reader = readers.get(name);
       if (reader === undefined) {
         reader = meter.newReader();
-        readers.set(who, reader);
+        readers.set(name, reader);
       }
       return {
         startedMs,
         connections: node.connectionCount,
-        process: reader.read(),
+        process: reader.read({ withLoop: who !== "recording" }),
         authorizer: node.authorizer,
         quotaUsages: () => broker.quotas.usages(),
         clientMetrics: () => broker.clientTelemetry.metrics(),

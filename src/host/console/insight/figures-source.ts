@@ -4,7 +4,7 @@ import type { Logger } from "../../../logging/logger.ts";
 import type { FigureAnswers, FigureQuestions, FigureTopic } from "./figures-messages.ts";
 import type { NodeAnswers } from "./node-answers.ts";
 
-/** The figures for the process of the console. Their code is loaded when it is first opened. */
+/** The figures for the process of the console. Their code is loaded with its first question. */
 export class FiguresSource {
   readonly #node: RunningNode;
   readonly #meter: ProcessMeter;

@@ -29,9 +29,19 @@ export function RecordFigure({
   as: (value: number) => string;
 }): JSX.Element {
   const value = row[name];
+  if (value === undefined && name === "inRecords") return <Unmeasured />;
   if (value === undefined) return <Unknown isNotAllowed={row.isNotAllowed} />;
   if (isUpperBound(row, name)) return <span title={COUNTS_OFFSETS}>≤&nbsp;{as(value)}</span>;
   return <span title={as === format.short ? format.count(value) : undefined}>{as(value)}</span>;
+}
+
+/** A rate that needs another sample. */
+export function Unmeasured(): JSX.Element {
+  return (
+    <span class="unknown" role="img" aria-label="not measured yet" title="Not measured yet.">
+      …
+    </span>
+  );
 }
 
 export function Unknown({

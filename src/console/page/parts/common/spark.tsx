@@ -1,43 +1,62 @@
 import type { JSX } from "preact";
 import { largest } from "../../../../core/lists.ts";
+import type { ChartValue } from "../../../shared/chart-points.ts";
+import * as format from "../../state/format.ts";
 
 const WIDTH = 240;
 const HEIGHT = 52;
-/** The time that the chart spans, depending on the age of the first point. */
-const WINDOW_MS = { min: 30_000, max: 3 * 60_000 } as const;
+const SPAN_MIN_MS = 30_000;
+/** A chart that spans less than this names its beginning with seconds. */
+const SECONDS_MAX_MS = 10 * 60_000;
 
-/** A small chart without axes of the last minutes of a figure. */
+/** A small chart without axes of a figure until `endMs`. The times between the stretches stay empty. */
 export function Spark({
-  points,
+  stretches,
+  endMs,
   label,
+  as,
 }: {
-  points: readonly { readonly atMs: number; readonly value: number }[];
+  stretches: readonly (readonly ChartValue[])[];
+  endMs: number;
   label: string;
+  as: (value: number) => string;
 }): JSX.Element {
-  const endMs = points.at(-1)?.atMs ?? 0;
-  const ageMs = endMs - (points[0]?.atMs ?? 0);
-  const windowMs = Math.min(WINDOW_MS.max, Math.max(WINDOW_MS.min, ageMs));
-  const shown = points.filter(({ atMs }) => endMs - atMs <= windowMs);
-  const max = largest(
-    shown.map(({ value }) => value),
-    1,
+  const beginMs = stretches[0]?.[0]?.atMs;
+  const spanMs = Math.max(SPAN_MIN_MS, endMs - (beginMs ?? endMs));
+  const peak = largest(
+    stretches.flat().map(({ value }) => value),
+    0,
   );
-  const coordinates = shown.map(({ atMs, value }) => {
-    const x = WIDTH * (1 - (endMs - atMs) / windowMs);
-    return `${x.toFixed(1)} ${(HEIGHT - 2 - (value / max) * (HEIGHT - 6)).toFixed(1)}`;
-  });
-  const line = coordinates.length < 2 ? "" : `M${coordinates.join("L")}`;
-  const beginX = coordinates[0]?.split(" ")[0] ?? "0";
+  const xOf = ({ atMs }: ChartValue): string => (WIDTH * (1 - (endMs - atMs) / spanMs)).toFixed(1);
+  const yOf = ({ value }: ChartValue): string =>
+    (HEIGHT - 2 - (value / Math.max(1, peak)) * (HEIGHT - 6)).toFixed(1);
+  const lines = stretches.map(
+    (values) => `M${values.map((one) => `${xOf(one)} ${yOf(one)}`).join("L")}`,
+  );
+  const areas = stretches.map(
+    (values, at) => `${lines[at]}L${xOf(values.at(-1)!)} ${HEIGHT}L${xOf(values[0]!)} ${HEIGHT}Z`,
+  );
   return (
-    <svg
-      class="spark"
-      viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
-      preserveAspectRatio="none"
-      role="img"
-      aria-label={label}
-    >
-      <path class="area" d={line === "" ? "" : `${line}L${WIDTH} ${HEIGHT}L${beginX} ${HEIGHT}Z`} />
-      <path class="line" d={line} />
-    </svg>
+    <div>
+      <svg
+        class="spark"
+        viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
+        preserveAspectRatio="none"
+        role="img"
+        aria-label={label}
+      >
+        <path class="area" d={areas.join("")} />
+        <path class="line" d={lines.join("")} />
+      </svg>
+      <p class="row note" style={{ justifyContent: "space-between", marginTop: "4px" }}>
+        <span>
+          {beginMs === undefined
+            ? "Nothing recorded yet"
+            : `Recorded since ${format.axisTime(beginMs, spanMs < SECONDS_MAX_MS)}`}
+          {stretches.length > 1 ? ", with gaps" : ""}
+        </span>
+        {peak > 0 ? <span>peak {as(peak)}</span> : null}
+      </p>
+    </div>
   );
 }

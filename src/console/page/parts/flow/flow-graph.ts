@@ -37,7 +37,7 @@ export function buildGraph(sample: FlowSample): FlowGraph {
       id,
       kind: "topic",
       name,
-      figure: `${boundSign(row, "inRecords")}${format.rate(inRecords)}/s`,
+      figure: `${boundSign(row, "inRecords")}${rateText(inRecords)}`,
       warning: skew > SKEW_MAX ? `uneven ×${skew.toFixed(1)}` : undefined,
       producers: [],
     }));
@@ -87,8 +87,18 @@ function producerBox(clientId: string): Box {
 
 function withProducerRate(box: Box, lines: readonly Line[]): Box {
   if (box.kind !== "producer") return box;
-  const rate = lines.reduce((sum, { from, records }) => sum + (from === box.id ? records : 0), 0);
-  return { ...box, figure: `${format.rate(rate)}/s` };
+  const own = lines.filter(({ from }) => from === box.id);
+  return { ...box, figure: rateText(sumOf(own, "records")) };
+}
+
+function rateText(rate: number | undefined): string {
+  return rate === undefined ? "…" : `${format.rate(rate)}/s`;
+}
+
+/** The sum is unknown if one of its parts is. */
+function sumOf(lines: readonly Line[], name: "records" | "bytes"): number | undefined {
+  const known = lines.flatMap((line) => line[name] ?? []);
+  return known.length < lines.length ? undefined : known.reduce((sum, rate) => sum + rate, 0);
 }
 
 export function lineKey({ from, to }: Line): string {
@@ -98,12 +108,17 @@ export function lineKey({ from, to }: Line): string {
 /** Adds up the lines of the instances of a service. */
 function sumLines(lines: readonly Line[]): Line[] {
   const sums = new Map<string, Line>();
-  for (const line of lines) {
-    const { records = 0, bytes = 0 } = sums.get(lineKey(line)) ?? {};
-    sums.set(lineKey(line), {
-      ...line,
-      records: records + line.records,
-      ...(line.bytes === undefined ? {} : { bytes: bytes + line.bytes }),
+  const byKey = new Map<string, Line[]>();
+  for (const line of lines) byKey.set(lineKey(line), [...(byKey.get(lineKey(line)) ?? []), line]);
+  for (const [key, own] of byKey) {
+    const { from, to, upperBounds } = own.at(-1)!;
+    const [records, bytes] = [sumOf(own, "records"), sumOf(own, "bytes")];
+    sums.set(key, {
+      from,
+      to,
+      ...(upperBounds && { upperBounds }),
+      ...(records === undefined ? {} : { records }),
+      ...(bytes === undefined ? {} : { bytes }),
     });
   }
   return [...sums].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, line]) => line);
@@ -112,11 +127,11 @@ function sumLines(lines: readonly Line[]): Line[] {
 /** The boxes with traffic or lag, the groups in trouble, and all groups of topics with traffic, even stopped ones. */
 export function activeIds({ topics, groups }: FlowSample, { lines }: FlowGraph): Set<string> {
   const busy = new Set<string>();
-  for (const { id, inRecords } of topics) if (inRecords > 0) busy.add(id);
+  for (const { id, inRecords = 0 } of topics) if (inRecords > 0) busy.add(id);
   for (const { id, lag = 0, members = 0, isInTrouble } of groups)
     if (isInTrouble || (lag > 0 && members > 0)) busy.add(id);
   const active = new Set(busy);
-  for (const { from, to, records } of lines)
+  for (const { from, to, records = 0 } of lines)
     if (records > 0 || busy.has(to) || busy.has(from)) active.add(from).add(to);
   return active;
 }

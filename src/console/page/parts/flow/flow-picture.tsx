@@ -21,7 +21,7 @@ export function FlowPicture({
   const [ref, width] = useWidth();
   const highlight =
     selected === undefined ? undefined : { id: selected, connected: connectedIds(graph, selected) };
-  const rates = graph.lines.map(({ records }) => records);
+  const rates = graph.lines.map(({ records = 0 }) => records);
   const shared = { width, highlight, highestRate: largest(rates, 1) };
   return (
     <div class="flow services" ref={ref} role="group" aria-label="Flow">
@@ -62,7 +62,7 @@ function Part({ graph, width, highestRate, highlight }: PartProps): JSX.Element 
               <Arrow
                 route={layout.routes[index]!}
                 direction={layout.direction}
-                weight={Math.sqrt(line.records / highestRate)}
+                weight={Math.sqrt((line.records ?? 0) / highestRate)}
               />
             </g>
           ))}

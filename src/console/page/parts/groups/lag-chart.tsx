@@ -55,9 +55,7 @@ export function LagChart({ history }: { history: GroupHistory | undefined }): JS
   const events = (history?.events ?? []).slice(-EVENTS_SHOWN_MAX).reverse();
   return (
     <>
-      {history !== undefined && history.samples.length < 2 ? (
-        <p class="muted">The chart starts now and gets a new point every few seconds.</p>
-      ) : null}
+      {history && <p class="muted small">{recordedText(history)}</p>}
       <div ref={container} class="chart" role="img" aria-label={summaryOf(history)} />
       {events.length === 0 ? null : (
         <ol class="events" aria-label="Events">
@@ -74,13 +72,24 @@ export function LagChart({ history }: { history: GroupHistory | undefined }): JS
   );
 }
 
+function recordedText({ samples: [first, ...later] }: GroupHistory): string {
+  if (first === undefined) return "No lag of this group has been recorded.";
+  const since = `Recorded since ${format.time(first.atMs).replace(/\.\d+$/, "")}.`;
+  const hasGaps = later.some(({ isAfterGap }) => isAfterGap);
+  return hasGaps ? `${since} In the gaps the lag is unknown.` : since;
+}
+
 function summaryOf(history: GroupHistory | undefined): string {
   const last = history?.samples.at(-1);
   return last === undefined ? "Lag over time" : `Lag over time, now ${format.count(last.lag)}`;
 }
 
-function dataOf(history: GroupHistory | undefined): [number[], number[]] {
-  const samples = history?.samples ?? [];
+function dataOf(history: GroupHistory | undefined): [number[], (number | null)[]] {
+  // The chart interrupts its line at a null.
+  const samples = (history?.samples ?? []).flatMap(({ atMs, lag, isAfterGap }) => [
+    ...(isAfterGap ? [{ atMs: atMs - 1, lag: null }] : []),
+    { atMs, lag },
+  ]);
   return [samples.map(({ atMs }) => atMs / 1000), samples.map(({ lag }) => lag)];
 }
 

@@ -10,6 +10,7 @@ const LAG_OF_NOTE = 100;
 export function trendNote({ members, lag, lagTrend: trend, isStuck, failure }: GroupRow): string {
   if (lag === undefined) return "";
   if (lag === 0) return "at the end of the log";
+  if (trend === undefined) return "";
   const isWorking = members !== 0 && !isStuck && failure === undefined;
   if (isWorking && lag < LAG_OF_NOTE && Math.abs(trend) < LAG_OF_NOTE / 10) return "keeps up";
   const speed = `${format.rate(Math.abs(trend))}/s`;

@@ -67,8 +67,8 @@ export function Requests(): JSX.Element | null {
         ]}
       />
       <p class="muted small" style={{ padding: "10px 16px" }}>
-        Time from request to response, since the console was opened. It includes the time that a
-        fetch at the end of a log waits for records.
+        Time from request to response, since the console began to record. It includes the time that
+        a fetch at the end of a log waits for records.
       </p>
     </Card>
   );

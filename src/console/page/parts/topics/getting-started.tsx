@@ -5,7 +5,9 @@ import type { NewTopic } from "../../../shared/topic-api.ts";
 import { apiPath, call } from "../../state/api.ts";
 import { linkTo, go } from "../../state/router.ts";
 import { Code, WithAddress } from "../code/code.tsx";
-import { Card } from "../common/page.tsx";
+import { Card, Waiting } from "../common/page.tsx";
+import { NoneVisible } from "../frame/none-visible.tsx";
+import { cluster, topicList } from "../../state/live.ts";
 import { Button } from "../common/button.tsx";
 import { Input } from "../common/field.tsx";
 import { addressFlag, bootstrap } from "../code/snippets.ts";
@@ -16,8 +18,22 @@ const regions = ["EU", "US", "Africa"] as const;
 const goods = ["tea", "kettle", "cup", "biscuits"] as const;
 type Language = "Command line" | "Node" | "Python" | "Java" | "Go";
 
-/** Shown while the cluster has no topics: how to write the first records. */
+/** Shown while the user sees no topic with records. */
 export function GettingStarted(): JSX.Element {
+  const info = cluster.value;
+  if (topicList.value.some(({ isInternal }) => !isInternal))
+    return <FirstRecords title="No records yet: start with ten orders" />;
+  if (info === undefined) return <Waiting what="the topics" />;
+  if (info.showsAll === true) return <FirstRecords title="No topics yet: start with ten orders" />;
+  return (
+    <>
+      <NoneVisible kind="topic" />
+      {info.isLimited === true ? null : <FirstRecords title="Start with ten orders" />}
+    </>
+  );
+}
+
+function FirstRecords({ title }: { title: string }): JSX.Element {
   const [language, choose] = useState<Language>("Command line");
   const [isBusy, setBusy] = useState(false);
   const produce = async (): Promise<void> => {
@@ -34,7 +50,7 @@ export function GettingStarted(): JSX.Element {
   const snippets = snippetsFor(bootstrap(), addressFlag());
   return (
     <div class="columns">
-      <Card title="No topics yet: start with ten orders">
+      <Card title={title}>
         <div class="page" style={{ justifyItems: "start" }}>
           <p>
             A topic is a log of records. Producers append to it, and any number of consumer groups

@@ -1,0 +1,88 @@
+/** What the first visitor sees: the recorded charts, no false 0, and the reason for an empty list. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { sleep } from "../../../src/platform/waiting.ts";
+import { keepBusy } from "../../console/busy-figures.fixture.ts";
+import { AS_ADA, loginAccessOf, WITH_LOGINS } from "../../console/logins.fixture.ts";
+import { violationsInBothThemes } from "./accessibility.fixture.ts";
+import { cluster, hurry, load, open, useConsole } from "./cluster.fixture.ts";
+import { page, useBrowser } from "./windows.fixture.ts";
+
+/** Collects each text of a rate of 0 that the page ever has. */
+const ZERO_WATCH = `
+  globalThis.zeros = new Set();
+  new MutationObserver(() => {
+    const cells = "main :is(dd, td, .list-row > *, .flow-picture *)";
+    for (const { textContent } of document.querySelectorAll(cells))
+      if (/^(0|0\\.0 %|0( B| requests)?\\/s|steady)$/.test(textContent.trim())) zeros.add(textContent);
+  }).observe(document, { childList: true, subtree: true, characterData: true });
+`;
+
+useBrowser();
+useConsole({
+  settings: WITH_LOGINS,
+  shop: AS_ADA,
+  prepare: () => keepBusy(cluster, "orders"),
+  start: () => cluster.startConsole(loginAccessOf(cluster)),
+});
+
+async function logIn(user: string, password: string): Promise<void> {
+  await page.context().clearCookies();
+  await load("#/");
+  await page.getByLabel("User").fill(user);
+  await page.getByLabel("Password").fill(password);
+  await page.keyboard.press("Enter");
+  await page.getByRole("heading", { name: "Overview" }).waitFor();
+}
+
+test("after the login, each chart says since when it records and has its gap, and no rate is 0", async () => {
+  await hurry(sleep(cluster.clock, 12_000));
+  cluster.broker.faults.cut({ client: "moldau-console" });
+  await hurry(sleep(cluster.clock, 15_000));
+  cluster.broker.faults.heal();
+  await hurry(sleep(cluster.clock, 15_000));
+  await page.addInitScript(ZERO_WATCH);
+  await logIn("ada", "secret");
+  const charts = page.locator(".trends .tile");
+  await charts.first().locator("dd").first().getByText(/\d\/s/).waitFor();
+  assert.equal(await charts.getByText(/^Recorded since \d\d:\d\d:\d\d, with gaps$/).count(), 3);
+  assert.deepEqual(await violationsInBothThemes(page), []);
+  await page.keyboard.type("gf");
+  await page.locator(".flow-picture").getByText(/\d\/s/).nth(1).waitFor();
+  await page.keyboard.type("gt");
+  await page.getByText("1 topic", { exact: true }).waitFor();
+  assert.deepEqual(await page.evaluate("[...zeros]"), []);
+  await open("#/groups/orders");
+  await page.getByText(/^Recorded since .*\. In the gaps the lag is unknown\.$/).waitFor();
+});
+
+test("a user who may describe no topic and no group is told so on each page", async () => {
+  for (const [user, password] of [
+    ["bob", "sawed"],
+    ["eve", "hidden"],
+  ] as const) {
+    await logIn(user, password);
+    for (const [path, kind] of [
+      ["", "topic"],
+      ["flow", "topic"],
+      ["topics", "topic"],
+      ["groups", "group"],
+    ]) {
+      await open(`#/${path}`);
+      await page.getByRole("heading", { level: 1, name: path || "Overview" }).waitFor();
+      await page.getByRole("heading", { name: `No ${kind}s that you may see` }).waitFor();
+      await page.getByText(`moldau acl create ${user} read ${kind}:NAME`).waitFor();
+      assert.equal(await page.getByText(/No (topics|groups) yet/).count(), 0);
+    }
+    assert.deepEqual(await violationsInBothThemes(page), []);
+    // The next user may describe the cluster, which shows no topic either.
+    await cluster.kafka.admin.createAcls([
+      {
+        principal: "User:eve",
+        operation: "describe",
+        resourceType: "cluster",
+        resourceName: "kafka-cluster",
+      },
+    ]);
+  }
+});
