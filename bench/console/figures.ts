@@ -156,7 +156,7 @@ async function useList(page: Page, label: string, wanted: string): Promise<void>
   await sleep(2000);
 }
 
-async function fillLarge(broker: ConsoleBroker): Promise<void> {
+export async function fillLarge(broker: ConsoleBroker): Promise<void> {
   const kafka = await connect(broker.bootstrap, { clientId: "bench" });
   const name = (kind: string, index: number): string => `${kind}-${String(index).padStart(4, "0")}`;
   for (let from = 0; from < TOPICS; from += 100) {

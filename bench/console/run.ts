@@ -1,4 +1,4 @@
-/** `npm run bench -- console [--quick] [load|live|messages|topic|search|large|idle|throughput]…`: measures the console. */
+/** `npm run bench -- console [--quick] [load|live|messages|topic|search|large|idle|recording|throughput]…`: measures the console. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -7,6 +7,7 @@ import { root } from "../../test/interop/cache.ts";
 import { printConditions, printTable, summary } from "../report.ts";
 import { bundleBroker } from "./console-broker.ts";
 import { firstLoad, idle, large, liveness, messages, throughput, type Note } from "./figures.ts";
+import { recording } from "./recording.ts";
 import { search } from "./search.ts";
 import { topicPage } from "./topic-page.ts";
 
@@ -17,7 +18,7 @@ const parts = [
   "topic",
   "search",
   "large",
-  "idle",
+  "idle", "recording",
   "throughput",
 ] as const;
 type Part = (typeof parts)[number];
@@ -51,6 +52,7 @@ export async function measureConsole(args: readonly string[]): Promise<void> {
   if (wants("search")) await search(note, quick ? 3 : 5);
   if (wants("large")) await large(note);
   if (wants("idle")) await idle(note, quick ? 2 : 8);
+  if (wants("recording")) await recording(note, quick ? 20_000 : 60_000);
   if (wants("throughput")) await throughput(note, quick ? 1 : 3, quick ? 4000 : 16_000);
   const rows = [...samples].map(([name, figure]) => [name, figure.unit, summary(figure.values)]);
   const titles = ["figure", "unit", "value"];

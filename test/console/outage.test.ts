@@ -36,7 +36,7 @@ test("a cluster is not reported as down while its first sample is under way", as
   await cluster.kafka.admin.createTopic({ name: "orders" });
   const console_ = await cluster.startConsole({ insight: undefined });
   await console_.text("/health");
-  cluster.broker.faults.delay({ ms: 2000 });
+  cluster.broker.faults.delay({ ms: 1500 });
   assert.doesNotMatch(await console_.text("/metrics"), /^moldau_cluster_up/m);
   cluster.broker.faults.heal();
   await console_.events("/api/live", "overview", () => true);

@@ -292,7 +292,7 @@ test("live figures follow the traffic within about a second", async () => {
   const samples = await fresh.events<OverviewSample>(
     "/api/live",
     "overview",
-    ({ inRecords }) => inRecords > 20,
+    ({ inRecords = 0 }) => inRecords > 20,
   );
   const last = samples.at(-1);
   assert.equal(last?.process?.residentBytes, SIM_PROCESS_USAGE.residentBytes);

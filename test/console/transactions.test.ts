@@ -54,7 +54,7 @@ test("the rates of topics, partitions and groups leave out markers", async () =>
   const topic = await client.get<TopicDetail>("/api/topics/orders");
   const read = flow?.edges.find(({ to }) => to === "group:mail");
   for (const rate of [
-    topic.inRecords,
+    topic.inRecords ?? 0,
     topic.partitionRows[0]?.inRecords ?? 0,
     read?.records ?? 0,
   ]) {

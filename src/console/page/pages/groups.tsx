@@ -133,7 +133,7 @@ export function Groups(): JSX.Element {
     >
       {all.length === 0 && (connection.value !== "live" || cluster.value === undefined) ? (
         <Waiting what="the groups" />
-      ) : all.length === 0 && cluster.value?.showsAll !== true ? (
+      ) : all.length === 0 && cluster.value?.isLimited === true ? (
         <NoneVisible kind="group" />
       ) : all.length === 0 ? (
         <Card title="No groups yet">

@@ -268,7 +268,7 @@ function Busiest(): JSX.Element {
           rows={groups}
           keyOf={(group) => group.name}
           empty={
-            cluster.value?.showsAll === true
+            cluster.value !== undefined && cluster.value.isLimited !== true
               ? "No consumer groups yet. Start a consumer with a group id, and its group appears here."
               : "No groups that you may see."
           }

@@ -55,7 +55,7 @@ test("each service is one box, without the internal topics that only it uses", (
     ],
   );
   assert.deepEqual(
-    graph.lines.filter(({ records }) => records > 0),
+    graph.lines.filter(({ records = 0 }) => records > 0),
     [
       { from: "group:pay", to: "paid", records: 7, bytes: 70 },
       { from: "producer:web", to: "orders", records: 4, bytes: 40 },
