@@ -45,7 +45,9 @@ async function noteCost(note: Note, name: string, pid: number, windowMs: number)
 /** The requests of the node's own heartbeats are among them. Asking for the counters does not make the console sample faster. */
 async function requestRate({ address }: ConsoleBroker, windowMs: number): Promise<number> {
   const count = async (): Promise<readonly [atMs: number, requests: number]> => {
-    const { atMs, rows } = (await (await fetch(`${address}/api/requests`)).json()) as RequestFigures;
+    const { atMs, rows } = (await (
+      await fetch(`${address}/api/requests`)
+    ).json()) as RequestFigures;
     return [atMs, rows.reduce((sum, row) => sum + row.count, 0)];
   };
   const [beganMs, before] = await count();

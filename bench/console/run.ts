@@ -18,7 +18,8 @@ const parts = [
   "topic",
   "search",
   "large",
-  "idle", "recording",
+  "idle",
+  "recording",
   "throughput",
 ] as const;
 type Part = (typeof parts)[number];

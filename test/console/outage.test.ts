@@ -34,9 +34,11 @@ test("without the broker a scrape has the last figures in time, and after a rest
 test("a cluster is not reported as down while its first sample is under way", async () => {
   await using cluster = await ConsoleCluster.start();
   await cluster.kafka.admin.createTopic({ name: "orders" });
-  const console_ = await cluster.startConsole({ insight: undefined });
-  await console_.text("/health");
-  cluster.broker.faults.delay({ ms: 1500 });
+  const kafka = await cluster.access.connect();
+  await kafka.admin.describeCluster();
+  cluster.broker.faults.delay({ ms: 2000 });
+  const connect = () => Promise.resolve(kafka);
+  const console_ = await cluster.startConsole({ insight: undefined, connect });
   assert.doesNotMatch(await console_.text("/metrics"), /^moldau_cluster_up/m);
   cluster.broker.faults.heal();
   await console_.events("/api/live", "overview", () => true);

@@ -19,7 +19,11 @@ const RECORDS = { news: 100, secret: 1000 } as const;
 async function incident({ kafka, clock }: ConsoleCluster): Promise<void> {
   const commit = async (share: number): Promise<void> => {
     for (const [group, topics] of Object.entries(GROUPS)) {
-      const offsets = topics.map((topic) => ({ topic, partition: 0, offset: share * RECORDS[topic] }));
+      const offsets = topics.map((topic) => ({
+        topic,
+        partition: 0,
+        offset: share * RECORDS[topic],
+      }));
       await kafka.admin.alterGroupOffsets(group, offsets);
     }
   };
@@ -29,7 +33,10 @@ async function incident({ kafka, clock }: ConsoleCluster): Promise<void> {
   await kafka.admin.alterGroupOffsets("former", former);
   await sleep(clock, PHASE_MS);
   for (const [topic, length] of Object.entries(RECORDS))
-    await kafka.producer().sendAll(topic, Array.from({ length }, () => ({ value: "x" })));
+    await kafka.producer().sendAll(
+      topic,
+      Array.from({ length }, () => ({ value: "x" })),
+    );
   await sleep(clock, PHASE_MS);
   await commit(1);
   await kafka.admin.deleteGroupOffsets("former", [{ topic: "secret", partition: 0 }]);
@@ -40,7 +47,9 @@ async function incident({ kafka, clock }: ConsoleCluster): Promise<void> {
 /** What a visitor gets. */
 function visitor(client: ConsoleClient, base = "", headers: Record<string, string> = {}) {
   const points = async (): Promise<readonly OverviewPoint[]> =>
-    (await client.events<OverviewPoint[]>(`${base}/api/live`, "history", () => true, { headers }))[0]!;
+    (
+      await client.events<OverviewPoint[]>(`${base}/api/live`, "history", () => true, { headers })
+    )[0]!;
   const history = async (group: string): Promise<GroupHistory> => {
     const response = await client.fetch(`${base}/api/groups/${group}/history`, { headers });
     return (await response.json()) as GroupHistory;

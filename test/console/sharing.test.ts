@@ -138,7 +138,12 @@ test("moldau console shares neither its login nor passwords by accident", () => 
         ...options,
       });
     const row = JSON.stringify([login, options, sharing]);
-    if (typeof expected === "string") assert.deepEqual(Object.keys(decide()), [expected], row);
+    if (typeof expected === "string") {
+      const { connectRecorder, ...access }: { connectRecorder?: unknown } = decide();
+      assert.deepEqual(Object.keys(access), [expected], row);
+      // With logins, the login of the command only records the charts.
+      assert.equal(connectRecorder !== undefined, expected !== "connect" && "sasl" in login, row);
+    }
     else assert.throws(decide, expected, row);
   }
 });

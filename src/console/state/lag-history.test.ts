@@ -42,7 +42,11 @@ test("a long rebalance is one event", () => {
   const history = new LagHistory();
   history.take({ atMs: 0 }, group(), 5);
   history.take({ atMs: SECOND }, group({ state: "PreparingRebalance", assignmentHash: "" }), 5);
-  history.take({ atMs: 2 * SECOND }, group({ state: "CompletingRebalance", assignmentHash: "" }), 5);
+  history.take(
+    { atMs: 2 * SECOND },
+    group({ state: "CompletingRebalance", assignmentHash: "" }),
+    5,
+  );
   history.take({ atMs: 3 * SECOND }, group({ assignmentHash: "b" }), 5);
   assert.deepEqual(eventsOf(history), ["rebalance: Partitions are being reassigned"]);
 });
@@ -86,7 +90,9 @@ test("a time without samples or without a known lag is a gap, even if the lag is
     history.take(sample, group(), at === 75 ? undefined : 7);
   }
   assert.deepEqual(
-    history.of("billing").samples.map((one) => `${one.isAfterGap ? "gap " : ""}${one.atMs / SECOND}`),
+    history
+      .of("billing")
+      .samples.map((one) => `${one.isAfterGap ? "gap " : ""}${one.atMs / SECOND}`),
     ["0", "10", "gap 60", "70", "gap 80", "85"],
   );
 });

@@ -4,6 +4,7 @@ import type { FlowSample } from "../shared/flow-api.ts";
 import type { HealthInfo } from "../shared/health-api.ts";
 import type { LiveEvents, OverviewPoint, OverviewSample } from "../shared/live-api.ts";
 import type { ClusterView, ViewChanges } from "./cluster-view.ts";
+import { CONTINUES_MS } from "./recording.ts";
 import { eventText } from "../http/event-stream.ts";
 
 /** Receives events in the text format of server-sent events. */
@@ -99,8 +100,11 @@ export class Live {
   }
 
   #historyText(): string {
-    const earlier = this.#pointsBefore(this.#points[0]?.atMs ?? 0);
-    return eventText("history", [...earlier, ...this.#points]);
+    const firstMs = this.#points[0]?.atMs ?? 0;
+    const earlier = this.#pointsBefore(firstMs);
+    // The first sample of a view has no rates, but a login is no gap in the recording.
+    const isContinued = firstMs - (earlier.at(-1)?.atMs ?? -Infinity) < CONTINUES_MS;
+    return eventText("history", [...earlier, ...this.#points.slice(isContinued ? 1 : 0)]);
   }
 
   #send(text: string): void {

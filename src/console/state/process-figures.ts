@@ -40,7 +40,7 @@ export class ProcessFigures {
     const now = (this.#counters = {
       atMs: sample.atMs,
       sources: answers.map((answer) => answer?.startedMs).join(),
-      requests: sum(nodes.map(({ requests }) => sum(Array.from(requests, (count = 0) => count)))),
+      requests: sum(nodes.map(requestsOf)),
       outBytes: (before?.outBytes ?? 0) + this.#newlyFetchedBytes(),
     });
     const running = answers.filter((answer) => answer !== undefined);
@@ -69,6 +69,12 @@ export class ProcessFigures {
     }
     return bytes;
   }
+}
+
+function requestsOf({ requests }: BrokerProcess): number {
+  let count = 0;
+  for (let key = 0; key < requests.length; key++) count += requests[key] ?? 0;
+  return count;
 }
 
 function leads({ nodeId }: BrokerProcess, { topics }: ClusterSample): boolean {

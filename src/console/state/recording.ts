@@ -6,7 +6,7 @@ import type { ClusterView } from "./cluster-view.ts";
 import { roundedRate } from "./topic-row.ts";
 
 /** A user's own samples continue the recorded ones without a gap if they begin within this time. */
-const CONTINUES_MS = 15_000;
+export const CONTINUES_MS = 15_000;
 
 interface Recorded {
   readonly atMs: number;

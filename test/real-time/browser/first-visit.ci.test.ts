@@ -41,12 +41,14 @@ test("after the login, each chart says since when it records and has its gap, an
   cluster.broker.faults.cut({ client: "moldau-console" });
   await hurry(sleep(cluster.clock, 15_000));
   cluster.broker.faults.heal();
-  await hurry(sleep(cluster.clock, 15_000));
+  await hurry(sleep(cluster.clock, 25_000));
   await page.addInitScript(ZERO_WATCH);
   await logIn("ada", "secret");
   const charts = page.locator(".trends .tile");
   await charts.first().locator("dd").first().getByText(/\d\/s/).waitFor();
-  assert.equal(await charts.getByText(/^Recorded since \d\d:\d\d:\d\d, with gaps$/).count(), 3);
+  await charts.getByText(/^Recorded since \d\d:\d\d:\d\d, with gaps$/).nth(2).waitFor();
+  for (const line of await charts.locator("path.line").all())
+    assert.equal((await line.getAttribute("d"))?.match(/M/g)?.length, 2, "the login is no gap");
   assert.deepEqual(await violationsInBothThemes(page), []);
   await page.keyboard.type("gf");
   await page.locator(".flow-picture").getByText(/\d\/s/).nth(1).waitFor();

@@ -10,7 +10,11 @@ import {
   START_MS_MAX,
   STOP_MS_MAX,
 } from "../../../src/cli/console/process/console-process.ts";
-import { RECORD_AGAIN_MS, RESTART_MS, WAITING_MAX } from "../../../src/cli/console/process/console-supervisor.ts";
+import {
+  RECORD_AGAIN_MS,
+  RESTART_MS,
+  WAITING_MAX,
+} from "../../../src/cli/console/process/console-supervisor.ts";
 import { readOptions } from "../../../src/cli/command-line/option.ts";
 import { start } from "../../../src/cli/commands/nodes/start.ts";
 import { openHttpServers } from "../../../src/cli/start/http-servers.ts";
@@ -35,7 +39,9 @@ function keystoreOf(authority: Authority): [string, string][] {
 }
 
 /** Servers with HTTPS and logins. No user logs in, so they need no broker. */
-async function open(t: TestContext, env: Record<string, string> = {},
+async function open(
+  t: TestContext,
+  env: Record<string, string> = {},
   { hasTopics = (): boolean => false, flags = {} } = {},
 ) {
   const scratch = scratchFolder();
@@ -56,7 +62,12 @@ async function open(t: TestContext, env: Record<string, string> = {},
   const stream = new PassThrough().resume();
   const servers = await openHttpServers(
     { stdin: stream, stdout: stream, stderr: stream, env: environment(env), platform },
-    { ...readOptions(start.options), console: "0.0.0.0:0", "schema-registry": "0.0.0.0:0", ...flags },
+    {
+      ...readOptions(start.options),
+      console: "0.0.0.0:0",
+      "schema-registry": "0.0.0.0:0",
+      ...flags,
+    },
     {
       source: { platform, config, addressesOf: () => "" },
       logger: { ...silentLogger, info: log, warn: log, error: log },
@@ -171,7 +182,11 @@ test("a process that cannot start fails its connections, and only so many wait f
 
 test("the process starts without a visitor once there is a topic, and returns after a failure", async (t) => {
   let hasTopics = false;
-  const { clock, page, logged, awaitLine, kill } = await open(t, {}, { hasTopics: () => hasTopics });
+  const { clock, page, logged, awaitLine, kill } = await open(
+    t,
+    {},
+    { hasTopics: () => hasTopics },
+  );
   const dev = await open(
     t,
     {},

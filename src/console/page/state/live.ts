@@ -143,7 +143,10 @@ function followLive(path: () => string, begin: MoreEvents["begin"] | undefined):
       // Rows arrive before the overview. Without an event with rows, the cluster has none.
       if (!begun.has("topics")) topics.value = new Map();
       if (!begun.has("groups")) groups.value = new Map();
-      takeOverview(sample);
+      overview.value = sample;
+      health.value = sample.health;
+      // The history, which comes before the first sample, already covers it.
+      if (begun.has("overview")) history.value = withPoint(history.peek(), sample);
     });
     on("topics", (rows: TopicRows) => {
       topics.value = merge(begun.has("topics") ? topics.peek() : new Map(), rows);
@@ -180,12 +183,6 @@ function isLive(): void {
   connection.value = "live";
   trouble.value = undefined;
   if (cluster.peek() === undefined) void learnCluster();
-}
-
-function takeOverview(sample: OverviewSample): void {
-  overview.value = sample;
-  health.value = sample.health;
-  history.value = withPoint(history.peek(), sample);
 }
 
 /** Opens the stream of the flow page. */
