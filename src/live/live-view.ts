@@ -3,6 +3,7 @@ import { clientError } from "../client/errors.ts";
 import type { Kafka } from "../client/kafka.ts";
 import { bytes, callback, duration, MIB } from "../client/options/kinds.ts";
 import { declareOptions, invalidArgument } from "../client/options/options.ts";
+import { TOPIC_APPEARS_MS } from "../client/reading/missing-topics.ts";
 import { codecOf, json } from "../client/topics/codec.ts";
 import { isTypedTopic, topic as declare, type AnyTopic } from "../client/topics/topic.ts";
 import { messageOf } from "../core/errors.ts";
@@ -18,6 +19,12 @@ import { newSelection } from "./viewer.ts";
 const TICK_MS = 1_000;
 /** The pause between two readings doubles from the first to the last of these times. */
 const RETRY_MS = { first: 100, max: 5_000 };
+/** A new reading is the whole remedy for these errors. */
+const RECOVERED_CODES: readonly unknown[] = [
+  "TOPIC_CHANGED",
+  "OFFSET_OUT_OF_RANGE",
+  "LOG_TRUNCATED",
+];
 /** The same problem is logged again after this time. */
 const WARN_EVERY_MS = 60_000;
 
@@ -114,7 +121,7 @@ class View implements LiveView {
   #reading: Reading | undefined;
   #ticker: Timer;
   #error: Error | undefined;
-  #warned = { message: "", atMs: -Infinity };
+  #warned: { readonly code: unknown; readonly atMs: number } | undefined;
   #retryMs = RETRY_MS.first;
   #ready: PromiseWithResolvers<void> | undefined;
 
@@ -177,7 +184,8 @@ class View implements LiveView {
   }
 
   #select(kind: LiveSelection["kind"], id: string): LiveSelection {
-    const { kafka, topic } = this.#plan;
+    const { kafka, topic, decoder } = this.#plan;
+    if (kind !== "all") decoder.checkType(kind, id);
     const { random } = kafka.cluster.platform;
     return newSelection(kind, { topic: topic.name, id, feeds: this.#feeds, random });
   }
@@ -185,20 +193,25 @@ class View implements LiveView {
   /** There is one recovery: read the topic again. Pages keep the former rows until that is done. */
   async #run(): Promise<void> {
     const { signal } = this.#closing;
+    const { clock } = this.#feeds;
+    const appearsByMs = clock.monotonicMs() + TOPIC_APPEARS_MS;
     while (!signal.aborted) {
       this.#reading = new Reading(this.#plan);
       const thrown = await this.#reading.run().catch((error: unknown) => error);
       this.#reading = undefined;
-      if (codeOf(thrown) === "CLOSED") this.#shut();
+      const code = codeOf(thrown);
+      if (code === "CLOSED") this.#shut();
       if (signal.aborted) return;
-      this.#report(thrown);
-      if (codeOf(thrown) === "VIEW_TOO_LARGE") {
+      // Some brokers may not know a topic that was created a moment ago.
+      if (code !== "UNKNOWN_TOPIC_OR_PARTITION" || clock.monotonicMs() >= appearsByMs)
+        this.#report(thrown);
+      if (code === "VIEW_TOO_LARGE") {
         this.#state = "stopped";
         // A reading that is not complete is never served, because its rows may be in channels that they have left.
         this.#feeds.serve(this.#feeds.rows, -Infinity);
         return;
       }
-      await sleep(this.#feeds.clock, this.#retryMs, signal);
+      await sleep(clock, this.#retryMs, signal);
       this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS.max);
     }
   }
@@ -215,20 +228,18 @@ class View implements LiveView {
   #report(thrown: unknown): void {
     const { kafka, topic } = this.#plan;
     const error = thrown instanceof Error ? thrown : new Error(messageOf(thrown));
-    const { message } = error;
-    const facts = { topic: topic.name, reason: message };
+    const code = codeOf(error);
+    const facts = { topic: topic.name, reason: error.message };
     this.#error = error;
-    const isRecovered = ["TOPIC_CHANGED", "OFFSET_OUT_OF_RANGE", "LOG_TRUNCATED"].some(
-      (code) => code === codeOf(error),
-    );
-    if (isRecovered) {
+    if (RECOVERED_CODES.includes(code)) {
       kafka.cluster.logger.info("a live view reads its topic again", facts);
       return;
     }
     if (!isTransient(error)) this.#rejectReady(error);
     const atMs = this.#feeds.clock.monotonicMs();
-    if (message === this.#warned.message && atMs - this.#warned.atMs < WARN_EVERY_MS) return;
-    this.#warned = { message, atMs };
+    const last = this.#warned;
+    if (last !== undefined && last.code === code && atMs - last.atMs < WARN_EVERY_MS) return;
+    this.#warned = { code, atMs };
     const remedy = "remedy" in error && typeof error.remedy === "string" ? error.remedy : undefined;
     kafka.cluster.logger.warn("a live view cannot read its topic", { ...facts, remedy });
   }

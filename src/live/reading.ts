@@ -15,15 +15,17 @@ import type { TopicPartition } from "../core/topic-partition.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { sleep, untilAborted } from "../platform/waiting.ts";
 import type { RowDecoder } from "./row-decoder.ts";
-import { Rows } from "./rows.ts";
+import { Rows, type Row } from "./rows.ts";
 import { ALL } from "./selection.ts";
 
 const PROBE_EVERY_MS = 1_000;
-/** Viewers that arrive within this time share a probe. */
-const PROBE_PAUSE_MS = 20;
+/** A probe begins this long after the viewer that has asked for it, so that further viewers share it. */
+const PROBE_DELAY_MS = 20;
 const PROBE_TIMEOUT_MS = 5_000;
 /** While the consumer is behind, a further probe replaces the newest one. */
 const PROBES_MAX = 16;
+/** After a longer outage, compaction may have removed tombstones that the consumer has not read. */
+const OUTAGE_MS_MAX = 3_600_000;
 /** Markers move a position without ending a poll, so polls are short while a probe waits. */
 const PROBE_POLL_MS = 25;
 /** Pages get changes every 100 ms, so a fetch for each record would only cost CPU time. */
@@ -53,6 +55,7 @@ export class Reading {
   readonly #plan: ReadingPlan;
   readonly #ended = new AbortController();
   readonly #probes: Probe[] = [];
+  #currentAsOfMs = Infinity;
   #endPause = new AbortController();
   #endPoll = new AbortController();
 
@@ -118,7 +121,7 @@ export class Reading {
     return undefined;
   }
 
-  #put(row: Awaited<ReturnType<RowDecoder["rowOf"]>>): void {
+  #put(row: Row | undefined): void {
     if (row === undefined || this.#ended.signal.aborted) return;
     const { kafka, topic, decoder, maxBytes } = this.#plan;
     const { rows } = this;
@@ -140,6 +143,9 @@ export class Reading {
     if (this.#probes.length === 0 || consumer.assignment.length === 0) return;
     const probe = this.#probes.splice(0, this.#probes.findLastIndex(isPassed) + 1).at(-1);
     if (probe === undefined) return;
+    if (probe.startMs - this.#currentAsOfMs > OUTAGE_MS_MAX)
+      throw this.#changed("may have lost tombstones during an outage");
+    this.#currentAsOfMs = probe.startMs;
     for (const { partition, first } of probe.bounds) this.rows.deleteBefore(partition, first);
     this.#plan.onCurrent(this.rows, probe.startMs);
   }
@@ -150,7 +156,6 @@ export class Reading {
     const { signal } = this.#ended;
     for (;;) {
       signal.throwIfAborted();
-      if (this.#endPause.signal.aborted) this.#endPause = new AbortController();
       const startMs = clock.monotonicMs();
       try {
         const now = await this.#describe();
@@ -172,8 +177,9 @@ export class Reading {
         if (!isTransient(thrown)) throw thrown;
         this.#plan.onOutage(thrown);
       }
-      await sleep(clock, PROBE_PAUSE_MS, signal);
-      await sleep(clock, PROBE_EVERY_MS - PROBE_PAUSE_MS, this.#endPause.signal);
+      await sleep(clock, PROBE_EVERY_MS - PROBE_DELAY_MS, this.#endPause.signal);
+      await sleep(clock, PROBE_DELAY_MS, signal);
+      if (this.#endPause.signal.aborted) this.#endPause = new AbortController();
     }
   }
 

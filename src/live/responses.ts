@@ -12,13 +12,19 @@ const HEADERS = {
 const CLOSED_HEADERS = { "cache-control": "no-store", "retry-after": "1" };
 /** How much may wait in a web stream. */
 const QUEUE_BYTES = 64 * 1024;
+/** Frameworks log this error, and a stack would say nothing. */
+const STALLED = Object.assign(new Error("a browser has stopped reading its live views"), {
+  stack: "",
+});
+const HTTP2_CANCEL = 8;
 
 /** The response of Node's `http` or `http2`, or of Express. */
 export interface LiveServerResponse {
   readonly req: { readonly method?: string | undefined; readonly httpVersionMajor: number };
   readonly destroyed?: boolean;
-  readonly stream?: { readonly destroyed: boolean };
+  readonly stream?: { readonly destroyed: boolean; close(code: number): void };
   readonly writableEnded: boolean;
+  readonly writableLength: number;
   writeHead(status: number, headers: Record<string, string>): unknown;
   removeHeader(name: string): void;
   write(chunk: Uint8Array): boolean;
@@ -74,7 +80,8 @@ export function sendLive(
 }
 
 /**
- * Like {@link sendLive}, for frameworks whose routes return a web `Response`, such as Hono.
+ * Like {@link sendLive}, for frameworks whose routes return a web `Response`, such as Hono. Fastify needs `sendLive`, because it does not
+ * notice the end of a web stream while a socket is full.
  *
  * @throws KafkaError `INVALID_ARGUMENT` if `selections` has anything but selections
  */
@@ -93,8 +100,10 @@ export function liveResponse(selections: LiveSelections): Response {
               controller.enqueue(frame);
               return controller.desiredSize! > -QUEUE_BYTES;
             },
-            end: () => controller.close(),
-            destroy: () => controller.error(new Error("the browser does not read its live views")),
+            end() {
+              if (controller.desiredSize === 0) controller.close();
+              else controller.error(STALLED);
+            },
           },
           page,
         );
@@ -111,13 +120,18 @@ function writeTo(response: LiveServerResponse, page: Page): void {
     {
       // The program may end the response itself, as at a logout.
       write: (frame) => !response.writableEnded && response.write(frame),
-      end: () => void response.end(),
-      destroy: () => void response.destroy(),
+      end: () => void (response.writableLength > 0 ? abort(response) : response.end()),
     },
     page,
   );
   response.on("drain", () => viewer.drained());
   response.on("close", () => viewer.left());
+}
+
+/** With HTTP/2, `destroy` would wait for the unsent bytes. */
+function abort(response: LiveServerResponse): void {
+  if (response.stream === undefined) response.destroy();
+  else response.stream.close(HTTP2_CANCEL);
 }
 
 function readableOf(page: Page, raw: LiveServerResponse): Readable {
@@ -128,8 +142,7 @@ function readableOf(page: Page, raw: LiveServerResponse): Readable {
       viewer ??= new Viewer(
         {
           write: (frame) => body.push(frame),
-          end: () => void body.push(null),
-          destroy: () => void raw.destroy(),
+          end: () => void (raw.writableLength > 0 ? abort(raw) : body.push(null)),
         },
         page,
       );

@@ -3,13 +3,13 @@ import type { ConsumerRecord } from "../client/reading/consumer-record.ts";
 import { RecordDecodeError, TopicDecoder } from "../client/reading/topic-decoder.ts";
 import { outageIn, RegistryWait } from "../client/topics/registry-wait.ts";
 import type { AnyTopic, Topic } from "../client/topics/topic.ts";
-import { messageOf, MoldauError } from "../core/errors.ts";
+import { messageOf } from "../core/errors.ts";
 import { hasLongNumber, isInteger } from "../core/exact-json.ts";
 import { holdsRoundedNumber, shareDigits } from "../schemas/json-numbers.ts";
 import { bigintAsNumber, stringifyJson } from "../schemas/json-writer.ts";
 import { UnusableSchema } from "../schemas/schema-problem.ts";
 import { Row } from "./rows.ts";
-import { channelId, keyId } from "./selection.ts";
+import { channelId, keyId, typeOfId } from "./selection.ts";
 
 /** A warning is repeated after this time at the earliest. */
 const WARN_EVERY_MS = 60_000;
@@ -22,7 +22,11 @@ const WARNINGS = {
   },
   value: {
     message: "a live view hides a row",
-    remedy: "Check the codec of the values, and the options channel and show.",
+    remedy: "Check the options channel and show, and the codec of the values, which is JSON for a topic that is given by its name.",
+  },
+  type: {
+    message: 'a route selects no row of a live view, because 1 and "1" are different',
+    remedy: "Convert the key or channel of the route, with Number() or String().",
   },
   window: {
     message: "an earlier window has replaced a later one in a live view, because both have one key",
@@ -54,6 +58,8 @@ export class RowDecoder {
   readonly #topic: AnyTopic;
   readonly #callbacks: Callbacks;
   readonly #decoder: TopicDecoder;
+  /** Whether keys and channels have been strings or numbers. */
+  readonly #types = new Set<string>();
   readonly #warnedMs = new Map<string, number>();
 
   constructor(cluster: Cluster, topic: AnyTopic, callbacks: Callbacks) {
@@ -83,8 +89,18 @@ export class RowDecoder {
     return this.#decodeWithCare(record, signal);
   }
 
-  warn(kind: keyof typeof WARNINGS, at: Pick<Row, "partition" | "offset">, thrown?: unknown): void {
-    if (kind !== "window") this.badRecords++;
+  /** A parameter of a URL is always a string, and would silently select nothing if the keys are numbers. */
+  checkType(kind: "key" | "channel", id: string): void {
+    const hasRows = this.#types.has(`${kind} string`) || this.#types.has(`${kind} number`);
+    if (hasRows && !this.#types.has(typeOfId(id))) this.warn("type");
+  }
+
+  warn(
+    kind: keyof typeof WARNINGS,
+    at?: Pick<Row, "partition" | "offset">,
+    thrown?: unknown,
+  ): void {
+    if (kind === "key" || kind === "value") this.badRecords++;
     const nowMs = this.#cluster.platform.clock.monotonicMs();
     if (nowMs - (this.#warnedMs.get(kind) ?? -Infinity) < WARN_EVERY_MS) return;
     this.#warnedMs.set(kind, nowMs);
@@ -92,10 +108,9 @@ export class RowDecoder {
     const { message, remedy } = WARNINGS[kind];
     this.#cluster.logger.warn(message, {
       topic: this.#topic.name,
-      partition: at.partition,
-      offset: at.offset,
+      ...(at !== undefined && { partition: at.partition, offset: at.offset }),
       ...(thrown !== undefined && { reason: messageOf(cause) }),
-      remedy: (cause instanceof MoldauError ? cause.remedy : undefined) ?? remedy,
+      remedy,
     });
   }
 
@@ -160,6 +175,8 @@ export class RowDecoder {
       // Unlike a template, `join` makes one flat string, which takes less memory.
       row.json = ["[", row.id, ",", json, "]"].join("");
       row.channel = inChannel;
+      this.#types.add(typeOfId(row.id));
+      if (inChannel !== undefined) this.#types.add(typeOfId(inChannel));
     } catch (thrown) {
       this.warn("value", row, thrown);
     }

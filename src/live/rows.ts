@@ -59,10 +59,11 @@ export class Rows {
     return selection === ALL || selection === id || selection === row.channel ? row : undefined;
   }
 
-  /** Includes the ids of all rows of a selection. Rows may change during the iteration. */
-  ids(selection: string): Iterator<string> {
-    if (selection === ALL) return this.#winners.keys();
-    return (isChannelId(selection) ? (this.#channels.get(selection) ?? []) : [selection]).values();
+  /** Its keys include the ids of all rows of a selection. It changes with the rows, and new ids come last. */
+  ids(selection: string): Pick<ReadonlySet<string>, "size" | "keys"> {
+    if (selection === ALL) return this.#winners;
+    if (!isChannelId(selection)) return new Set([selection]);
+    return this.#channels.get(selection) ?? new Set();
   }
 
   put(row: Row, nowMs: number): void {
@@ -73,7 +74,7 @@ export class Rows {
     }
     if (row.json === undefined) row.dueMs = Math.min(row.dueMs, nowMs + DELETION_MS);
     if (row.dueMs < Infinity) this.#due.add(row);
-    const ring = (this.#rings[row.partition] ??= new Row("", { ...row, offset: Infinity }));
+    const ring = (this.#rings[row.partition] ??= new Row("", row));
     row.older = ring.older;
     row.newer = ring;
     ring.older.newer = row;
@@ -85,7 +86,8 @@ export class Rows {
   /** Deletes the rows whose records are no longer in the log. */
   deleteBefore(partition: number, offset: number): void {
     const ring = this.#rings[partition];
-    while (ring !== undefined && ring.newer.offset < offset) this.#replace(ring.newer, undefined);
+    if (ring === undefined) return;
+    while (ring.newer !== ring && ring.newer.offset < offset) this.#replace(ring.newer, undefined);
   }
 
   /** Deletes the rows that are older than `keepMs`. Deletions are forgotten only while all partitions are read up to now. */

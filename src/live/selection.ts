@@ -21,13 +21,15 @@ export function keyId(key: unknown, what = "key"): string {
   if (typeof key === "bigint") return String(key);
   // A larger number may have been rounded, so the ids of two users could be equal.
   if (typeof key === "number" && Math.abs(key) <= Number.MAX_SAFE_INTEGER) return String(key);
-  const error = Number.isFinite(key)
-    ? clientError("INVALID_ARGUMENT", `the ${what} is beyond 2^53, so it may have been rounded`, {
-        remedy: "Use a bigint. For JSON, declare the topic with json({ bigint: true }).",
-      })
-    : clientError("INVALID_ARGUMENT", `a ${what} must be a string or a number, not ${kindOf(key)}`);
-  // Express and Fastify answer with this status, after which a page drops its rows.
-  throw Object.assign(error, { statusCode: 400 });
+  const message = Number.isFinite(key)
+    ? `a ${what} beyond 2^53 may have been rounded; use a bigint, as json({ bigint: true }) gives`
+    : `a ${what} must be a string or a number, not ${kindOf(key)}`;
+  const remedy = "Check the value first. Only all() selects all rows.";
+  // With these fields Express, Fastify and Hono answer with status 400, after which a page drops its rows.
+  throw Object.assign(clientError("INVALID_ARGUMENT", message, { remedy }), {
+    statusCode: 400,
+    getResponse: () => new Response(message, { status: 400 }),
+  });
 }
 
 export function channelId(channel: unknown): string {
@@ -36,6 +38,12 @@ export function channelId(channel: unknown): string {
 
 export function isChannelId(selection: string): boolean {
   return selection.startsWith("#");
+}
+
+/** Tells strings from numbers, for the id of a key or a channel. */
+export function typeOfId(id: string): `${"key" | "channel"} ${"string" | "number"}` {
+  if (isChannelId(id)) return id[1] === '"' ? "channel string" : "channel number";
+  return id[0] === '"' ? "key string" : "key number";
 }
 
 function kindOf(value: unknown): string {

@@ -1,10 +1,20 @@
-import type { Feeds } from "./feeds.ts";
+import type { Clock } from "../platform/clock.ts";
 import { rowsFrame, type RowsFrame } from "./frames.ts";
+import type { Rows } from "./rows.ts";
 
 /** The size at which a frame of a snapshot or of missed rows ends. */
 const SLICE_LENGTH = 64 * 1024;
 /** A viewer that has missed this many more keys than the view has rows gets a snapshot instead. */
 const MISSED_EXTRA_MAX = 1_000;
+
+/** What a subscription needs of its view. */
+interface Feeds {
+  readonly clock: Clock;
+  readonly rows: Rows;
+  readonly isStale: boolean;
+  add(subscription: Subscription): void;
+  delete(subscription: Subscription): void;
+}
 
 /** What a subscription needs of its stream. */
 interface Stream {
@@ -19,6 +29,8 @@ interface Stream {
 /** One pass over a selection, or over the keys that a viewer has missed. It reads each row when it sends it. */
 interface Pass extends Pick<RowsFrame, "timeMs" | "stale"> {
   readonly ids: Iterator<string>;
+  /** Later rows are left to the next pass, so that a pass ends even if keys arrive faster than the viewer reads. */
+  idsLeft: number;
   readonly isSnapshot: boolean;
   isBegun: boolean;
 }
@@ -84,7 +96,7 @@ export class Subscription {
     const deleted: string[] = [];
     for (let length = 0; length < SLICE_LENGTH;) {
       const next = pass.ids.next();
-      if (next.done === true) {
+      if (next.done === true || pass.idsLeft-- === 0) {
         this.#pass = undefined;
         this.#timeMs = pass.timeMs;
         this.#stale = pass.stale;
@@ -107,8 +119,9 @@ export class Subscription {
     const missed = this.#missed;
     this.#missed = undefined;
     this.#needsSnapshot = false;
-    const ids = missed?.values() ?? rows.ids(this.selection);
+    const ids = missed ?? rows.ids(this.selection);
     const isSnapshot = missed === undefined;
-    return { ids, isSnapshot, isBegun: false, timeMs: clock.monotonicMs(), stale };
+    const timeMs = clock.monotonicMs();
+    return { ids: ids.keys(), idsLeft: ids.size, isSnapshot, isBegun: false, timeMs, stale };
   }
 }

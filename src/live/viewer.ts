@@ -56,9 +56,8 @@ export function isClosed(page: Page): boolean {
 export interface Sink {
   /** Returns false if nothing more should be written before {@link Viewer.drained}. */
   write(frame: Buffer): boolean;
+  /** Destroys the response if it has unsent bytes, because a stalled browser would keep it, and so the server, open. */
   end(): void;
-  /** Ends the response without waiting for what was written. */
-  destroy(): void;
 }
 
 /** The stream of one page. */
@@ -120,9 +119,7 @@ export class Viewer {
   end(): void {
     if (this.#subscriptions.length === 0) return;
     this.left();
-    // A full socket would keep the response, and so the server, open.
-    if (this.isFull) this.#sink.destroy();
-    else this.#sink.end();
+    this.#sink.end();
   }
 
   /** The connection was closed. */

@@ -1,0 +1,167 @@
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import type { WatchLiveOptions } from "../../src/live/browser.ts";
+import { SimClock } from "../../src/platform/simulated/clock.ts";
+import { Page, type Connection, type Route } from "./page.fixture.ts";
+
+/** A page, and a server that sends frames by hand. */
+function open(t: TestContext, options?: WatchLiveOptions) {
+  const clock = new SimClock();
+  const send = (connection: Connection, frame: object): boolean =>
+    connection.write(`data: ${JSON.stringify({ time: clock.monotonicMs(), ...frame })}\n\n`);
+  const hello = (views: Record<string, string>): Route => {
+    return (connection) => {
+      connection.writeHead(200, { "content-type": "text/event-stream" });
+      send(connection, { views: Object.entries(views) });
+    };
+  };
+  const page = new Page(clock, hello({ view: "ann", other: "all" }), options);
+  t.after(page.watch.stop);
+  const change = async (frame: object): Promise<void> => {
+    send(page.connection, { view: "view", stale: false, ...frame });
+    await clock.advance(1);
+  };
+  const load = async (): Promise<void> => {
+    await clock.advance(1);
+    for (const view of ["view", "other"]) await change({ view, reset: true, set: [["a", 1]] });
+  };
+  const reconnect = async (route: Route): Promise<void> => {
+    page.route = route;
+    page.connection.destroy();
+    await clock.advance(600);
+  };
+  return { clock, page, hello, change, load, reconnect };
+}
+
+const ROWS = new Map([["a", 1]]);
+const EMPTY = { rows: new Map(), stale: true };
+
+test("a change makes new objects for its view only, and a heartbeat calls nothing", async (t) => {
+  const { page, load, change } = open(t);
+  await load();
+  const before = page.views;
+  await change({});
+  assert.equal(page.views, before);
+  await change({ set: [[1, 2]], delete: ["a"] });
+  assert.deepEqual([before["view"]?.rows, page.rows()], [ROWS, new Map([[1, 2]])]);
+  assert.equal(page.views["other"], before["other"]);
+});
+
+for (const status of [400, 401, 403, 404]) {
+  test(`status ${status} empties each view and ends the watch`, async (t) => {
+    const { page, load, reconnect, clock } = open(t);
+    await load();
+    await reconnect((connection) => connection.writeHead(status).end());
+    assert.deepEqual(page.views, { view: EMPTY, other: EMPTY });
+    assert.deepEqual(page.end, { reason: "refused", status });
+    assert.equal(clock.nextAtMs, undefined);
+  });
+}
+
+test("other failures keep the rows as stale, and are retried with growing pauses", async (t) => {
+  const { page, load, reconnect, clock, hello } = open(t);
+  await load();
+  const failures: Route[] = [
+    (connection) => connection.writeHead(502).end(),
+    (connection) => connection.writeHead(200, { "content-type": "text/html" }).end(),
+    (connection) =>
+      connection.writeHead(200, { "content-type": "text/event-stream" }).write("data: {\n"),
+    () => Promise.reject(new TypeError("Failed to fetch")),
+  ];
+  await reconnect((one, request) => failures[page.connections.length % 4]!(one, request));
+  await clock.advance(60_000);
+  assert.deepEqual([page.rows(), page.isStale(), page.end], [ROWS, true, undefined]);
+  assert.ok(page.connections.length > 12 && page.connections.length < 50);
+  page.route = hello({ view: "ann", other: "all" });
+  await clock.advance(5_000);
+  await load();
+  assert.equal(page.isStale(), false);
+});
+
+test("a redirect to a login page, or a first response that is no stream, ends the watch", async (t) => {
+  const html: Route = (connection) => connection.writeHead(200, { "content-type": "text/html" });
+  const { page, load, reconnect, clock } = open(t);
+  await load();
+  await reconnect((one, request) => html(Object.assign(one, { isRedirected: true }), request));
+  const mistyped = new Page(clock, html);
+  await clock.advance(1);
+  assert.deepEqual(page.views["view"], EMPTY);
+  for (const { end } of [page, mistyped]) assert.deepEqual(end, { reason: "refused", status: 200 });
+});
+
+for (const views of [{ view: "bob", other: "all" }, { other: "all" }]) {
+  test(`a reconnect that selects ${JSON.stringify(views)} drops the former rows before any snapshot`, async (t) => {
+    const { page, load, reconnect, hello } = open(t);
+    await load();
+    await reconnect(hello(views));
+    assert.deepEqual(page.views, { view: EMPTY, other: { rows: ROWS, stale: false } });
+  });
+}
+
+test("a snapshot that was cut off is never shown", async (t) => {
+  const { page, load, reconnect, change } = open(t);
+  await load();
+  await change({ reset: true, more: true, set: [["half", 1]] });
+  await reconnect(page.route);
+  assert.deepEqual(page.rows(), ROWS);
+  await change({ reset: true, more: true, set: [["b", 1]] });
+  await change({ set: [["c", 1]] });
+  assert.deepEqual([...page.rows()!.keys()], ["b", "c"]);
+});
+
+test("a view is stale while frames arrive that are ten seconds old", async (t) => {
+  const { page, load, change, clock } = open(t);
+  await load();
+  const startMs = clock.monotonicMs();
+  for (let second = 1; second <= 30; second++) {
+    await clock.advance(1_000);
+    // The link needs two seconds for the frames of one.
+    await change({ time: startMs + second * 500, set: [["a", second]] });
+    assert.equal(page.isStale(), second >= 20, `after ${second} seconds`);
+  }
+  await change({});
+  assert.equal(page.isStale(), false);
+});
+
+test("a silent stream or request is given up, and each request gets fresh headers", async (t) => {
+  let tokens = 0;
+  const headers = () => Promise.resolve({ authorization: `${++tokens}` });
+  const { page, load, clock } = open(t, { headers, credentials: "include" });
+  await load();
+  const requests: RequestInit[] = [];
+  page.route = (_, request) => new Promise(() => requests.push(request));
+  await clock.advance(10_600);
+  assert.deepEqual([page.isStale(), page.connections.length], [true, 1]);
+  await clock.advance(35_000);
+  assert.deepEqual(
+    requests.map((one) => [new Headers(one.headers).get("authorization"), one.credentials]),
+    ["2", "3"].map((token) => [token, "include"]),
+  );
+});
+
+test("an error of the page's function is reported, and the watch continues", async (t) => {
+  const { page, load } = open(t);
+  page.onChange = () => assert.fail("cannot draw");
+  await load();
+  assert.deepEqual([page.errors.length, page.connections.length], [2, 1]);
+});
+
+for (const moment of ["at once", "while it reads", "during a pause"]) {
+  for (const way of ["stop", "signal"]) {
+    test(`${way} ends a watch ${moment}, and leaves no timer or connection`, async (t) => {
+      const controller = new AbortController();
+      const { page, load, clock } = open(t, { signal: controller.signal });
+      if (moment !== "at once") await load();
+      if (moment === "during a pause") page.connection.destroy();
+      if (moment !== "at once") await clock.advance(1);
+      const { calls, watch } = page;
+      if (way === "stop") watch.stop();
+      else controller.abort();
+      assert.deepEqual(await watch, { reason: "stopped" });
+      assert.deepEqual(
+        [clock.nextAtMs, page.calls, page.connection.destroyed],
+        [undefined, calls, true],
+      );
+    });
+  }
+}

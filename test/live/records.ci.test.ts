@@ -1,0 +1,170 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { avro, json, protobuf, topic } from "../../src/index.ts";
+import { liveView, type LiveKey } from "../../src/live/index.ts";
+import { streams, tumbling } from "../../src/streams/index.ts";
+import { markedBlock } from "../../scripts/docs/marked-blocks.ts";
+import { runWith } from "../client/documented-program.fixture.ts";
+import { Scene, START_MS } from "./scene.fixture.ts";
+
+const ID = 9007199254740993n;
+const DECIMAL = "0.12345678901234567890123";
+
+test("numbers keep their digits on the page, however the topic is declared", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t");
+  const doubles = `${0.1 + 0.2},${(0.1).toPrecision(17)},${Math.PI * 1e300}`;
+  const value = `{"id":${ID},"list":[-${ID},${DECIMAL},1234567890123.4567,${doubles}],"text":"\\"${ID}"}`;
+  await scene.write("t", "object", value);
+  await scene.write("t", "integer", `${ID}`);
+  await scene.write("t", "decimal", DECIMAL);
+  const list = [-ID, DECIMAL, "1234567890123.4567", ...doubles.split(",").map(Number)];
+  const rows = { object: { id: ID, list, text: `"${ID}` }, integer: ID, decimal: DECIMAL };
+  for (const declared of ["t", topic("t", { value: json() })])
+    await scene.shows(scene.page(liveView(scene.kafka, declared).all()), rows);
+  assert.deepEqual(scene.warnings, []);
+  const typed = topic("t", { value: json<{ id: number }>() });
+  const picked = liveView(scene.kafka, typed, { show: ({ value: { id } }) => ({ id }) });
+  await scene.shows(scene.page(picked.key("object")), { object: { id: ID } });
+});
+
+test("64-bit ids that round to the same number share no row and no channel", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t");
+  for (const id of [ID - 1n, ID]) await scene.write("t", `${id}`, `{"user":${id}}`);
+  const rounding = topic("t", { key: json<number>(), value: json<{ user: number }>() });
+  const byKey = liveView(scene.kafka, rounding);
+  await scene.shows(scene.page(byKey.key(ID)), new Map([[ID, { user: ID }]]));
+  assert.throws(() => byKey.key(Number(ID)), /may have been rounded/);
+  const byChannel = liveView(scene.kafka, rounding, { channel: ({ value }) => value.user });
+  await scene.shows(scene.page(byChannel.channel(ID - 1n)), {});
+  assert.match(scene.warnings.join(), /hides a row.*json\(\{ bigint: true \}\)/);
+});
+
+test("a row that cannot be shown replaces the former one, with one warning a minute", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t");
+  const circular: unknown[] = [];
+  circular.push(circular);
+  const unfit = [NaN, circular, () => 1, Symbol("s")];
+  const shows = [...unfit.map((one) => () => one), () => Promise.reject(new Error("late"))];
+  const view = liveView(scene.kafka, topic("t", { value: json<number>() }), {
+    show: ({ value }) => (value < 0 ? value : shows[value]!()),
+  });
+  const page = scene.page(view.all());
+  const values = ["{", "99", ...shows.keys()];
+  for (const value of values) {
+    await scene.write("t", "a", "-1");
+    await scene.shows(page, { a: -1 });
+    await scene.write("t", "a", `${value}`);
+    await scene.shows(page, {});
+  }
+  assert.equal(view.status().badRecords, values.length);
+  assert.equal(scene.warnings.length, 1);
+  assert.match(scene.warnings[0]!, /hides a row.*"offset":1,"reason":"it is not JSON"/);
+});
+
+test("a record without a usable key is skipped with a warning, and the option key makes objects usable", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t");
+  for (const key of ['{"id":1}', '{"id":2}', null, "{"]) await scene.write("t", key, "1");
+  await scene.write("t", '{"id":2}', null);
+  const declared = topic("t", { key: json<{ id: number }>(), value: json() });
+  const plain = liveView(scene.kafka, declared);
+  await scene.shows(scene.page(plain.all()), {});
+  assert.equal(plain.status().badRecords, 5);
+  assert.match(scene.warnings.join(), /not an object.*the option key/);
+  const chosen = liveView(scene.kafka, declared, { key: ({ key }) => key.id });
+  await scene.shows(scene.page(chosen.all()), new Map([[1, 1]]));
+  assert.equal(chosen.status().badRecords, 2);
+});
+
+test("a route that selects a string among numbers gets no row, and a warning", async () => {
+  await using scene = await Scene.open();
+  const declared = topic("t", { key: "int64", value: "int32" });
+  await (await scene.broker.topic(declared).create()).produce({ key: 7n, value: 8 });
+  for (const kind of ["key", "channel"] as const) {
+    const view = liveView(scene.kafka, declared, { channel: ({ key }) => key });
+    await view.ready();
+    await scene.shows(scene.page(view[kind](7)), new Map([[7, 8]]));
+    assert.equal(scene.warnings.length, 0);
+    await scene.shows(scene.page(view[kind]("7")), {});
+    assert.match(scene.warnings.pop()!, /selects no row/);
+  }
+});
+
+test("mistakes in a view or a selection throw", async () => {
+  await using scene = await Scene.open();
+  const { kafka } = scene;
+  const view = liveView(kafka, "t", { channel: () => "a" });
+  for (const name of [undefined, null, NaN, Infinity, ["a"], {}, true] as unknown as LiveKey[]) {
+    assert.throws(() => view.key(name), { code: "INVALID_ARGUMENT", statusCode: 400 });
+    assert.throws(() => view.channel(name), { code: "INVALID_ARGUMENT", statusCode: 400 });
+  }
+  assert.throws(() => liveView(kafka, "t").channel("a"), /has no channels/);
+  assert.throws(() => liveView(kafka, topic("t")), /have no codec/);
+  assert.throws(() => liveView(kafka, ["t"] as never), /needs one topic/);
+  assert.throws(() => liveView(kafka, "t", { keepMS: 1 } as never), /keepMS/);
+});
+
+test("a view reads registry codecs, and hides no row while the registry is unavailable", async () => {
+  await using scene = await Scene.open({ schemaRegistry: true });
+  const fields = [{ name: "id", type: "long" }];
+  const codecs = {
+    avro: (registry: string) => avro({ registry, schema: { type: "record", name: "A", fields } }),
+    protobuf: (registry: string) =>
+      protobuf({ registry, schema: 'syntax = "proto3"; message A { int64 id = 1; }' }),
+  };
+  for (const [name, codec] of Object.entries(codecs)) {
+    const declared = (registry: string) =>
+      topic(name, { key: avro<string>({ registry, schema: '"string"' }), value: codec(registry) });
+    await scene.create(name);
+    await scene.writer.producer().send(declared("http://one"), { key: "a", value: { id: ID } });
+    await scene.broker.schemaRegistry.stop();
+    const view = liveView(scene.kafka, declared("http://two"));
+    const page = scene.page(view.key("a"));
+    await scene.pause(3_000);
+    assert.deepEqual([view.status().state, page.calls], ["loading", 0]);
+    await scene.broker.schemaRegistry.start();
+    await scene.shows(page, { a: { id: name === "avro" ? ID : String(ID) } });
+    assert.equal(view.status().badRecords, 0);
+  }
+});
+
+test("a table and the guide's windows reach the page, and windows that share a key cause a warning", async () => {
+  await using scene = await Scene.open();
+  const declare = <const N extends string>(name: N) =>
+    topic(name, { key: "string", value: json(), config: { "cleanup.policy": "compact" } });
+  const orders = topic("orders", { key: "string", value: json() });
+  const [totals, ordersPerMinute, shared] = [declare("t"), declare("m"), declare("s")];
+  await scene.writer.admin.ensure([orders, totals, ordersPerMinute, shared]);
+  const { kafka } = scene;
+  const program = streams("guide");
+  const names = { program, orders, ordersPerMinute, tumbling, liveView, kafka };
+  const minutes = await runWith(names, `${markedBlock("live-windows")}; return minutes;`);
+  const other = streams("other");
+  const stream = other.stream(orders);
+  stream.count("total").to(totals);
+  stream
+    .window(tumbling({ sizeMs: 60_000, graceMs: 60_000 }))
+    .count("minute")
+    .updates()
+    .to(shared);
+  for (const one of [program, other]) await one.start(scene.writer);
+  const total = scene.page(liveView(kafka, totals).all());
+  const region = scene.page((minutes as ReturnType<typeof liveView>).channel("EU"));
+  await liveView(kafka, shared).ready();
+  const [early, late] = [START_MS - 120_000, START_MS - 60_000];
+  await scene.write("orders", "US", "1", { timestamp: early });
+  for (const [index, timestamp] of [early, late, early].entries()) {
+    await scene.write("orders", "EU", "1", { timestamp });
+    await scene.shows(total, { US: 1, EU: index + 1 });
+  }
+  await scene.shows(region, {
+    [`["EU",${early}]`]: { start: early, end: late, value: 2 },
+    [`["EU",${late}]`]: { start: late, end: START_MS, value: 1 },
+  });
+  await scene.until("the view warns", () => scene.warnings.length > 0);
+  assert.equal(scene.warnings.length, 1);
+  assert.match(scene.warnings[0]!, /an earlier window.*"topic":"s".*\[key, start\]/);
+});
