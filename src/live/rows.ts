@@ -2,7 +2,7 @@ import { DueHeap } from "./due-heap.ts";
 import { ALL, isChannelId } from "./selection.ts";
 
 /** What a row costs in memory besides its text. */
-const ROW_BYTES = 250;
+const ROW_BYTES = 300;
 /** A deletion is remembered this long, because an older record of its key may still arrive from another partition. */
 const DELETION_MS = 60_000;
 

@@ -101,6 +101,11 @@ test("mistakes in a view or a selection throw", async () => {
     assert.throws(() => view.key(name), { code: "INVALID_ARGUMENT", statusCode: 400 });
     assert.throws(() => view.channel(name), { code: "INVALID_ARGUMENT", statusCode: 400 });
   }
+  assert.throws(
+    () => view.key(NaN),
+    (error: { getResponse(): Response }) => error.getResponse().status === 400,
+    "Hono answers with this response",
+  );
   assert.throws(() => liveView(kafka, "t").channel("a"), /has no channels/);
   assert.throws(() => liveView(kafka, topic("t")), /have no codec/);
   assert.throws(() => liveView(kafka, ["t"] as never), /needs one topic/);

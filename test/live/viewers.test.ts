@@ -127,6 +127,20 @@ test("a large snapshot is sent in slices as the socket drains, and the page gets
   assert.equal(page.connections.length, 1);
 });
 
+test("a snapshot ends although new keys arrive faster than the viewer reads", async () => {
+  await using scene = await Scene.open();
+  const view = await openView(scene);
+  await fill(scene, 150, 0);
+  const page = scene.page(view.all());
+  page.connection.stall();
+  for (let round = 0; round < 6; round++) {
+    await scene.pause(200);
+    page.connection.step();
+    await fill(scene, 100, 0, `round ${round} `);
+  }
+  assert.ok(page.rows()?.has("149"));
+});
+
 test("a viewer that misses many short-lived keys gets a snapshot instead of their deletions", async () => {
   await using scene = await Scene.open();
   const page = scene.page((await openView(scene)).all());
