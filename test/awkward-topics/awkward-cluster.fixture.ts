@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { SimHttp } from "../../src/platform/simulated/http.ts";
-import { runningNodeOf } from "../../src/testing/test-broker.ts";
+import { runningNodeOf, type TestBrokerOptions } from "../../src/testing/test-broker.ts";
 import { commandPlatform, moldauHere, type CommandOutcome } from "../cli/moldau.fixture.ts";
 import type { ConsoleClient } from "../console/console-client.fixture.ts";
 import { ConsoleCluster } from "../console/console.fixture.ts";
@@ -33,6 +33,8 @@ const SETTINGS = {
 
 type Consoles = Readonly<Record<"plain" | "withRegistry", ConsoleClient>>;
 
+const inMemory = (options: TestBrokerOptions): Promise<ConsoleCluster> => ConsoleCluster.start(options);
+
 export class AwkwardCluster implements AsyncDisposable {
   readonly kit: ConsoleCluster;
   /** Whether the front ends know the schema registry in the row that runs now. */
@@ -58,11 +60,11 @@ export class AwkwardCluster implements AsyncDisposable {
   }
 
   /** With a backup no broker is stopped, because a complete recovery point needs all leaders. */
-  static async start({ hasBackup = false } = {}): Promise<AwkwardCluster> {
+  static async start({ hasBackup = false, startKit = inMemory } = {}): Promise<AwkwardCluster> {
     const { firstMs, schemas, partitions } = readRecording();
     const startMs = firstMs + HOURS_AFTER_RECORDING * 3_600_000;
     const settings = { ...SETTINGS, "rsm.config.backup.enable": hasBackup };
-    const kit = await ConsoleCluster.start({ brokers: 2, tier: true, startMs, settings });
+    const kit = await startKit({ brokers: 2, tier: true, startMs, settings });
     for (const { topic, partition } of partitions) {
       if (partition > 0) continue;
       await createTopic(kit, topic, topic);

@@ -238,7 +238,7 @@ function unknownField(name: string, wrong: Complain): Error {
   if (name === "transaction") {
     return wrong(
       'the field "transaction" means that the record was not committed',
-      'download the records again without "Open and aborted"',
+      'download the records again without the condition "uncommitted"',
     );
   }
   const near = nearest(name, FIELD_NAMES);

@@ -25,7 +25,7 @@ function progressOf(data: number | SearchProgress): { share: number; found?: Sea
 }
 
 /** Asks a route of `question-api.ts` or `search-api.ts`, and asks again when the path or `times` changes. Without a path it waits. */
-export function useAnswer<T>(path: string | undefined, times = 0): Asking<T> {
+export function useAnswer<T>(path: string | undefined, times: number | string = 0): Asking<T> {
   const [state, setState] = useState<Omit<Asking<T>, "stop" | "again">>({ share: 0 });
   const [attempt, setAttempt] = useState(0);
   const running = useRef<AbortController | undefined>(undefined);

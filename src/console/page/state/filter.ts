@@ -1,5 +1,6 @@
 import { hasLongNumber, isInteger } from "../../../core/exact-json.ts";
 import type { MessageRow, Payload } from "../../shared/message-api.ts";
+import { ApiError } from "./api.ts";
 import { isTooDeep } from "./json.ts";
 
 /** The variables that a filter can use. */
@@ -88,7 +89,8 @@ export class MessageFilter {
     const kept = await new Promise<readonly boolean[]>((resolve, reject) => {
       const fail = (message: string): void => {
         this.close();
-        reject(new Error(message));
+        const condition = { name: "filter", value: source };
+reject(new ApiError({ code: "INVALID_ARGUMENT", message, condition }, 400));
       };
       const timer = setTimeout(
         () => fail(`The filter took more than ${FILTER_MS_MAX / 1000} s and was stopped.`),

@@ -27,7 +27,8 @@ export function useTail(topic: string, wanted: Wanted, isPaused: boolean): Tail 
   const [seen, setSeen] = useState<TailEvents["rate"] | undefined>(undefined);
   const [trouble, setTrouble] = useState<Problem | undefined>(undefined);
   const [notes, setNotes] = useState<TailEvents["notes"]>([]);
-  const sources = valuesOf(wanted, "filter");
+  const [failure, setFailure] = useState<Problem | undefined>(undefined);
+const sources = valuesOf(wanted, "filter");
   const bytes = sources.length === 0 ? undefined : FILTER_BYTES_MAX;
   const columns = writeColumns(columnsOf(wanted));
   const choice = queryText({ tail: topic, columns, bytes }, pairsOf(wanted.conditions));
@@ -36,13 +37,13 @@ export function useTail(topic: string, wanted: Wanted, isPaused: boolean): Tail 
     clear();
     setSeen(undefined);
     setTrouble(undefined);
-    const filter = filterOf(wanted);
+    setFailure(undefined);
+const filter = filterOf(wanted);
     let isOpen = true;
     const addNotes = (more: readonly string[]): void =>
       setNotes((before) => [...new Set([...before, ...more])]);
-    const fail = (thrown: unknown): void =>
-      isOpen ? addNotes([problemOf(thrown).message]) : undefined;
-    // A filter takes one list at a time.
+    const fail = (thrown: unknown): void => (isOpen ? setFailure(problemOf(thrown)) : undefined);
+// A filter takes one list at a time.
     let filtering = Promise.resolve();
     // A stream that is opened again continues after the last event of the one before.
     let after: string | undefined;
@@ -85,7 +86,7 @@ export function useTail(topic: string, wanted: Wanted, isPaused: boolean): Tail 
   return {
     rows,
     notes,
-    problem: trouble,
+    problem: failure ?? trouble,
     status: trouble?.message ?? tailStatus(seen, isPaused, counts),
   };
 }

@@ -1,5 +1,6 @@
 /** The selection of the topic page, which its address keeps. */
 import { parseComparisons } from "../../../selection/comparison.ts";
+import type { Problem } from "../../shared/api.ts";
 import { conditionsIn, problemIn, type Condition } from "../../shared/conditions.ts";
 import { readBeginning } from "../../shared/message-cursor.ts";
 import { COLUMNS_MAX, readColumns } from "../../shared/message-fields.ts";
@@ -96,6 +97,11 @@ export function valuesOf(
 /** Whether records have to be read to know which of them are selected. */
 export function isNarrowed({ conditions }: Wanted): boolean {
   return conditions.some(({ name }) => name !== "partition" && name !== "uncommitted");
+}
+
+/** Whether the problem is about this condition. */
+export function isAbout(problem: Problem | undefined, { name, value }: Condition): boolean {
+  return problem?.condition?.name === name && problem.condition.value === value;
 }
 
 /** The conditions as the server takes them. It is only told that the browser runs JavaScript. */

@@ -14,11 +14,11 @@ export function seriesColor(index: number): string {
 /** A stacked bar for each step of time. Negative sums hang below the line of 0. */
 export function CountChart({
   answer,
-  what,
-}: {
+  what, onOpen, }: {
   answer: CountAnswer;
   what: string;
-}): JSX.Element | null {
+/** A bar was clicked. */
+onOpen: (fromMs: number) => void; }): JSX.Element | null {
   const { fromMs, stepMs } = answer;
   const rows = answer.series === undefined ? answer.rows : [{ series: answer.series }];
   const bars = (rows[0]?.series ?? []).map((_, step) =>
@@ -47,7 +47,7 @@ export function CountChart({
         aria-label={caption}
       >
         {bars.map(({ parts, low, high }, step) => (
-          <g key={step}>
+          <g key={step} onClick={() => onOpen(fromMs + step * stepMs)}>
             <title>{`${timeOf(step)}: ${format.amount(low + high)}`}</title>
             {parts.map(([lower, upper], index) => (
               <rect

@@ -25,7 +25,7 @@ import { ValueFields, valueLayoutOf } from "./value-fields.tsx";
 const CHARACTER_PX = 7.6;
 const PADDING_PX = 25;
 const VALUE_PX_MIN = 240;
-const HEADERS_PX = 100;
+const HEADERS_PX = 84;
 /** The headers of a list of this width are shown as text, and otherwise as their number. */
 const WIDE_PX = 1300;
 const BADGE_PX = 100;
@@ -169,7 +169,7 @@ function fieldColumns({ rows, columns, wanted }: RowsProps): Column[] {
       class: `field-column${isNumber ? " num" : ""}${compared.includes(field) ? " compared" : ""}`,
       width: widthOf(
         texts.map(({ length }) => length),
-        Math.ceil(field.length * 0.95),
+        Math.ceil(field.length * 0.88),
         26,
       ),
       cell: (row) => row.fields?.[index] ?? <span class="muted">–</span>,
@@ -211,7 +211,7 @@ function lastColumn({ topic, rows }: RowsProps, isWide: boolean): Column {
   return {
     title: hasHeaders ? "Headers" : <span class="visually-hidden">Headers</span>,
     class: `headers hide-narrow${asText ? "" : " num"}`,
-    width: asText ? 2.5 * HEADERS_PX : HEADERS_PX,
+    width: asText ? 3 * HEADERS_PX : HEADERS_PX,
     cell: (row) => {
       const text = row.headers.map(({ key, value }) => `${key}: ${headerText(value)}`).join(", ");
       return (

@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { largest } from "../../../../core/lists.ts";
+import { timeCondition, type Condition } from "../../../shared/conditions.ts";
 import type { SearchAnswer } from "../../../shared/search-api.ts";
 import * as format from "../../state/format.ts";
 import { go, setQuery } from "../../state/router.ts";
@@ -53,27 +54,21 @@ export function CountForm({
 /** The chart and the rows of a count. A row leads to its records. */
 export function Counted({ answer, wanted }: { answer: SearchAnswer; wanted: Wanted }): JSX.Element {
   const { sum } = answer;
-  if (wanted.by === "" && sum === undefined)
-    return (
-      <p class="empty muted">Choose a field under Count by to see a row for each of its values.</p>
-    );
   // The count has not applied the JavaScript, so the records of a row do not depend on it either.
   const counted = wanted.conditions.filter(({ name }) => name !== "filter");
-  const rows = (wanted.by === "" ? [] : answer.rows).map((row, index) => ({
+  const linkWith = (more: readonly Condition[]): string => selectionLink([...counted, ...more], { count: "", tail: "" });
+const rows = (wanted.by === "" ? [] : answer.rows).map((row, index) => ({
     ...row,
     index,
-    link: row.conditions && selectionLink([...counted, ...row.conditions], { count: "", tail: "" }),
+    link: row.conditions && linkWith(row.conditions),
   }));
   const most = largest(
     rows.map(({ count }) => count),
     1,
   );
   return (
-    <>
-      <div class="card-body">
-        <CountChart answer={answer} what={sum === undefined ? "Records" : `Sum of ${wanted.sum}`} />
-      </div>
-      {rows.length > 0 && (
+    <div class="counted">
+{rows.length > 0 && (
         <Table
           label="Counts"
           class="counts link-rows"
@@ -103,11 +98,9 @@ export function Counted({ answer, wanted }: { answer: SearchAnswer; wanted: Want
               class: "num",
               cell: (row) => format.decimal(row.sum ?? ""),
             },
-          ]}
-        />
-      )}
-    </>
-  );
+          ]} /> )}
+ <CountChart answer={answer} what={sum === undefined ? "Records" : `Sum of ${wanted.sum}`} onOpen={(fromMs) => go(linkWith([timeCondition(fromMs, answer.stepMs)]))} />
+ </div> );
 }
 
 function CountedValue({

@@ -202,7 +202,7 @@ type RangeKind = "all" | "time" | "offset" | "page";
 /** The range of the page, or `undefined` if the fields cannot hold it, such as an offset together with a time. */
 function rangeFieldsOf(wanted: Wanted): { kind: RangeKind; from: string; to: string } | undefined {
   const fields = { kind: "all" as RangeKind, from: "", to: "" };
-  for (const end of wanted.view === "live" ? [] : (["from", "to"] as const)) {
+  for (const end of ["from", "to"] as const) {
     const at = readBeginning(wanted[end]);
     if (at?.kind !== "time" && at?.kind !== "offset") continue;
     if (fields.kind !== "all" && fields.kind !== at.kind) return undefined;

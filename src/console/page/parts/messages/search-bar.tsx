@@ -9,7 +9,7 @@ import {
   type Condition,
 } from "../../../shared/conditions.ts";
 import { completionsOf, type Completion, type FieldValues } from "../../state/completion.ts";
-import { setConditions, type Wanted } from "../../state/wanted.ts";
+import { isAbout, setConditions, type Wanted } from "../../state/wanted.ts";
 import { Icon } from "../common/icons.tsx";
 import { COMPLETIONS_ID, Completions } from "./completions.tsx";
 
@@ -54,7 +54,7 @@ export function SearchBar(props: SearchBarProps): JSX.Element {
               />
             ),
           )}
-          <div class="typing">
+          <div class="typing" style={{ flexBasis: `${draft.text.length + 4}ch` }}>
             <input
               ref={input}
               type="text"
@@ -104,10 +104,8 @@ export function SearchBar(props: SearchBarProps): JSX.Element {
 }
 
 function whyInvalid(condition: Condition, refusal: Problem | undefined): string | undefined {
-  const refused = refusal?.condition;
-  const problem =
-    problemIn(condition) ?? (refused && isSame(refused, condition) ? refusal : undefined);
-  if (problem === undefined) return undefined;
+  const problem = problemIn(condition) ?? (isAbout(refusal, condition) ? refusal : undefined);
+if (problem === undefined) return undefined;
   const asText =
     problemIn(condition) && condition.name === "where"
       ? " To find it as text, put it in quotes."
@@ -115,7 +113,7 @@ function whyInvalid(condition: Condition, refusal: Problem | undefined): string 
   return `Invalid condition: ${problem.message.replace(/\.$/, "")}. ${problem.remedy ?? ""}${asText}`;
 }
 
-function isSame(a: NonNullable<Problem["condition"]>, b: Condition): boolean {
+function isSame(a: Condition, b: Condition): boolean {
   return a.name === b.name && a.value === b.value;
 }
 

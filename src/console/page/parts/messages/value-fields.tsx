@@ -7,7 +7,7 @@ import { PayloadLine } from "./payload.tsx";
 /** Characters of a field's value, of the gap after it, and of the number of further fields. */
 const TEXT_MAX = 60;
 const GAP = 2;
-const MORE = 3;
+const MORE = 2;
 /** A longer value does not widen its field in the other rows. */
 const ALIGNED_MAX = 24;
 /** A phone cuts the line where it ends. */
@@ -69,7 +69,7 @@ export function ValueFields({
   for (const [path, text] of rest) {
     const width = `${path}: `.length + Math.max(text.length, layout.widths.get(path) ?? 0) + GAP;
     used += width;
-    if (used > layout.room && shown.length > 0) break;
+    if (used - (shown.length === rest.length - 1 ? GAP + MORE : 0) > layout.room && shown.length > 0) break;
     shown.push(
       <span class="pair" style={{ "--characters": String(width) }}>
         <span class="muted">{path}:</span> {text}{" "}

@@ -11,8 +11,7 @@ import { useHistogram } from "../../state/use-histogram.ts";
 import { usePages, type Paged } from "../../state/use-pages.ts";
 import { useTail } from "../../state/use-tail.ts";
 import {
-  columnsOf,
-  isNarrowed,
+  columnsOf, isAbout, isNarrowed,
   isNewestFirst,
   pairsOf,
   startOf,
@@ -89,7 +88,7 @@ export function RecordsView(props: ViewProps): JSX.Element {
           <ListFigures paged={paged} wanted={wanted} />
         )}
       </SearchLine>
-      {problem && !problem.condition && <ProblemNotice problem={problem} />}
+      <Trouble problem={problem} wanted={wanted} />
       <MessageList {...props} rows={rows} columns={shown.columns} isStale={paged.isStale} />
       {rows.length === 0 && !isBusy && !isStopped && problem === undefined && (
         <NoMessages wanted={wanted} older={shown.older} onProduce={onProduce} />
@@ -157,7 +156,7 @@ export function CountView(props: ViewProps): JSX.Element {
           </strong>
         )}
       </SearchLine>
-      {problem && !problem.condition && <ProblemNotice problem={problem} />}
+      <Trouble problem={problem} wanted={wanted} />
       {answer?.count === 0 ? (
         <NoMessages wanted={wanted} older={undefined} onProduce={onProduce} />
       ) : (
@@ -180,8 +179,8 @@ export function LiveView(props: ViewProps): JSX.Element {
           <Icon name="pause" size={16} /> <span class="wide-label">Pause</span>
         </Button>
         <ColumnsButton topic={topic} wanted={wanted} rows={rows} />
-      </Tools>
-      <SearchLine wanted={wanted} notes={notes}>
+      <DownloadOrReplay {...props} wanted={{ ...wanted, from: "newest", to: "" }} />
+</Tools> <SearchLine wanted={wanted} notes={notes}>
         {status}
       </SearchLine>
       <MessageList {...props} rows={rows} columns={columnsOf(wanted)} />
@@ -194,6 +193,12 @@ export function LiveView(props: ViewProps): JSX.Element {
 
 function Tools({ children }: { children: ComponentChildren }): JSX.Element {
   return <div class="row view-tools">{children}</div>;
+}
+
+/** The search bar shows a problem with one of its conditions. */
+function Trouble({ problem, wanted }: { problem: Problem | undefined; wanted: Wanted }): JSX.Element | null {
+  if (problem === undefined || wanted.conditions.some((one) => isAbout(problem, one))) return null;
+  return <ProblemNotice problem={problem} />;
 }
 
 function useReport(
@@ -215,9 +220,17 @@ function useSearch(
   const grid = offsets.length === 0 ? "" : [fromMs, stepMs, offsets.length].join();
   const query = { from: startOf(wanted), to: wanted.to, ...fields, bars: grid };
   const conditions = pairsOf(wanted.conditions.filter(({ name }) => name !== "filter"));
-  const path =
-    fields && !isLoading ? apiPath(["topics", topic, "search"], query, conditions) : undefined;
-  const search = useAnswer<SearchAnswer>(path, times);
+  // A search that is stopped while it waits for the histogram does not begin afterwards.
+  const request = JSON.stringify([{ ...query, bars: "" }, conditions, times]);
+  const [dropped, drop] = useState("");
+  useLayoutEffect(() => drop(""), [request]);
+  const isDue = fields !== undefined && !isLoading && dropped !== request;
+  const asking = useAnswer<SearchAnswer>(isDue ? apiPath(["topics", topic, "search"], query, conditions) : undefined, request);
+  const stop = (): void => {
+    if (!isDue) drop(request);
+    asking.stop();
+  };
+  const search = { ...asking, stop };
   const gaps = [
     trouble && `There is no histogram. ${trouble}`,
     inBucket &&
@@ -227,7 +240,7 @@ function useSearch(
   const chart = (
     <div class={isLoading ? "histogram-frame stale" : "histogram-frame"}>
       {bars && offsets.length > 0 && (
-        <HistogramChart bars={bars} wanted={wanted} found={(search.answer ?? search.found)?.bars} />
+        <HistogramChart bars={bars} wanted={wanted} found={fields && ((search.answer ?? search.found)?.bars ?? { matches: [], searched: [] })} />
       )}
       {gaps.length > 0 && <p class="muted small">{gaps.join(" ")}</p>}
     </div>

@@ -1,0 +1,120 @@
+/** The search bar of the topic page, on the awkward topics. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Masks } from "../../../src/console/messages/masks.ts";
+import { query } from "../../awkward-topics/expected.fixture.ts";
+import { allViolationsIn } from "./accessibility.fixture.ts";
+import { assertTrueAnswers, awkward, completionsFor, openTopic, press, tabTo, useAwkwardPage, WITH_KEYS, WITH_MOUSE } from "./awkward-page.fixture.ts";
+import { addCondition, bar, chips, listedPlaces, menuItem, removeCondition, searched } from "./search-bar.fixture.ts";
+import { page } from "./windows.fixture.ts";
+
+useAwkwardPage();
+
+const SOUTH = "value ->> 'region' = 'south'";
+
+function placesWhere(topic: string, sql: string): string[] {
+  const select = `SELECT partition || '@' || offset AS place FROM records WHERE topic = ? AND state = 'committed' AND ${sql}`;
+  return query<{ place: string }>(select, topic).map(({ place }) => place).sort();
+}
+
+async function listed(): Promise<string[]> {
+  await searched();
+  return (await listedPlaces()).sort();
+}
+
+function parameter(name: string): string | null {
+  return new URLSearchParams(page.url().split("?")[1]).get(name);
+}
+
+test("the bar gives true answers with the mouse and with the keyboard alone", async () => {
+  const order = { key: "order-7", sql: "key = 'order-7'" };
+  await assertTrueAnswers(WITH_MOUSE, [{ topic: "clocks", ...order, until: { minute: 12 } }]);
+  await assertTrueAnswers(WITH_KEYS, [{ topic: "pending", ...order, from: { offset: 3 } }]);
+});
+
+test("Tab completes a field and its value, Backspace edits the chip, and Back restores it", async () => {
+  await openTopic("clocks");
+  await press("/", "r", "e", "g");
+  await page.getByRole("option", { name: "value.region" }).waitFor();
+  await press("Tab", "s", "Tab");
+  assert.deepEqual(await chips(), ["value.region = south"]);
+  assert.deepEqual(await listed(), placesWhere("clocks", SOUTH));
+  await page.getByRole("columnheader", { name: "value.region" }).waitFor();
+  await press("Backspace");
+  assert.deepEqual([await chips(), await bar().inputValue()], [[], "value.region = south"]);
+  await press("Escape");
+  assert.deepEqual(await chips(), ["value.region = south"]);
+  await press("Backspace", "x", "Enter");
+  await page.getByText("No record matches").waitFor();
+  await page.goBack();
+  await page.getByRole("button", { name: "Edit value.region = south", exact: true }).waitFor();
+  assert.deepEqual(await listed(), placesWhere("clocks", SOUTH));
+  await press("Escape", "j", "Tab", "Enter");
+  await page.getByRole("list", { name: "Timeline" }).waitFor();
+});
+
+test("an invalid condition blocks the search, and text that is only typed is never ignored", async () => {
+  await openTopic("clocks");
+  await bar().fill("value.total >> 3");
+ await page.getByRole("button", { name: "Search again" }).click();
+  await page.getByRole("alert").getByText("is not a comparison").waitFor();
+  assert.equal(await page.locator(".search-line, table, .view-tools").count(), 0);
+  assert.equal(await page.getByRole("button", { name: "As code" }).isDisabled(), true);
+  assert.deepEqual(await allViolationsIn(page), []);
+  await removeCondition("value.total >> 3");
+  
+  await addCondition("js: value.(");
+  await page.getByRole("alert").getByText("Invalid condition: The filter failed").waitFor();
+  await removeCondition("js: value.(");
+  await bar().fill("value.region = south");
+  await page.getByRole("button", { name: "As code" }).focus();
+  await press("Enter");
+  assert.match(await page.getByLabel("commands", { exact: true }).innerText(), /'value.region = south'/);
+});
+
+test("a row of a count leads to its records, and the download has the same ones", async () => {
+  await openTopic("outbox?count=1&by=value.region&where=offset+>+3+and+partition+=+0");
+  assert.deepEqual(await chips(), ["offset > 3", "partition = 0"]);
+  await page.getByRole("link", { name: "south" }).click();
+  await page.getByRole("region", { name: "Records" }).waitFor();
+  const right = placesWhere("outbox", `${SOUTH} AND offset > 3`);
+  assert.deepEqual(await listed(), right);
+  const link = await menuItem("Download or replay", "all matches as JSON");
+  const file = await awkward.console.text(`/${await link.getAttribute("href")}`);
+  const places = file.matchAll(/"partition":(\d+),"offset":(\d+)/g);
+  assert.deepEqual(Array.from(places, ([, partition, offset]) => `${partition}@${offset}`).sort(), right);
+});
+
+test("the histogram narrows the range by dragging and with the arrow keys", async () => {
+  const inRange = (): string[] => {
+    const [from, to] = ["from", "to"].map((name) => parameter(name)?.replace("time:", ""));
+    return placesWhere("outbox", `timestamp >= ${from} AND timestamp < ${to}`);
+  };
+  await openTopic("outbox");
+  const { x, y, width } = (await page.locator(".plot").boundingBox()) ?? assert.fail();
+  await page.mouse.move(x + width * 0.7, y + 20);
+  await page.mouse.down();
+  await page.mouse.move(x + width * 0.2, y + 20);
+  await page.mouse.up();
+  const [dragged, end] = [await listed(), parameter("to")];
+  assert.deepEqual(dragged, inRange());
+  await tabTo(page.getByRole("slider", { name: "Start of the range" }));
+  await press("PageUp", "ArrowRight");
+  const moved = await listed();
+  assert.deepEqual([moved, parameter("to")], [inRange(), end]);
+  assert.ok(moved.length > 0 && moved.length < dragged.length);
+  await press("Home", "Tab", "End");
+  assert.deepEqual([parameter("from"), parameter("to")], [null, null]);
+});
+
+test("completion offers no hidden field, and a comparison of one turns red", async () => {
+  const masks = new Masks(["value.region"]);
+  const { address } = await awkward.kit.startConsole({ hidden: { masks, exceptUsers: new Set() } });
+  await openTopic("outbox", address);
+  assert.ok((await completionsFor("value.")).includes("value.total"));
+  assert.deepEqual([await completionsFor("regio"), await completionsFor("value.region = ")], [[], []]);
+  await addCondition("value.region = south");
+  await page.getByRole("alert").getByText("value.region is hidden").waitFor();
+  assert.equal(await page.locator(".condition.invalid").count(), 1);
+  assert.deepEqual(await listed(), []);
+});
