@@ -54,7 +54,7 @@ async function deadLetterPictures(page: Page, shop: Show): Promise<void> {
   await take(page, "console-dead-letters");
   await show(page, "#/topics/shop.orders-failed");
   await click(page, /^Open record 0 /);
-  await page.getByRole("link", { name: "Follow" }).click();
+  await page.getByRole("dialog").getByRole("link", { name: "Follow" }).click();
   await page.getByRole("list", { name: "Timeline" }).waitFor();
   await take(page, "console-follow");
   await show(page, "#/topics/shop.orders?count=1&by=value.region&sum=value.amount");
@@ -66,22 +66,29 @@ async function deadLetterPictures(page: Page, shop: Show): Promise<void> {
 
 async function untilLoaded(page: Page): Promise<void> {
   await page.waitForTimeout(1000);
-  await until(page, async () => !/Loading|Reading …/.test(await page.locator("body").innerText()));
+  await until(page, async () => !/Loading/.test(await page.locator("body").innerText()));
+ await until(page, async () => (await page.locator("[aria-busy=true], .stale").count()) === 0);
 }
 
 async function show(page: Page, hash: string): Promise<void> {
   await page.goto(new URL(hash, page.url()).href);
   await page.mouse.move(0, 0);
   await untilLoaded(page);
-  if (hash.includes("/messages")) await page.getByRole("slider").waitFor();
+  
   // These pages measure rates while they are open.
   if (hash === "#/flow" || hash === "#/nodes") await page.waitForTimeout(6000);
 }
 
 /** The console while the shop has no problem. */
 async function healthyPictures(page: Page): Promise<void> {
+  await show(page, "#/topics/shop.orders?where=value.region+=+EU&where=value.amount+>+2500");
+  await page.getByRole("combobox", { name: "Search the records" }).fill("value.i");
+  await page.getByRole("option", { name: "value.item" }).waitFor();
+  await take(page, "console-messages");
+  await page.keyboard.press("Escape");
+  await page.keyboard.press("Escape");
   for (const [name, hash] of [
-    ["messages", "#/topics/shop.orders/messages"],
+    
     ["stream-program", "#/streams/shop.live-analytics"],
     ["nodes", "#/nodes"],
     ["flow", "#/flow"],

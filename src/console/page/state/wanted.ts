@@ -50,16 +50,20 @@ function singleComparisons(condition: Condition): Condition[] {
 type Changes = Readonly<Record<string, string | number | undefined>>;
 
 /** The address of this page with other conditions. */
-export function selectionLink(conditions: readonly Condition[], changes: Changes = {}): string {
+function selectionLink(conditions: readonly Condition[], changes: Changes = {}): string {
   const { path, query } = route.peek();
   const others = [...query].filter((pair) => conditionsIn([pair]).length === 0);
   const pairs = conditions.map(({ name, value }) => [name, value] as const);
   return linkTo(path, { ...Object.fromEntries(others), at: "", ...changes }, pairs);
 }
 
-export function setConditions(conditions: readonly Condition[], changes?: Changes): void {
-  go(selectionLink(conditions, changes));
+/** The list of some of the records that the server has counted. It has not applied the JavaScript. */
+export function countedLink({ conditions }: Wanted, more: readonly Condition[]): string {
+  const counted = conditions.filter(({ name }) => name !== "filter");
+  return selectionLink([...counted, ...more], { count: "", tail: "" });
 }
+
+export function setConditions(conditions: readonly Condition[]): void { go(selectionLink(conditions)); }
 
 /** Changes the range, whose ends are empty if they are open. The list keeps its order. */
 export function setRange(wanted: Wanted, from: string, to: string, replace = false): void {

@@ -28,9 +28,9 @@ export function RangePicker({ wanted }: { wanted: Wanted }): JSX.Element {
       <Icon name="clock" size={16} />
       <span class="visually-hidden">Range: </span>
       {ignored === undefined ? (
-        <span>{text}</span>
+        <span class={hasRange(wanted) ? "" : "wide-label"}>{text}</span>
       ) : (
-        <span title={ignored}>{hasRange(wanted) && <s>{text}</s>} From now on</span>
+        <span class={hasRange(wanted) ? "" : "wide-label"} title={ignored}>{hasRange(wanted) && <s>{text}</s>} From now on</span>
       )}
       <Icon name="down" size={16} />
     </>

@@ -1,11 +1,11 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { largest } from "../../../../core/lists.ts";
-import { timeCondition, type Condition } from "../../../shared/conditions.ts";
+import { timeCondition } from "../../../shared/conditions.ts";
 import type { SearchAnswer } from "../../../shared/search-api.ts";
 import * as format from "../../state/format.ts";
 import { go, setQuery } from "../../state/router.ts";
-import { selectionLink, type Wanted } from "../../state/wanted.ts";
+import { countedLink, type Wanted } from "../../state/wanted.ts";
 import { Button } from "../common/button.tsx";
 import { Field } from "../common/field.tsx";
 import { Table } from "../common/table.tsx";
@@ -54,13 +54,10 @@ export function CountForm({
 /** The chart and the rows of a count. A row leads to its records. */
 export function Counted({ answer, wanted }: { answer: SearchAnswer; wanted: Wanted }): JSX.Element {
   const { sum } = answer;
-  // The count has not applied the JavaScript, so the records of a row do not depend on it either.
-  const counted = wanted.conditions.filter(({ name }) => name !== "filter");
-  const linkWith = (more: readonly Condition[]): string => selectionLink([...counted, ...more], { count: "", tail: "" });
-const rows = (wanted.by === "" ? [] : answer.rows).map((row, index) => ({
+  const rows = (wanted.by === "" ? [] : answer.rows).map((row, index) => ({
     ...row,
     index,
-    link: row.conditions && linkWith(row.conditions),
+    link: row.conditions && countedLink(wanted, row.conditions),
   }));
   const most = largest(
     rows.map(({ count }) => count),
@@ -99,7 +96,7 @@ const rows = (wanted.by === "" ? [] : answer.rows).map((row, index) => ({
               cell: (row) => format.decimal(row.sum ?? ""),
             },
           ]} /> )}
- <CountChart answer={answer} what={sum === undefined ? "Records" : `Sum of ${wanted.sum}`} onOpen={(fromMs) => go(linkWith([timeCondition(fromMs, answer.stepMs)]))} />
+ <CountChart answer={answer} what={sum === undefined ? "Records" : `Sum of ${wanted.sum}`} onOpen={(fromMs) => go(countedLink(wanted, [timeCondition(fromMs, answer.stepMs)]))} />
  </div> );
 }
 

@@ -9,6 +9,7 @@ import {
   type Condition,
 } from "../../../shared/conditions.ts";
 import { completionsOf, type Completion, type FieldValues } from "../../state/completion.ts";
+import { isNarrow } from "../../state/narrow.ts";
 import { isAbout, setConditions, type Wanted } from "../../state/wanted.ts";
 import { Icon } from "../common/icons.tsx";
 import { COMPLETIONS_ID, Completions } from "./completions.tsx";
@@ -71,7 +72,7 @@ export function SearchBar(props: SearchBarProps): JSX.Element {
               aria-invalid={isInvalid}
               aria-describedby="condition-notes"
               placeholder={
-                chips.length === 0 ? "Search for text, key = … or value.total > 100" : ""
+                chips.length === 0 ? isNarrow.value ? "Text, or value.total > 100" : "Search for text, key = … or value.total > 100" : ""
               }
               autocomplete="off"
               autocapitalize="off"

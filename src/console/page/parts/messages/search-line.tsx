@@ -2,7 +2,7 @@ import type { ComponentChildren, JSX } from "preact";
 import type { LeftOut, SearchAnswer } from "../../../shared/search-api.ts";
 import type { Asking } from "../../state/answer.ts";
 import * as format from "../../state/format.ts";
-import { hasRange, selectionLink, valuesOf, type Wanted } from "../../state/wanted.ts";
+import { countedLink, hasRange, valuesOf, type Wanted } from "../../state/wanted.ts";
 import { Icon } from "../common/icons.tsx";
 import { SearchProgress } from "./search-state.tsx";
 
@@ -33,7 +33,7 @@ export function SearchLine({
           <Icon name="warning" size={15} />
           <span>
             {text}{" "}
-            <a href={selectionLink([...wanted.conditions, ...conditions], { count: "", tail: "" })}>
+            <a href={countedLink(wanted, conditions)}>
               Show them
             </a>
           </span>

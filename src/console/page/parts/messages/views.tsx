@@ -7,6 +7,7 @@ import type { SearchAnswer } from "../../../shared/search-api.ts";
 import { useAnswer, type Asking } from "../../state/answer.ts";
 import { apiPath } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
+import { isNarrow } from "../../state/narrow.ts";
 import { useHistogram } from "../../state/use-histogram.ts";
 import { usePages, type Paged } from "../../state/use-pages.ts";
 import { useTail } from "../../state/use-tail.ts";
@@ -14,8 +15,7 @@ import {
   columnsOf, isAbout, isNarrowed,
   isNewestFirst,
   pairsOf,
-  startOf,
-  valuesOf,
+  startOf, timeIn, valuesOf,
   type Wanted,
 } from "../../state/wanted.ts";
 import { Button } from "../common/button.tsx";
@@ -49,7 +49,7 @@ export function RecordsView(props: ViewProps): JSX.Element {
   const paged = usePages(topic, wanted, times);
   // The server cannot count what JavaScript selects.
   const isCounted = isNarrowed(wanted) && valuesOf(wanted, "filter").length === 0;
-  const { search, chart } = useSearch(props, isCounted ? {} : undefined);
+  const { search, chart, chartButton } = useSearch(props, isCounted ? {} : undefined);
   const { shown, isBusy, isStopped } = paged;
   const isNewest = isNewestFirst(wanted);
   const rows = useMemo(
@@ -71,7 +71,8 @@ export function RecordsView(props: ViewProps): JSX.Element {
   return (
     <>
       <Tools>
-        <ColumnsButton topic={topic} wanted={wanted} rows={rows} />
+{chartButton}
+<ColumnsButton topic={topic} wanted={wanted} rows={rows} />
         <DownloadOrReplay {...props} />
       </Tools>
       {chart}
@@ -130,7 +131,7 @@ function ListFigures({ paged, wanted }: { paged: Paged; wanted: Wanted }): JSX.E
 
 export function CountView(props: ViewProps): JSX.Element {
   const { wanted, onProduce } = props;
-  const { search, chart } = useSearch(props, { by: wanted.by, sum: wanted.sum });
+  const { search, chart, chartButton } = useSearch(props, { by: wanted.by, sum: wanted.sum });
   const { answer, problem, share, stop } = search;
   const found = answer ?? search.found;
   useReport(props, problem);
@@ -138,7 +139,7 @@ export function CountView(props: ViewProps): JSX.Element {
     <>
       <Tools>
         <CountForm {...props} />
-        <DownloadOrReplay {...props} />
+<div class="row">{chartButton}<DownloadOrReplay {...props} /></div>
       </Tools>
       {chart}
       <SearchLine
@@ -214,7 +215,7 @@ function useReport(
 function useSearch(
   { topic, wanted, times }: ViewProps,
   fields: { readonly by?: string; readonly sum?: string } | undefined,
-): { readonly search: Asking<SearchAnswer>; readonly chart: JSX.Element } {
+): { readonly search: Asking<SearchAnswer>; readonly chart: ComponentChildren; readonly chartButton: ComponentChildren } {
   const { bars, trouble, isLoading } = useHistogram(topic, wanted, times);
   const { fromMs, stepMs, offsets = [], inBucket, notes = [] } = bars?.histogram ?? {};
   const grid = offsets.length === 0 ? "" : [fromMs, stepMs, offsets.length].join();
@@ -237,7 +238,15 @@ function useSearch(
       `The bars lack ${format.plural(inBucket.offsets, "offset")} in the bucket, from before ${format.dateAndTime(inBucket.untilMs)}.`,
     ...notes,
   ].filter(Boolean);
-  const chart = (
+  // A phone has its first records on the screen, unless a range of times is chosen.
+  const [isChosen, choose] = useState<boolean | undefined>(undefined);
+  const isShown = !isNarrow.value || (isChosen ?? (timeIn(wanted.from) ?? timeIn(wanted.to)) !== undefined);
+  const chartButton = isNarrow.value && (
+    <Button kind="quiet icon" aria-label="Histogram" aria-pressed={isShown} onClick={() => choose(!isShown)}>
+      <Icon name="bars" size={16} />
+    </Button>
+  );
+  const chart = isShown && (
     <div class={isLoading ? "histogram-frame stale" : "histogram-frame"}>
       {bars && offsets.length > 0 && (
         <HistogramChart bars={bars} wanted={wanted} found={fields && ((search.answer ?? search.found)?.bars ?? { matches: [], searched: [] })} />
@@ -245,5 +254,5 @@ function useSearch(
       {gaps.length > 0 && <p class="muted small">{gaps.join(" ")}</p>}
     </div>
   );
-  return { search, chart };
+  return { search, chart, chartButton };
 }
