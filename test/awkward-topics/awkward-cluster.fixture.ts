@@ -33,7 +33,8 @@ const SETTINGS = {
 
 type Consoles = Readonly<Record<"plain" | "withRegistry", ConsoleClient>>;
 
-const inMemory = (options: TestBrokerOptions): Promise<ConsoleCluster> => ConsoleCluster.start(options);
+const inMemory = (options: TestBrokerOptions): Promise<ConsoleCluster> =>
+  ConsoleCluster.start(options);
 
 export class AwkwardCluster implements AsyncDisposable {
   readonly kit: ConsoleCluster;

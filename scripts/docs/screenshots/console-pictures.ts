@@ -67,14 +67,14 @@ async function deadLetterPictures(page: Page, shop: Show): Promise<void> {
 async function untilLoaded(page: Page): Promise<void> {
   await page.waitForTimeout(1000);
   await until(page, async () => !/Loading/.test(await page.locator("body").innerText()));
- await until(page, async () => (await page.locator("[aria-busy=true], .stale").count()) === 0);
+  await until(page, async () => (await page.locator("[aria-busy=true], .stale").count()) === 0);
 }
 
 async function show(page: Page, hash: string): Promise<void> {
   await page.goto(new URL(hash, page.url()).href);
   await page.mouse.move(0, 0);
   await untilLoaded(page);
-  
+
   // These pages measure rates while they are open.
   if (hash === "#/flow" || hash === "#/nodes") await page.waitForTimeout(6000);
 }
@@ -88,7 +88,6 @@ async function healthyPictures(page: Page): Promise<void> {
   await page.keyboard.press("Escape");
   await page.keyboard.press("Escape");
   for (const [name, hash] of [
-    
     ["stream-program", "#/streams/shop.live-analytics"],
     ["nodes", "#/nodes"],
     ["flow", "#/flow"],

@@ -37,7 +37,7 @@ export async function violationsInBothThemes(view: Page, selector = "html"): Pro
 /** All violations in both themes, also the slight ones. The page must not have had one of the other checks. */
 export async function allViolationsIn(view: Page): Promise<string[]> {
   if (!(await view.evaluate(() => "axe" in globalThis))) await view.evaluate(`${axeSource};0`);
- return violationsInBothThemes(view);
+  return violationsInBothThemes(view);
 }
 
 async function check(view: Page, selector: string, rules: object): Promise<string[]> {

@@ -3,10 +3,24 @@ import assert from "node:assert/strict";
 import { after, before } from "node:test";
 import type { Locator } from "playwright-core";
 import { AwkwardCluster } from "../../awkward-topics/awkward-cluster.fixture.ts";
-import { spell, type Answer, type FrontEnd, type Position, type Question } from "../../awkward-topics/question.fixture.ts";
+import {
+  spell,
+  type Answer,
+  type FrontEnd,
+  type Position,
+  type Question,
+} from "../../awkward-topics/question.fixture.ts";
 import { rowsOf } from "../../awkward-topics/table.fixture.ts";
 import { hurry, startCluster } from "./cluster.fixture.ts";
-import { addCondition, bar, chooseRange, listedPlaces, searched, showView, type RangeEnd } from "./search-bar.fixture.ts";
+import {
+  addCondition,
+  bar,
+  chooseRange,
+  listedPlaces,
+  searched,
+  showView,
+  type RangeEnd,
+} from "./search-bar.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
 const TABS_MAX = 130;
@@ -46,26 +60,43 @@ export async function press(...keys: readonly string[]): Promise<void> {
 
 function typedFor({ partition, uncommitted, key, text, where }: Question): string[] {
   const keyText = /^[^\s]+$|^\{/.test(key ?? "") ? key : JSON.stringify(key);
-  return [partition === undefined ? "" : `partition = ${partition}`, uncommitted && "uncommitted", key && `key = ${keyText}`, text, where].filter(
-    (typed): typed is string => Boolean(typed),
-  );
+  return [
+    partition === undefined ? "" : `partition = ${partition}`,
+    uncommitted && "uncommitted",
+    key && `key = ${keyText}`,
+    text,
+    where,
+  ].filter((typed): typed is string => Boolean(typed));
 }
 
 function endOf(position: Position | undefined): RangeEnd | undefined {
   // A browser writes a time without the zeros at its end.
-  const timeText = (ms: number): string => new Date(ms).toISOString().replace(/(?::00)?\.000Z|0*Z/, "");
-  return position && spell<RangeEnd>(position, { offset: (offset) => ({ offset }), time: (ms) => ({ time: timeText(ms) }) });
+  const timeText = (ms: number): string =>
+    new Date(ms).toISOString().replace(/(?::00)?\.000Z|0*Z/, "");
+  return (
+    position &&
+    spell<RangeEnd>(position, {
+      offset: (offset) => ({ offset }),
+      time: (ms) => ({ time: timeText(ms) }),
+    })
+  );
 }
 
 /** What the page says, with the rows of all its pages if it lists records. */
 async function answerOnPage(turn?: (older: Locator) => Promise<void>): Promise<Answer> {
   const alerts = page.getByRole("alert");
-  const refusal = async (): Promise<Answer> => ({ said: (await alerts.allInnerTexts()).join(" "), isRefused: true });
+  const refusal = async (): Promise<Answer> => ({
+    said: (await alerts.allInnerTexts()).join(" "),
+    isRefused: true,
+  });
   if ((await alerts.count()) > 0) return refusal();
   const said = await searched();
   if ((await alerts.count()) > 0) return refusal();
   const [, count] = /^([\d,]+) records? match(?:es)?\./.exec(said) ?? [];
-  const counted = { said, count: count === undefined ? undefined : Number(count.replaceAll(",", "")) };
+  const counted = {
+    said,
+    count: count === undefined ? undefined : Number(count.replaceAll(",", "")),
+  };
   if (turn === undefined) return counted;
   // A search keeps its earlier rows, and a plain list replaces them.
   const records: string[] = [];
@@ -95,7 +126,10 @@ async function chooseWithKeys(question: Question): Promise<void> {
   }
   if ((question.from ?? question.until) === undefined) return;
   await press("Tab", "Enter");
-  for (const [name, end] of [["Start", endOf(question.from)], ["End", endOf(question.until)]] as const) {
+  for (const [name, end] of [
+    ["Start", endOf(question.from)],
+    ["End", endOf(question.until)],
+  ] as const) {
     if (end === undefined || !("offset" in end)) continue;
     await tabTo(page.getByLabel(`${name} position`));
     await press("End", "Tab");
@@ -104,12 +138,17 @@ async function chooseWithKeys(question: Question): Promise<void> {
   await press("Enter");
 }
 
-const common = { covers: [], meaning: "selects", takes: `${CONDITIONS} from.minute until.minute` } as const;
+const common = {
+  covers: [],
+  meaning: "selects",
+  takes: `${CONDITIONS} from.minute until.minute`,
+} as const;
 
 export const WITH_MOUSE: FrontEnd = {
   ...common,
   name: "the list with the mouse",
-  ask: (_cluster, question) => chooseWithMouse(question).then(() => answerOnPage((older) => older.click())),
+  ask: (_cluster, question) =>
+    chooseWithMouse(question).then(() => answerOnPage((older) => older.click())),
 };
 
 export const COUNT: FrontEnd = {
@@ -135,7 +174,10 @@ export const WITH_KEYS: FrontEnd = {
   },
 };
 
-export async function assertTrueAnswers(frontEnd: FrontEnd, questions: readonly Question[]): Promise<void> {
+export async function assertTrueAnswers(
+  frontEnd: FrontEnd,
+  questions: readonly Question[],
+): Promise<void> {
   const rows = rowsOf(questions, [frontEnd]).flatMap((table) => table.rows);
   assert.notEqual(rows.length, 0);
   const faults: string[] = [];

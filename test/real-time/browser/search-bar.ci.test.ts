@@ -4,8 +4,26 @@ import { test } from "node:test";
 import { Masks } from "../../../src/console/messages/masks.ts";
 import { query } from "../../awkward-topics/expected.fixture.ts";
 import { allViolationsIn } from "./accessibility.fixture.ts";
-import { assertTrueAnswers, awkward, completionsFor, openTopic, press, tabTo, useAwkwardPage, WITH_KEYS, WITH_MOUSE } from "./awkward-page.fixture.ts";
-import { addCondition, bar, chips, listedPlaces, menuItem, removeCondition, searched } from "./search-bar.fixture.ts";
+import {
+  assertTrueAnswers,
+  awkward,
+  completionsFor,
+  openTopic,
+  press,
+  tabTo,
+  useAwkwardPage,
+  WITH_KEYS,
+  WITH_MOUSE,
+} from "./awkward-page.fixture.ts";
+import {
+  addCondition,
+  bar,
+  chips,
+  listedPlaces,
+  menuItem,
+  removeCondition,
+  searched,
+} from "./search-bar.fixture.ts";
 import { page } from "./windows.fixture.ts";
 
 useAwkwardPage();
@@ -14,7 +32,9 @@ const SOUTH = "value ->> 'region' = 'south'";
 
 function placesWhere(topic: string, sql: string): string[] {
   const select = `SELECT partition || '@' || offset AS place FROM records WHERE topic = ? AND state = 'committed' AND ${sql}`;
-  return query<{ place: string }>(select, topic).map(({ place }) => place).sort();
+  return query<{ place: string }>(select, topic)
+    .map(({ place }) => place)
+    .sort();
 }
 
 async function listed(): Promise<string[]> {
@@ -56,20 +76,23 @@ test("Tab completes a field and its value, Backspace edits the chip, and Back re
 test("an invalid condition blocks the search, and text that is only typed is never ignored", async () => {
   await openTopic("clocks");
   await bar().fill("value.total >> 3");
- await page.getByRole("button", { name: "Search again" }).click();
+  await page.getByRole("button", { name: "Search again" }).click();
   await page.getByRole("alert").getByText("is not a comparison").waitFor();
   assert.equal(await page.locator(".search-line, table, .view-tools").count(), 0);
   assert.equal(await page.getByRole("button", { name: "As code" }).isDisabled(), true);
   assert.deepEqual(await allViolationsIn(page), []);
   await removeCondition("value.total >> 3");
-  
+
   await addCondition("js: value.(");
   await page.getByRole("alert").getByText("Invalid condition: The filter failed").waitFor();
   await removeCondition("js: value.(");
   await bar().fill("value.region = south");
   await page.getByRole("button", { name: "As code" }).focus();
   await press("Enter");
-  assert.match(await page.getByLabel("commands", { exact: true }).innerText(), /'value.region = south'/);
+  assert.match(
+    await page.getByLabel("commands", { exact: true }).innerText(),
+    /'value.region = south'/,
+  );
 });
 
 test("a row of a count leads to its records, and the download has the same ones", async () => {
@@ -82,7 +105,10 @@ test("a row of a count leads to its records, and the download has the same ones"
   const link = await menuItem("Download or replay", "all matches as JSON");
   const file = await awkward.console.text(`/${await link.getAttribute("href")}`);
   const places = file.matchAll(/"partition":(\d+),"offset":(\d+)/g);
-  assert.deepEqual(Array.from(places, ([, partition, offset]) => `${partition}@${offset}`).sort(), right);
+  assert.deepEqual(
+    Array.from(places, ([, partition, offset]) => `${partition}@${offset}`).sort(),
+    right,
+  );
 });
 
 test("the histogram narrows the range by dragging and with the arrow keys", async () => {
@@ -112,7 +138,10 @@ test("completion offers no hidden field, and a comparison of one turns red", asy
   const { address } = await awkward.kit.startConsole({ hidden: { masks, exceptUsers: new Set() } });
   await openTopic("outbox", address);
   assert.ok((await completionsFor("value.")).includes("value.total"));
-  assert.deepEqual([await completionsFor("regio"), await completionsFor("value.region = ")], [[], []]);
+  assert.deepEqual(
+    [await completionsFor("regio"), await completionsFor("value.region = ")],
+    [[], []],
+  );
   await addCondition("value.region = south");
   await page.getByRole("alert").getByText("value.region is hidden").waitFor();
   assert.equal(await page.locator(".condition.invalid").count(), 1);

@@ -4,8 +4,29 @@ import { test } from "node:test";
 import type { Request } from "playwright-core";
 import { ALL_RANGES, CHOSEN, CONDITIONS } from "../../awkward-topics/questions.fixture.ts";
 import { allViolationsIn } from "./accessibility.fixture.ts";
-import { assertTrueAnswers, awkward, completionsFor, COUNT, openTopic, press, tabTo, useAwkwardPage, WITH_KEYS, WITH_MOUSE } from "./awkward-page.fixture.ts";
-import { addCondition, bar, chips, listedPlaces, menuItem, removeCondition, searched, searchLine, showView } from "./search-bar.fixture.ts";
+import {
+  assertTrueAnswers,
+  awkward,
+  completionsFor,
+  COUNT,
+  openTopic,
+  press,
+  tabTo,
+  useAwkwardPage,
+  WITH_KEYS,
+  WITH_MOUSE,
+} from "./awkward-page.fixture.ts";
+import {
+  addCondition,
+  bar,
+  chips,
+  listedPlaces,
+  menuItem,
+  removeCondition,
+  searched,
+  searchLine,
+  showView,
+} from "./search-bar.fixture.ts";
 import { DESKTOP, page, PHONE } from "./windows.fixture.ts";
 
 useAwkwardPage();
@@ -15,13 +36,17 @@ for (const [frontEnd, questions] of [
   [WITH_KEYS, CHOSEN],
   [COUNT, CHOSEN],
 ] as const)
-  test(`${frontEnd.name} gives the true answer, or says what it lacks`, () => assertTrueAnswers(frontEnd, questions));
+  test(`${frontEnd.name} gives the true answer, or says what it lacks`, () =>
+    assertTrueAnswers(frontEnd, questions));
 
 test("each completed value finds a record, whatever its type", async () => {
   for (const topic of ["long-keys", "double-keys", "avro", "amounts"]) {
     awkward.usesRegistry = topic === "avro";
     await openTopic(topic);
-    for (const field of new Set([...(await completionsFor("value.")), ...(await completionsFor("key"))])) {
+    for (const field of new Set([
+      ...(await completionsFor("value.")),
+      ...(await completionsFor("key")),
+    ])) {
       const offered = await completionsFor(`${field} = `);
       assert.notEqual(offered.length, 0, field);
       for (const text of offered) {
@@ -37,11 +62,48 @@ test("each completed value finds a record, whatever its type", async () => {
 });
 
 test("a completion finds its own record, with odd names and values", async () => {
-  const texts = ["two words", " edge ", 'say "hi"', "it's", "a\\b", "line\nbreak", "007", "1e3", "null", "True", "", "a and b", "x=1", "[1", "\u{1F375}"];
-  const numbers = ["9007199254740993", "9007199254740992", "0.10000000000000001", "-1E+400", "false"];
-  const names = ["first name", "a.b", "größe", "this is", "0", "a=b", "a[0]", "(x)", " pad ", "__proto__"];
+  const texts = [
+    "two words",
+    " edge ",
+    'say "hi"',
+    "it's",
+    "a\\b",
+    "line\nbreak",
+    "007",
+    "1e3",
+    "null",
+    "True",
+    "",
+    "a and b",
+    "x=1",
+    "[1",
+    "\u{1F375}",
+  ];
+  const numbers = [
+    "9007199254740993",
+    "9007199254740992",
+    "0.10000000000000001",
+    "-1E+400",
+    "false",
+  ];
+  const names = [
+    "first name",
+    "a.b",
+    "größe",
+    "this is",
+    "0",
+    "a=b",
+    "a[0]",
+    "(x)",
+    " pad ",
+    "__proto__",
+  ];
   const records = [
-    ...texts.map((text, at) => ({ key: text, value: JSON.stringify({ [`t${at}`]: text }), headers: { [`h${at}`]: text } })),
+    ...texts.map((text, at) => ({
+      key: text,
+      value: JSON.stringify({ [`t${at}`]: text }),
+      headers: { [`h${at}`]: text },
+    })),
     ...numbers.map((number) => ({ value: `{"id":${number}}` })),
     ...names.map((name, at) => ({ value: `{${JSON.stringify(name)}:"odd${at}"}` })),
   ];
@@ -51,7 +113,11 @@ test("a completion finds its own record, with odd names and values", async () =>
   const assertFinds = async (typed: string, offset: number): Promise<void> => {
     await bar().fill(typed);
     await press("Tab");
-    assert.deepEqual(await searched().then(() => listedPlaces()), [`0@${offset}`], `${typed} became ${String(await chips())}`);
+    assert.deepEqual(
+      await searched().then(() => listedPlaces()),
+      [`0@${offset}`],
+      `${typed} became ${String(await chips())}`,
+    );
     await press("Backspace", "Control+a", "Delete", "Enter");
     await searched();
   };
@@ -59,10 +125,15 @@ test("a completion finds its own record, with odd names and values", async () =>
     for (const name of [`t${at}`, `h${at}`]) await assertFinds(`${name} = `, at);
     await assertFinds(`key = ${JSON.stringify(text).slice(0, -1)}`, at);
   }
-  for (const [at, number] of numbers.entries()) await assertFinds(`id = ${number}`, texts.length + at);
+  for (const [at, number] of numbers.entries())
+    await assertFinds(`id = ${number}`, texts.length + at);
   for (const [at, name] of names.entries()) {
     // A comparison cannot name such a field.
-    if (/^ |[=[(]/.test(name)) assert.ok(!(await completionsFor(`value.${name.slice(0, 1)}`)).includes(`value.${name}`), name);
+    if (/^ |[=[(]/.test(name))
+      assert.ok(
+        !(await completionsFor(`value.${name.slice(0, 1)}`)).includes(`value.${name}`),
+        name,
+      );
     else await assertFinds(`value.${name} = `, texts.length + numbers.length + at);
   }
 });
@@ -70,7 +141,10 @@ test("a completion finds its own record, with odd names and values", async () =>
 test("the line counts the records that were left out, and Show them lists them", async () => {
   await awkward.kit.kafka.admin.createTopic({ name: "mixed" });
   const values = ['{"<b>n</b>":1,"n":1}', "<img src=x>", '{"n":2}'];
-  await awkward.kit.kafka.producer().sendAll("mixed", values.map((value) => ({ value })));
+  await awkward.kit.kafka.producer().sendAll(
+    "mixed",
+    values.map((value) => ({ value })),
+  );
   await openTopic("mixed");
   assert.equal(await page.locator("table :is(b, img)").count(), 0);
   await addCondition("value.n > 0");
@@ -98,11 +172,17 @@ test("Records, Count and Live keep the selection, and As code names what it lack
   for (const view of ["Count", "Live", "Records"] as const) {
     await showView(view);
     assert.deepEqual(await chips(), all);
-    assert.deepEqual(await page.locator(".condition.ignored").allTextContents(), view === "Count" ? all.slice(-1) : []);
+    assert.deepEqual(
+      await page.locator(".condition.ignored").allTextContents(),
+      view === "Count" ? all.slice(-1) : [],
+    );
   }
   await page.getByRole("button", { name: "As code" }).click();
   const command = await page.getByLabel("commands", { exact: true }).innerText();
-  assert.deepEqual(command.match(/(?<=^# This cannot apply the condition ).*/gm), ["order", "'js: offset > 2'"]);
+  assert.deepEqual(command.match(/(?<=^# This cannot apply the condition ).*/gm), [
+    "order",
+    "'js: offset > 2'",
+  ]);
 });
 
 test("a topic without a condition is not scanned, and Stop and leaving end a search whose rows are shown", async () => {
@@ -111,11 +191,21 @@ test("a topic without a condition is not scanned, and Stop and leaving end a sea
   await page.route(/\/search\?/, (held) => void searches.push(held.request()));
   await openTopic("clocks?partition=0&from=offset:1");
   assert.equal(searches.length, 0);
-  for (const end of [() => page.getByRole("button", { name: "Stop" }).click(), () => page.getByRole("link", { name: "Partitions" }).click()]) {
-    await Promise.all([page.waitForRequest(/\/search\?/), page.waitForResponse(/\/messages\?.*search=/), addCondition("south")]);
+  for (const end of [
+    () => page.getByRole("button", { name: "Stop" }).click(),
+    () => page.getByRole("link", { name: "Partitions" }).click(),
+  ]) {
+    await Promise.all([
+      page.waitForRequest(/\/search\?/),
+      page.waitForResponse(/\/messages\?.*search=/),
+      addCondition("south"),
+    ]);
     await page.locator("[aria-busy=false] table").waitFor();
     await searchLine().getByText("… records match").waitFor();
-    await Promise.all([page.waitForEvent("requestfailed", (one) => one.url().includes("/search?")), end()]);
+    await Promise.all([
+      page.waitForEvent("requestfailed", (one) => one.url().includes("/search?")),
+      end(),
+    ]);
   }
   await page.unrouteAll();
 });
@@ -128,13 +218,23 @@ for (const [size, viewport] of Object.entries({ desktop: DESKTOP, phone: PHONE }
       "a list": () => press("j"),
       completion: () => completionsFor("value."),
       "a search": () => addCondition("value.region = south").then(() => searched()),
-      "the range": () => page.getByRole("button", { name: "Range:" }).click().then(() => page.getByLabel("Start position").selectOption("time")),
-      "a chosen range": () => page.getByRole("button", { name: "Last 7 days" }).click().then(() => searched()),
+      "the range": () =>
+        page
+          .getByRole("button", { name: "Range:" })
+          .click()
+          .then(() => page.getByLabel("Start position").selectOption("time")),
+      "a chosen range": () =>
+        page
+          .getByRole("button", { name: "Last 7 days" })
+          .click()
+          .then(() => searched()),
       "the actions": () => menuItem("More actions", ""),
       "the downloads": () => menuItem("Download or replay", ""),
       "a replay": () => page.getByRole("menuitem", { name: "Replay" }).click(),
-      "the columns": () => press("Escape").then(() => page.getByRole("button", { name: "Columns" }).click()),
-      "the code": () => press("Escape").then(() => page.getByRole("button", { name: "As code" }).click()),
+      "the columns": () =>
+        press("Escape").then(() => page.getByRole("button", { name: "Columns" }).click()),
+      "the code": () =>
+        press("Escape").then(() => page.getByRole("button", { name: "As code" }).click()),
       "a count": () => openTopic("pending?count=1&by=value.region&sum=value.total&filter=true"),
       "the live list": () => showView("Live"),
       "an empty result": () => openTopic("pending?search=nothing&from=offset:2"),

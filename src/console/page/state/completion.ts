@@ -103,7 +103,9 @@ export function completionsOf(typed: string, fields: FieldValues): Completion[] 
   // A user may leave out "value." and "headers.".
   const field = [name, `value.${name}`, `headers.${name}`].find((known) => fields.has(known));
   const wantsString = /^["']/.test(begun);
-  const values = mostFrequent(fields.get(field ?? "")).filter((literal) => !wantsString || literal.startsWith('"') || WORD.test(literal));
+  const values = mostFrequent(fields.get(field ?? "")).filter(
+    (literal) => !wantsString || literal.startsWith('"') || WORD.test(literal),
+  );
   return matching(values, begun.replace(/^["']|["']$/g, ""))
     .map((literal) => {
       const condition = readCondition(`${field} ${operator} ${literal}`);

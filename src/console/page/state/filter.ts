@@ -90,7 +90,7 @@ export class MessageFilter {
       const fail = (message: string): void => {
         this.close();
         const condition = { name: "filter", value: source };
-reject(new ApiError({ code: "INVALID_ARGUMENT", message, condition }, 400));
+        reject(new ApiError({ code: "INVALID_ARGUMENT", message, condition }, 400));
       };
       const timer = setTimeout(
         () => fail(`The filter took more than ${FILTER_MS_MAX / 1000} s and was stopped.`),

@@ -28,7 +28,7 @@ export function useTail(topic: string, wanted: Wanted, isPaused: boolean): Tail 
   const [trouble, setTrouble] = useState<Problem | undefined>(undefined);
   const [notes, setNotes] = useState<TailEvents["notes"]>([]);
   const [failure, setFailure] = useState<Problem | undefined>(undefined);
-const sources = valuesOf(wanted, "filter");
+  const sources = valuesOf(wanted, "filter");
   const bytes = sources.length === 0 ? undefined : FILTER_BYTES_MAX;
   const columns = writeColumns(columnsOf(wanted));
   const choice = queryText({ tail: topic, columns, bytes }, pairsOf(wanted.conditions));
@@ -38,12 +38,12 @@ const sources = valuesOf(wanted, "filter");
     setSeen(undefined);
     setTrouble(undefined);
     setFailure(undefined);
-const filter = filterOf(wanted);
+    const filter = filterOf(wanted);
     let isOpen = true;
     const addNotes = (more: readonly string[]): void =>
       setNotes((before) => [...new Set([...before, ...more])]);
     const fail = (thrown: unknown): void => (isOpen ? setFailure(problemOf(thrown)) : undefined);
-// A filter takes one list at a time.
+    // A filter takes one list at a time.
     let filtering = Promise.resolve();
     // A stream that is opened again continues after the last event of the one before.
     let after: string | undefined;

@@ -63,7 +63,9 @@ export function countedLink({ conditions }: Wanted, more: readonly Condition[]):
   return selectionLink([...counted, ...more], { count: "", tail: "" });
 }
 
-export function setConditions(conditions: readonly Condition[]): void { go(selectionLink(conditions)); }
+export function setConditions(conditions: readonly Condition[]): void {
+  go(selectionLink(conditions));
+}
 
 /** Changes the range, whose ends are empty if they are open. The list keeps its order. */
 export function setRange(wanted: Wanted, from: string, to: string, replace = false): void {

@@ -14,11 +14,14 @@ export function seriesColor(index: number): string {
 /** A stacked bar for each step of time. Negative sums hang below the line of 0. */
 export function CountChart({
   answer,
-  what, onOpen, }: {
+  what,
+  onOpen,
+}: {
   answer: CountAnswer;
   what: string;
-/** A bar was clicked. */
-onOpen: (fromMs: number) => void; }): JSX.Element | null {
+  /** A bar was clicked. */
+  onOpen: (fromMs: number) => void;
+}): JSX.Element | null {
   const { fromMs, stepMs } = answer;
   const rows = answer.series === undefined ? answer.rows : [{ series: answer.series }];
   const bars = (rows[0]?.series ?? []).map((_, step) =>

@@ -30,7 +30,9 @@ export function RangePicker({ wanted }: { wanted: Wanted }): JSX.Element {
       {ignored === undefined ? (
         <span class={hasRange(wanted) ? "" : "wide-label"}>{text}</span>
       ) : (
-        <span class={hasRange(wanted) ? "" : "wide-label"} title={ignored}>{hasRange(wanted) && <s>{text}</s>} From now on</span>
+        <span class={hasRange(wanted) ? "" : "wide-label"} title={ignored}>
+          {hasRange(wanted) && <s>{text}</s>} From now on
+        </span>
       )}
       <Icon name="down" size={16} />
     </>

@@ -59,13 +59,11 @@ export function Counted({ answer, wanted }: { answer: SearchAnswer; wanted: Want
     index,
     link: row.conditions && countedLink(wanted, row.conditions),
   }));
-  const most = largest(
-    rows.map(({ count }) => count),
-    1,
-  );
-  return (
+  const amountOf = (row: SearchAnswer["rows"][number]): number => Math.abs(Number(row.sum ?? row.count));
+const most = largest(rows.map(amountOf), 0) || 1;
+return (
     <div class="counted">
-{rows.length > 0 && (
+      {rows.length > 0 && (
         <Table
           label="Counts"
           class="counts link-rows"
@@ -85,7 +83,7 @@ export function Counted({ answer, wanted }: { answer: SearchAnswer; wanted: Want
               class: "share hide-narrow",
               cell: (row) => (
                 <div class="meter" aria-hidden="true">
-                  <span style={{ width: `${(row.count / most) * 100}%` }} />
+                  <span style={{ width: `${(amountOf(row) / most) * 100}%` }} />
                 </div>
               ),
             },
@@ -95,9 +93,16 @@ export function Counted({ answer, wanted }: { answer: SearchAnswer; wanted: Want
               class: "num",
               cell: (row) => format.decimal(row.sum ?? ""),
             },
-          ]} /> )}
- <CountChart answer={answer} what={sum === undefined ? "Records" : `Sum of ${wanted.sum}`} onOpen={(fromMs) => go(countedLink(wanted, [timeCondition(fromMs, answer.stepMs)]))} />
- </div> );
+          ]}
+        />
+      )}
+      <CountChart
+        answer={answer}
+        what={sum === undefined ? "Records" : `Sum of ${wanted.sum}`}
+        onOpen={(fromMs) => go(countedLink(wanted, [timeCondition(fromMs, answer.stepMs)]))}
+      />
+    </div>
+  );
 }
 
 function CountedValue({

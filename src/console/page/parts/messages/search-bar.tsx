@@ -72,7 +72,11 @@ export function SearchBar(props: SearchBarProps): JSX.Element {
               aria-invalid={isInvalid}
               aria-describedby="condition-notes"
               placeholder={
-                chips.length === 0 ? isNarrow.value ? "Text, or value.total > 100" : "Search for text, key = … or value.total > 100" : ""
+                chips.length === 0
+                  ? isNarrow.value
+                    ? "Text, or value.total > 100"
+                    : "Search for text, key = … or value.total > 100"
+                  : ""
               }
               autocomplete="off"
               autocapitalize="off"
@@ -106,7 +110,7 @@ export function SearchBar(props: SearchBarProps): JSX.Element {
 
 function whyInvalid(condition: Condition, refusal: Problem | undefined): string | undefined {
   const problem = problemIn(condition) ?? (isAbout(refusal, condition) ? refusal : undefined);
-if (problem === undefined) return undefined;
+  if (problem === undefined) return undefined;
   const asText =
     problemIn(condition) && condition.name === "where"
       ? " To find it as text, put it in quotes."

@@ -32,10 +32,7 @@ export function SearchLine({
         <p key={at} class="gap" role="note">
           <Icon name="warning" size={15} />
           <span>
-            {text}{" "}
-            <a href={countedLink(wanted, conditions)}>
-              Show them
-            </a>
+            {text} <a href={countedLink(wanted, conditions)}>Show them</a>
           </span>
         </p>
       ))}

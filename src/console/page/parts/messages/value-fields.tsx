@@ -69,7 +69,11 @@ export function ValueFields({
   for (const [path, text] of rest) {
     const width = `${path}: `.length + Math.max(text.length, layout.widths.get(path) ?? 0) + GAP;
     used += width;
-    if (used - (shown.length === rest.length - 1 ? GAP + MORE : 0) > layout.room && shown.length > 0) break;
+    if (
+      used - (shown.length === rest.length - 1 ? GAP + MORE : 0) > layout.room &&
+      shown.length > 0
+    )
+      break;
     shown.push(
       <span class="pair" style={{ "--characters": String(width) }}>
         <span class="muted">{path}:</span> {text}{" "}

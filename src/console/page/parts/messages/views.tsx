@@ -12,10 +12,14 @@ import { useHistogram } from "../../state/use-histogram.ts";
 import { usePages, type Paged } from "../../state/use-pages.ts";
 import { useTail } from "../../state/use-tail.ts";
 import {
-  columnsOf, isAbout, isNarrowed,
+  columnsOf,
+  isAbout,
+  isNarrowed,
   isNewestFirst,
   pairsOf,
-  startOf, timeIn, valuesOf,
+  startOf,
+  timeIn,
+  valuesOf,
   type Wanted,
 } from "../../state/wanted.ts";
 import { Button } from "../common/button.tsx";
@@ -71,8 +75,8 @@ export function RecordsView(props: ViewProps): JSX.Element {
   return (
     <>
       <Tools>
-{chartButton}
-<ColumnsButton topic={topic} wanted={wanted} rows={rows} />
+        {chartButton}
+        <ColumnsButton topic={topic} wanted={wanted} rows={rows} />
         <DownloadOrReplay {...props} />
       </Tools>
       {chart}
@@ -139,7 +143,10 @@ export function CountView(props: ViewProps): JSX.Element {
     <>
       <Tools>
         <CountForm {...props} />
-<div class="row">{chartButton}<DownloadOrReplay {...props} /></div>
+        <div class="row">
+          {chartButton}
+          <DownloadOrReplay {...props} />
+        </div>
       </Tools>
       {chart}
       <SearchLine
@@ -180,8 +187,9 @@ export function LiveView(props: ViewProps): JSX.Element {
           <Icon name="pause" size={16} /> <span class="wide-label">Pause</span>
         </Button>
         <ColumnsButton topic={topic} wanted={wanted} rows={rows} />
-      <DownloadOrReplay {...props} wanted={{ ...wanted, from: "newest", to: "" }} />
-</Tools> <SearchLine wanted={wanted} notes={notes}>
+        <DownloadOrReplay {...props} wanted={{ ...wanted, from: "newest", to: "" }} />
+      </Tools>{" "}
+      <SearchLine wanted={wanted} notes={notes}>
         {status}
       </SearchLine>
       <MessageList {...props} rows={rows} columns={columnsOf(wanted)} />
@@ -197,7 +205,13 @@ function Tools({ children }: { children: ComponentChildren }): JSX.Element {
 }
 
 /** The search bar shows a problem with one of its conditions. */
-function Trouble({ problem, wanted }: { problem: Problem | undefined; wanted: Wanted }): JSX.Element | null {
+function Trouble({
+  problem,
+  wanted,
+}: {
+  problem: Problem | undefined;
+  wanted: Wanted;
+}): JSX.Element | null {
   if (problem === undefined || wanted.conditions.some((one) => isAbout(problem, one))) return null;
   return <ProblemNotice problem={problem} />;
 }
@@ -215,7 +229,11 @@ function useReport(
 function useSearch(
   { topic, wanted, times }: ViewProps,
   fields: { readonly by?: string; readonly sum?: string } | undefined,
-): { readonly search: Asking<SearchAnswer>; readonly chart: ComponentChildren; readonly chartButton: ComponentChildren } {
+): {
+  readonly search: Asking<SearchAnswer>;
+  readonly chart: ComponentChildren;
+  readonly chartButton: ComponentChildren;
+} {
   const { bars, trouble, isLoading } = useHistogram(topic, wanted, times);
   const { fromMs, stepMs, offsets = [], inBucket, notes = [] } = bars?.histogram ?? {};
   const grid = offsets.length === 0 ? "" : [fromMs, stepMs, offsets.length].join();
@@ -226,7 +244,10 @@ function useSearch(
   const [dropped, drop] = useState("");
   useLayoutEffect(() => drop(""), [request]);
   const isDue = fields !== undefined && !isLoading && dropped !== request;
-  const asking = useAnswer<SearchAnswer>(isDue ? apiPath(["topics", topic, "search"], query, conditions) : undefined, request);
+  const asking = useAnswer<SearchAnswer>(
+    isDue ? apiPath(["topics", topic, "search"], query, conditions) : undefined,
+    request,
+  );
   const stop = (): void => {
     if (!isDue) drop(request);
     asking.stop();
@@ -240,16 +261,26 @@ function useSearch(
   ].filter(Boolean);
   // A phone has its first records on the screen, unless a range of times is chosen.
   const [isChosen, choose] = useState<boolean | undefined>(undefined);
-  const isShown = !isNarrow.value || (isChosen ?? (timeIn(wanted.from) ?? timeIn(wanted.to)) !== undefined);
+  const isShown =
+    !isNarrow.value || (isChosen ?? (timeIn(wanted.from) ?? timeIn(wanted.to)) !== undefined);
   const chartButton = isNarrow.value && (
-    <Button kind="quiet icon" aria-label="Histogram" aria-pressed={isShown} onClick={() => choose(!isShown)}>
+    <Button
+      kind="quiet icon"
+      aria-label="Histogram"
+      aria-pressed={isShown}
+      onClick={() => choose(!isShown)}
+    >
       <Icon name="bars" size={16} />
     </Button>
   );
   const chart = isShown && (
     <div class={isLoading ? "histogram-frame stale" : "histogram-frame"}>
       {bars && offsets.length > 0 && (
-        <HistogramChart bars={bars} wanted={wanted} found={fields && ((search.answer ?? search.found)?.bars ?? { matches: [], searched: [] })} />
+        <HistogramChart
+          bars={bars}
+          wanted={wanted}
+          found={fields && ((search.answer ?? search.found)?.bars ?? { matches: [], searched: [] })}
+        />
       )}
       {gaps.length > 0 && <p class="muted small">{gaps.join(" ")}</p>}
     </div>
