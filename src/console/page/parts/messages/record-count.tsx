@@ -59,9 +59,10 @@ export function Counted({ answer, wanted }: { answer: SearchAnswer; wanted: Want
     index,
     link: row.conditions && countedLink(wanted, row.conditions),
   }));
-  const amountOf = (row: SearchAnswer["rows"][number]): number => Math.abs(Number(row.sum ?? row.count));
-const most = largest(rows.map(amountOf), 0) || 1;
-return (
+  const amountOf = (row: SearchAnswer["rows"][number]): number =>
+    Math.abs(Number(row.sum ?? row.count));
+  const most = largest(rows.map(amountOf), 0) || 1;
+  return (
     <div class="counted">
       {rows.length > 0 && (
         <Table
