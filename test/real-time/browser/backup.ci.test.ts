@@ -5,6 +5,7 @@ import { BackupAction } from "../../../src/protocol/backup-request.ts";
 import { fillOrders, WITH_BUCKET } from "../../console/tiered-topic.fixture.ts";
 import { violationsInBothThemes } from "./accessibility.fixture.ts";
 import { cluster, hurry, open, useConsole } from "./cluster.fixture.ts";
+import { menuItem } from "./search-bar.fixture.ts";
 import { page, PHONE, useBrowser } from "./windows.fixture.ts";
 
 useBrowser();
@@ -57,8 +58,7 @@ test("the backup page shows the points and a deleted topic, which its button res
   assert.equal(end?.value?.offset, 18);
 
   await open("#/topics/taken");
-  await page.getByRole("button", { name: "More" }).click();
-  await page.getByRole("button", { name: "Delete", exact: true }).click();
+await (await menuItem("More actions", "Delete the topic")).click();
   await dialog.getByLabel("Type the name").fill("taken");
   await dialog.getByRole("button", { name: "Delete", exact: true }).click();
   await hurry(page.getByText(/moldau topic restore taken --point/).waitFor());

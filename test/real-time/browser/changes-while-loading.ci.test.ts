@@ -22,7 +22,7 @@ test("a topic that is deleted while its page loads is gone from it", async () =>
   await openWithoutAnswer("short-lived", `${console_.address}/api/topics/short-lived`);
   await admin.deleteTopic("short-lived");
   await page.getByText(/short-lived: the topic or partition does not exist/).waitFor();
-  assert.equal(await page.getByRole("button", { name: "Replay", exact: true }).count(), 0);
+  assert.equal(await page.getByRole("button", { name: "Download or replay" }).count(), 0);
 });
 
 test("a description that is changed while its page loads is shown", async () => {

@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
 import { cluster, load, open, startCluster, useConsole } from "./cluster.fixture.ts";
+import { untilFound } from "./found-records.fixture.ts";
+import { menuItem } from "./search-bar.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
 useBrowser();
@@ -84,7 +86,7 @@ test("text copied from an opened message is found", async () => {
   }
   await producer.close();
   await open(`#/topics/json/messages?search=${encodeURIComponent('"status": "FAILED"')}`);
-  await page.getByText("2 records found among 3", { exact: true }).waitFor();
+  await untilFound(2, 3);
 });
 
 test("the flow begins with what moves", async () => {
@@ -107,8 +109,8 @@ test("the flow begins with what moves", async () => {
 
 test("an offset beyond the end is named, and the slider is one step back", async () => {
   await open("#/topics/archive/messages");
-  await page.getByLabel("Records from this time on").focus();
-  for (let index = 0; index < 3; index++) await page.keyboard.press("ArrowLeft");
+  await page.getByRole("slider", { name: "Start of the range" }).focus();
+  for (let index = 0; index < 3; index++) await page.keyboard.press("ArrowRight");
   await page.waitForURL(/from=time/);
   await page.goBack();
   await page.waitForURL(/messages$/);
@@ -132,17 +134,17 @@ test("a header without a colon is not dropped", async () => {
 
 test("after a replay its dialog leads to the new topic", async () => {
   await open("#/topics/archive/messages");
-  await button("Replay").click();
+  await (await menuItem("Download or replay", "Replay")).click();
   await page.getByRole("dialog").getByRole("button", { name: "Replay", exact: true }).click();
   await page.getByRole("link", { name: "Open archive-replay" }).click();
   await page.getByRole("heading", { level: 1, name: "archive-replay" }).waitFor();
 });
 
-test("a replay starts with the partition and range of the page, and says what it ignores", async () => {
+test("a replay starts with the selection of the page, and says what it cannot apply", async () => {
   const dialog = page.getByRole("dialog");
   const openReplay = async (query: string): Promise<void> => {
     await load(`#/topics/archive/messages?${query}`);
-    await button("Replay").click();
+    await (await menuItem("Download or replay", "Replay")).click();
     await dialog.getByLabel("Target topic").fill("part");
   };
   const assertCopies = async (count: number): Promise<void> => {
@@ -152,7 +154,7 @@ test("a replay starts with the partition and range of the page, and says what it
   };
   await openReplay("partition=0&from=offset:5&to=offset:8");
   assert.equal(await dialog.getByLabel("Partition").inputValue(), "0");
-  assert.equal(await dialog.getByText(/on the page/).count(), 0);
+  assert.equal(await dialog.getByText(/does not apply/).count(), 0);
   await assertCopies(3);
 
   const times: number[] = [];
@@ -160,24 +162,22 @@ test("a replay starts with the partition and range of the page, and says what it
     times.push(timestamp);
   const fromMs = times[15]! + 1;
   await openReplay(`from=time:${fromMs}&search=x&where=offset>17`);
-  await dialog.getByText("The search on the page does not apply here.").waitFor();
+  await dialog.getByRole("group", { name: "Conditions" }).getByText("offset>17").waitFor();
+  await dialog.getByRole("button", { name: "As CLI" }).click();
   const command = `moldau replay archive part --create --keep-partitions --from s@${fromMs} --text x --where 'offset>17'`;
-  await dialog.getByText(command).waitFor();
-  const isInside = await dialog
-    .getByRole("note")
-    .first()
-    .evaluate((note) => note.scrollWidth <= note.clientWidth);
-  assert.ok(isInside, "the command fits into its notice");
+  await page.getByLabel("commands", { exact: true }).getByText(command).waitFor();
+  await page.keyboard.press("Escape");
+  await assertCopies(2);
+  await openReplay(`from=time:${fromMs}`);
   await assertCopies(times.filter((time) => time >= fromMs).length);
+  await openReplay(`from=offset:2&to=time:${fromMs}`);
+  await assertCopies(14);
 
-  for (const [query, text] of [
-    [`from=offset:2&to=time:${fromMs}`, "The range on the page does not fit these fields."],
-    ["filter=true", "choose Download all matches"],
-  ] as const) {
-    await openReplay(query);
-    await dialog.getByText(text).waitFor();
-    await page.keyboard.press("Escape");
-  }
+  await openReplay("filter=true");
+  const notice = dialog.getByRole("note").filter({ hasText: "js: true does not apply here." });
+  await notice.getByText("download them").waitFor();
+  assert.ok(await notice.evaluate((note) => note.scrollWidth <= note.clientWidth));
+  await page.keyboard.press("Escape");
 });
 
 test("an address without a page or a group says so and offers no actions", async () => {
@@ -193,11 +193,11 @@ test("a topic that another client deletes is gone from its page, with its action
   await admin.createTopic({ name: "short-lived", partitions: 1 });
   await open("#/topics");
   await page.getByRole("link", { name: "short-lived" }).click();
-  await button("Replay").waitFor();
+  await button("Download or replay").waitFor();
   await admin.deleteTopic("short-lived");
   await page.getByText(/short-lived: the topic or partition does not exist/).waitFor();
-  await button("Replay").waitFor({ state: "detached" });
-  assert.equal(await button("Delete").count(), 0);
+  await button("Download or replay").waitFor({ state: "detached" });
+  assert.equal(await button("More actions").count(), 0);
 });
 
 test("a form sends one request at a time, and can be submitted again after a refusal", async () => {

@@ -53,13 +53,13 @@ function overflowing(selector: string): Promise<(string | null)[]> {
     );
 }
 
-test("fifteen messages fit a laptop, as JSON in colours that wraps between its tokens", async () => {
+test("twelve messages fit below the histogram on a laptop, as JSON in colours that wraps between its tokens", async () => {
   await page.setViewportSize(LAPTOP);
-  await open("#/topics/orders");
-  await page.getByLabel("Records from this time on").waitFor();
+  await open("#/topics/orders?raw=1");
+  await page.getByRole("slider", { name: "Start of the range" }).waitFor();
   const values = page.locator("td.value");
-  const [first, last] = [await values.first().boundingBox(), await values.nth(14).boundingBox()];
-  assert.ok(first!.y < 350, `the messages must begin near the top, not at ${first!.y}`);
+  const [first, last] = [await values.first().boundingBox(), await values.nth(11).boundingBox()];
+  assert.ok(first!.y < 460, `the messages must begin right below the histogram, not at ${first!.y}`);
   assert.ok(last!.y + last!.height <= LAPTOP.height);
   assert.equal(await values.first().textContent(), ORDER);
 

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { AS_ADA, loginAccessOf, WITH_LOGINS } from "../../console/logins.fixture.ts";
 import { violationsInBothThemes } from "./accessibility.fixture.ts";
 import { cluster, load, open, useConsole } from "./cluster.fixture.ts";
+import { menuItem } from "./search-bar.fixture.ts";
 import { DESKTOP, page, useBrowser } from "./windows.fixture.ts";
 
 useBrowser();
@@ -50,7 +51,9 @@ test("the page of a console that only reads offers no changes", async () => {
   await page.keyboard.press("Enter");
   await page.getByText("read only", { exact: true }).waitFor();
   await page.getByRole("heading", { level: 1, name: "orders" }).waitFor();
-  for (const name of ["Produce", "Replay", "Delete"]) {
+  await (await menuItem("Download or replay", "Download all records as CSV")).waitFor();
+  assert.equal(await page.getByRole("menuitem", { name: "Replay" }).isVisible(), false);
+  for (const name of ["Produce", "More actions"]) {
     assert.equal(await page.getByRole("button", { name, exact: true }).isVisible(), false, name);
   }
 });

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { violationsIn } from "./accessibility.fixture.ts";
 import { cluster, load, useConsole } from "./cluster.fixture.ts";
+import { menuItem, searched } from "./search-bar.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
 const COUNT = 600;
@@ -51,9 +52,9 @@ test("fields are columns, remembered for the topic and part of the address", asy
 test("everything that was found is downloaded as CSV, with the columns", async () => {
   const download = async (query: string): Promise<string[]> => {
     await load(`#/topics/orders/messages?columns=value.status&${query}`);
-    await page.getByText(/^\d+ records found among/).waitFor();
+    await searched();
     const downloading = page.waitForEvent("download");
-    await page.getByLabel("Download all matches as CSV").click();
+    await (await menuItem("Download or replay", "Download all matches as CSV")).click();
     const file = await downloading;
     assert.equal(file.suggestedFilename(), "orders.csv");
     return readFileSync(await file.path(), "utf8")

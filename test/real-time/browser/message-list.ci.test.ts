@@ -1,9 +1,14 @@
 /** Tests the list of messages in a real browser: searches, links to messages, pauses and deletions. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { OpenStreams } from "../../../src/console/http/event-stream.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { RecordCounter } from "../../../src/selection/count-records.ts";
+import { RecordFilter } from "../../../src/selection/record-filter.ts";
 import { cluster, load, open, useConsole } from "./cluster.fixture.ts";
+import { untilFound } from "./found-records.fixture.ts";
+import { addCondition, chips, menuItem, removeCondition } from "./search-bar.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
 const PARTITIONS = 8;
@@ -30,7 +35,7 @@ async function prepare(): Promise<void> {
 
 test("a search runs to the end of the topic and keeps what it has found", async () => {
   await open("#/topics/many/messages?search=needle");
-  await page.getByText("3 records found among 130,000", { exact: true }).waitFor();
+  await untilFound(3, MANY);
   for (const index of [5, 60_005, 120_005]) {
     await page.getByText(`needle ${index}`, { exact: true }).waitFor();
   }
@@ -41,14 +46,32 @@ test("a long search shows its progress, stops, and continues without repeating a
   await page.route(path, () => undefined);
   await load("#/topics/many/messages?search=NEEDLE");
   await page.getByText("needle 120005").waitFor();
+  await page.getByText("3 records match.").waitFor();
   const share = Number(await page.getByRole("progressbar").getAttribute("aria-valuenow"));
   assert.ok(share > 0 && share < 100, `${share} percent`);
   await page.getByRole("button", { name: "Stop" }).click();
   await page.getByText("The search was stopped before its end.").waitFor();
   await page.unroute(path);
   await page.getByRole("button", { name: "Older" }).click();
-  await page.getByText("3 records found among 130,000", { exact: true }).waitFor();
+  await untilFound(3, MANY);
   assert.equal(await page.getByRole("button", { name: "Newer" }).count(), 0);
+});
+
+test("leaving the page stops its search on the server", async (t) => {
+  const streams = t.mock.method(OpenStreams.prototype, "open").mock;
+  const counts = t.mock.method(RecordCounter.prototype, "run").mock;
+  // The first record takes as long as the test wants.
+  const held = Promise.withResolvers<boolean>();
+  t.after(() => held.resolve(false));
+  const checks = t.mock.method(RecordFilter.prototype, "matches", () => held.promise).mock;
+  await open("#/topics/many/messages?search=hay&count=1");
+  await eventually(nodeClock, "the search has begun", () => checks.callCount() > 0);
+  const { signal } = streams.calls.at(-1)!.result!;
+  await page.getByRole("link", { name: "Partitions" }).click();
+  await eventually(nodeClock, "the connection is closed", () => signal.aborted);
+  held.resolve(false);
+  assert.deepEqual((await counts.calls[0]?.result)?.notes, ["The search was stopped before its end."]);
+  assert.ok(checks.callCount() < MANY / 10, `${checks.callCount()} records were checked`);
 });
 
 test("an exact key is searched for in all partitions", async () => {
@@ -56,9 +79,8 @@ test("an exact key is searched for in all partitions", async () => {
   for (let partition = 0; partition < PARTITIONS; partition++)
     await producer.send("keyed", { key: "odd", value: "by hand", partition });
   await open("#/topics/keyed/messages");
-  await page.getByLabel("Exact key").fill("odd");
-  await page.getByRole("button", { name: "Find" }).click();
-  await page.getByText("8 records found among 48").waitFor();
+  await addCondition("key = odd");
+  await untilFound(8, 48);
 });
 
 test("the list has committed records, says what is held back, and marks the others on request", async () => {
@@ -71,20 +93,20 @@ test("the list has committed records, says what is held back, and marks the othe
   }
   await open("#/topics/payments");
   await page.getByText("a transaction that is still open in payments-0").waitFor();
-  await page.getByText("1 record", { exact: true }).waitFor();
-  await page.getByLabel("Open and aborted").check();
+  await page.getByText("1 committed record", { exact: true }).waitFor();
+  await addCondition("uncommitted");
   await page.getByRole("table").getByText("open", { exact: true }).waitFor();
   await page.getByRole("table").getByText("aborted", { exact: true }).click();
   await page.getByRole("dialog").getByText("This record is aborted.").waitFor();
   await page.keyboard.press("Escape");
   for (const [where, expected] of [
-    ["value.end = abort", "1 record found among 3"],
+    ["value.end = abort", "1 record matches. Searched all 3 records"],
     ["value.totl > 1", "None of the records that were checked has the field value.totl."],
     ["value.total >", "Write it like value.total > 100"],
   ] as const) {
-    await page.getByLabel("Where").fill(where);
-    await page.keyboard.press("Enter");
+    await addCondition(where);
     await page.getByText(expected).waitFor();
+    await removeCondition(where);
   }
 });
 
@@ -97,7 +119,7 @@ test("a field that only the first request of a search meets is not reported as m
   );
   // With a JavaScript filter, the first request takes ten records.
   await open(`#/topics/mixed?filter=true&where=${encodeURIComponent("value.total != 1")}`);
-  await page.getByText("31 records found").waitFor();
+  await untilFound(31);
   assert.match(await page.getByRole("note").innerText(), /^The answer leaves out records [^\n]+$/);
 });
 
@@ -143,23 +165,21 @@ test("a mistake in a filter is shown beside the list", async () => {
   assert.equal(await page.getByText(/No record matches/).count(), 0);
 });
 
-test("the fields of the list follow the address", async () => {
+test("the conditions of the bar follow the address", async () => {
   await open("#/topics/keyed/messages?search=nothing&key=key-1&filter=true");
-  const labels = [/^Search key/, "Exact key", /^Filter in/];
   // The page follows its address with the next frame.
   const showFields = (expected: string): Promise<string> =>
     eventually(
       nodeClock,
       `the fields are ${expected}`,
-      async () =>
-        (await Promise.all(labels.map((one) => page.getByLabel(one).inputValue()))).join(),
+      async () => (await chips()).join(),
       { holds: (values) => values === expected },
     );
-  await showFields("nothing,key-1,true");
-  await page.getByRole("button", { name: "Show all" }).click();
-  await showFields(",,");
+  await showFields("nothing,key = key-1,js: true");
+  await page.getByRole("button", { name: "Remove the conditions" }).click();
+  await showFields("");
   await page.goBack();
-  await showFields("nothing,key-1,true");
+  await showFields("nothing,key = key-1,js: true");
 });
 
 test("a filter finds every match of a topic in few requests", async () => {
@@ -169,7 +189,7 @@ test("a filter finds every match of a topic in few requests", async () => {
     return route.continue();
   });
   await open(`#/topics/many/messages?filter=${encodeURIComponent('value.startsWith("needle")')}`);
-  await page.getByText("3 records found among 130,000", { exact: true }).waitFor();
+  await untilFound(3, MANY);
   await page.unroute("**/api/topics/many/messages?*");
   assert.ok(requests < 80, `${requests} requests`);
 });
@@ -199,7 +219,7 @@ test("a deeply nested message and a log line with colours are shown as text", as
 test("records are deleted up to an offset, or all of them", async () => {
   await open("#/topics/many/partitions");
   const remove = async (fill: () => Promise<void>): Promise<void> => {
-    await page.getByRole("button", { name: "Delete records" }).click();
+await (await menuItem("More actions", "Delete records")).click();
     await fill();
     await page.getByRole("dialog").getByRole("button", { name: "Delete records" }).click();
   };

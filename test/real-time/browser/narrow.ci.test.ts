@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { violationsIn } from "./accessibility.fixture.ts";
 import { cluster, open, useConsole } from "./cluster.fixture.ts";
+import { untilFound } from "./found-records.fixture.ts";
+import { addCondition, chips, menuItem } from "./search-bar.fixture.ts";
 import { page, PHONE, useBrowser } from "./windows.fixture.ts";
 
 useBrowser({ viewport: PHONE });
@@ -26,14 +28,12 @@ test("a topic's first records are on the first screen, and its other controls ar
     const first = await page.getByRole("row", { name: "order of b" }).boundingBox();
     assert.ok(first!.y <= 320, `the records must begin in the upper half, not at ${first!.y}`);
   }
-  await page.getByRole("button", { name: "Filters (1)" }).click();
-  await page.getByLabel("Exact key").fill("a");
-  await page.keyboard.press("Enter");
-  await page.getByText("1 record found").waitFor();
-  await page.getByRole("button", { name: "More" }).click();
-  await page.getByRole("button", { name: "Delete records" }).waitFor();
-  await page.getByRole("button", { name: "Export" }).click();
-  await page.getByText("CSV").waitFor();
+  assert.deepEqual(await chips(), ["partition = 0"]);
+  await addCondition("key = a");
+  await untilFound(1);
+  await (await menuItem("More actions", "Delete records")).waitFor();
+  await page.keyboard.press("Escape");
+  await (await menuItem("Download or replay", "CSV")).waitFor();
   await page.getByText("On disk").waitFor();
   assert.doesNotMatch(await page.locator("body").innerText(), /message/i);
   assert.deepEqual(await violationsIn(page), []);

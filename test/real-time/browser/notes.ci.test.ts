@@ -21,7 +21,8 @@ test("a description is written with the keyboard alone, and other consoles show 
   assert.equal(await reader.getByRole("navigation", { name: "Topics by label" }).count(), 0);
 
   await open("#/topics/orders");
-  await page.getByRole("button", { name: "Add a description", disabled: false }).press("Enter");
+  await page.getByRole("button", { name: "More actions" }).press("Enter");
+  await page.getByRole("menuitem", { name: "Add a description", disabled: false }).press("Enter");
   await page.locator("textarea:focus").waitFor();
   await page.keyboard.insertText(`${HTML}\nSee https://example.org.`);
   await page.keyboard.press("Tab");
@@ -38,7 +39,7 @@ test("a description is written with the keyboard alone, and other consoles show 
   assert.equal(await reader.getByRole("link", { name: /orders/ }).count(), 1);
   await reader.getByRole("link", { name: "orders", exact: true }).click();
   await reader.getByText(HTML).waitFor();
-  assert.equal(await reader.getByRole("button", { name: "Edit description" }).count(), 0);
+  assert.equal(await reader.getByRole("button", { name: "More actions" }).count(), 0);
   // The page that is open follows a change of another user.
   const before = await console_.get<TopicNoteChange>("/api/topics/orders/note");
   await console_.ask("PUT", "/api/topics/orders/note", {

@@ -7,6 +7,8 @@ import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { violationsInBothThemes } from "./accessibility.fixture.ts";
 import { cluster, console_, load, open, startCluster, useConsole } from "./cluster.fixture.ts";
+import { untilFound } from "./found-records.fixture.ts";
+import { addCondition, chips, chooseRange, menuItem, removeCondition } from "./search-bar.fixture.ts";
 import { DESKTOP, newPage, page, useBrowser } from "./windows.fixture.ts";
 
 /** HTML that would run a script if the page did not escape it. */
@@ -75,7 +77,7 @@ test("an empty cluster shows how to start, and one click produces ten orders", a
   assert.match(await first.getByLabel("example for Java").innerText(), /KafkaProducer/);
   await first.getByRole("button", { name: "Produce ten orders" }).click();
   await first.getByRole("heading", { level: 1, name: "orders", exact: true }).waitFor();
-  await first.getByText("10 records").waitFor();
+  await first.getByText("10 committed records").waitFor();
 });
 
 test("the figures of the overview change without a reload", async () => {
@@ -123,7 +125,7 @@ test("a topic is created, searched for, configured and deleted", async () => {
   await page.getByLabel("Search topics").fill("logins");
   await page.getByText("1 topic", { exact: true }).waitFor();
   await page.getByRole("link", { name: "shop.audit.logins" }).click();
-  await page.getByRole("button", { name: "Delete", exact: true }).click();
+  await (await menuItem("More actions", "Delete the topic")).click();
   const confirm = page.getByRole("dialog").getByRole("button", { name: "Delete" });
   assert.equal(await confirm.isDisabled(), true, "the name has to be typed first");
   await page.getByLabel(/Type the name/).fill("shop.audit.logins");
@@ -142,13 +144,11 @@ test("messages can be searched and filtered, and an open message shows the chang
   }
   await producer.close();
   await open("#/topics/orders/messages");
-  await page.getByLabel("Search key, value and headers").fill("samovar");
-  await page.getByRole("button", { name: "Find" }).click();
-  await page.getByText(/^2 records found among/).waitFor();
-  await page.getByLabel("Search key, value and headers").fill("");
-  await page.getByLabel(/Filter in JavaScript/).fill("value.price > 130");
-  await page.getByRole("button", { name: "Find" }).click();
-  await page.getByText(/^1 record found among/).waitFor();
+await addCondition("samovar");
+  await untilFound(2);
+await removeCondition("samovar");
+await addCondition("js: value.price > 130");
+  await untilFound(1);
   await page.getByRole("button", { name: /^Open record/ }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByText(/Changes since the previous record/).waitFor();
@@ -164,28 +164,27 @@ test("a filter has no access to the page or the network, and an endless one is s
   observe(view);
   await view.clock.install();
   await open("#/topics/orders/messages", view);
-  const filter = view.getByLabel(/Filter in JavaScript/);
-  await filter.fill('typeof document === "undefined" && typeof window === "undefined"');
-  await view.getByRole("button", { name: "Find" }).click();
-  await view.getByText(/records found among/).waitFor();
+  const filter = async (code: string): Promise<void> => {
+    for (const chip of await chips(view)) await removeCondition(chip, view);
+    await addCondition(`js: ${code}`, view);
+  };
+  await filter('typeof document === "undefined" && typeof window === "undefined"');
+  await view.getByText(/^[1-9]\d* records match/).waitFor();
   const asked = new Set<string>();
   view.on("request", (request) => asked.add(request.url()));
-  await filter.fill(`fetch("/api/cluster?leak=" + value.price).catch(() => 0), true`);
-  await view.getByRole("button", { name: "Find" }).click();
-  await view.getByText(/records found among/).waitFor();
+  await filter(`fetch("/api/cluster?leak=" + value.price).catch(() => 0), true`);
+  await view.getByText(/^[1-9]\d* records match/).waitFor();
   assert.ok([...asked].every((url) => !url.includes("leak")));
-  await filter.fill("(() => { for (;;); })()");
-  await view.getByRole("button", { name: "Find" }).click();
+  await filter("(() => { for (;;); })()");
   await eventually(nodeClock, "the filter is stopped", async () => {
     await view.clock.fastForward(2000);
     return view.getByText(/took more than 2 s and was stopped/).isVisible();
   });
-  await view.getByText("0 records found among 0", { exact: true }).waitFor();
-  await filter.fill("value.");
-  await view.getByRole("button", { name: "Find" }).click();
+  await view.getByText("The records could not be read.").waitFor();
+  assert.equal(await view.locator("table.messages").count(), 0);
+  await filter("value.");
   await view.getByText(/The filter failed: Unexpected token/).waitFor();
-  await filter.fill("(() => { throw new Error('boom'); })()");
-  await view.getByRole("button", { name: "Find" }).click();
+  await filter("(() => { throw new Error('boom'); })()");
   await view.getByText("The filter failed: boom").waitFor();
 });
 
@@ -238,10 +237,10 @@ test("a filter gets whole values in both directions, and its matches can be down
   await producer.close();
   for (const from of ["newest", "oldest"]) {
     await open(`#/topics/large/messages?from=${from}&filter=value.wanted===1`);
-    await page.getByText("10 records found among 30", { exact: true }).waitFor();
+    await untilFound(10, 30);
   }
   const downloading = page.waitForEvent("download");
-  await page.getByRole("button", { name: "Download all matches", exact: true }).click();
+  await (await menuItem("Download or replay", "Download all matches as JSON lines")).click();
   const path = await (await downloading).path();
   const lines = readFileSync(path, "utf8").trimEnd().split("\n");
   assert.equal(lines.length, 10);
@@ -260,7 +259,8 @@ test("Enter opens the list at an offset, with that message first", async () => {
   await open("#/topics/places/messages?from=offset:0");
   const first = page.locator("table.messages tbody tr").first();
   await first.getByText("key-0", { exact: true }).waitFor();
-  await page.getByLabel("Offset", { exact: true }).fill("120");
+  await page.getByRole("button", { name: "Range:" }).click();
+  await page.getByLabel("Start offset").fill("120");
   // New records update the page, which must not reset the typed offset.
   const records = page.locator(".facts div", { hasText: "Records" }).locator("strong");
   const live = cluster.kafka.producer();
@@ -270,8 +270,7 @@ test("Enter opens the list at an offset, with that message first", async () => {
   await page.keyboard.press("Enter");
   await first.getByText("key-120", { exact: true }).waitFor();
   assert.equal(await first.getAttribute("aria-current"), "location");
-  await page.getByLabel("Offset", { exact: true }).fill("20");
-  await page.getByRole("button", { name: "Find" }).click();
+await chooseRange({ from: { offset: 20 } });
   await first.getByText("key-20", { exact: true }).waitFor();
   await page.getByRole("button", { name: "Newer →" }).click();
   await first.getByText("key-70", { exact: true }).waitFor();
@@ -291,7 +290,7 @@ test("a filter compares long numbers by every digit", async () => {
   await producer.close();
   const found = async (filter: string, count: number): Promise<void> => {
     await open(`#/topics/ledger/messages?filter=${encodeURIComponent(filter)}`);
-    await page.getByText(new RegExp(`^${count} records? found among 10$`)).waitFor();
+    await untilFound(count, 10);
   };
   await found("value.id === 90071992547164447", 1);
   await found('String(value.id) === "90071992547164447"', 1);
@@ -455,7 +454,7 @@ test("topics can be filtered by prefix, one level at a time in both directions",
 
 test("a topic is replayed into another one", async () => {
   await open("#/topics/orders/messages");
-  await page.getByRole("button", { name: "Replay" }).click();
+  await (await menuItem("Download or replay", "Replay")).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("button", { name: "Replay", exact: true }).click();
   await page.getByText(/records copied to orders-replay/).waitFor();
@@ -545,7 +544,7 @@ test("keyboard shortcuts open every page, and every page shows its commands and 
   }
   await page.keyboard.press("Enter");
   await heading("keys").waitFor();
-  const selected = page.locator("table.messages tr.selected");
+  const selected = page.locator("table.messages tr:focus-within");
   const offsetOf = async (index: number): Promise<string> =>
     (await page
       .getByRole("button", { name: /^Open record/ })
@@ -592,8 +591,8 @@ const dialogs: readonly (readonly [hash: string, ...buttons: (string | RegExp)[]
   ["#/topics", "Create topic"],
   ["#/topics/orders/messages", /^Open record/],
   ["#/topics/orders/messages", "Produce"],
-  ["#/topics/orders/messages", "Replay"],
-  ["#/topics/orders/messages", "Delete"],
+  ["#/topics/orders/messages", "Download or replay", "Replay to another topic…"],
+  ["#/topics/orders/messages", "More actions", "Delete the topic…"],
   ["#/topics/orders/partitions", "Add partitions"],
   ["#/topics/orders/config", "Edit retention.ms"],
   ["#/groups/billing", "Reset offsets", "Preview"],
@@ -618,7 +617,8 @@ test("every dialog is accessible, light and dark, closes with Escape, and fits a
     await page.setViewportSize(DESKTOP);
     await openScreen(hash);
     for (const name of buttons) {
-      await page.getByRole("button", { name, exact: true }).first().click();
+      const named = { name, exact: true };
+      await page.getByRole("button", named).or(page.getByRole("menuitem", named)).first().click();
     }
     const dialog = page.getByRole("dialog");
     await dialog.waitFor();

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { violationsInBothThemes } from "./accessibility.fixture.ts";
 import { cluster, open, useConsole } from "./cluster.fixture.ts";
+import { showView } from "./search-bar.fixture.ts";
 import { page, PHONE, useBrowser } from "./windows.fixture.ts";
 
 const ODD = `<b>bold</b>${"x".repeat(200)}`;
@@ -36,31 +37,32 @@ async function checkPage(): Promise<void> {
   assert.equal(await page.locator("main b").count(), 0);
   const overflowing = await page
     .locator("html, .card, .table-wrap")
-    .evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth).length);
-  assert.equal(overflowing, 0);
+    .evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.className));
+  assert.deepEqual(overflowing, []);
   assert.deepEqual(await violationsInBothThemes(page), []);
 }
 
 test("a count can be stopped, keeps records as text, and says that it lacks the JavaScript filter", async () => {
   await open("#/topics/orders?filter=false");
-  await page.route("**/count?*", () => undefined);
-  await page.getByRole("button", { name: "Filters" }).click();
-  await page.getByRole("button", { name: "Count" }).click();
+  await page.route("**/search?*", () => undefined);
+  await showView("Count");
   await page.getByLabel("Count by").fill("value.region");
+  await page.keyboard.press("Enter");
+  await page.waitForURL(/by=value/);
   await page.getByRole("button", { name: "Stop" }).click();
-  await page.getByText("The search was stopped, so there is no answer.").waitFor();
-  await page.unroute("**/count?*");
+  await page.getByText("The search was stopped before it had a count.").waitFor();
+  await page.unroute("**/search?*");
   await page.getByLabel("Add up").fill("value.total");
   await page.keyboard.press("Enter");
   await page.getByRole("row", { name: `${ODD} 3 -3,703.5` }).waitFor();
   await page.getByRole("img", { name: "Sum of value.total per" }).waitFor();
-  await page.getByText("The count does not use the JavaScript filter.").waitFor();
+  await page.getByText("js: false does not apply here.").waitFor();
   await checkPage();
 });
 
 test("a timeline keeps records as text, and its range can be changed", async () => {
   await open("#/topics/orders?at=0:0");
-  await page.getByRole("link", { name: "Follow" }).click();
+  await page.getByRole("dialog").getByRole("link", { name: "Follow" }).click();
   await page.getByRole("status").getByText("2 records").waitFor();
   await checkPage();
   await page.getByLabel("Before").fill("2001-01-01T00:00");
@@ -78,7 +80,7 @@ test("a key is shown in the form that finds it, and a long decimal with all its 
   }
   await open("#/topics/ledger?at=0:0");
   await page.getByRole("dialog").getByText("99999999.999999999").waitFor();
-  await page.getByRole("link", { name: "Follow" }).click();
+  await page.getByRole("dialog").getByRole("link", { name: "Follow" }).click();
   await page.getByRole("status").getByText("17", { exact: true }).waitFor();
   await checkPage();
 });

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { cluster, load, useConsole } from "./cluster.fixture.ts";
+import { bar } from "./search-bar.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
 /** Functions for scripts in the page. `shown` resolves when an element is there, `press` when its key is handled. */
@@ -41,36 +42,34 @@ async function openWith(hash: string, script: string): Promise<void> {
 const message = (offset: number) =>
   page.getByRole("dialog", { name: `Record ${offset} of partition 0` });
 
-for (const [label, text] of [
-  ["Search key", "coffee"],
-  ["Exact key", "order-1"],
-  ["Filter in JavaScript", "offset > 1"],
-] as const) {
-  test(`text typed into "${label}" as it appears stays`, async () => {
-    await openWith(
-      "#/topics/orders/messages",
-      `const field = await shown('input[aria-label^="${label}"]');
-      field.value = "${text}";
-      field.dispatchEvent(new Event("input", { bubbles: true }));`,
-    );
-    await page.getByText("4 records", { exact: true }).waitFor();
-    assert.equal(await page.getByLabel(label).inputValue(), text);
-  });
-}
+test("text typed into the search bar as it appears stays", async () => {
+  await openWith(
+    "#/topics/orders/messages",
+    `const field = await shown('input[aria-label="Search the records"]');
+    field.value = "coffee";
+    field.dispatchEvent(new Event("input", { bubbles: true }));`,
+  );
+  await page.getByText("4 committed records", { exact: true }).waitFor();
+  assert.equal(await bar().inputValue(), "coffee");
+});
 
 test("keys in quick succession select a message and open it", async () => {
   await openWith(
     "#/topics/orders/messages?from=oldest",
     `await shown("table.messages");
-    for (const key of ["j", "j", "j", "k", "Enter"]) await press(key);`,
+    for (const key of ["j", "j", "j", "k"]) await press(key);
+    document.body.dataset.pressed = "all";`,
   );
+  // Only a real key activates the button that has the focus.
+  await page.locator("body[data-pressed]").waitFor();
+  await page.keyboard.press("Enter");
   await message(1).waitFor();
 });
 
 test("keys in quick succession step through opened messages", async () => {
   await openWith(
     "#/topics/orders/messages?from=oldest",
-    `(await shown("table.messages button")).click();
+    `(await shown("table.messages tbody button")).click();
     await shown("dialog[open]");
     for (const key of ["j", "j"]) await press(key);`,
   );

@@ -7,6 +7,7 @@ import { kcat } from "../../interop/cache.ts";
 import { cluster, console_, load, useConsole } from "./cluster.fixture.ts";
 import { runIn } from "./programs.fixture.ts";
 import { runCommands, runProgram, scratch, shown, useShownCode } from "./shown-code.fixture.ts";
+import { menuItem, searched } from "./search-bar.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
 const SEED = 93;
@@ -153,10 +154,7 @@ async function placesOnPage(direction: "Older" | "Newer"): Promise<string[]> {
   const found = new Set<string>();
   const more = page.getByRole("button", { name: direction, disabled: false });
   for (;;) {
-    await page
-      .getByRole("status")
-      .getByText(/^\d+ records?/)
-      .waitFor();
+    await searched();
     const rows = await page.locator("main").innerHTML();
     for (const place of placesIn(
       rows,
@@ -198,10 +196,9 @@ test("the page, its download, its command and its program find the records that 
     const answer = page.waitForResponse(/\/messages\?/);
     await Promise.all([answer, load(`#/topics/${topic}?${query.toString()}`)]);
     const listed = await placesOnPage(isNewest ? "Older" : "Newer");
-    const link = await page
-      .getByRole("link", { name: /^Download/ })
-      .first()
-      .getAttribute("href");
+    const download = await menuItem("Download or replay", /^Download/);
+    const link = await download.first().getAttribute("href");
+    await page.keyboard.press("Escape");
     const { cli, typescript } = await shown();
     const found = {
       page: listed,

@@ -6,6 +6,7 @@ import { startRegistry, type ConsoleRegistry } from "../../console/registry.fixt
 import { avroRecord } from "../../registry/registry.fixture.ts";
 import { violationsInBothThemes } from "./accessibility.fixture.ts";
 import { cluster, load, open, useConsole } from "./cluster.fixture.ts";
+import { menuItem } from "./search-bar.fixture.ts";
 import { newContext, page, useBrowser } from "./windows.fixture.ts";
 
 /** A hidden page closes its stream of events after so long. */
@@ -56,7 +57,7 @@ test("Produce begins with the fields of the schema, and a message is corrected a
     [await order(7, "{{i}}"), await order(0, ""), await order(8, "{{i}}")],
   );
   await cluster.kafka.producer().send("orders", { value: '{"id":9}' });
-  await load("#/topics/orders");
+  await load("#/topics/orders?raw=1");
   await page.getByRole("row", { name: /"id":9.*no schema/ }).waitFor();
   await page.getByRole("row", { name: /"id":8.*Avro v1/ }).waitFor();
 });
@@ -104,8 +105,8 @@ test("the topic of the registry is internal, and its dialogs say what is lost", 
   await load("#/topics");
   await page.getByText("2 topics").waitFor();
   await open("#/topics/_schemas");
-  for (const name of ["Delete records", "Delete"]) {
-    await page.getByRole("button", { name, exact: true }).click();
+  for (const name of ["Delete records", "Delete the topic"]) {
+    await (await menuItem("More actions", name)).click();
     await dialog().getByText("_schemas holds all schemas of the schema registry").waitFor();
     await page.keyboard.press("Escape");
   }

@@ -5,6 +5,8 @@ import { startRegistry, type ConsoleRegistry } from "../../console/registry.fixt
 import { avroRecord } from "../../registry/registry.fixture.ts";
 import { violationsIn } from "./accessibility.fixture.ts";
 import { cluster, console_, open, useConsole } from "./cluster.fixture.ts";
+import { untilFound } from "./found-records.fixture.ts";
+import { addCondition } from "./search-bar.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
 let registry: ConsoleRegistry;
@@ -31,7 +33,7 @@ async function prepare(): Promise<void> {
 }
 
 test("messages with a schema are shown as JSON, others with the reason", async () => {
-  await open("#/topics/orders");
+  await open("#/topics/orders?raw=1");
   await page.getByText('{"id":7,"note":"x"}').first().click();
   await page.getByRole("dialog").getByText("note:").waitFor();
   await page.keyboard.press("Escape");
@@ -44,7 +46,7 @@ test("messages with a schema are shown as JSON, others with the reason", async (
 
 test("the command that does the same as the list of messages decodes them too", async () => {
   await open("#/topics/orders/messages?search=note");
-  await page.getByRole("button", { name: "As CLI" }).first().click();
+  await page.getByRole("button", { name: "As code" }).click();
   const commands = await page.getByLabel("commands", { exact: true }).innerText();
   await page.keyboard.press("Escape");
   assert.ok(commands.includes(`--registry ${registry.url}`), commands);
@@ -197,7 +199,6 @@ test("a search on the page finds a long number in a message with a schema", asyn
       .send("sales", { value: await registry.encode("sales", "AVRO", schema, { id }) });
   }
   await open("#/topics/sales/messages");
-  await page.getByLabel("Search key, value and headers").fill("90071992547164449");
-  await page.keyboard.press("Enter");
-  await page.getByText("1 record found").waitFor();
+await addCondition("90071992547164449");
+  await untilFound(1);
 });

@@ -21,6 +21,8 @@ import {
   useShownCode,
   type Shown,
 } from "./shown-code.fixture.ts";
+import { untilFound } from "./found-records.fixture.ts";
+import { menuItem } from "./search-bar.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
 const tsc = join(root, "node_modules", ".bin", "tsc");
@@ -115,7 +117,7 @@ test("the program of a filter finds the same messages as the page", async () => 
   await openLive(
     `#/topics/orders/messages?from=oldest&filter=${encodeURIComponent("value.total > 100 && offset >= 0 && key !== null")}`,
   );
-  await page.getByText(/^9 records found/).waitFor();
+  await untilFound(9);
   const filtered = await shown();
   await runCommands(filtered.cli);
   assert.equal((await runProgram(filtered.typescript)).trim().split("\n").length, 9);
@@ -134,7 +136,7 @@ test("the program of a filter tells 64-bit ids apart", async () => {
 
 test("the page shows the notes of a download", async () => {
   await load("#/topics/orders/messages?where=value.absent=1");
-  await page.getByRole("link", { name: "Download all matches", exact: true }).click();
+  await (await menuItem("Download or replay", "Download all matches as JSON lines")).click();
   await page.locator(".toast", { hasText: "has the field value.absent" }).waitFor();
 });
 
@@ -176,10 +178,10 @@ test("code of the dialogs creates a topic, adds partitions and deletes it", asyn
   await page.getByLabel("Total partitions").fill("5");
   const grow = await shown(page.getByRole("dialog").first());
   await openLive("#/topics/doomed");
-  await page.getByRole("button", { name: "Delete records" }).click();
+  await (await menuItem("More actions", "Delete records")).click();
   const empty = await shown(page.getByRole("dialog").first());
   await page.keyboard.press("Escape");
-  await page.getByRole("button", { name: "Delete", exact: true }).click();
+  await (await menuItem("More actions", "Delete the topic")).click();
   const remove = await shown(page.getByRole("dialog").first());
   for (const way of ["cli", "typescript"] as const) {
     const go = (snippet: Shown): Promise<string> => {
@@ -212,7 +214,7 @@ test("code of the dialogs creates a topic, adds partitions and deletes it", asyn
 
 test("code of a description writes what the page shows", async () => {
   await openLive("#/topics/orders");
-  await page.getByRole("button", { name: "Add a description" }).click();
+  await (await menuItem("More actions", "Add a description")).click();
   const dialog = page.getByRole("dialog").first();
   await dialog.getByLabel("Description").fill('It\'s "all" `orders`\n$HOME');
   await dialog.getByLabel("Labels").fill("tier 1");
@@ -342,7 +344,7 @@ test("code of the produce dialog writes the same messages", async () => {
 
 test("code of the replay dialog copies the range", async () => {
   await openLive("#/topics/orders");
-  await page.getByRole("button", { name: "Replay", exact: true }).click();
+  await (await menuItem("Download or replay", "Replay")).click();
   const dialog = page.getByRole("dialog").first();
   await dialog.getByLabel("Target topic").fill("again");
   const all = await shown(dialog);
@@ -487,7 +489,7 @@ test("code for a topic with a schema writes and shows JSON", async () => {
   await dialog.getByLabel("Value", { exact: true }).fill('{"total":42}');
   await runBoth(await shown(dialog));
   await openLive(`#/topics/sales/messages?filter=${encodeURIComponent("value.total === 42")}`);
-  await page.getByText("2 records found").waitFor();
+  await untilFound(2);
   assert.equal((await runProgram((await shown()).typescript)).match(/\{"total":42\}/g)?.length, 2);
 });
 

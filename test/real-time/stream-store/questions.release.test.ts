@@ -47,7 +47,7 @@ after(async () => {
 
 /** The lines that the command of the page prints. */
 async function runShownCommand(): Promise<Record<string, unknown>[]> {
-  await page.getByRole("button", { name: "As CLI" }).click();
+  await page.getByRole("button", { name: /^As (CLI|code)$/ }).click();
   const command = await page.getByLabel("commands", { exact: true }).innerText();
   await page.keyboard.press("Escape");
   return jsonLines(await runCommands(`${command} 2>/dev/null`));
@@ -57,7 +57,7 @@ async function runShownCommand(): Promise<Record<string, unknown>[]> {
 async function follow(topic: string, id: string): Promise<string[]> {
   await page.goto(`${address}/#/topics/${topic}?key=${id}`);
   await page.getByRole("button", { name: /^Open record/ }).click();
-  await page.getByRole("link", { name: "Follow" }).click();
+  await page.getByRole("dialog").getByRole("link", { name: "Follow" }).click();
   const timeline = page.getByRole("list", { name: "Timeline" });
   await timeline.waitFor();
   return timeline.getByRole("listitem").allInnerTexts();
@@ -74,6 +74,7 @@ test("the orders of each region in the last hour are counted and added up", asyn
   await page.getByRole("button", { name: "Count" }).click();
   await page.getByLabel("Count by").fill("value.region");
   await page.getByLabel("Add up").fill("value.amount");
+  await page.getByRole("button", { name: "Range:" }).click();
   await page.getByRole("button", { name: "Last hour" }).click();
   const orders = (await ordersOf(show)).map(({ order }) => order);
   const printed = await runShownCommand();
