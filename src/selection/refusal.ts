@@ -10,8 +10,13 @@ export interface NamedCondition {
 export class ConditionRefusal extends MoldauError {
   readonly condition: NamedCondition;
 
-  constructor(message: string, remedy: string, condition: NamedCondition) {
-    super(message, { code: "INVALID_ARGUMENT", remedy });
+  constructor(
+    message: string,
+    remedy: string,
+    condition: NamedCondition,
+    code = "INVALID_ARGUMENT",
+  ) {
+    super(message, { code, remedy });
     this.condition = condition;
   }
 }

@@ -3,7 +3,7 @@ import type { Context } from "hono";
 import type { LogPosition } from "../../client/admin/log-positions.ts";
 import { parseComparisons } from "../../selection/comparison.ts";
 import type { RangeRequest } from "../../selection/partition-ranges.ts";
-import { selectionRefusal } from "../../selection/refusal.ts";
+import { ConditionRefusal } from "../../selection/refusal.ts";
 import type { Conditions, Selection } from "../../selection/selection.ts";
 import { BadRequest } from "../shared/checks.ts";
 import { CONDITIONS_MAX, conditionsIn, problemIn, type Condition } from "../shared/conditions.ts";
@@ -87,7 +87,8 @@ export function readConditions(
     throw new BadRequest(`A search can have at most ${CONDITIONS_MAX} conditions.`);
   for (const condition of conditions) {
     const { message, remedy = "" } = problemIn(condition) ?? {};
-    if (message !== undefined) throw selectionRefusal(message, remedy, condition);
+    const code = condition.name === "where" ? undefined : "BAD_REQUEST";
+    if (message !== undefined) throw new ConditionRefusal(message, remedy, condition, code);
   }
   const all = (wanted: Condition["name"]): string[] => [
     ...new Set(conditions.filter(({ name }) => name === wanted).map(({ value }) => value)),
