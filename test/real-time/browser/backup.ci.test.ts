@@ -58,7 +58,7 @@ test("the backup page shows the points and a deleted topic, which its button res
   assert.equal(end?.value?.offset, 18);
 
   await open("#/topics/taken");
-await (await menuItem("More actions", "Delete the topic")).click();
+  await (await menuItem("More actions", "Delete the topic")).click();
   await dialog.getByLabel("Type the name").fill("taken");
   await dialog.getByRole("button", { name: "Delete", exact: true }).click();
   await hurry(page.getByText(/moldau topic restore taken --point/).waitFor());

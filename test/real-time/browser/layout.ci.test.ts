@@ -59,7 +59,10 @@ test("twelve messages fit below the histogram on a laptop, as JSON in colours th
   await page.getByRole("slider", { name: "Start of the range" }).waitFor();
   const values = page.locator("td.value");
   const [first, last] = [await values.first().boundingBox(), await values.nth(11).boundingBox()];
-  assert.ok(first!.y < 460, `the messages must begin right below the histogram, not at ${first!.y}`);
+  assert.ok(
+    first!.y < 460,
+    `the messages must begin right below the histogram, not at ${first!.y}`,
+  );
   assert.ok(last!.y + last!.height <= LAPTOP.height);
   assert.equal(await values.first().textContent(), ORDER);
 

@@ -70,7 +70,9 @@ test("leaving the page stops its search on the server", async (t) => {
   await page.getByRole("link", { name: "Partitions" }).click();
   await eventually(nodeClock, "the connection is closed", () => signal.aborted);
   held.resolve(false);
-  assert.deepEqual((await counts.calls[0]?.result)?.notes, ["The search was stopped before its end."]);
+  assert.deepEqual((await counts.calls[0]?.result)?.notes, [
+    "The search was stopped before its end.",
+  ]);
   assert.ok(checks.callCount() < MANY / 10, `${checks.callCount()} records were checked`);
 });
 
@@ -169,12 +171,9 @@ test("the conditions of the bar follow the address", async () => {
   await open("#/topics/keyed/messages?search=nothing&key=key-1&filter=true");
   // The page follows its address with the next frame.
   const showFields = (expected: string): Promise<string> =>
-    eventually(
-      nodeClock,
-      `the fields are ${expected}`,
-      async () => (await chips()).join(),
-      { holds: (values) => values === expected },
-    );
+    eventually(nodeClock, `the fields are ${expected}`, async () => (await chips()).join(), {
+      holds: (values) => values === expected,
+    });
   await showFields("nothing,key = key-1,js: true");
   await page.getByRole("button", { name: "Remove the conditions" }).click();
   await showFields("");
@@ -219,7 +218,7 @@ test("a deeply nested message and a log line with colours are shown as text", as
 test("records are deleted up to an offset, or all of them", async () => {
   await open("#/topics/many/partitions");
   const remove = async (fill: () => Promise<void>): Promise<void> => {
-await (await menuItem("More actions", "Delete records")).click();
+    await (await menuItem("More actions", "Delete records")).click();
     await fill();
     await page.getByRole("dialog").getByRole("button", { name: "Delete records" }).click();
   };

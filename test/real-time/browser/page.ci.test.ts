@@ -8,7 +8,13 @@ import { eventually } from "../../../src/platform/simulated/eventually.fixture.t
 import { violationsInBothThemes } from "./accessibility.fixture.ts";
 import { cluster, console_, load, open, startCluster, useConsole } from "./cluster.fixture.ts";
 import { untilFound } from "./found-records.fixture.ts";
-import { addCondition, chips, chooseRange, menuItem, removeCondition } from "./search-bar.fixture.ts";
+import {
+  addCondition,
+  chips,
+  chooseRange,
+  menuItem,
+  removeCondition,
+} from "./search-bar.fixture.ts";
 import { DESKTOP, newPage, page, useBrowser } from "./windows.fixture.ts";
 
 /** HTML that would run a script if the page did not escape it. */
@@ -144,10 +150,10 @@ test("messages can be searched and filtered, and an open message shows the chang
   }
   await producer.close();
   await open("#/topics/orders/messages");
-await addCondition("samovar");
+  await addCondition("samovar");
   await untilFound(2);
-await removeCondition("samovar");
-await addCondition("js: value.price > 130");
+  await removeCondition("samovar");
+  await addCondition("js: value.price > 130");
   await untilFound(1);
   await page.getByRole("button", { name: /^Open record/ }).click();
   const dialog = page.getByRole("dialog");
@@ -270,7 +276,7 @@ test("Enter opens the list at an offset, with that message first", async () => {
   await page.keyboard.press("Enter");
   await first.getByText("key-120", { exact: true }).waitFor();
   assert.equal(await first.getAttribute("aria-current"), "location");
-await chooseRange({ from: { offset: 20 } });
+  await chooseRange({ from: { offset: 20 } });
   await first.getByText("key-20", { exact: true }).waitFor();
   await page.getByRole("button", { name: "Newer →" }).click();
   await first.getByText("key-70", { exact: true }).waitFor();

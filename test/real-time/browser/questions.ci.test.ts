@@ -37,7 +37,9 @@ async function checkPage(): Promise<void> {
   assert.equal(await page.locator("main b").count(), 0);
   const overflowing = await page
     .locator("html, .card, .table-wrap")
-    .evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.className));
+    .evaluateAll((all) =>
+      all.filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.className),
+    );
   assert.deepEqual(overflowing, []);
   assert.deepEqual(await violationsInBothThemes(page), []);
 }

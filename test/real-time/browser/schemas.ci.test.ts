@@ -199,6 +199,6 @@ test("a search on the page finds a long number in a message with a schema", asyn
       .send("sales", { value: await registry.encode("sales", "AVRO", schema, { id }) });
   }
   await open("#/topics/sales/messages");
-await addCondition("90071992547164449");
+  await addCondition("90071992547164449");
   await untilFound(1);
 });

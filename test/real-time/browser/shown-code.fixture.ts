@@ -45,7 +45,10 @@ export function useShownCode(): void {
 
 /** The commands and the program of a page or a dialog. */
 export async function shown(within: Page | Locator = page): Promise<Shown> {
-  await within.getByRole("button", { name: /^As (CLI|code)$/ }).first().click();
+  await within
+    .getByRole("button", { name: /^As (CLI|code)$/ })
+    .first()
+    .click();
   const dialog = page.getByRole("dialog", { name: "Show as code" });
   const cli = await dialog.getByLabel("commands", { exact: true }).innerText();
   const typescript = await dialog.getByLabel("program", { exact: true }).innerText();
