@@ -53,7 +53,7 @@ function overflowing(selector: string): Promise<(string | null)[]> {
     );
 }
 
-test("twelve messages fit below the histogram on a laptop, as JSON in colours that wraps between its tokens", async () => {
+test("twelve messages fit below the histogram on a laptop, as JSON in colours that a timeline wraps between its tokens", async () => {
   await page.setViewportSize(LAPTOP);
   await open("#/topics/orders?raw=1");
   await page.getByRole("slider", { name: "Start of the range" }).waitFor();
@@ -67,8 +67,13 @@ test("twelve messages fit below the histogram on a laptop, as JSON in colours th
   assert.equal(await values.first().textContent(), ORDER);
 
   await page.setViewportSize(PHONE);
-  const tokens = await values
-    .first()
+  assert.deepEqual(await overflowing("html, .table-wrap"), []);
+  // A row of the list has two lines on a phone, and a timeline has room for more.
+  await values.first().click();
+  await page.getByRole("dialog").getByRole("link", { name: "Follow" }).click();
+  const followed = page.locator(".trail .message-value", { hasText: "north-east" }).first();
+  await followed.waitFor();
+  const tokens = await followed
     .locator("[class^=syntax]")
     .evaluateAll((all) =>
       all.map((token) => ({

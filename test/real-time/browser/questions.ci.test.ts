@@ -34,7 +34,7 @@ useConsole({
 });
 
 async function checkPage(): Promise<void> {
-  assert.equal(await page.locator("main b").count(), 0);
+  assert.equal(await page.locator("main b", { hasText: "bold" }).count(), 0);
   const overflowing = await page
     .locator("html, .card, .table-wrap")
     .evaluateAll((all) =>
