@@ -33,6 +33,26 @@ function lagsOf({ unread }: KnownGroup): [string, number, boolean][] {
   return TOPICS.map((topic) => [topic, unread, unread > 0 && topic === "compacted"]);
 }
 
+test("no kind of topic or group has a rate at the first sample, and all have 0 after the second", async () => {
+  for (const options of [{}, { insight: undefined }]) {
+    await using client = await cluster.startConsole(options);
+    const rates = async (): Promise<unknown[]> => {
+      const [[topics], [rows]] = await Promise.all([
+        client.events<TopicRows>("/api/live", "topics", () => true),
+        client.events<GroupRows>("/api/live", "groups", () => true),
+      ]);
+      const all = [
+        ...topics!.changed.flatMap((row) => (row.isInternal ? [] : [row.inRecords, row.inBytes])),
+        ...rows!.changed.map(({ lagTrend }) => lagTrend),
+      ];
+      return [...new Set(all)];
+    };
+    assert.deepEqual(await rates(), [undefined]);
+    await sleep(cluster.clock, 30_000);
+    assert.deepEqual(await rates(), [0]);
+  }
+});
+
 for (const kind of ["moldau start", "moldau console"]) {
   test(`${kind}: the pages of topics count records`, async () => {
     const client = consoles.get(kind)!;

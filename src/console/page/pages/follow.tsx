@@ -13,7 +13,7 @@ import { AnswerState } from "../parts/messages/search-state.tsx";
 import { useAnswer, type Asking } from "../state/answer.ts";
 import { apiPath } from "../state/api.ts";
 import * as format from "../state/format.ts";
-import { topics as knownTopics } from "../state/live.ts";
+import { cluster, topics as knownTopics } from "../state/live.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";
 
 const WEEK_MS = 7 * 24 * 3_600_000;
@@ -256,6 +256,9 @@ function Summary({ answer, query }: { answer: TrailAnswer; query: TrailQuery }):
           </>
         )}
       </dl>
+      {cluster.value === undefined || cluster.value.showsAll === true ? null : (
+        <p class="muted small">Topics and groups that you may not describe are left out.</p>
+      )}
     </div>
   );
 }

@@ -43,7 +43,7 @@ export function Spark({
         viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
         preserveAspectRatio="none"
         role="img"
-        aria-label={label}
+        aria-label={stretches.length > 1 ? `${label}, with gaps` : label}
       >
         <path class="area" d={areas.join("")} />
         <path class="line" d={lines.join("")} />
@@ -53,7 +53,6 @@ export function Spark({
           {beginMs === undefined
             ? "Nothing recorded yet"
             : `Recorded since ${format.axisTime(beginMs, spanMs < SECONDS_MAX_MS)}`}
-          {stretches.length > 1 ? ", with gaps" : ""}
         </span>
         {peak > 0 ? <span>peak {as(peak)}</span> : null}
       </p>

@@ -86,8 +86,9 @@ function Count({ path }: { path: string }): JSX.Element | null {
       : path === "groups"
         ? groups.value.size
         : undefined;
-  // Before the first sample the numbers are unknown.
-  return figure === undefined || overview.value === undefined ? null : (
+  // Before the first sample the numbers are unknown, and brokers hide what a user may not describe.
+  const isUnknown = overview.value === undefined || (figure === 0 && cluster.value?.isLimited);
+  return figure === undefined || isUnknown === true ? null : (
     <span class="badge">{short(figure)}</span>
   );
 }
