@@ -52,6 +52,11 @@ if (process.argv[2] === "client") {
   await bundleBroker();
   const { compareOutboxWorker } = await import("./outbox/worker.ts");
   await compareOutboxWorker(process.argv.slice(3));
+} else if (process.argv[2] === "live") {
+  if (process.argv.includes("--sources")) await bundleBroker();
+  else buildMoldau();
+  const { measureLive } = await import("./live/run.ts");
+  await measureLive(process.argv.slice(3));
 } else if (process.argv[2] === "kafkajs") {
   await bundleBroker();
   const { compareWithKafkajs } = await import("./kafkajs/compare.ts");
@@ -62,6 +67,9 @@ if (process.argv[2] === "client") {
 } else if (process.argv[2] === "console") {
   const { measureConsole } = await import("./console/run.ts");
   await measureConsole(process.argv.slice(3));
+} else if (process.argv[2] === "stream-store") {
+  const { measureStreamStore } = await import("./stream-store.ts");
+  await measureStreamStore(process.argv.slice(3));
 } else if (process.argv[2] === "compaction") {
   await bundleBroker();
   const { measureCompaction } = await import("./compaction/run.ts");

@@ -2,6 +2,7 @@ import type { Group } from "../part.ts";
 import { batchReadersPart } from "../parts/batch-readers.ts";
 import { clientMemoryPart } from "../parts/client-memory.ts";
 import { failuresPart } from "../parts/failures.ts";
+import { livePart } from "../parts/live.ts";
 import { outboxPart, outboxWorkerPart } from "../parts/outbox.ts";
 import { sendfilePart } from "../parts/sendfile.ts";
 import { streamKillsParts } from "../parts/stream-kills.ts";
@@ -15,6 +16,7 @@ export const load: Group = [
   workersPart,
   outboxPart,
   outboxWorkerPart,
+  livePart,
   batchReadersPart,
   clientMemoryPart,
 ];

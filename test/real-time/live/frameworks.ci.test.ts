@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { after, suite, test } from "node:test";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { testBroker } from "../../../src/testing/index.ts";
+import { FRAMEWORKS, PAGE_ORIGIN, startFrameworks } from "./frameworks.fixture.ts";
+
+const broker = await testBroker({ network: "tcp" });
+const kafka = await broker.connect();
+await kafka.admin.createTopic({ name: "notes" });
+const write = (key: string, value: string) => kafka.producer().send("notes", { key, value });
+await write("anna/1", "first note");
+await write("ben/1", "secret of ben");
+const server = await startFrameworks(broker.bootstrap, FRAMEWORKS);
+after(async () => {
+  await server[Symbol.asyncDispose]();
+  await broker.close();
+});
+
+/** These waits are shorter than the five minutes after which the server ends each stream. */
+const until = (what: string, holds: () => boolean | Promise<boolean>) =>
+  eventually(nodeClock, what, holds, { everyMs: 10 });
+
+for (const name of FRAMEWORKS) {
+  const untilViewers = (count: number) =>
+    until(`there are ${count} viewers`, async () => (await server.ask(name, "viewers")) === count);
+
+  suite(name, () => {
+    test("a user gets small changes of their own rows while the stream is open, and is forgotten after leaving", async () => {
+      {
+        using stream = await server.open(name, "anna");
+        await until("the snapshot arrives", () => stream.text.includes("first note"));
+        await write("ben/2", "secret of ben");
+        await write("anna/2", `note for ${name}.`);
+        await until("the change arrives", () => stream.text.includes(`note for ${name}.`));
+        assert.doesNotMatch(stream.text, /ben/);
+        assert.match(stream.headers["content-type"] ?? "", /^text\/event-stream/);
+        if (name.startsWith("fastify") || name === "hono")
+          assert.equal(stream.headers["access-control-allow-origin"], PAGE_ORIGIN);
+        await untilViewers(1);
+      }
+      await untilViewers(0);
+    });
+
+    test("a request without a login gets 401 and no rows", async () => {
+      using stream = await server.open(name);
+      await until("the response ends", () => stream.hasEnded);
+      assert.equal(stream.status, 401);
+      assert.doesNotMatch(stream.text, /note/);
+    });
+
+    test("neither a HEAD request nor a user who leaves during the login stays a viewer", async () => {
+      {
+        using _ = await server.open(name, "slow");
+        await until("the login begins", async () => (await server.ask(name, "slowLogins")) === 1);
+      }
+      using head = await server.open(name, "anna", "HEAD");
+      await until("the response to HEAD arrives", () => head.status !== undefined);
+      await server.ask(name, "endSlowLogins");
+      await untilViewers(0);
+    });
+
+    test("the server shuts down while a viewer is connected", async () => {
+      using stream = await server.open(name, "anna");
+      await until("the snapshot arrives", () => stream.text.includes("first note"));
+      await server.shutDown(name);
+      await until("the stream ends", () => stream.hasEnded);
+    });
+  });
+}
+
+test("after that, the process exits by itself", async () => {
+  assert.equal(await server.exit(), 0);
+});
