@@ -186,7 +186,11 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       about:
         "the parts of the interop suite that need the machine alone, such as the kills of stream programs",
       interopGroup: "load",
-      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/pgbouncer": "pgbouncer" },
+      debian: {
+        ...CLIENT_PROGRAMS,
+        "/usr/sbin/pgbouncer": "pgbouncer",
+        "/usr/sbin/nginx": "nginx",
+      },
     },
     "stream-store": {
       runsAlone: true,
