@@ -47,6 +47,11 @@ export function gatewayOf({ stage, atMs }: ShopState): "normal" | "slow" | "down
   return stage.isGatewaySlow ? "slow" : "normal";
 }
 
+export function isRetrying(moment: Moment): boolean {
+  const { failures } = moment.state;
+  return failures !== null && failures.failing.length > 0 && ageOf(failures, moment) === undefined;
+}
+
 export function isPaymentsStopped({ services }: ShopState): boolean {
   return services.payments.status === "stopped" || services.payments.status === "stopping";
 }

@@ -8,8 +8,9 @@ import { images } from "./camera.ts";
 
 /** The recording is in the package, and the README loads it first. */
 const BYTES_MAX = 3_000_000;
-/** It plays this many times faster than it happened. */
+/** It plays this many times faster than it happened, or faster still if it would last longer than `LENGTH_MAX_MS`. */
 const SPEED = 2;
+const LENGTH_MAX_MS = 24_000;
 /** The time for which a frame is shown. If the file becomes too large, it gets fewer frames. */
 const FRAME_MS = [125, 160, 200, 250, 330, 500];
 
@@ -35,7 +36,7 @@ export async function record(page: Page, name: string, play: () => Promise<void>
       return;
     }
     throw new Error(
-      `the recording has more than ${BYTES_MAX} bytes. Make it on a quiet machine, where its scenes are shorter.`,
+      `the recording has more than ${BYTES_MAX} bytes, even with few frames`,
     );
   } finally {
     fs.rmSync(folder, { recursive: true, force: true });
@@ -65,11 +66,12 @@ async function capture(page: Page, folder: string, play: () => Promise<void>): P
 function encode(frames: readonly Frame[], frameMs: number, path: string): void {
   const kept: Frame[] = [];
   const startMs = frames[0]?.atMs ?? 0;
+  const speed = Math.max(SPEED, ((frames.at(-1)?.atMs ?? 0) - startMs) / LENGTH_MAX_MS);
   for (const frame of frames) {
-    if (frame.atMs - startMs >= (kept.length - 0.5) * frameMs * SPEED) kept.push(frame);
+    if (frame.atMs - startMs >= (kept.length - 0.5) * frameMs * speed) kept.push(frame);
   }
   const files = kept.flatMap(({ atMs, file }, index) => {
-    const shownMs = ((kept[index + 1]?.atMs ?? atMs + 3000) - atMs) / SPEED;
+    const shownMs = ((kept[index + 1]?.atMs ?? atMs + 1500 * speed) - atMs) / speed;
     return ["-d", String(Math.round(shownMs)), file];
   });
   // Without key frames, each frame stores only what differs from the one before.

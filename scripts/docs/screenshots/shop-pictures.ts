@@ -4,7 +4,7 @@ import {
   figure,
   instancesOnBelts,
   press,
-  setTraffic,
+  
   untilScene,
 } from "../../../test/real-time/stream-store/shop-page.fixture.ts";
 import { stateWhen, type Show } from "../../../test/real-time/stream-store/show.fixture.ts";
@@ -73,7 +73,7 @@ async function busyDay(page: Page): Promise<void> {
 
 /** A poison order, the death of a broker, and a replay. */
 async function badDay(page: Page): Promise<void> {
-  await setTraffic(page, 20);
+  
   await press(page, "Send a poison order");
   await untilScene(page, "poison");
   await page.locator("#notice:empty").waitFor({ state: "attached" });

@@ -281,13 +281,12 @@ test("while all brokers are down the shop keeps its orders, and the page does no
     untilText("verdict", "checking"),
     untilText("shop-note", /[1-9]\d+ wait in its database/),
   ]);
-  await untilScene(page, "healthy");
+  await setTraffic(page, 0);
+  await untilScene(page, "quiet");
   await untilText("verdict", "0 lost");
 });
 
 test("when orders stop, all are paid, the sales equal the topic, and a replay gets the same", async () => {
-  await setTraffic(page, 0);
-  await untilScene(page, "quiet");
   const orders = [
     ...new Map((await ordersOf(show)).map(({ order }) => [order.id, order])).values(),
   ];

@@ -38,6 +38,10 @@ export function showDetails(moment: Moment): void {
   const age = ageOf(state.log, moment) ?? ageOf(totals, moment) ?? live.sales?.age;
   setText("details-age", age === undefined ? "" : `As of ${age}`);
   setAttribute(dialog, "data-stale", age !== undefined);
+  for (const id of ["feed", "alerts", "overdue"]) setAttribute(id, "data-known", totals !== null);
+  setAttribute("best", "data-known", live.sales !== undefined);
+  setAttribute("driver-list", "data-known", live.drivers !== undefined);
+  setAttribute("leaders", "data-known", cluster !== null);
   showTroubles(moment);
   const top = charts.reduce((most, chart) => Math.max(most, chart.highest(moment)), 20);
   for (const chart of charts) chart.draw(moment, top);

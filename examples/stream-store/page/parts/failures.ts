@@ -32,9 +32,11 @@ export function showFailures(moment: Moment): void {
   const causes = failures?.causes.filter(({ dead }) => dead > 0) ?? [];
   const dead = failures === null ? undefined : causes.reduce((sum, cause) => sum + cause.dead, 0);
   const retrying = failures?.failing.length;
-  setText("open-failures", `${whole(retrying)} retrying · ${plural(dead, "dead letter")}`);
-  setAttribute("open-failures", "data-tone", (dead ?? 0) + (retrying ?? 0) > 0 ? "bad" : "plain");
   const age = ageOf(failures, moment);
+  const letters = plural(dead, "dead letter");
+  const hasFailures = age === undefined && (dead ?? 0) + (retrying ?? 0) > 0;
+  setText("open-failures", age === undefined ? `${whole(retrying)} retrying · ${letters}` : `${letters} ${age}`);
+  setAttribute("open-failures", "data-tone", hasFailures ? "bad" : "plain");
   setText(
     "failing",
     `${age === undefined ? "" : `As of ${age}: `}${retriesOf(moment, causes.length > 0)}`,

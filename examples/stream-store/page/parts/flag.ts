@@ -1,7 +1,7 @@
 /** The flag that names the mark of payments on the first belt. */
 import { byId, setAttribute, setShown, setText } from "../drawing/dom.ts";
 import { unitPx } from "../drawing/surface.ts";
-import type { Moment, Tone } from "../moment.ts";
+import { ageOf, isRetrying, type Moment, type Tone } from "../moment.ts";
 
 const flag = byId("flag");
 const row = flag.closest(".flag-row") ?? flag;
@@ -35,11 +35,13 @@ export function showFlag(moment: Moment): void {
   setAttribute(row, "data-tone", tone);
 }
 
-function labelOf({ state: { services, failures } }: Moment): readonly [string, Tone] {
+function labelOf(moment: Moment): readonly [string, Tone] {
+  const { services, log } = moment.state;
+  if (ageOf(log, moment) !== undefined) return ["payments was here", "plain"];
   const { status } = services.payments;
   if (status === "starting") return ["payments continues here", "warn"];
   if (status !== null && status !== "running") return ["payments stopped here", "bad"];
-  return (failures?.failing.length ?? 0) > 0
+  return isRetrying(moment)
     ? ["payments retries here", "warn"]
     : ["payments reads here", "good"];
 }

@@ -36,7 +36,7 @@ function showSum({ state, nowMs }: Moment): void {
   if ((check?.inShop ?? 0) > 0) inShopMs = nowMs;
   for (const name of ["inShop", "deadLetters", "discarded", "lost"] as const) {
     const count = check?.[name];
-    const stays = name === "inShop" && hasTerm;
+    const stays = name === "inShop" && hasTerm && check?.isChecking === false;
     setText(name, whole(count));
     setShown(byId(name).parentElement ?? name, stays || (count ?? 0) > 0);
   }

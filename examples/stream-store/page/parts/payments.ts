@@ -2,7 +2,7 @@
 import { act } from "../actions.ts";
 import { Chart } from "../drawing/chart.ts";
 import { byId, onPress, setAttribute, setEnabled, setText } from "../drawing/dom.ts";
-import { ageOf, gatewayOf, isBehind, isPaymentsStopped, type Moment } from "../moment.ts";
+import { ageOf, gatewayOf, isBehind, isPaymentsStopped, isRetrying, type Moment } from "../moment.ts";
 import { duration, nounFor, plural, whole } from "../words.ts";
 import { showStatus, type Status } from "./services.ts";
 
@@ -50,9 +50,9 @@ export function showPayments(moment: Moment): void {
   showInstances(moment);
 }
 
-function troubleOf({ state }: Moment): Status | undefined {
-  if ((state.failures?.failing.length ?? 0) > 0) return ["retrying", "warn"];
-  return gatewayOf(state) === "slow" ? ["slow", "warn"] : undefined;
+function troubleOf(moment: Moment): Status | undefined {
+ if (isRetrying(moment)) return ["retrying", "warn"];
+  return gatewayOf(moment.state) === "slow" ? ["slow", "warn"] : undefined;
 }
 
 function noteOf({ state }: Moment): string {
