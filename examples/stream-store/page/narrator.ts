@@ -16,8 +16,8 @@ import { whole } from "./words.ts";
 const NEWS_MS = 8000;
 /** A new scene must last this long before it replaces the caption. */
 const SETTLE_MS = 700;
-/** The lag is compared with that of this long ago. */
-const TREND_MS = 3000;
+/** The lag is compared with that of the first of these times ago at which it was clearly different. */
+const TREND_MS = [3000, 10_000, 30_000];
 
 export interface Caption {
   readonly scene: string;
@@ -58,9 +58,11 @@ export class Narrator {
     const lag = state.services.payments.lag?.records;
     if (lag === undefined || !isBehind(lag, state)) return;
     this.#behindMs = nowMs;
-    // The lag falls in steps, one for each commit, so a small change leaves the trend as it is.
-    const before = history.findLast(({ atMs }) => atMs <= nowMs - TREND_MS)?.lags.payments ?? lag;
-    if (Math.abs(lag - before) > (state.ordersPerSecond ?? 0) / 2) this.#isFalling = lag < before;
+    // The lag falls in steps, one for each commit, so a small change is no trend.
+    const before = TREND_MS.map(
+      (ms) => history.findLast(({ atMs }) => atMs <= nowMs - ms)?.lags.payments ?? lag,
+    ).find((old) => Math.abs(lag - old) > (state.ordersPerSecond ?? 0) / 2);
+    this.#isFalling = lag < (before ?? lag);
   }
 
   /** The first scene that applies wins. */

@@ -24,6 +24,7 @@ export async function record(page: Page, name: string, play: () => Promise<void>
   const folder = fs.mkdtempSync(join(tmpdir(), "recording-"));
   try {
     const frames = await capture(page, folder, play);
+    shareColours(frames, folder);
     const path = join(folder, "recording.webp");
     for (const frameMs of FRAME_MS) {
       encode(frames, frameMs, path);
@@ -35,9 +36,7 @@ export async function record(page: Page, name: string, play: () => Promise<void>
       );
       return;
     }
-    throw new Error(
-      `the recording has more than ${BYTES_MAX} bytes, even with few frames`,
-    );
+    throw new Error(`the recording has more than ${BYTES_MAX} bytes, even with few frames`);
   } finally {
     fs.rmSync(folder, { recursive: true, force: true });
   }
@@ -61,6 +60,14 @@ async function capture(page: Page, folder: string, play: () => Promise<void>): P
   await Promise.all([filming, play().finally(() => (isPlaying = false))]);
   await session.detach();
   return frames;
+}
+
+/** With few colours the file has half the size. All frames get those of the last one, so that still parts stay the same. */
+function shareColours(frames: readonly Frame[], folder: string): void {
+  const files = frames.map(({ file }) => file);
+  const palette = join(folder, "palette.png");
+  execFileSync("pngquant", ["--nofs", "--output", palette, "250", files.at(-1) ?? ""]);
+  execFileSync("pngquant", ["--nofs", "--map", palette, "--force", "--ext", ".png", ...files]);
 }
 
 function encode(frames: readonly Frame[], frameMs: number, path: string): void {

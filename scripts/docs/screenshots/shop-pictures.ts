@@ -4,10 +4,9 @@ import {
   figure,
   instancesOnBelts,
   press,
-  
   untilScene,
 } from "../../../test/real-time/stream-store/shop-page.fixture.ts";
-import { stateWhen, type Show } from "../../../test/real-time/stream-store/show.fixture.ts";
+import { act, stateWhen, type Show } from "../../../test/real-time/stream-store/show.fixture.ts";
 import { openPage, take, until } from "./camera.ts";
 import { record } from "./recording.ts";
 
@@ -15,8 +14,7 @@ import { record } from "./recording.ts";
 const READING_MS = 5000;
 
 export async function shopPictures(browser: Browser, shop: Show): Promise<void> {
-  // By then the belts are full, and the charts have their minute.
-  await stateWhen(shop, "the shop has sold enough", ({ check }) => (check?.paid ?? 0) > 300);
+  await fillBelts(shop);
   const page = await openPage(browser);
   await page.goto(shop.address);
   await untilScene(page, "healthy");
@@ -26,6 +24,19 @@ export async function shopPictures(browser: Browser, shop: Show): Promise<void> 
   await busyDay(page);
   await badDay(page);
   await page.close();
+}
+
+/** Sells some thousand orders, and then waits until that rush has left the charts. */
+async function fillBelts(shop: Show): Promise<void> {
+  await act(shop, { kind: "traffic", perSecond: 200 });
+  await stateWhen(shop, "the shop has sold enough", ({ check }) => (check?.placed ?? 0) > 5000);
+  await act(shop, { kind: "traffic", perSecond: 5 });
+  const { atMs } = await stateWhen(
+    shop,
+    "they are paid",
+    ({ check }) => (check?.waiting ?? Infinity) < 20,
+  );
+  await stateWhen(shop, "a minute has passed", (state) => state.atMs > atMs + 60_000);
 }
 
 /** Black Friday without payments, which then catches up, and the death of a broker. */
@@ -39,9 +50,14 @@ async function story(page: Page): Promise<void> {
   await press(page, "Start payments");
   await untilScene(page, "caught-up");
   await page.waitForTimeout(READING_MS);
-  await press(page, "Kill broker 2");
-  await untilScene(page, "broker-killed");
+  await killBroker(page);
   await page.waitForTimeout(READING_MS / 2);
+}
+
+async function killBroker(page: Page): Promise<void> {
+  await press(page, "Kill broker 2");
+  await untilScene(page, "electing", "broker-killed");
+  await page.locator('#caption:not([data-scene="electing"])').waitFor();
 }
 
 async function takeScene(page: Page, name: string): Promise<void> {
@@ -73,7 +89,6 @@ async function busyDay(page: Page): Promise<void> {
 
 /** A poison order, the death of a broker, and a replay. */
 async function badDay(page: Page): Promise<void> {
-  
   await press(page, "Send a poison order");
   await untilScene(page, "poison");
   await page.locator("#notice:empty").waitFor({ state: "attached" });
@@ -84,8 +99,7 @@ async function badDay(page: Page): Promise<void> {
   await press(page, "Run the dead letters again");
   await page.keyboard.press("Escape");
   await untilScene(page, "healthy");
-  await press(page, "Kill broker 2");
-  await untilScene(page, "broker-killed");
+  await killBroker(page);
   await takeScene(page, "stream-store-broker-killed");
   await untilScene(page, "healthy");
   await press(page, "Replay from the start");

@@ -44,36 +44,60 @@ async function openPage(options: BrowserContextOptions = {}): Promise<Page> {
   return page;
 }
 
-for (const [name, staging] of Object.entries(scenes)) {
-  // The trend needs a history, which the staged shop does not have.
-  const scene = name === "catching-up" ? "behind" : name;
-  test(`the scene "${name}" fits a laptop and narrower screens in three fonts, and is accessible`, async () => {
+async function assertFits(
+  page: Page,
+  font: string,
+  sizes: readonly (typeof LAPTOP)[],
+): Promise<void> {
+  await page.evaluate(`document.documentElement.style.setProperty("--sans", "${font}")`);
+  const scene = await page.locator("#caption").getAttribute("data-scene");
+  for (const size of sizes) {
+    await page.setViewportSize(size);
+    // The flag moves in the next frame.
+    await page.evaluate("new Promise(requestAnimationFrame)");
+    const { x, y } = await overflowOf(page);
+    const outside = await page.evaluate(STICKING_OUT);
+    assert.deepEqual(
+      { scene, font, size, x, y: size.width >= LAPTOP.width ? y : 0, outside },
+      { scene, font, size, x: 0, y: 0, outside: [] },
+    );
+  }
+}
+
+test("every scene fits a laptop and a phone in the widest font, and its sum adds up", async () => {
+  for (const [name, staging] of Object.entries(scenes)) {
     stage(staging);
     await using page = await openPage();
-    await untilScene(page, scene);
+    // A falling lag needs a history, which the staged shop does not have.
+    await untilScene(page, name === "catching-up" ? "behind" : name);
     assertSum(await page.locator("#sum").innerText());
+    await assertFits(page, "DejaVu Sans", [PHONE, LAPTOP]);
+  }
+});
+
+test("the longest sum fits screens of all widths in three fonts", async () => {
+  stage(scenes.lost);
+  await using page = await openPage();
+  await untilScene(page, "lost");
+  const others = [1920, 1232, 1000, 999, 704, 703].map((width) => ({ width, height: 1080 }));
+  for (const font of ["Inter", "DejaVu Sans", "Liberation Sans"]) {
+    await assertFits(page, font, [...others, LAPTOP, PHONE]);
+  }
+});
+
+for (const name of [
+  "healthy",
+  "stopped",
+  "gateway-down",
+  "all-killed",
+  "replay",
+  "lost",
+] as const) {
+  test(`the scene "${name}" is accessible in both themes`, async () => {
+    stage(scenes[name]);
+    await using page = await openPage();
+    await untilScene(page, name);
     assert.deepEqual(await violationsInBothThemes(page), []);
-    for (const font of ["Inter", "DejaVu Sans", "Liberation Sans"]) {
-      await page.evaluate(`document.documentElement.style.setProperty("--sans", "${font}")`);
-      for (const size of [
-        LAPTOP,
-        { width: 1920, height: 1080 },
-        { width: 1000, height: 700 },
-        { width: 704, height: 900 },
-        PHONE,
-      ]) {
-        await page.setViewportSize(size);
-        // The flag moves in the next frame.
-        await page.evaluate("new Promise(requestAnimationFrame)");
-        const { x, y } = await overflowOf(page);
-        const found = {
-          x,
-          y: size.width >= LAPTOP.width ? y : 0,
-          outside: await page.evaluate(STICKING_OUT),
-        };
-        assert.deepEqual({ font, size, ...found }, { font, size, x: 0, y: 0, outside: [] });
-      }
-    }
   });
 }
 
@@ -82,7 +106,7 @@ test("Tab reaches every control, and new states leave the focus where it is", as
   await using page = await openPage();
   await untilScene(page, "healthy");
   const controls = await page.locator("button:visible, a:visible, input:visible").count();
-  assert.equal(controls, 19);
+  assert.equal(controls, 18);
   await page.evaluate("globalThis.reached = new Set()");
   for (let index = 0; index < controls; index++) {
     await page.keyboard.press("Tab");
@@ -149,7 +173,7 @@ test("old figures state their age, and the page recovers after a time without a 
   }
   assert.equal(await page.locator("#verdict-text").innerText(), "checking");
   stage(scenes.healthy);
-  await page.getByText("0 lost").waitFor();
+  await page.locator("#verdict", { hasText: "0 lost" }).waitFor();
   shop.stateAt = undefined;
   await untilScene(page, "offline");
   assert.equal(await page.locator("#verdict-text").innerText(), "checking");

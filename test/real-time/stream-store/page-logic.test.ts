@@ -36,6 +36,14 @@ test("the caption follows payments from its stop until it has caught up", () => 
   );
 });
 
+test("a lag that grows slowly is not called catching up", () => {
+  const creeping = { ...scenes["black-friday-behind"], lagBefore: 2950 };
+  assert.deepEqual(story([scenes["catching-up"], 2], [creeping, 5]), [
+    "catching-up",
+    "black-friday-behind",
+  ]);
+});
+
 test("a short change does not replace the caption, but a loss does at once", () => {
   assert.deepEqual(story([{}, 2], [scenes["broker-killed"], 0.5], [{}, 2], [scenes.lost, 0.25]), [
     "healthy",

@@ -35,7 +35,10 @@ export function showFailures(moment: Moment): void {
   const age = ageOf(failures, moment);
   const letters = plural(dead, "dead letter");
   const hasFailures = age === undefined && (dead ?? 0) + (retrying ?? 0) > 0;
-  setText("open-failures", age === undefined ? `${whole(retrying)} retrying · ${letters}` : `${letters} ${age}`);
+  setText(
+    "open-failures",
+    age === undefined ? `${whole(retrying)} retrying · ${letters}` : `${letters} ${age}`,
+  );
   setAttribute("open-failures", "data-tone", hasFailures ? "bad" : "plain");
   setText(
     "failing",

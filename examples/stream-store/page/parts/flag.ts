@@ -41,7 +41,5 @@ function labelOf(moment: Moment): readonly [string, Tone] {
   const { status } = services.payments;
   if (status === "starting") return ["payments continues here", "warn"];
   if (status !== null && status !== "running") return ["payments stopped here", "bad"];
-  return isRetrying(moment)
-    ? ["payments retries here", "warn"]
-    : ["payments reads here", "good"];
+  return isRetrying(moment) ? ["payments retries here", "warn"] : ["payments reads here", "good"];
 }

@@ -8,8 +8,8 @@ import { nounFor, whole } from "../words.ts";
  * Each order is in the shop's database for a moment, and a term for that would flicker. So the sum waits this long for
  * a check without such an order. If none comes, the term appears and stays for a while.
  */
-const IN_SHOP_WAIT_MS = 1500;
-const IN_SHOP_STAYS_MS = 10_000;
+const IN_SHOP_WAIT_MS = 2000;
+const IN_SHOP_STAYS_MS = 2000;
 
 const narrator = new Narrator();
 let inShopMs = -Infinity;

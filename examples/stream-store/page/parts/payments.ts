@@ -2,7 +2,14 @@
 import { act } from "../actions.ts";
 import { Chart } from "../drawing/chart.ts";
 import { byId, onPress, setAttribute, setEnabled, setText } from "../drawing/dom.ts";
-import { ageOf, gatewayOf, isBehind, isPaymentsStopped, isRetrying, type Moment } from "../moment.ts";
+import {
+  ageOf,
+  gatewayOf,
+  isBehind,
+  isPaymentsStopped,
+  isRetrying,
+  type Moment,
+} from "../moment.ts";
 import { duration, nounFor, plural, whole } from "../words.ts";
 import { showStatus, type Status } from "./services.ts";
 
@@ -51,7 +58,7 @@ export function showPayments(moment: Moment): void {
 }
 
 function troubleOf(moment: Moment): Status | undefined {
- if (isRetrying(moment)) return ["retrying", "warn"];
+  if (isRetrying(moment)) return ["retrying", "warn"];
   return gatewayOf(moment.state) === "slow" ? ["slow", "warn"] : undefined;
 }
 
