@@ -13,6 +13,8 @@ import { orders, PARTITIONS_PER_REGION, regions, type Order, type Region } from 
 
 /** How often generated orders are placed. */
 const TRAFFIC_EVERY_MS = 50;
+/** Orders that were due earlier are left out, so that one turn stays short. */
+const CATCH_UP_MAX_MS = 250;
 /** No more orders are generated while this many wait for the broker. */
 const WAITING_MAX = 100_000;
 const BATCH_MAX = 500;
@@ -40,6 +42,7 @@ export class OrderDesk {
   #next: number;
   #waitingCount: number;
   #owed = 0;
+  #generatedMs = performance.now();
   #isClosed = false;
   #wake: () => void = () => undefined;
 
@@ -156,7 +159,11 @@ export class OrderDesk {
   }
 
   #generate(): void {
-    this.#owed += (this.traffic * TRAFFIC_EVERY_MS) / 1000;
+    // Timers are late on a busy machine, so the elapsed time counts.
+    const nowMs = performance.now();
+    const due = (this.traffic * Math.min(nowMs - this.#generatedMs, CATCH_UP_MAX_MS)) / 1000;
+    this.#owed = (this.#owed % 1) + due;
+    this.#generatedMs = nowMs;
     transaction(this.#database, () => {
       for (; this.#owed >= 1 && this.#waitingCount < WAITING_MAX; this.#owed--) {
         // Some regions and products are more popular than others.

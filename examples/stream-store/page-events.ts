@@ -1,6 +1,6 @@
 /** Sends the shop's measurements as server-sent events. */
 import type { ServerResponse } from "node:http";
-import { watchLive, type LiveViews } from "moldau/browser";
+import { watchLive, type LiveViews, type LiveWatch } from "moldau/browser";
 import type { ShopWindow } from "./measuring/shop-window.ts";
 import { summaryOf } from "./measuring/summary.ts";
 import type { LiveRows } from "./shop-state.ts";
@@ -16,17 +16,26 @@ export function sendStates(response: ServerResponse, window: ShopWindow): void {
   repeat(response, STATE_EVERY_MS, () => send("state", window.state()));
 }
 
-/** Reads the live views from the shop's own address, as a page does. */
-export function sendSummaries(response: ServerResponse, window: ShopWindow, liveUrl: string): void {
-  const send = startEvents(response);
+/**
+ * Returns the route for summaries. From its first request on, it watches the live views as a page does. All requests share
+ * that watch, because a new one would wait for its rows while the brokers are down.
+ */
+export function summaryRoute(
+  window: ShopWindow,
+  stopping: AbortSignal,
+): (response: ServerResponse) => void {
   let views: LiveViews<LiveRows> = {};
-  const watch = watchLive<LiveRows>(liveUrl, (changed) => (views = changed));
-  response.on("close", watch.stop);
-  repeat(response, SUMMARY_EVERY_MS, () => {
-    const view = summaryOf(window, views);
-    if (view !== undefined) send("view", view);
-    send("drivers", [...(views.drivers?.rows.values() ?? [])]);
-  });
+  let watch: LiveWatch | undefined;
+  return (response) => {
+    const url = `http://127.0.0.1:${response.req.socket.localPort}/api/live`;
+    watch ??= watchLive<LiveRows>(url, (changed) => (views = changed), { signal: stopping });
+    const send = startEvents(response);
+    repeat(response, SUMMARY_EVERY_MS, () => {
+      const view = summaryOf(window, views);
+      if (view !== undefined) send("view", view);
+      send("drivers", [...(views.drivers?.rows.values() ?? [])]);
+    });
+  };
 }
 
 function startEvents(response: ServerResponse): Send {

@@ -117,7 +117,10 @@ function startService(name: string): Promise<void> {
       if (code === 0) wanted.delete(name);
       sendStage();
       resolve();
-      if (wanted.has(name) && !isStopping) setTimeout(() => void startService(name), RESTART_MS);
+      setTimeout(() => {
+        // Meanwhile a button may have stopped or started the service.
+        if (wanted.has(name) && !running.has(name) && !isStopping) void startService(name);
+      }, RESTART_MS);
     });
   });
 }
@@ -185,7 +188,9 @@ function sendStage(): void {
 async function act(action: Action): Promise<void> {
   switch (action.kind) {
     case "stop-payments":
-      await Promise.all(paymentsRunning().map(stopService));
+      await Promise.all(
+        [...wanted].filter((name) => serviceOf(name) === "payments").map(stopService),
+      );
       break;
     case "start-payments":
       if (paymentsRunning().length === 0) await startService("payments-1");

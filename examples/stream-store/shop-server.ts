@@ -6,7 +6,7 @@ import type { LiveViews } from "./live-views.ts";
 import type { ShopWindow } from "./measuring/shop-window.ts";
 import type { Action } from "./messages.ts";
 import type { OrderDesk } from "./order-desk.ts";
-import { sendStates, sendSummaries } from "./page-events.ts";
+import { sendStates } from "./page-events.ts";
 import { servePage } from "./page-files.ts";
 import { regions, type Order, type Region } from "./topics.ts";
 
@@ -17,6 +17,7 @@ export interface ShopServerOptions {
   readonly desk: OrderDesk;
   readonly window: ShopWindow;
   readonly views: LiveViews;
+  readonly sendSummaries: (response: ServerResponse) => void;
   /** Called for each action on the page. */
   readonly onAction: (action: Action) => void;
   /** Queues the dead letters of `payments`, and resolves with their number. */
@@ -34,7 +35,7 @@ export function shopServer(options: ShopServerOptions): Server {
 }
 
 async function answer(
-  { desk, window, views, onAction, rerun }: ShopServerOptions,
+  { desk, window, views, sendSummaries, onAction, rerun }: ShopServerOptions,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -62,8 +63,7 @@ async function answer(
   if (pathname === "/api/catalog") return reply(response, 200, { catalog, regions });
   if (pathname === "/api/state") return sendStates(response, window);
   if (pathname === "/api/live") return sendLive(response, views);
-  if (pathname === "/api/events")
-    return sendSummaries(response, window, `http://127.0.0.1:${request.socket.localPort}/api/live`);
+  if (pathname === "/api/events") return sendSummaries(response);
   return servePage(pathname, response);
 }
 

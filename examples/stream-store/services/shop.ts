@@ -6,13 +6,14 @@ import type { Server } from "node:http";
 import { openLiveViews } from "../live-views.ts";
 import { ShopWindow } from "../measuring/shop-window.ts";
 import { OrderDesk } from "../order-desk.ts";
+import { summaryRoute } from "../page-events.ts";
 import { runService } from "../service.ts";
 import { shopServer } from "../shop-server.ts";
 
 const PORT = 8090;
 
 await runService("shop", async (service) => {
-  const { kafka, folder, onMessage, send } = service;
+  const { kafka, stopping, folder, onMessage, send } = service;
   const desk = await OrderDesk.open(kafka, folder);
   const window = new ShopWindow(service, desk);
   onMessage((message) => {
@@ -23,6 +24,7 @@ await runService("shop", async (service) => {
     desk,
     window,
     views: openLiveViews(kafka),
+    sendSummaries: summaryRoute(window, stopping),
     onAction: (action) => send({ kind: "action", action }),
     rerun: async () => (await kafka.admin.rerunDeadLetters("shop.payments", { all: true })).letters,
   });

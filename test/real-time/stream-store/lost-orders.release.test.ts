@@ -150,6 +150,26 @@ test("orders wait while the gateway is down", async () => {
   await settle();
 });
 
+test("payments that is stopped after a crash does not restart", async () => {
+  const statusIs = (wanted: string): Promise<ShopState> =>
+    stateWhen(show, `it is ${wanted}`, ({ services }) => services.payments.status === wanted);
+  const before_ = await statusIs("running");
+  kill(before_, "payments-1");
+  await statusIs("restarting");
+  await act(show, { kind: "stop-payments" });
+  const stopped = await statusIs("stopped");
+  assert.ok(stopped.services.payments.sinceMs! >= before_.atMs);
+  const later = await stateWhen(
+    show,
+    "a restart is overdue",
+    ({ atMs }) => atMs > stopped.atMs + 1500,
+  );
+  assert.partialDeepStrictEqual(later.services.payments, { status: "stopped" });
+  assert.deepEqual(later.services.payments.instances, []);
+  await act(show, { kind: "start-payments" });
+  await statusIs("running");
+});
+
 test("a replay's mark travels over the log", async () => {
   await act(show, { kind: "replay" });
   const started = await stateWhen(show, "the replay is on its way", ({ log }) =>
