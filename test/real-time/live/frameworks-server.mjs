@@ -21,11 +21,12 @@ async function userOf(cookie) {
 }
 
 function plainRoute(select) {
-  return async (request, response) => {
+  const answer = async (request, response) => {
     const user = await userOf(request.headers.cookie);
     if (user === undefined) response.writeHead(401).end();
     else sendLive(response, select(user));
   };
+  return (request, response) => void answer(request, response);
 }
 
 async function listen(server) {
