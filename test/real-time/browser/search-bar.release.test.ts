@@ -138,6 +138,16 @@ test("a completion finds its own record, with odd names and values", async () =>
   }
 });
 
+test("Backspace goes from chip to chip, and typed text does not follow to another page", async () => {
+  await openTopic("clocks?search=south&search=o");
+  await press("/", "Backspace", "Backspace", "Backspace");
+  assert.deepEqual([await chips(), await bar().inputValue()], [[], "south"]);
+  await press("x");
+  await page.evaluate('location.hash = "#/nowhere"');
+  await page.getByRole("heading", { name: "No page here" }).waitFor();
+  assert.match(page.url(), /#\/nowhere$/);
+});
+
 test("the line counts the records that were left out, and Show them lists them", async () => {
   await awkward.kit.kafka.admin.createTopic({ name: "mixed" });
   const values = ['{"<b>n</b>":1,"n":1}', "<img src=x>", '{"n":2}'];

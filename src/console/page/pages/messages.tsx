@@ -57,7 +57,13 @@ export function Messages({
         onRepeat={onRepeat}
       >
         <RangePicker wanted={wanted} />
-        <Button kind="quiet icon" aria-label="Search again" title="Search again" onClick={onRepeat}>
+        <Button
+          kind="quiet icon"
+          aria-label="Search again"
+          title="Search again"
+          disabled={wanted.view === "live"}
+          onClick={onRepeat}
+        >
           <Icon name="refresh" size={16} />
         </Button>
       </SearchBar>

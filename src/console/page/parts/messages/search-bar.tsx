@@ -130,11 +130,15 @@ function useDraft({ wanted, fields, onFocus, onRepeat }: SearchBarProps) {
   const now = useRef({ ...state, conditions: wanted.conditions });
   const change = (changes: Partial<Draft>): void =>
     setState({ ...Object.assign(now.current, changes) });
+  const address = JSON.stringify(wanted.conditions);
   useLayoutEffect(() => {
+    // The back button may have changed the chip that is being edited.
+    if (now.current.edited >= 0 && address !== JSON.stringify(now.current.conditions))
+      change(NO_DRAFT);
     now.current.conditions = wanted.conditions;
-    // The back button has changed the chips.
-    if (now.current.edited >= 0) change(NO_DRAFT);
-  }, [JSON.stringify(wanted.conditions)]);
+  }, [address]);
+  // A field that is removed loses the focus too, and its text must not change the address of the next page.
+  useLayoutEffect(() => () => void Object.assign(now.current, NO_DRAFT), []);
   const apply = (conditions: readonly Condition[]): boolean => {
     const isNew = JSON.stringify(conditions) !== JSON.stringify(now.current.conditions);
     now.current.conditions = conditions;

@@ -175,10 +175,10 @@ export function CountView(props: ViewProps): JSX.Element {
 }
 
 export function LiveView(props: ViewProps): JSX.Element {
-  const { topic, wanted, times, onProduce } = props;
+  const { topic, wanted, onProduce } = props;
   const [isPaused, setPaused] = useState(false);
   const { rows, notes, status, problem } = useTail(topic, wanted, isPaused);
-  useLayoutEffect(() => setPaused(false), [times]);
+
   useReport(props, problem, rows);
   return (
     <>
