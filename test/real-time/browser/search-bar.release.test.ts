@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Request } from "playwright-core";
 import { ALL_RANGES, CHOSEN, CONDITIONS } from "../../awkward-topics/questions.fixture.ts";
+import { rowsOf } from "../../awkward-topics/table.fixture.ts";
 import { allViolationsIn } from "./accessibility.fixture.ts";
 import {
   assertTrueAnswers,
@@ -35,9 +36,13 @@ for (const [frontEnd, questions] of [
   [WITH_MOUSE, [...ALL_RANGES, ...CONDITIONS]],
   [WITH_KEYS, CHOSEN],
   [COUNT, CHOSEN],
-] as const)
-  test(`${frontEnd.name} gives the true answer, or says what it lacks`, () =>
-    assertTrueAnswers(frontEnd, questions));
+] as const) {
+  for (const [topic, asked] of Map.groupBy(questions, (question) => question.topic)) {
+    if (rowsOf(asked, [frontEnd]).every(({ rows }) => rows.length === 0)) continue;
+    test(`${frontEnd.name} gives the true answer for ${topic}, or says what it lacks`, () =>
+      assertTrueAnswers(frontEnd, asked));
+  }
+}
 
 test("each completed value finds a record, whatever its type", async () => {
   for (const topic of ["long-keys", "double-keys", "avro", "amounts"]) {
