@@ -9,6 +9,8 @@ const FEED_MAX = 14;
 const LIST_MAX = 6;
 
 export class EventTally {
+  /** The offsets that the live sales figures have reached, by topic and partition. */
+  counted: Readonly<Record<string, number>> = {};
   readonly #checker: OrderChecker;
   readonly #paid = new OrderSet();
   readonly #shipped = new OrderSet();
@@ -82,6 +84,9 @@ export class EventTally {
       case "shop.payments-unreadable":
         this.#unreadable++;
         return this.#addEvent(record, "stored an event that does not match its schema");
+      case "shop.sales":
+        if (record.key === "live") this.counted = record.value?.offsets ?? {};
+        return;
       case "shop.orders-failed":
         return this.#takeLetter(record);
     }

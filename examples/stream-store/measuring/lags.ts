@@ -32,7 +32,7 @@ export function orderPartitions(
         );
       return {
         committed: committedOffset(positions, group, bounds),
-        lag: lagIn(bounds, positions, reader, group),
+        lag: lagFrom(nextOffset(positions, group, bounds), bounds, reader),
         instance: member === undefined ? null : instanceNumber(member.clientId),
       };
     };
@@ -52,19 +52,30 @@ export function orderPartitions(
   });
 }
 
-/** The lag in records of each service for which it is known. */
-export function serviceLags(positions: Positions, reader: LogReader): Record<string, number> {
+/**
+ * The lag in records of each service for which it is known. Analytics commits an order once it has passed it on to its own
+ * topics, long before it is counted. So its lag begins at the offsets that the sales figures have `counted`.
+ */
+export function serviceLags(
+  positions: Positions,
+  reader: LogReader,
+  counted: Readonly<Record<string, number>>,
+): Record<string, number> {
   const lags: Record<string, number> = {};
   for (const [service, { group, topics }] of Object.entries(readers)) {
     let lag = 0;
-    for (const bounds of boundsOf(positions, ...topics))
-      lag += lagIn(bounds, positions, reader, group);
+    for (const bounds of boundsOf(positions, ...topics)) {
+      const from =
+        service === "analytics"
+          ? Math.max(counted[`${bounds.topic}-${bounds.partition}`] ?? 0, bounds.first)
+          : nextOffset(positions, group, bounds);
+      lag += lagFrom(from, bounds, reader);
+    }
     if (!Number.isNaN(lag)) lags[service] = lag;
   }
   return lags;
 }
 
-function lagIn(bounds: Bounds, positions: Positions, reader: LogReader, group: string): number {
-  const from = nextOffset(positions, group, bounds);
+function lagFrom(from: number, bounds: Bounds, reader: LogReader): number {
   return Math.max(0, reader.countBefore(bounds, bounds.stable) - reader.countBefore(bounds, from));
 }

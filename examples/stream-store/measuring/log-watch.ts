@@ -86,7 +86,7 @@ export class LogWatch {
         atMs,
         partitions: orderPartitions(positions, reader, replay),
         groups: positions.groups,
-        lags: serviceLags(positions, reader),
+        lags: serviceLags(positions, reader, tally.counted),
         totals: { atMs, ...tally.totals, perSecond: rates.add(positions, reader) },
         recent: tally.recent,
       };
