@@ -143,8 +143,7 @@ test("moldau console shares neither its login nor passwords by accident", () => 
       assert.deepEqual(Object.keys(access), [expected], row);
       // With logins, the login of the command only records the charts.
       assert.equal(connectRecorder !== undefined, expected !== "connect" && "sasl" in login, row);
-    }
-    else assert.throws(decide, expected, row);
+    } else assert.throws(decide, expected, row);
   }
 });
 

@@ -20,7 +20,7 @@ interface Recorded {
 
 /**
  * The history that a console with logins records with a client of its own. A user gets only the part about the topics and
- * groups in that user's view, which has what the brokers let the user describe now.
+ * groups in that user's view, which has what the brokers let the user describe now. So a deleted topic counts as a hidden one.
  */
 export class Recording {
   readonly #points: Recorded[] = [];

@@ -46,7 +46,10 @@ test("after the login, each chart says since when it records and has its gap, an
   await logIn("ada", "secret");
   const charts = page.locator(".trends .tile");
   await charts.first().locator("dd").first().getByText(/\d\/s/).waitFor();
-  await charts.getByText(/^Recorded since \d\d:\d\d:\d\d$/).nth(2).waitFor();
+  await charts
+    .getByText(/^Recorded since \d\d:\d\d:\d\d$/)
+    .nth(2)
+    .waitFor();
   for (const line of await charts.locator("path.line").all())
     assert.equal((await line.getAttribute("d"))?.match(/M/g)?.length, 2, "the login is no gap");
   assert.deepEqual(await violationsInBothThemes(page), []);

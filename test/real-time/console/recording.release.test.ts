@@ -44,16 +44,24 @@ test("a secured node records with its own login, so a user's charts begin before
   });
   await addLag(kafka);
   const client = new ConsoleClient({ url: node.ready.console!, close: async () => {} }, fetch);
-  await eventually(nodeClock, "a new session has an earlier lag", async () => {
-    const beforeMs = nodeClock.nowMs();
-    const login = await client.fetch("/api/session", jsonRequest("POST", { user: "admin", password }));
-    const headers = { cookie: login.headers.get("set-cookie")!.split(";")[0]! };
-    const [points] = await client.events<OverviewPoint[]>("/api/live", "history", () => true, {
-      headers,
-    });
-    await client.fetch("/api/session", jsonRequest("DELETE", undefined, headers));
-    return points!.some(({ atMs, totalLag }) => atMs < beforeMs && totalLag === 1);
-  }, { everyMs: 1000 });
+  await eventually(
+    nodeClock,
+    "a new session has an earlier lag",
+    async () => {
+      const beforeMs = nodeClock.nowMs();
+      const login = await client.fetch(
+        "/api/session",
+        jsonRequest("POST", { user: "admin", password }),
+      );
+      const headers = { cookie: login.headers.get("set-cookie")!.split(";")[0]! };
+      const [points] = await client.events<OverviewPoint[]>("/api/live", "history", () => true, {
+        headers,
+      });
+      await client.fetch("/api/session", jsonRequest("DELETE", undefined, headers));
+      return points!.some(({ atMs, totalLag }) => atMs < beforeMs && totalLag === 1);
+    },
+    { everyMs: 1000 },
+  );
   assert.doesNotMatch((await node.stop()).stdout, /records no charts|denied/i);
 });
 
