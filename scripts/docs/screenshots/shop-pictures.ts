@@ -22,14 +22,14 @@ export async function shopPictures(browser: Browser, shop: Show): Promise<void> 
   await record(page, "stream-store", () => story(page));
   await untilScene(page, "healthy");
   await busyDay(page);
-  await badDay(page);
+  await badDay(page, shop);
   await page.close();
 }
 
 /** Sells some thousand orders, and then waits until that rush has left the charts. */
 async function fillBelts(shop: Show): Promise<void> {
-  await act(shop, { kind: "traffic", perSecond: 200 });
-  await stateWhen(shop, "the shop has sold enough", ({ check }) => (check?.placed ?? 0) > 5000);
+  await act(shop, { kind: "traffic", perSecond: 100 });
+  await stateWhen(shop, "the shop has sold enough", ({ check }) => (check?.placed ?? 0) > 4000);
   await act(shop, { kind: "traffic", perSecond: 5 });
   const { atMs } = await stateWhen(
     shop,
@@ -88,7 +88,7 @@ async function busyDay(page: Page): Promise<void> {
 }
 
 /** A poison order, the death of a broker, and a replay. */
-async function badDay(page: Page): Promise<void> {
+async function badDay(page: Page, shop: Show): Promise<void> {
   await press(page, "Send a poison order");
   await untilScene(page, "poison");
   await page.locator("#notice:empty").waitFor({ state: "attached" });
@@ -104,7 +104,13 @@ async function badDay(page: Page): Promise<void> {
   await untilScene(page, "healthy");
   await press(page, "Replay from the start");
   await untilScene(page, "replay");
-  await page.getByRole("img", { name: /^Partition 0 .* replay/ }).waitFor();
-  await page.waitForTimeout(1000);
+  await stateWhen(shop, "the replay is on its way", ({ log, replay }) => {
+    const isUnderWay = log?.partitions.some(
+      ({ marks, end }) => (marks.replay?.lag ?? end) < 0.7 * end,
+    );
+    return isUnderWay === true || replay?.isRunning === false;
+  });
+  // The marks glide to their places.
+  await page.waitForTimeout(500);
   await takeScene(page, "stream-store-replay");
 }

@@ -318,7 +318,7 @@ test("when orders stop, all are paid, the sales equal the topic, and a replay ge
   await untilScene(page, "replayed");
   assert.equal(
     await page.locator("#replay-verdict").innerText(),
-    `Replay of ${orders.length.toLocaleString("en")} orders: ${salesIn()}, the same as live`,
+    `Replay: ${orders.length.toLocaleString("en")} orders, ${salesIn()}. Same as live.`,
   );
   takeWarnings(KILLED_BROKER_WARNINGS);
   assert.equal(printed(), "");

@@ -35,10 +35,10 @@ function showReplayVerdict(moment: Moment): void {
     return;
   }
   const isSame = result.isSameAsLive === true;
-  const verdict = isSame ? "the same as live" : "not the same as live";
+  const verdict = isSame ? "Same as live." : "Differs from live.";
   setText(
     "replay-verdict",
-    `Replay of ${plural(result.orders, "order")}: ${money(result.revenue)}, ${verdict}`,
+    `Replay: ${plural(result.orders, "order")}, ${money(result.revenue)}. ${verdict}`,
   );
   setAttribute("replay-verdict", "data-tone", isSame ? "good" : "bad");
 }
