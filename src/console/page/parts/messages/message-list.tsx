@@ -90,8 +90,10 @@ export function Pager({
   if (older === undefined && newer === undefined) return null;
   const button = (direction: "older" | "newer", label: string): JSX.Element => (
     <Button
-      disabled={paged.shown[direction] === undefined || paged.isBusy}
-      onClick={() => paged.more(direction)}
+      disabled={paged.shown[direction] === undefined}
+      // A disabled button would lose the focus, which is a hundred Tabs away.
+      aria-disabled={paged.isBusy}
+      onClick={() => paged.isBusy || paged.more(direction)}
     >
       {label}
     </Button>
