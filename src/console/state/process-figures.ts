@@ -8,24 +8,22 @@ import type {
 } from "../sampling/broker-insight.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import type { OverviewSample } from "../shared/live-api.ts";
+import { RATE_WINDOW_MS } from "./cluster-view.ts";
+import { CounterRate } from "./counter-rate.ts";
+import { roundedRate } from "./topic-row.ts";
 
 type Figures = Pick<OverviewSample, "outBytes" | "clients" | "process" | "onlyNode">;
-
-/** The counters of the brokers at one time. */
-interface Counters {
-  readonly atMs: number;
-  /** Names the processes that have answered. A rate needs two samples of the same ones. */
-  readonly sources: string;
-  readonly requests: number;
-  readonly outBytes: number;
-}
 
 /** The figures of the overview that only the processes of Moldau's brokers have. */
 export class ProcessFigures {
   readonly #insight: BrokerInsight;
   readonly #observed: Observations;
   readonly #fetchedBytes = new WeakMap<object, number>();
-  #counters: Counters | undefined;
+  /** Names the processes that have answered. A rate needs two samples of the same ones. */
+  #sources = "";
+  #outBytes = 0;
+  #requests = new CounterRate(RATE_WINDOW_MS);
+  #out = new CounterRate(RATE_WINDOW_MS);
 
   constructor(insight: BrokerInsight, observed: Observations) {
     this.#insight = insight;
@@ -36,26 +34,27 @@ export class ProcessFigures {
     const { nodeId } = this.#insight;
     const nodes = this.#insight.processes();
     const answers = nodes.map((node) => node.now(reader));
-    const before = this.#counters;
-    const now = (this.#counters = {
-      atMs: sample.atMs,
-      sources: answers.map((answer) => answer?.startedMs).join(),
-      requests: sum(nodes.map(requestsOf)),
-      outBytes: (before?.outBytes ?? 0) + this.#newlyFetchedBytes(),
-    });
+    const sources = answers.map((answer) => answer?.startedMs).join();
+    if (sources !== this.#sources || sample.isAfterGap) {
+      this.#sources = sources;
+      this.#requests = new CounterRate(RATE_WINDOW_MS);
+      this.#out = new CounterRate(RATE_WINDOW_MS);
+    }
+    this.#outBytes += this.#newlyFetchedBytes();
+    this.#requests.add(sample.atMs, sum(nodes.map(requestsOf)));
+    this.#out.add(sample.atMs, this.#outBytes);
     const running = answers.filter((answer) => answer !== undefined);
     // A silent node that still leads partitions may be serving clients.
     const isIncomplete = nodes.some((node, at) => answers[at] === undefined && leads(node, sample));
     if (running.length === 0 || isIncomplete) return {};
-    const hasRates =
-      before?.sources === now.sources && now.atMs > before.atMs && !sample.isAfterGap;
-    const rateOf = (name: "requests" | "outBytes"): number =>
-      Math.max(0, Math.round(((now[name] - before![name]) * 1000) / (now.atMs - before!.atMs)));
-    const process = { ...sumsOf(running), ...(hasRates && { requests: rateOf("requests") }) };
+    const [requests, outBytes] = [this.#requests, this.#out].map(
+      ({ perSecond }) => perSecond && roundedRate(Math.max(0, perSecond)),
+    );
+    const process = { ...sumsOf(running), ...(requests !== undefined && { requests }) };
     return {
       process,
       clients: process.connections,
-      ...(hasRates && { outBytes: rateOf("outBytes") }),
+      ...(outBytes !== undefined && { outBytes }),
       ...(nodeId !== undefined && this.#insight.brokerCount() > 1 && { onlyNode: nodeId }),
     };
   }
