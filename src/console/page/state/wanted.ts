@@ -57,10 +57,14 @@ function selectionLink(conditions: readonly Condition[], changes: Changes = {}):
   return linkTo(path, { ...Object.fromEntries(others), at: "", ...changes }, pairs);
 }
 
-/** The list of some of the records that the server has counted. It has not applied the JavaScript. */
-export function countedLink({ conditions }: Wanted, more: readonly Condition[]): string {
-  const counted = conditions.filter(({ name }) => name !== "filter");
-  return selectionLink([...counted, ...more], { count: "", tail: "" });
+/** The conditions that a count applies. */
+export function withoutFilters({ conditions }: Wanted): Condition[] {
+  return conditions.filter(({ name }) => name !== "filter");
+}
+
+/** The list of some of the records that the server has counted. */
+export function countedLink(wanted: Wanted, more: readonly Condition[]): string {
+  return selectionLink([...withoutFilters(wanted), ...more], { count: "", tail: "" });
 }
 
 export function setConditions(conditions: readonly Condition[]): void {

@@ -20,6 +20,7 @@ import {
   startOf,
   timeIn,
   valuesOf,
+  withoutFilters,
   type Wanted,
 } from "../../state/wanted.ts";
 import { Button } from "../common/button.tsx";
@@ -145,7 +146,7 @@ export function CountView(props: ViewProps): JSX.Element {
         <CountForm {...props} />
         <div class="row">
           {chartButton}
-          <DownloadOrReplay {...props} />
+          <DownloadOrReplay {...props} wanted={{ ...wanted, conditions: withoutFilters(wanted) }} />
         </div>
       </Tools>
       {chart}
@@ -238,7 +239,7 @@ function useSearch(
   const { fromMs, stepMs, offsets = [], inBucket, notes = [] } = bars?.histogram ?? {};
   const grid = offsets.length === 0 ? "" : [fromMs, stepMs, offsets.length].join();
   const query = { from: startOf(wanted), to: wanted.to, ...fields, bars: grid };
-  const conditions = pairsOf(wanted.conditions.filter(({ name }) => name !== "filter"));
+  const conditions = pairsOf(withoutFilters(wanted));
   // A search that is stopped while it waits for the histogram does not begin afterwards.
   const request = JSON.stringify([{ ...query, bars: "" }, conditions, times]);
   const [dropped, drop] = useState("");
