@@ -44,6 +44,8 @@ export async function prepareMoldau(options: MoldauOptions): Promise<MoldauComma
     ...options.settings,
   };
   const args = [...(options.runtimeArgs ?? []), bin, "start", ...(options.args ?? [])];
+  // A console would record its charts in a process of its own, and Apache Kafka has none.
+  if (!args.some((word) => word.startsWith("--console"))) args.push("--console", "off");
   args.push("--port", String(port), "--data", options.dataDir);
   for (const [name, value] of Object.entries(settings)) args.push("--set", `${name}=${value}`);
   return { program: process.execPath, args, port };
