@@ -95,6 +95,8 @@ export class FieldCondition {
     const { field, constant } = this.#comparison;
     if (!this.#asksReadable) yield* this.#reader.notes(options);
     if (constant === null) return;
+    if (field.root === "timestamp" && /^\d{10}(?:\.\d+)?$/.test(constant.text))
+      yield `A timestamp counts milliseconds, so ${constant.text} is in 1970. If these are seconds, write ${Math.round(Number(constant.text) * 1000)}.`;
     for (const [what, count] of this.#misfits) {
       const records = recordsText(count, options.isCounted);
       if (this.#isEquality)

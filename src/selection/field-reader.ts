@@ -1,7 +1,7 @@
 import { isInteger, isRawNumber } from "../core/exact-json.ts";
 import { countText } from "../core/quantity-text.ts";
 import { compareDecimals, decimalOf } from "./decimal.ts";
-import { valueText, type Field } from "./field.ts";
+import { absenceNote, valueText, type Field } from "./field.ts";
 import { HIDDEN, longKeyNote, UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
 import { selectionRefusal, type NamedCondition } from "./refusal.ts";
 import type { Doubt, SelectableRecord } from "./selection.ts";
@@ -70,15 +70,11 @@ export class FieldReader {
     if (this.#mayHaveSchema)
       yield "Keys of 8 bytes were read as 64-bit integers. If they have a schema instead, name their schema registry, as with --registry.";
     for (const topic of this.#withLongKeys) yield longKeyNote(topic);
-    if (this.#present === 0 && this.#read > this.#unreadable) yield this.#absenceNote;
+    if (this.#present === 0 && this.#read > this.#unreadable) yield absenceNote(text);
   }
 
   *refutedNotes(): Generator<string> {
-    if (this.#present > 0) yield this.#absenceNote;
-  }
-
-  get #absenceNote(): string {
-    return `None of the records that were checked has the field ${this.field.text}.`;
+    if (this.#present > 0) yield absenceNote(this.field.text);
   }
 }
 

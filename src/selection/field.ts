@@ -39,6 +39,11 @@ export function parseField(written: string): Field {
   return { text, root, path };
 }
 
+/** The note for a field that may be misspelt. */
+export function absenceNote(field: string): string {
+  return `None of the records that were checked has the field ${field}.`;
+}
+
 /** A string as it is, and anything else as JSON. */
 export function valueText(value: unknown): string {
   return typeof value === "string" ? value : JSON.stringify(value);

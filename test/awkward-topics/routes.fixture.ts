@@ -343,7 +343,9 @@ const ALL: readonly FrontEnd[] = [
       const answer = await json<SearchAnswer>(cluster, pathOf(question, "search", { by }));
       const records: string[] = [];
       for (const { count, conditions = [] } of answer.rows) {
-        const query = new URLSearchParams(conditions.map(({ name, value }): [string, string] => [name, value]));
+        const query = new URLSearchParams(
+          conditions.map(({ name, value }): [string, string] => [name, value]),
+        );
         const path = pathOf(question, "messages", { first: "oldest", limit: 500 });
         const { messages } = await json<Page>(cluster, `${path}&${query.toString()}`);
         assert.equal(messages.length, count, query.toString());

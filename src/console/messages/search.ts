@@ -40,6 +40,7 @@ export async function search(
       share: total === 0 ? 1 : Math.min(1, read / total),
       tookMs: Math.round(clock.monotonicMs() - beganMs),
       bars: { matches: matches.counts, searched: searched.counts },
+      matchesOutside: matches.outside,
       leftOut: leftOutBy(counter),
       notes: counter.scan.notes(),
     };
@@ -55,7 +56,9 @@ export async function search(
     },
   );
   const counted = await counter.run();
-  const readable = counter.unreadable.map(({ field }) => where(field, "is readable"));
+  const readable = counter.unreadable
+    .filter(({ field }) => !isReadWith(field, request.by))
+    .map(({ field }) => where(field, "is readable"));
   const rows = counted.rows.map((row) => {
     const test = row.value === null ? "= null" : `is ${JSON.stringify(row.value)}`;
     const conditions = request.by === undefined ? readable : [where(request.by, test), ...readable];
@@ -64,9 +67,16 @@ export async function search(
   return { ...progress(), ...counted, rows };
 }
 
+/** Whether a comparison of `other` already leaves out the records in which the field cannot be read. */
+function isReadWith(field: Field, other: Field | undefined): boolean {
+  if (field.root !== other?.root) return false;
+  return field.path === other.path || (field.root !== "headers" && other.path !== "");
+}
+
 /** Counts records, in all and in each bar. */
 class BarCounts {
   total = 0;
+  outside = 0;
   readonly counts: number[];
   readonly #bars: Bars;
 
@@ -77,8 +87,11 @@ class BarCounts {
 
   readonly add = ({ timestamp }: SelectableRecord): void => {
     const bar = Math.floor((timestamp - this.#bars.fromMs) / this.#bars.stepMs);
-    if (bar >= 0 && bar < this.counts.length) this.counts[bar]!++;
+    const nearest = Math.max(0, Math.min(this.counts.length - 1, bar));
     this.total++;
+    if (this.counts.length === 0) return;
+    this.counts[nearest]!++;
+    if (nearest !== bar) this.outside++;
   };
 }
 

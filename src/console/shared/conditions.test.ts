@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { conditionText, problemIn, readCondition } from "./conditions.ts";
+import { chipsOf, conditionsIn, conditionText, problemIn, readCondition } from "./conditions.ts";
 
 test("typed text becomes the condition that it looks like", () => {
   for (const [typed, name, value] of [
@@ -18,6 +18,13 @@ test("typed text becomes the condition that it looks like", () => {
     ["partition=2", "partition", "2"],
     ['value.n is "5"', "where", 'value.n is "5"'],
     ["js: value.n > 1", "filter", "value.n > 1"],
+    ["value.a is null", "where", "value.a = null"],
+    ["value IS NOT NULL and key:a", "where", "value != null and key = a"],
+    ['value.a = "b is null and key:c"', "where", 'value.a = "b is null and key:c"'],
+    ["key:order:17", "key", "order:17"],
+    ["partition: 1", "partition", "1"],
+    ['"value.a is null"', "search", "value.a is null"],
+    ["keyboard layout", "search", "keyboard layout"],
     ["uncommitted", "uncommitted", "1"],
   ] as const) {
     assert.deepEqual(readCondition(typed), { name, value });
@@ -57,4 +64,64 @@ test("the text of a word or a key reads as the same condition", () => {
     ])
       assert.deepEqual(readCondition(conditionText({ name, value })), { name, value });
   }
+});
+
+test("a guess that begins with a field is invalid, but an address keeps it as text", () => {
+  const guesses = [
+    " in (a, b)",
+    " contains a",
+    ' like "a%"',
+    " ~ a",
+    "~a",
+    " between 1 and 2",
+    " is a",
+    " exists",
+    ": a b",
+  ];
+  for (const field of [
+    "value",
+    "value.a",
+    "value[0]",
+    "key",
+    "headers.a",
+    "offset",
+    "not value.a",
+  ]) {
+    for (const typed of guesses.map((guess) => field + guess)) {
+      assert.notEqual(problemIn(readCondition(typed)), undefined, typed);
+      const [kept] = chipsOf(conditionsIn([["search", typed]]));
+      assert.deepEqual(readCondition(conditionText(kept!)), { name: "search", value: typed });
+    }
+  }
+});
+
+test("chips are the same if they are typed at once, one by one or into the address", () => {
+  const parts = [
+    "key = a",
+    "key=='b c'",
+    "key = null",
+    "key != a",
+    "partition = 1",
+    "partition=2",
+    "value.n > 0",
+  ];
+  for (const texts of parts.flatMap((a) => parts.flatMap((b) => parts.map((c) => [a, b, c])))) {
+    const chips = chipsOf(texts.map(readCondition));
+    for (const conditions of [
+      [readCondition(texts.join(" and "))],
+      [readCondition(texts.join("&&"))],
+      conditionsIn([["where", texts.join(" and ")]]),
+      conditionsIn(texts.map((text) => ["where", text])),
+      chips.map(conditionText).map(readCondition),
+    ])
+      assert.deepEqual(chipsOf(conditions), chips, texts.join());
+  }
+});
+
+test("uncommitted is on for 1 and true, and off for 0 and false", () => {
+  const given = ["1", "true", "0", "false"].map((value) => conditionsIn([["uncommitted", value]]));
+  assert.deepEqual(
+    given.map(([one]) => one?.value),
+    ["1", "1", undefined, undefined],
+  );
 });

@@ -10,6 +10,12 @@ const NAMES = ["search", "key", "partition", "where", "uncommitted", "leftOut", 
 const LEFT_OUT_KINDS = ["unreadable", "type", "schema"];
 /** Text that begins like JSON is searched as it is. */
 const LIKE_COMPARISON = /^[^"'[{<].*[=<>]|^[=>]|^\S+\s+is\s+(?:["']|(?:un)?readable$)/is;
+/** Text that begins with a field is meant as a condition, also in the syntax of another tool. */
+const BEGINS_WITH_FIELD =
+  /^(?:not\s+|[-!(]\s*)*(?:(?:value|key|headers?)[.[]\S|(?:value|key|headers?|topic|partition|offset|timestamp)[\s:~])/i;
+/** `key:a`, `partition:1`, `is null` and `is not null`. Strings are matched so that they stay as they are. */
+const OTHER_SPELLINGS =
+  /"(?:[^"\\]|\\.)*"|'[^']*'|(?<=^|\sand\s)(key|partition)\s*:(?!=)\s*|\sis\s+(not\s+)?(null)(?=$|\s+and\s|\s*&&)/gi;
 
 /**
  * A condition is one query parameter, in the address of the page and in each route that chooses records. A record must have
@@ -32,8 +38,9 @@ export interface Condition {
 export function conditionsIn(query: Iterable<readonly [string, string]>): Condition[] {
   return [...query].flatMap(([given, value]) => {
     const name = NAMES.find((known) => known === given);
-    const isOff = value === "" || (name === "uncommitted" && value !== "1");
-    return name === undefined || isOff ? [] : { name, value };
+    if (name === "uncommitted")
+      return /^(?:1|true|yes|on)$/i.test(value) ? { name, value: "1" } : [];
+    return name === undefined || value === "" ? [] : { name, value };
   });
 }
 
@@ -43,10 +50,31 @@ export function readCondition(typed: string): Condition {
   if (text === "uncommitted") return { name: "uncommitted", value: "1" };
   if (text.startsWith("js:")) return { name: "filter", value: text.slice(3).trim() };
   if (text.startsWith("left out:")) return { name: "leftOut", value: text.slice(9).trim() };
-  if (!LIKE_COMPARISON.test(text)) return { name: "search", value: unquoted(text) };
+  if (!LIKE_COMPARISON.test(text) && !BEGINS_WITH_FIELD.test(text))
+    return { name: "search", value: unquoted(text) };
+  return comparisonOf(
+    text.replace(OTHER_SPELLINGS, (piece, field?: string, not?: string, isNull?: string) => {
+      if (field !== undefined) return `${field.toLowerCase()} = `;
+      return isNull === undefined ? piece : ` ${not === undefined ? "=" : "!="} null`;
+    }),
+  );
+}
+
+/** One chip for each comparison, and each chip once. So equal chips select equal records, however they were written. */
+export function chipsOf(conditions: readonly Condition[]): Condition[] {
+  const chips = conditions.flatMap((condition) =>
+    condition.name === "where" && problemIn(condition) === undefined
+      ? parseComparisons(condition.value).map(({ text }) => comparisonOf(text))
+      : condition,
+  );
+  return [...new Map(chips.map((chip) => [`${chip.name} ${chip.value}`, chip])).values()];
+}
+
+function comparisonOf(text: string): Condition {
   const [, partition] = /^partition\s*=+\s*(\d+)$/.exec(text) ?? [];
   if (partition !== undefined) return { name: "partition", value: partition };
-  const [, key = ""] = /^key\s*=+\s*("(?:[^"\\]|\\.)*"|'[^']*'|[[{].*|[^\s"']+)$/s.exec(text) ?? [];
+  const [, key = ""] =
+    /^key\s*=+\s*("(?:[^"\\]|\\.)*"|'[^']*'|[[{].*[\]}]|(?:(?!&&)[^\s"'])+)$/s.exec(text) ?? [];
   if (key !== "null" && unquoted(key) !== "") return { name: "key", value: unquoted(key) };
   return { name: "where", value: text };
 }

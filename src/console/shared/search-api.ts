@@ -37,6 +37,8 @@ export interface SearchProgress {
   readonly tookMs: number;
   /** The same two figures for each bar, by the timestamps of the records. They are empty without the parameter `bars`. */
   readonly bars: { readonly matches: readonly number[]; readonly searched: readonly number[] };
+  /** The matches from before the first bar or after the last one. These two bars include them. */
+  readonly matchesOutside: number;
   readonly leftOut: readonly LeftOut[];
   /** Says what else the answer lacks, such as hidden fields, open transactions and unavailable partitions. */
   readonly notes: readonly string[];

@@ -23,8 +23,8 @@ import {
 } from "./search-bar.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
-/** The first answer of a search has fewer than 100 rows, each with two controls. */
-const TABS_MAX = 230;
+/** The first answer of a search has fewer than 100 rows, each with one stop. */
+const TABS_MAX = 130;
 const CONDITIONS = "partition uncommitted key text where from.offset until.offset";
 
 export let awkward: AwkwardCluster;

@@ -73,14 +73,12 @@ test("twelve messages fit below the histogram on a laptop, as JSON in colours th
   await page.getByRole("dialog").getByRole("link", { name: "Follow" }).click();
   const followed = page.locator(".trail .message-value", { hasText: "north-east" }).first();
   await followed.waitFor();
-  const tokens = await followed
-    .locator("[class^=syntax]")
-    .evaluateAll((all) =>
-      all.map((token) => ({
-        color: getComputedStyle(token).color,
-        tops: Array.from(token.getClientRects(), ({ top }) => top),
-      })),
-    );
+  const tokens = await followed.locator("[class^=syntax]").evaluateAll((all) =>
+    all.map((token) => ({
+      color: getComputedStyle(token).color,
+      tops: Array.from(token.getClientRects(), ({ top }) => top),
+    })),
+  );
   assert.equal(new Set(tokens.map(({ color }) => color)).size, 4);
   assert.ok(new Set(tokens.flatMap(({ tops }) => tops)).size > 1, "the value must wrap");
   assert.ok(

@@ -23,6 +23,7 @@ import {
   menuItem,
   removeCondition,
   searched,
+  showView,
 } from "./search-bar.fixture.ts";
 import { page } from "./windows.fixture.ts";
 
@@ -69,7 +70,7 @@ test("Tab completes a field and its value, Backspace edits the chip, and Back re
   await page.goBack();
   await page.getByRole("button", { name: "Edit value.region = south", exact: true }).waitFor();
   assert.deepEqual(await listed(), placesWhere("clocks", SOUTH));
-  await press("Escape", "j", "Tab", "Enter");
+  await press("Escape", "j", "ArrowRight", "Enter");
   await page.getByRole("list", { name: "Timeline" }).waitFor();
 });
 
@@ -146,4 +147,75 @@ test("completion offers no hidden field, and a comparison of one turns red", asy
   await page.getByRole("alert").getByText("value.region is hidden").waitFor();
   assert.equal(await page.locator(".condition.invalid").count(), 1);
   assert.deepEqual(await listed(), []);
+});
+
+test("chips alone decide the selection, and a guess is never searched as text without a word", async () => {
+  await openTopic("clocks");
+  await addCondition("key:order-7 and value is not null");
+  await addCondition("key = order-8");
+  assert.deepEqual(await listed(), placesWhere("clocks", "key IN ('order-7', 'order-8')"));
+  await addCondition("region:south");
+  await page.getByText("To compare a field, write value.region = south.").waitFor();
+  await addCondition("value.total between 1 and 2");
+  await page.getByRole("alert").getByText("Write value.total >= 1 and value.total <= 2.").waitFor();
+});
+
+test("JavaScript counts the records that it cannot decide, and refuses code that decides nothing", async () => {
+  const open = (code: string, topic = "clocks") =>
+    openTopic(`${topic}?filter=${encodeURIComponent(code)}`);
+  await open('value.region == "south";');
+  assert.deepEqual(await listed(), placesWhere("clocks", SOUTH));
+  await open('value.region.contains("s")');
+  const note = `could not decide ${placesWhere("clocks", "1").length} records: value.region.contains is not a function`;
+  assert.ok((await searched()).includes(note));
+  await (await menuItem("Download or replay", "all matches as CSV")).click();
+  await page.locator(".toast", { hasText: note }).waitFor();
+  await open("key.id > 1");
+  assert.match(await searched(), /could not decide \d+ records: the key is not JSON/);
+  for (const [code, reason] of [
+    ['value.region = "south"', "= assigns a value"],
+    ["const n = value.total; n > 1", "it returns nothing"],
+  ] as const) {
+    await open(code);
+    await page.getByRole("alert").getByText(reason).waitFor();
+  }
+});
+
+test("after a search, only the bars outside its range are not searched", async () => {
+  await openTopic("clocks?where=offset>=0");
+  assert.equal(await page.locator(".plot rect:not(.column, .searched, .match)").count(), 0);
+  assert.doesNotMatch(await page.locator(".histogram").innerText(), /not searched/);
+  const [{ ms } = assert.fail()] = query<{ ms: number }>(
+    "SELECT CAST(avg(timestamp) AS INTEGER) AS ms FROM records WHERE topic = 'clocks'",
+  );
+  await openTopic(`clocks?where=offset>=0&from=time:${ms}`);
+  assert.match(await page.locator(".histogram").innerText(), /not searched/);
+  const answer = await awkward.console.text(`/api/topics/clocks/search?bars=${ms},1,1`);
+  assert.ok(answer.includes(`"matches":[${placesWhere("clocks", "1").length}]`));
+});
+
+test("code that would select other records than the page is not offered", async () => {
+  for (const conditions of ["search=a&search=b", "key=a&key=b", "leftOut=type", "filter=true"]) {
+    await openTopic(`clocks?${conditions}`);
+    await page.getByRole("button", { name: "As code" }).click();
+    assert.doesNotMatch(await page.getByLabel("commands", { exact: true }).innerText(), /^[^#\n]/m);
+    await press("Escape");
+    await (await menuItem("Download or replay", "Replay")).click();
+    await page.getByRole("button", { name: "As CLI" }).click();
+    assert.doesNotMatch(await page.getByLabel("commands", { exact: true }).innerText(), /^[^#\n]/m);
+  }
+});
+
+test("seconds and a misspelt sum are named, and the last hour moves with a repeated search", async () => {
+  await openTopic("clocks?where=timestamp>1799080000&sum=value.totl");
+  assert.match(await searched(), /If these are seconds, write 1799080000000/);
+  await showView("Count");
+  await page.getByText("has the field value.totl").waitFor();
+  assert.doesNotMatch(await searched(), /The sum of/);
+  await page.getByRole("button", { name: "Range:" }).click();
+  await page.getByRole("button", { name: "Last hour" }).click();
+  const start = parameter("from");
+  await searched();
+  await page.getByRole("button", { name: "Search again" }).click();
+  await page.waitForURL(() => parameter("from") !== start);
 });

@@ -12,7 +12,7 @@ import { CountView, LiveView, RecordsView } from "../parts/messages/views.tsx";
 import { apiPath, useGet, useReloadOnChange } from "../state/api.ts";
 import { fieldValuesOf } from "../state/completion.ts";
 import { route, setQuery } from "../state/router.ts";
-import { wantedOf, type View } from "../state/wanted.ts";
+import { setRecentRange, wantedOf, type View } from "../state/wanted.ts";
 
 /** Completion knows the fields of values up to this size, and of so many rows of the list. */
 const SAMPLE_BYTES = 32 * 1024;
@@ -45,7 +45,11 @@ export function Messages({
   const [wasFocused, setFocused] = useState(false);
   const times = written + searches;
   const fields = useFieldValues(topic, rows, wasFocused || wanted.view === "count", times);
-  const onRepeat = (): void => setSearches(searches + 1);
+  const onRepeat = (): void => {
+    const last = route.peek().query.get("last") ?? "";
+    if (/^\d+$/.test(last)) setRecentRange(wantedOf(route.peek().query), Number(last), true);
+    setSearches(searches + 1);
+  };
   const { Content } = VIEWS[wanted.view];
   return (
     <>

@@ -14,14 +14,26 @@ function exact(text) {
   );
 }
 
+const NAMES = ["partition", "offset", "timestamp", "key", "value", "headers"];
+const ASSIGNMENT = String.raw`\s*(?:${NAMES.join("|")})\b[\w$.[\]"]*\s*=(?![=>])`;
+
 function compile(filter) {
   const text = exact(filter);
-  const names = ["partition", "offset", "timestamp", "key", "value", "headers"];
+  const code = text.replace(PIECES, '""');
+  const assigns = new Error("= assigns a value. Compare with == or ===.");
+  let expression;
   try {
-    return new Function(...names, `"use strict"; return (${text}\n);`);
+    expression = new Function(...NAMES, `"use strict"; return (${text.replace(/;\s*$/, "")}\n);`);
   } catch {
-    return new Function(...names, `"use strict"; ${text}`);
+    const body = new Function(...NAMES, `"use strict"; ${text}`);
+    if (!/\breturn\b/.test(code))
+      throw new Error("it returns nothing. Write one expression, or use return.");
+    if (new RegExp(`\\breturn${ASSIGNMENT}`).test(code)) throw assigns;
+    return body;
   }
+  // Before a comma, an assignment prepares the expression that decides.
+  if (new RegExp(`(?:^|\\()${ASSIGNMENT}[^,]*$`).test(code)) throw assigns;
+  return expression;
 }
 
 onmessage = ({ data }) => {
@@ -35,8 +47,8 @@ onmessage = ({ data }) => {
       try {
         return Boolean(compiled(m.partition, m.offset, m.timestamp, m.key, m.value, m.headers));
       } catch (error) {
-        // A message without the field does not match. Mixing bigint and number is an error in the filter.
-        if (error instanceof TypeError && !/BigInt/.test(error.message)) return false;
+        // A message without the field is not decided. Mixing bigint and number is an error in the filter.
+        if (error instanceof TypeError && !/BigInt/.test(error.message)) return error.message;
         throw error;
       }
     });

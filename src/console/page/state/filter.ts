@@ -1,6 +1,7 @@
 import { hasLongNumber, isInteger } from "../../../core/exact-json.ts";
 import type { MessageRow, Payload } from "../../shared/message-api.ts";
 import { ApiError } from "./api.ts";
+import * as format from "./format.ts";
 import { isTooDeep } from "./json.ts";
 
 /** The variables that a filter can use. */
@@ -54,8 +55,47 @@ function inputOf(message: MessageRow, rounded: Set<string>): FilterInput {
   };
 }
 
+/** The messages for which a filter threw an error, or whose fields it could not see. */
+export interface Undecided {
+  readonly count: number;
+  /** The first few different errors. */
+  readonly errors: readonly string[];
+}
+
+export const ALL_DECIDED: Undecided = { count: 0, errors: [] };
+const ERRORS_MAX = 3;
+
+export function undecidedNotes({ count, errors }: Undecided): string[] {
+  if (count === 0) return [];
+  return [
+    `The JavaScript could not decide ${format.plural(count, "record")}: ${errors.join("; ")}.`,
+  ];
+}
+
+/** Why a filter cannot see the fields that it names. It gets such a key or value as a string. */
+function whyUnseen(source: string, message: MessageRow, input: FilterInput): string | undefined {
+  for (const part of ["value", "key"] as const) {
+    if (typeof input[part] !== "string") continue;
+    const { kind, decoded, truncated, undecodable } = message[part];
+    const names = Array.from(source.matchAll(FIELD_OF[part]), ([, name = ""]) => name);
+    if (names.length > 0 && kind === "binary" && decoded === undefined)
+      return undecodable ?? `the ${part} is binary, and a schema for it needs --registry`;
+    if (names.every((name) => name in String.prototype)) continue;
+    return `the ${part} is ${truncated || decoded?.isCut ? "too large" : "not JSON"}`;
+  }
+  return undefined;
+}
+
+const FIELD_OF = {
+  key: /(?<![\w$.])key(?:\??\.([\w$]+)|(?:\?\.)?\[["'`])/g,
+  value: /(?<![\w$.])value(?:\??\.([\w$]+)|(?:\?\.)?\[["'`])/g,
+};
+
+/** Whether a message matches, or the error that the filter threw for it. */
+type Verdict = boolean | string;
+
 type Answer =
-  | { readonly kind: "kept"; readonly id: number; readonly kept: readonly boolean[] }
+  | { readonly kind: "kept"; readonly id: number; readonly kept: readonly Verdict[] }
   | { readonly kind: "failed"; readonly id: number; readonly message: string };
 
 /**
@@ -68,25 +108,38 @@ export class MessageFilter {
   readonly #rounded = new Set<string>();
   #worker: Worker | undefined;
   #id = 0;
+  undecided: Undecided;
 
   /** A message has to match all of the filters. */
-  constructor(sources: readonly string[]) {
+  constructor(sources: readonly string[], undecided = ALL_DECIDED) {
+    this.undecided = undecided;
     this.#sources = sources;
   }
 
   /** The messages that match the filter. Rejects if the filter fails. */
   async keep(messages: readonly MessageRow[]): Promise<readonly MessageRow[]> {
     let kept = messages;
-    for (const source of this.#sources) kept = await this.#keep(source, kept);
+    const doubts = new Map<MessageRow, string>();
+    for (const source of this.#sources) kept = await this.#keep(source, kept, doubts);
+    const errors = [...new Set([...this.undecided.errors, ...doubts.values()])].slice(
+      0,
+      ERRORS_MAX,
+    );
+    this.undecided = { count: this.undecided.count + doubts.size, errors };
     return kept;
   }
 
-  async #keep(source: string, messages: readonly MessageRow[]): Promise<readonly MessageRow[]> {
+  async #keep(
+    source: string,
+    messages: readonly MessageRow[],
+    doubts: Map<MessageRow, string>,
+  ): Promise<readonly MessageRow[]> {
     if (messages.length === 0) return messages;
     this.#worker ??= new Worker("./filter-worker.js");
     const worker = this.#worker;
     const id = ++this.#id;
-    const kept = await new Promise<readonly boolean[]>((resolve, reject) => {
+    const inputs = messages.map((message) => inputOf(message, this.#rounded));
+    const kept = await new Promise<readonly Verdict[]>((resolve, reject) => {
       const fail = (message: string): void => {
         this.close();
         const condition = { name: "filter", value: source };
@@ -106,9 +159,12 @@ export class MessageFilter {
         clearTimeout(timer);
         fail("The filter could not be started.");
       };
-      const inputs = messages.map((message) => inputOf(message, this.#rounded));
       worker.postMessage({ id, source, messages: inputs });
     });
+    for (const [index, message] of messages.entries()) {
+      const doubt = whyUnseen(source, message, inputs[index]!) ?? kept[index];
+      if (typeof doubt === "string") doubts.set(message, doubt);
+    }
     return messages.filter((_message, index) => kept[index] === true);
   }
 

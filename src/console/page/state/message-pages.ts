@@ -7,7 +7,7 @@ import { PageNotes } from "../../shared/page-notes.ts";
 import type { TopicDetail } from "../../shared/topic-api.ts";
 import { parseJson } from "./json.ts";
 import { ApiError, apiPath, call } from "./api.ts";
-import { MessageFilter } from "./filter.ts";
+import { ALL_DECIDED, MessageFilter, undecidedNotes, type Undecided } from "./filter.ts";
 import {
   columnsOf,
   isNarrowed,
@@ -38,6 +38,7 @@ export interface Shown {
   readonly notes: readonly string[];
   readonly refutedNotes: readonly string[];
   readonly heldBack: string | undefined;
+  readonly undecided: Undecided;
 }
 
 export const NOTHING: Shown = {
@@ -50,6 +51,7 @@ export const NOTHING: Shown = {
   notes: [],
   refutedNotes: [],
   heldBack: undefined,
+  undecided: ALL_DECIDED,
 };
 
 /** The position of the next page. */
@@ -71,7 +73,7 @@ export async function readPage(
 ): Promise<void> {
   const isSearch = isNarrowed(wanted);
   const kept = isSearch && cursor !== undefined ? before : NOTHING;
-  const filter = filterOf(wanted);
+  const filter = filterOf(wanted, kept.undecided);
   const columns = columnsOf(wanted);
   let limit: number = FILTER_PAGE.min;
   let next = cursor;
@@ -111,7 +113,8 @@ export async function readPage(
       if (forwards || next === undefined) heldBack = page.heldBack;
       total ??= Math.max(1, page.scanned + page.remaining);
       const progress = Math.max(0, 1 - page.remaining / total);
-      show({ messages: found, columns, ...edge, scanned, progress, notes, refutedNotes, heldBack });
+      const gaps = { notes, refutedNotes, heldBack, undecided: filter?.undecided ?? ALL_DECIDED };
+      show({ messages: found, columns, ...edge, scanned, progress, ...gaps });
       const on = forwards ? page.newer : page.older;
       if (!isSearch || found.length >= enough || on === undefined) return;
       next = forwards ? { newer: on } : { older: on, span: page.partial && page.scanned };
@@ -122,9 +125,9 @@ export async function readPage(
 }
 
 /** The JavaScript of a selection, if it has any. */
-export function filterOf(wanted: Wanted): MessageFilter | undefined {
+export function filterOf(wanted: Wanted, undecided?: Undecided): MessageFilter | undefined {
   const sources = valuesOf(wanted, "filter");
-  return sources.length === 0 ? undefined : new MessageFilter(sources);
+  return sources.length === 0 ? undefined : new MessageFilter(sources, undecided);
 }
 
 /** Why messages are not decoded, if the registry is the reason. */
@@ -195,7 +198,10 @@ export async function readMatches(
   }
   const lines = found.sort((a, b) => a.timestamp - b.timestamp).map(({ line }) => line);
   const head = format === "csv" ? [csvHead(layoutOf(wanted))] : [];
-  return { lines: [...head, ...lines], notes: [...notes.all(), ...filter.notes()] };
+  return {
+    lines: [...head, ...lines],
+    notes: [...notes.all(), ...filter.notes(), ...undecidedNotes(filter.undecided)],
+  };
 }
 
 function layoutOf(wanted: Wanted): CsvLayout {

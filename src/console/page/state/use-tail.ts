@@ -3,7 +3,7 @@ import type { Problem } from "../../shared/api.ts";
 import type { MessageRow, TailEvents } from "../../shared/message-api.ts";
 import { writeColumns } from "../../shared/message-fields.ts";
 import { problemOf, queryText } from "./api.ts";
-import type { MessageFilter } from "./filter.ts";
+import { undecidedNotes, type MessageFilter } from "./filter.ts";
 import * as format from "./format.ts";
 import { followAlso } from "./live.ts";
 import { FILTER_BYTES_MAX, filterOf, registryTroubleIn } from "./message-pages.ts";
@@ -27,6 +27,7 @@ export function useTail(topic: string, wanted: Wanted, isPaused: boolean): Tail 
   const [seen, setSeen] = useState<TailEvents["rate"] | undefined>(undefined);
   const [trouble, setTrouble] = useState<Problem | undefined>(undefined);
   const [notes, setNotes] = useState<TailEvents["notes"]>([]);
+  const [filterNotes, setFilterNotes] = useState<readonly string[]>([]);
   const [failure, setFailure] = useState<Problem | undefined>(undefined);
   const sources = valuesOf(wanted, "filter");
   const bytes = sources.length === 0 ? undefined : FILTER_BYTES_MAX;
@@ -34,14 +35,13 @@ export function useTail(topic: string, wanted: Wanted, isPaused: boolean): Tail 
   const choice = queryText({ tail: topic, columns, bytes }, pairsOf(wanted.conditions));
   useEffect(() => {
     setNotes([]);
+    setFilterNotes([]);
     clear();
     setSeen(undefined);
     setTrouble(undefined);
     setFailure(undefined);
     const filter = filterOf(wanted);
     let isOpen = true;
-    const addNotes = (more: readonly string[]): void =>
-      setNotes((before) => [...new Set([...before, ...more])]);
     const fail = (thrown: unknown): void => (isOpen ? setFailure(problemOf(thrown)) : undefined);
     // A filter takes one list at a time.
     let filtering = Promise.resolve();
@@ -54,7 +54,7 @@ export function useTail(topic: string, wanted: Wanted, isPaused: boolean): Tail 
         const received = JSON.parse(event.data) as TailEvents["message"];
         const show = (kept: readonly MessageRow[]): void => {
           if (!isOpen) return;
-          if (filter !== undefined) addNotes(filter.notes());
+          if (filter) setFilterNotes([...filter.notes(), ...undecidedNotes(filter.undecided)]);
           add(kept);
         };
         if (filter === undefined) show(received);
@@ -85,7 +85,7 @@ export function useTail(topic: string, wanted: Wanted, isPaused: boolean): Tail 
   const counts = { found: isNarrowed(wanted) ? rows.length : undefined, waiting: waiting.length };
   return {
     rows,
-    notes,
+    notes: [...notes, ...filterNotes],
     problem: failure ?? trouble,
     status: trouble?.message ?? tailStatus(seen, isPaused, counts),
   };

@@ -1,7 +1,7 @@
 /** The selection of the topic page, which its address keeps. */
 import { parseComparisons } from "../../../selection/comparison.ts";
 import type { Problem } from "../../shared/api.ts";
-import { conditionsIn, problemIn, type Condition } from "../../shared/conditions.ts";
+import { chipsOf, conditionsIn, problemIn, type Condition } from "../../shared/conditions.ts";
 import { readBeginning } from "../../shared/message-cursor.ts";
 import { COLUMNS_MAX, readColumns } from "../../shared/message-fields.ts";
 import { go, linkTo, route } from "./router.ts";
@@ -29,7 +29,7 @@ export interface Wanted {
 export function wantedOf(query: URLSearchParams): Wanted {
   const text = (name: string): string => query.get(name) ?? "";
   return {
-    conditions: conditionsIn(query).flatMap(singleComparisons),
+    conditions: chipsOf(conditionsIn(query)),
     from: text("from") || "newest",
     to: text("to"),
     first: text("first"),
@@ -39,12 +39,6 @@ export function wantedOf(query: URLSearchParams): Wanted {
     columns: text("columns"),
     isRaw: text("raw") === "1",
   };
-}
-
-/** Each of the comparisons that "and" joins gets a chip of its own. */
-function singleComparisons(condition: Condition): Condition[] {
-  if (condition.name !== "where" || problemIn(condition) !== undefined) return [condition];
-  return parseComparisons(condition.value).map(({ text }) => ({ name: "where", value: text }));
 }
 
 type Changes = Readonly<Record<string, string | number | undefined>>;
@@ -75,7 +69,17 @@ export function setConditions(conditions: readonly Condition[]): void {
 export function setRange(wanted: Wanted, from: string, to: string, replace = false): void {
   const first = isNewestFirst(wanted) ? "newest" : "oldest";
   const isDefault = from === "" && to === "" && first === "newest";
-  go(selectionLink(wanted.conditions, { from, to, first: isDefault ? "" : first }), replace);
+  go(
+    selectionLink(wanted.conditions, { from, to, last: "", first: isDefault ? "" : first }),
+    replace,
+  );
+}
+
+/** Lets the range begin this long ago. The address keeps the length, so that a repeated search can move the start. */
+export function setRecentRange(wanted: Wanted, lengthMs: number, replace = false): void {
+  const first = isNewestFirst(wanted) ? "newest" : "oldest";
+  const from = `time:${Math.max(0, Date.now() - lengthMs)}`;
+  go(selectionLink(wanted.conditions, { from, to: "", last: lengthMs, first }), replace);
 }
 
 export function isNewestFirst({ first, from }: Wanted): boolean {

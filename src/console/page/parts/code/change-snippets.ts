@@ -171,6 +171,10 @@ export function replaySnippets(
     `until: "end"`,
     ...(partition === undefined ? [] : [`partitions: [${partition}]`]),
   ];
+  const early =
+    from !== "earliest" && "timeMs" in from
+      ? `  if (record.timestamp < ${from.timeMs}) continue;\n`
+      : "";
   const beyond =
     to === "end"
       ? ""
@@ -187,7 +191,7 @@ if (!topics.some(({ name }) => name === ${literal(target)})) {
 }
 const producer = kafka.producer();
 for await (const record of kafka.consume(${literal(topic)}, { ${options.join(", ")} })) {
-${beyond}  const { key, value, headers, timestamp, partition } = record;
+${early}${beyond}  const { key, value, headers, timestamp, partition } = record;
   producer.post(${literal(target)}, { key, value, headers, timestamp, partition });
 ${pause}
 }

@@ -34,8 +34,9 @@ export function messagesSnippets(
     ...clusterFlags(),
   ];
   return {
-    cli: gapNotes(wanted, "#", ["filter"]) + commandFor(isTail ? "tail" : "consume", topic, flags),
-    typescript: gapNotes(wanted, "//", []) + selectingProgram(topic, wanted),
+    cli:
+      refusalOf(wanted, "#", ["filter"]) ?? commandFor(isTail ? "tail" : "consume", topic, flags),
+    typescript: refusalOf(wanted, "//", []) ?? selectingProgram(topic, wanted),
   };
 }
 
@@ -43,18 +44,18 @@ function countCommand(topic: string, wanted: Wanted): string {
   const fields = flagsOf({ "--by": wanted.by, "--sum": wanted.sum });
   const flags = [...wholeRangeFlags(wanted), ...conditionFlags(wanted), ...fields];
   return (
-    gapNotes(wanted, "#", ["filter", "uncommitted"]) +
+    refusalOf(wanted, "#", ["uncommitted"]) ??
     commandFor("count", topic, [...flags, ...clusterFlags()])
   );
 }
 
-/** Commands and programs take one text and one key. A comment names each condition that they lack. */
-function gapNotes(
+/** Commands and programs take one text and one key. If they would select other records than the page, comments take their place. */
+function refusalOf(
   { conditions }: Pick<Wanted, "conditions">,
   comment: "#" | "//",
   lacking: readonly Condition["name"][],
-): string {
-  return conditions
+): string | undefined {
+  const gaps = conditions
     .filter(({ name }, at) => {
       const isFurther = conditions.findIndex((other) => other.name === name) < at;
       const isSingle = name === "search" || name === "key";
@@ -64,8 +65,9 @@ function gapNotes(
       // A line break would end the comment, and a shell without comments would run the rest.
       const text = conditionText(condition).replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, " ");
       return `${comment} This cannot apply the condition ${comment === "#" ? shellWord(text) : text}\n`;
-    })
-    .join("");
+    });
+  if (gaps.length === 0) return undefined;
+  return `${comment} No ${comment === "#" ? "command" : "program"} selects exactly these records.\n${gaps.join("")}`;
 }
 
 /** The command for a replay with conditions. */
@@ -83,7 +85,10 @@ export function replayCommand(topic: string, request: ReplayRequest): string {
   const names = [topic, target].map(shellWord);
   const hasHyphen = topic.startsWith("-") || target.startsWith("-");
   const words = hasHyphen ? [...flags, "--", ...names] : [...names, ...flags];
-  return gapNotes({ conditions }, "#", []) + ["moldau replay", ...words].join(" ");
+  return (
+    refusalOf({ conditions }, "#", ["filter", "uncommitted"]) ??
+    ["moldau replay", ...words].join(" ")
+  );
 }
 
 function beginningOf(position: ReplayRequest["from" | "to"]): Beginning | undefined {
@@ -208,7 +213,10 @@ function withExactIntegers(code: string): string {
 
 function filterBody(filter: string): string {
   const text = withExactIntegers(filter.trim());
-  return /\breturn\b/.test(text) ? text : `return Boolean(${text.replace(/;$/, "")}\n    );`;
+  // A `return` in a string or in a callback does not make the filter a function body.
+  let outer = text.replace(PIECES, "");
+  while (/\([^()]*\)/.test(outer)) outer = outer.replace(/\([^()]*\)/g, " ");
+  return /\breturn\b/.test(outer) ? text : `return Boolean(${text.replace(/;$/, "")}\n    );`;
 }
 
 /** The filter as a function with the same parameters as on the page. */

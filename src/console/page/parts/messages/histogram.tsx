@@ -25,16 +25,20 @@ export function HistogramChart({
   bars,
   wanted,
   found,
+  isComplete,
 }: {
   bars: Bars;
   wanted: Wanted;
   found: Found;
+  /** The search has read its whole range. */
+  isComplete: boolean;
 }): JSX.Element {
   const { histogram } = bars;
   const { fromMs, stepMs, offsets } = histogram;
   const [plot, width] = useWidth();
   const { span, isMoving, pointer, keys } = useSpan(bars, wanted, plot);
-  const top = roundUp(largest([...offsets, ...(found?.searched ?? [])], 1));
+  const top = roundUp(largest(found?.searched ?? [], 0) || largest(offsets, 1));
+  const grey = isComplete ? offsetsOutside(histogram, wanted) : offsets;
   const percent = (at: number): string => `${(at / offsets.length) * 100}%`;
   const timeAt = (at: number): number => Math.round(fromMs + at * stepMs);
   const isChosen = isMoving || (timeIn(wanted.from) ?? timeIn(wanted.to)) !== undefined;
@@ -44,7 +48,12 @@ export function HistogramChart({
         {found ? "Per" : "Offsets per"} {format.duration(stepMs)}
         {found && (
           <>
-            : <i class="match" /> match <i class="searched" /> searched <i /> not searched
+            : <i class="match" /> match <i class="searched" /> searched{" "}
+            {grey.some(Boolean) && (
+              <>
+                <i /> not searched
+              </>
+            )}
           </>
         )}
       </figcaption>
@@ -58,6 +67,7 @@ export function HistogramChart({
         )}
         <BarPicture
           histogram={histogram}
+          grey={grey}
           top={top}
           found={found}
           plain={isChosen || !hasRange(wanted) ? span : [0, 0]}
@@ -81,27 +91,56 @@ export function HistogramChart({
       </div>
       <div class="times num" aria-hidden="true">
         {labelsOf(histogram, isChosen ? span : undefined, width).map(({ at, isEnd }) => (
-          <span
+          <AxisLabel
             key={at}
-            class={isEnd ? "end" : ""}
-            style={{ left: `clamp(16px, ${percent(at)}, 100% - 16px)` }}
-          >
-            {axisText(timeAt(at), histogram)}
-          </span>
+            text={axisText(timeAt(at), histogram)}
+            left={percent(at)}
+            isEnd={isEnd}
+          />
         ))}
       </div>
     </figure>
   );
 }
 
+function AxisLabel({
+  text,
+  left,
+  isEnd,
+}: {
+  text: string;
+  left: string;
+  isEnd: boolean;
+}): JSX.Element {
+  const half = `${text.length / 2}ch`;
+  return (
+    <span
+      class={isEnd ? "end" : ""}
+      style={{ left: `clamp(${half} - 12px, ${left}, 100% - ${half})` }}
+    >
+      {text}
+    </span>
+  );
+}
+
+/** The offsets of the bars that lie outside the times of the range. */
+function offsetsOutside({ fromMs, stepMs, offsets }: Histogram, { from, to }: Wanted): number[] {
+  const [startMs, endMs] = [timeIn(from) ?? -Infinity, timeIn(to) ?? Infinity];
+  return offsets.map((count, at) =>
+    fromMs + (at + 1) * stepMs <= startMs || fromMs + at * stepMs >= endMs ? count : 0,
+  );
+}
+
 /** Without a search, the bars in `plain` have the colour of selected records. */
 function BarPicture({
   histogram,
+  grey,
   top,
   found,
   plain,
 }: {
   histogram: Histogram;
+  grey: readonly number[];
   top: number;
   found: Found;
   plain: Span;
@@ -109,7 +148,7 @@ function BarPicture({
   const { fromMs, stepMs, offsets } = histogram;
   const bar = (at: number, amount: number | undefined, kind: string): JSX.Element | null => {
     if (!amount) return null;
-    const height = Math.max(HEIGHT_MIN, (amount / top) * HEIGHT);
+    const height = Math.max(HEIGHT_MIN, Math.min(1, amount / top) * HEIGHT);
     return <rect class={kind} x={at + 0.1} width={0.8} y={HEIGHT - height} height={height} />;
   };
   return (
@@ -123,7 +162,7 @@ function BarPicture({
               : ""}
           </title>
           <rect class="column" x={at} width={1} y={0} height={HEIGHT} />
-          {bar(at, count, !found && at + 1 > plain[0] && at < plain[1] ? "searched" : "")}
+          {bar(at, grey[at], !found && at + 1 > plain[0] && at < plain[1] ? "searched" : "")}
           {bar(at, found?.searched[at], "searched")}
           {bar(at, found?.matches[at], "match")}
         </g>

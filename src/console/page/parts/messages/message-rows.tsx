@@ -76,10 +76,13 @@ export function MessageRows(props: RowsProps): JSX.Element {
   );
 }
 
-/** The keys j and k move the focus from row to row. */
+/** The keys j and k move the focus from row to row, and the arrows between a row and its link Follow. */
 function useRowKeys(list: { current: HTMLElement | null }): void {
   useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent): void => {
+      const side = { ArrowLeft: "button", ArrowRight: ".follow" }[event.key];
+      if (side !== undefined && !event.altKey && !event.metaKey)
+        list.current?.querySelector<HTMLElement>(`tbody tr:focus-within ${side}`)?.focus();
       const step = { j: 1, k: -1 }[event.key];
       if (step === undefined || isTyping(event) || event.ctrlKey || event.metaKey || event.altKey)
         return;
@@ -222,6 +225,7 @@ function lastColumn({ topic, rows }: RowsProps, isWide: boolean): Column {
           {(row.key.kind !== "null" || row.headers.length > 0) && (
             <a
               class="button small follow"
+              tabIndex={-1}
               href={followLink(topic, row)}
               aria-label={`Follow record ${row.offset} of partition ${row.partition}`}
               onClick={(event) => event.stopPropagation()}

@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { readCursor } from "../../../shared/message-cursor.ts";
 import * as format from "../../state/format.ts";
+import { literalNotes } from "../../state/guesses.ts";
 import {
   hasRange,
   isNarrowed,
@@ -18,10 +19,12 @@ const ENDS_MAX = 12;
 /** Says what was searched without a result, and offers to search more. */
 export function NoMessages({
   wanted,
+  fields,
   older,
   onProduce,
 }: {
   wanted: Wanted;
+  fields: readonly string[];
   /** The cursor of older messages, if there are any. */
   older: string | undefined;
   onProduce: () => void;
@@ -30,6 +33,7 @@ export function NoMessages({
   const hasConditions = isNarrowed(wanted) || valuesOf(wanted, "partition").length > 0;
   const isAtOffset = wanted.from.startsWith("offset:") && !isNarrowed(wanted) && wanted.to === "";
   if (isAtOffset && older !== undefined) return <BeyondEnd wanted={wanted} older={older} />;
+  const notes = literalNotes(wanted.conditions, fields).map((note) => <p key={note}>{note}</p>);
   if (isLive || !(hasConditions || hasRange(wanted))) {
     return (
       <div class="empty">
@@ -38,6 +42,7 @@ export function NoMessages({
             ? "No new records yet. They appear here within a second."
             : "No records. The topic is empty, its retention has deleted all records, or none is committed."}
         </p>
+        {notes}
         <Button data-changes onClick={onProduce}>
           Produce a record
         </Button>
@@ -47,6 +52,7 @@ export function NoMessages({
   return (
     <div class="empty">
       <p>No record matches{hasRange(wanted) ? ` in this range: ${rangeText(wanted)}` : ""}.</p>
+      {notes}
       <div class="row">
         {hasRange(wanted) && (
           <Button onClick={() => setRange(wanted, "", "")}>Search the whole topic</Button>

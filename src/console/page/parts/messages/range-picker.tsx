@@ -3,7 +3,14 @@ import { useState } from "preact/hooks";
 import { NOT_APPLIED } from "../../../shared/conditions.ts";
 import { readBeginning } from "../../../shared/message-cursor.ts";
 import * as format from "../../state/format.ts";
-import { hasRange, setRange, startOf, timeIn, type Wanted } from "../../state/wanted.ts";
+import {
+  hasRange,
+  setRange,
+  setRecentRange,
+  startOf,
+  timeIn,
+  type Wanted,
+} from "../../state/wanted.ts";
 import { Button } from "../common/button.tsx";
 import { Input } from "../common/field.tsx";
 import { Icon } from "../common/icons.tsx";
@@ -46,6 +53,10 @@ export function RangePicker({ wanted }: { wanted: Wanted }): JSX.Element {
             close();
             setRange(wanted, from, to);
           }}
+          onRecent={(lengthMs) => {
+            close();
+            setRecentRange(wanted, lengthMs);
+          }}
         />
       )}
     </Popup>
@@ -55,9 +66,11 @@ export function RangePicker({ wanted }: { wanted: Wanted }): JSX.Element {
 function RangeForm({
   wanted,
   onChoose,
+  onRecent,
 }: {
   wanted: Wanted;
   onChoose: (from: string, to: string) => void;
+  onRecent: (lengthMs: number) => void;
 }): JSX.Element {
   const [from, setFrom] = useState(endOf(wanted.from));
   const [to, setTo] = useState(endOf(wanted.to));
@@ -74,7 +87,7 @@ function RangeForm({
           All records
         </button>
         {PRESETS.map(([name, ms]) => (
-          <button key={name} type="button" onClick={() => onChoose(`time:${Date.now() - ms}`, "")}>
+          <button key={name} type="button" onClick={() => onRecent(ms)}>
             {name}
           </button>
         ))}

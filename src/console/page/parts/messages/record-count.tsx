@@ -1,6 +1,5 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
-import { largest } from "../../../../core/lists.ts";
 import { timeCondition } from "../../../shared/conditions.ts";
 import type { SearchAnswer } from "../../../shared/search-api.ts";
 import * as format from "../../state/format.ts";
@@ -61,7 +60,8 @@ export function Counted({ answer, wanted }: { answer: SearchAnswer; wanted: Want
   }));
   const amountOf = (row: SearchAnswer["rows"][number]): number =>
     Math.abs(Number(row.sum ?? row.count));
-  const most = largest(rows.map(amountOf), 0) || 1;
+  const listed = rows.reduce((total, row) => total + amountOf(row), 0);
+  const whole = Math.max(listed, Math.abs(Number(sum ?? answer.count))) || 1;
   return (
     <div class="counted">
       {rows.length > 0 && (
@@ -84,7 +84,7 @@ export function Counted({ answer, wanted }: { answer: SearchAnswer; wanted: Want
               class: "share hide-narrow",
               cell: (row) => (
                 <div class="meter" aria-hidden="true">
-                  <span style={{ width: `${(amountOf(row) / most) * 100}%` }} />
+                  <span style={{ width: `${(amountOf(row) / whole) * 100}%` }} />
                 </div>
               ),
             },

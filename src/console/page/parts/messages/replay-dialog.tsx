@@ -93,9 +93,9 @@ export function ReplayDialog({
       submit={{ label: "Replay", run }}
       canStop
       code={
-        conditions.length === 0
+        shown.length === 0
           ? replaySnippets(topic, partitions, request)
-          : { cli: replayCommand(topic, request) }
+          : { cli: replayCommand(topic, { ...request, conditions: shown }) }
       }
       onClose={onClose}
     >

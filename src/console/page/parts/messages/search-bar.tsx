@@ -2,6 +2,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Problem } from "../../../shared/api.ts";
 import {
+  chipsOf,
   conditionText,
   NOT_APPLIED,
   problemIn,
@@ -9,6 +10,7 @@ import {
   type Condition,
 } from "../../../shared/conditions.ts";
 import { completionsOf, type Completion, type FieldValues } from "../../state/completion.ts";
+import { rightFormOf } from "../../state/guesses.ts";
 import { isNarrow } from "../../state/narrow.ts";
 import { isAbout, setConditions, type Wanted } from "../../state/wanted.ts";
 import { Icon } from "../common/icons.tsx";
@@ -111,15 +113,15 @@ export function SearchBar(props: SearchBarProps): JSX.Element {
 function whyInvalid(condition: Condition, refusal: Problem | undefined): string | undefined {
   const problem = problemIn(condition) ?? (isAbout(refusal, condition) ? refusal : undefined);
   if (problem === undefined) return undefined;
-  const asText =
-    problemIn(condition) && condition.name === "where"
-      ? " To find it as text, put it in quotes."
-      : "";
-  return `Invalid condition: ${problem.message.replace(/\.$/, "")}. ${problem.remedy ?? ""}${asText}`;
+  const isMistyped = problemIn(condition) !== undefined && condition.name === "where";
+  const remedy = isMistyped
+    ? `${rightFormOf(condition.value) ?? problem.remedy ?? ""} To find it as text, put it in quotes.`
+    : (problem.remedy ?? "");
+  return `Invalid condition: ${problem.message.replace(/\.$/, "")}. ${remedy}`;
 }
 
-function isSame(a: Condition, b: Condition): boolean {
-  return a.name === b.name && a.value === b.value;
+function isSame(a: Condition, b: Condition | undefined): boolean {
+  return a.name === b?.name && a.value === b.value;
 }
 
 /** The text that is not a chip yet. It becomes one when the field loses the focus, so no other control can ignore it. */
@@ -151,13 +153,13 @@ function useDraft({ wanted, fields, onFocus, onRepeat }: SearchBarProps) {
   const edit = (at: number): void => {
     const condition = now.current.conditions.at(at);
     apply(withDraft());
-    const edited = now.current.conditions.findIndex((other) => other === condition);
+    const edited = now.current.conditions.findIndex((other) => isSame(other, condition));
     if (condition && edited >= 0) change({ text: conditionText(condition), edited });
     input.current?.focus();
   };
   const remove = (at: number): void => {
     const condition = now.current.conditions[at];
-    apply(withDraft().filter((other) => other !== condition));
+    apply(withDraft().filter((other) => !isSame(other, condition)));
     input.current?.focus();
   };
   const take = ({ text, isWhole }: Completion): void => {
@@ -218,12 +220,12 @@ function withTyped(conditions: readonly Condition[], edited: number, text: strin
   const read = readCondition(text);
   // The address cannot keep an empty value, so "js:" alone stays as a comparison, which is invalid.
   const typed: Condition = read.value === "" ? { name: "where", value: text.trim() } : read;
-  const isNew =
-    typed.value !== "" && !conditions.some((one) => one !== before && isSame(one, typed));
-  const added = isNew ? [typed] : [];
-  return before === undefined
-    ? [...conditions, ...added]
-    : conditions.flatMap((one) => (one === before ? added : one));
+  const added = typed.value === "" ? [] : [typed];
+  return chipsOf(
+    before === undefined
+      ? [...conditions, ...added]
+      : conditions.flatMap((one) => (one === before ? added : one)),
+  );
 }
 
 /** The last option finds the typed text as it is. */
@@ -302,6 +304,7 @@ function Chip({
     // The field keeps the focus, so that its text does not become a chip and move this one before the click.
     <span
       class={`condition ${invalid ? "invalid" : ignored ? "ignored" : ""}`}
+      data-kind={condition.name}
       onMouseDown={(event) => event.preventDefault()}
     >
       <button

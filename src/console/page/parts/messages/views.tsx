@@ -1,11 +1,13 @@
 /** The three views of a selection. */
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { absenceNote } from "../../../../selection/field.ts";
 import type { Problem } from "../../../shared/api.ts";
 import type { MessageRow } from "../../../shared/message-api.ts";
 import type { SearchAnswer } from "../../../shared/search-api.ts";
 import { useAnswer, type Asking } from "../../state/answer.ts";
 import { apiPath } from "../../state/api.ts";
+import { undecidedNotes } from "../../state/filter.ts";
 import * as format from "../../state/format.ts";
 import { isNarrow } from "../../state/narrow.ts";
 import { useHistogram } from "../../state/use-histogram.ts";
@@ -50,7 +52,7 @@ export interface ViewProps {
 }
 
 export function RecordsView(props: ViewProps): JSX.Element {
-  const { topic, wanted, times, onProduce } = props;
+  const { topic, wanted, times } = props;
   const paged = usePages(topic, wanted, times);
   // The server cannot count what JavaScript selects.
   const isCounted = isNarrowed(wanted) && valuesOf(wanted, "filter").length === 0;
@@ -71,7 +73,9 @@ export function RecordsView(props: ViewProps): JSX.Element {
       : undefined;
   const onStop = (): void => [paged, search].forEach(({ stop }) => stop());
   const found = search.answer ?? search.found;
-  const pageNotes = paged.isStale ? [] : [shown.heldBack ?? [], shown.notes].flat();
+  const pageNotes = paged.isStale
+    ? []
+    : [shown.heldBack ?? [], shown.notes, undecidedNotes(shown.undecided)].flat();
   const stopNotes = isStopped ? ["The search was stopped before its end."] : [];
   return (
     <>
@@ -97,7 +101,7 @@ export function RecordsView(props: ViewProps): JSX.Element {
       <Trouble problem={problem} wanted={wanted} />
       <MessageList {...props} rows={rows} columns={shown.columns} isStale={paged.isStale} />
       {rows.length === 0 && !isBusy && !isStopped && problem === undefined && (
-        <NoMessages wanted={wanted} older={shown.older} onProduce={onProduce} />
+        <NoMessages {...props} older={shown.older} />
       )}
       <Pager paged={paged} isNewestFirst={isNewest} />
     </>
@@ -135,7 +139,7 @@ function ListFigures({ paged, wanted }: { paged: Paged; wanted: Wanted }): JSX.E
 }
 
 export function CountView(props: ViewProps): JSX.Element {
-  const { wanted, onProduce } = props;
+  const { wanted } = props;
   const { search, chart, chartButton } = useSearch(props, { by: wanted.by, sum: wanted.sum });
   const { answer, problem, share, stop } = search;
   const found = answer ?? search.found;
@@ -158,7 +162,7 @@ export function CountView(props: ViewProps): JSX.Element {
         notes={found?.notes ?? []}
       >
         <SearchFigures search={search} wanted={wanted} />
-        {answer?.sum !== undefined && (
+        {answer?.sum !== undefined && !answer.notes.includes(absenceNote(wanted.sum.trim())) && (
           <strong>
             {" "}
             The sum of {wanted.sum} is {format.decimal(answer.sum)}.
@@ -167,7 +171,11 @@ export function CountView(props: ViewProps): JSX.Element {
       </SearchLine>
       <Trouble problem={problem} wanted={wanted} />
       {answer?.count === 0 ? (
-        <NoMessages wanted={wanted} older={undefined} onProduce={onProduce} />
+        <NoMessages
+          {...props}
+          wanted={{ ...wanted, conditions: withoutFilters(wanted) }}
+          older={undefined}
+        />
       ) : (
         answer && <Counted answer={answer} wanted={wanted} />
       )}
@@ -176,7 +184,7 @@ export function CountView(props: ViewProps): JSX.Element {
 }
 
 export function LiveView(props: ViewProps): JSX.Element {
-  const { topic, wanted, onProduce } = props;
+  const { topic, wanted } = props;
   const [isPaused, setPaused] = useState(false);
   const { rows, notes, status, problem } = useTail(topic, wanted, isPaused);
 
@@ -194,9 +202,7 @@ export function LiveView(props: ViewProps): JSX.Element {
         {status}
       </SearchLine>
       <MessageList {...props} rows={rows} columns={columnsOf(wanted)} />
-      {rows.length === 0 && problem === undefined && (
-        <NoMessages wanted={wanted} older={undefined} onProduce={onProduce} />
-      )}
+      {rows.length === 0 && problem === undefined && <NoMessages {...props} older={undefined} />}
     </>
   );
 }
@@ -254,10 +260,13 @@ function useSearch(
     asking.stop();
   };
   const search = { ...asking, stop };
+  const found = search.answer ?? search.found;
   const gaps = [
     trouble && `There is no histogram. ${trouble}`,
     inBucket &&
       `The bars lack ${format.plural(inBucket.offsets, "offset")} in the bucket, from before ${format.dateAndTime(inBucket.untilMs)}.`,
+    found?.matchesOutside &&
+      `The outer bars include ${format.plural(found.matchesOutside, "match", "matches")} from before or after the times of the axis.`,
     ...notes,
   ].filter(Boolean);
   // A phone has its first records on the screen, unless a range of times is chosen.
@@ -280,7 +289,8 @@ function useSearch(
         <HistogramChart
           bars={bars}
           wanted={wanted}
-          found={fields && ((search.answer ?? search.found)?.bars ?? { matches: [], searched: [] })}
+          found={fields && (found?.bars ?? { matches: [], searched: [] })}
+          isComplete={search.answer !== undefined}
         />
       )}
       {gaps.length > 0 && <p class="muted small">{gaps.join(" ")}</p>}
