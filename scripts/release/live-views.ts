@@ -27,6 +27,7 @@ const view = liveView(kafka, scores);
 const server = createServer((_request, response) => sendLive(response, { scores: view.all() }));
 await once(server.listen(0, "127.0.0.1"), "listening");
 const watch = watchLive("http://127.0.0.1:" + server.address().port, (views) => {
+  if (!views.scores) return;
   console.log(JSON.stringify([...views.scores.rows]));
   watch.stop();
 });

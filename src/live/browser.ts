@@ -2,6 +2,10 @@
 
 /** The server will not answer otherwise if the request is repeated. */
 const FINAL_STATUSES = [400, 401, 403, 404];
+/** These say nothing about the user, so the page keeps its rows. */
+const OUTAGE_STATUSES = [408, 429, 502, 503, 504];
+/** Rows go if the route has not selected them for this long. A stream lasts at most half as long. */
+const CONFIRMED_MS = 600_000;
 /** A view is stale if its newest frame left the server this long ago. */
 const STALE_MS = 10_000;
 /** The server sends a frame about every five seconds, so a connection that is silent this long is lost. */
@@ -21,7 +25,7 @@ export interface LiveRows<V = unknown> {
   readonly stale: boolean;
 }
 
-/** The views of a page, by the names that the route has given them. A view is missing until its first snapshot has arrived. */
+/** The views of a page, by the names that the route has given them. A view is missing while it has no rows that the route has confirmed. */
 export type LiveViews<Values = Record<string, unknown>> = {
   readonly [Name in keyof Values]?: LiveRows<Values[Name]>;
 };
@@ -33,7 +37,11 @@ export interface WatchLiveOptions {
   /** The headers of each request. A function is called for each one, so it can return a fresh token. */
   readonly headers?:
     | Readonly<Record<string, string>>
-    | (() => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>)
+    | Headers
+    | (() =>
+        | Readonly<Record<string, string>>
+        | Headers
+        | Promise<Readonly<Record<string, string>> | Headers>)
     | undefined;
   /** As for `fetch`. With `include`, a server of another origin gets its cookies. Default `same-origin`. */
   readonly credentials?: "omit" | "same-origin" | "include" | undefined;
@@ -43,7 +51,7 @@ export interface WatchLiveOptions {
 export type LiveEnd =
   /** The page has called `stop`, or aborted the signal. */
   | { readonly reason: "stopped"; readonly status?: undefined }
-  /** The server has answered with status 400, 401, 403 or 404, or with something else than a stream, such as a login page. */
+  /** The server has answered with status 400, 401, 403 or 404, with a redirect, whose status is given as 302, or from the start with no stream. */
   | { readonly reason: "refused"; readonly status: number };
 
 /** Resolves when the watch has ended, and never rejects. */
@@ -53,8 +61,8 @@ export interface LiveWatch extends Promise<LiveEnd> {
 }
 
 /**
- * Reads the stream of a route that calls `sendLive` or `liveResponse`, and calls `onChange` with all views after each change.
- * It reconnects by itself. If the server refuses a request, `onChange` gets each view without rows, and the watch ends.
+ * Reads the stream of a route that calls `sendLive` or `liveResponse`, and calls `onChange` at the start and after each change.
+ * It reconnects by itself, and keeps rows only while the route confirms their selection.
  */
 export function watchLive<Values = Record<string, unknown>>(
   url: string | URL,
@@ -98,6 +106,8 @@ class Watch {
   #failures = 0;
   #wasConnected = false;
   #heardMs = 0;
+  /** When the last stream began, by the wall clock, because `performance.now()` stands still while a computer sleeps. */
+  #confirmedMs = 0;
   /** The least difference between the page's clock and the time of a frame. A greater one is a delay on the way. */
   #clockOffsetMs = Infinity;
 
@@ -116,11 +126,24 @@ class Watch {
     this.#interrupt();
   };
 
+  /** The views need a new stream, because this one would send them no snapshot. */
+  readonly #forget = (): void => {
+    this.#select([]);
+    this.#interrupt();
+  };
+
   async run(): Promise<LiveEnd> {
     const { signal } = this.#options;
+    const page = globalThis as Partial<EventTarget>;
     if (signal?.aborted === true) this.stop();
     signal?.addEventListener("abort", this.stop);
+    // The back button may bring the page back after a logout.
+    page.addEventListener?.("pagehide", this.#forget);
+    // The page may still show the rows of a former watch.
+    queueMicrotask(() => this.#show(true));
     const checks = setInterval(() => {
+      const isConfirmed = Math.abs(Date.now() - this.#confirmedMs) < CONFIRMED_MS;
+      if (!isConfirmed && this.#views.size > 0) this.#forget();
       if (performance.now() - this.#heardMs > SILENCE_MS) this.#interrupt();
       this.#show();
     }, CHECK_MS);
@@ -128,15 +151,13 @@ class Watch {
       while (!this.#isStopped) {
         const status = await this.#request();
         if (this.#isStopped) break;
-        if (status !== undefined) {
-          this.#select([]);
-          return { reason: "refused", status };
-        }
+        if (status !== undefined) return { reason: "refused", status };
         await this.#pause();
       }
       return { reason: "stopped" };
     } finally {
       clearInterval(checks);
+      page.removeEventListener?.("pagehide", this.#forget);
       signal?.removeEventListener("abort", this.stop);
     }
   }
@@ -156,17 +177,30 @@ class Watch {
   }
 
   async #read(signal: AbortSignal): Promise<number | undefined> {
-    const { headers, credentials = "same-origin" } = this.#options;
-    const given = typeof headers === "function" ? await headers() : headers;
-    const init = { headers: { accept: "text/event-stream", ...given }, credentials, signal };
-    // With its cache, Chromium lets a second request for the same address wait for the first one.
-    const response = await fetch(this.#url, { ...init, cache: "no-store" } as RequestInit);
-    const { ok, status, body } = response;
-    if (!ok) return FINAL_STATUSES.includes(status) ? status : undefined;
-    if (body === null || !response.headers.get("content-type")?.startsWith("text/event-stream")) {
-      // A maintenance page goes away, but a login page or a wrong address does not.
-      return response.redirected || !this.#wasConnected ? status : undefined;
+    const { headers: given, credentials = "same-origin" } = this.#options;
+    let headers: Headers;
+    try {
+      headers = new Headers(typeof given === "function" ? await given() : given);
+    } catch (error) {
+      report(error);
+      if (!signal.aborted) this.#select([]);
+      return undefined;
     }
+    if (!headers.has("accept")) headers.set("accept", "text/event-stream");
+    // With its cache, Chromium lets a second request for the same address wait for the first one.
+    // A redirect to a login page of another origin would look like a failure of the network.
+    const init = { headers, credentials, signal, cache: "no-store", redirect: "manual" };
+    const response = await fetch(this.#url, init as RequestInit);
+    const { ok, status, body } = response;
+    if (OUTAGE_STATUSES.includes(status)) return undefined;
+    if (!ok || !body || !response.headers.get("content-type")?.startsWith("text/event-stream")) {
+      this.#select([]);
+      // Browsers hide the status of a redirect.
+      if (status === 0 || (status >= 300 && status < 400)) return 302;
+      // A maintenance page goes away, but a wrong address does not.
+      return FINAL_STATUSES.includes(status) || (ok && !this.#wasConnected) ? status : undefined;
+    }
+    this.#confirmedMs = Date.now();
     this.#wasConnected = true;
     this.#clockOffsetMs = Infinity;
     const reader = body.getReader();
@@ -215,8 +249,8 @@ class Watch {
   }
 
   /**
-   * Keeps only the rows whose selection is the same as before, because another user may have logged in. The page gets each
-   * other view once without rows: it would not draw a view that is missing, and so its old rows would remain on the screen.
+   * Keeps only the rows whose selection is the same as before, because another user may have logged in. Each other view
+   * is empty before it is missing, because a page that skips missing views would leave their rows on the screen.
    */
   #select(selected: readonly [name: string, digest: string][]): void {
     const digests = new Map(selected);
@@ -226,14 +260,15 @@ class Watch {
       if (digests.get(name) === view.digest) kept.set(name, view);
       else if (view.rows !== undefined) Object.assign(view, { rows: new Map(), staleAtMs: -1 });
     }
+    const hasDropped = [...this.#views].some(([name, { rows }]) => rows && !kept.has(name));
     this.#show();
     this.#views = new Map(
       selected.map(([name, digest]) => [name, kept.get(name) ?? { digest, staleAtMs: -1 }]),
     );
+    this.#show(hasDropped);
   }
 
-  #show(): void {
-    let hasChanged = false;
+  #show(hasChanged = false): void {
     const shown: [string, LiveRows][] = [];
     for (const [name, view] of this.#views) {
       const { rows } = view;
@@ -250,10 +285,14 @@ class Watch {
       this.#onChange(Object.fromEntries(shown));
     } catch (error) {
       // As after an error in an event listener, the page gets the next change.
-      const { reportError = console.error } = globalThis as { reportError?: (e: unknown) => void };
-      reportError(error);
+      report(error);
     }
   }
+}
+
+function report(error: unknown): void {
+  const { reportError = console.error } = globalThis as { reportError?: (e: unknown) => void };
+  reportError(error);
 }
 
 const LONG_NUMBER = /[\d.]{16}/;

@@ -2,6 +2,12 @@
 import "../client/shared-classes.ts";
 
 export { liveView, type LiveStatus, type LiveView, type LiveViewOptions } from "./live-view.ts";
-export { liveResponse, sendLive, type LiveReply, type LiveServerResponse } from "./responses.ts";
+export {
+  liveResponse,
+  sendLive,
+  type LiveReply,
+  type LiveServerResponse,
+  type LiveStreamOptions,
+} from "./responses.ts";
 export type { LiveRecord } from "./row-decoder.ts";
 export type { LiveKey, LiveSelection, LiveSelections } from "./selection.ts";

@@ -14,7 +14,7 @@ import { codeOf, isTransient, Reading, type ReadingPlan } from "./reading.ts";
 import { RowDecoder, type Callbacks, type LiveRecord } from "./row-decoder.ts";
 import type { Rows } from "./rows.ts";
 import { ALL, channelId, keyId, type LiveKey, type LiveSelection } from "./selection.ts";
-import { newSelection } from "./viewer.ts";
+import { identityOf, newSelection } from "./viewer.ts";
 
 const TICK_MS = 1_000;
 /** The pause between two readings doubles from the first to the last of these times. */
@@ -32,9 +32,9 @@ const WARN_EVERY_MS = 60_000;
 export interface LiveViewOptions<R extends { readonly key: unknown } = LiveRecord<string>> {
   /** Puts each row into a channel, which a route can select. With `null` or `undefined` the row is in no channel. */
   readonly channel?: ((record: R) => LiveKey | null | undefined) | undefined;
-  /** Returns the value that browsers get, or `undefined` to hide the row. Default: the record's value. */
+  /** Returns the value that browsers get, or hides the row with `undefined`, `null` or `false`. Default: the record's value. */
   readonly show?: ((record: R) => unknown) | undefined;
-  /** Returns the key of the row, for a topic whose keys are objects. It gets no value, because a tombstone has none. */
+  /** Returns the key of the row, for a topic whose keys are objects. Different keys need different results. It gets no value, because a tombstone has none. */
   readonly key?: ((record: Pick<R, "key">) => LiveKey) | undefined;
   /** Deletes a row when the timestamp of its record is this old. Default: a row stays as long as its record. */
   readonly keepMs?: number | undefined;
@@ -114,6 +114,7 @@ function declarationOf(topic: AnyTopic | string, { show }: Callbacks): AnyTopic 
 class View implements LiveView {
   readonly #plan: ReadingPlan;
   readonly #hasChannels: boolean;
+  readonly #identity: string;
   readonly #feeds: Feeds;
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
@@ -137,6 +138,7 @@ class View implements LiveView {
       onOutage: (error) => this.#report(error),
     };
     this.#hasChannels = options.channel !== undefined;
+    this.#identity = identityOf(topic.name, [options.key, options.channel, options.show]);
     this.#feeds = new Feeds(cluster.platform.clock, () => this.#reading?.probeSoon());
     this.#ticker = cluster.platform.clock.setTimer(TICK_MS, () => this.#tick());
     dependentsOf(cluster).add(this);
@@ -184,10 +186,10 @@ class View implements LiveView {
   }
 
   #select(kind: LiveSelection["kind"], id: string): LiveSelection {
-    const { kafka, topic, decoder } = this.#plan;
+    const { kafka, decoder } = this.#plan;
     if (kind !== "all") decoder.checkType(kind, id);
     const { random } = kafka.cluster.platform;
-    return newSelection(kind, { topic: topic.name, id, feeds: this.#feeds, random });
+    return newSelection(kind, { view: this.#identity, id, feeds: this.#feeds, random });
   }
 
   /** There is one recovery: read the topic again. Pages keep the former rows until that is done. */
@@ -240,7 +242,9 @@ class View implements LiveView {
     const last = this.#warned;
     if (last !== undefined && last.code === code && atMs - last.atMs < WARN_EVERY_MS) return;
     this.#warned = { code, atMs };
-    const remedy = "remedy" in error && typeof error.remedy === "string" ? error.remedy : undefined;
+    const given = "remedy" in error && typeof error.remedy === "string" ? error.remedy : undefined;
+    // The client's remedy may name an option that a view does not have.
+    const remedy = isTransient(error) ? "Check the brokers. The view keeps trying." : given;
     kafka.cluster.logger.warn("a live view cannot read its topic", { ...facts, remedy });
   }
 

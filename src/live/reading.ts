@@ -125,8 +125,9 @@ export class Reading {
     if (row === undefined || this.#ended.signal.aborted) return;
     const { kafka, topic, decoder, maxBytes } = this.#plan;
     const { rows } = this;
-    const { windowStart } = row;
-    if (windowStart !== undefined && windowStart < (rows.get(row.id, ALL)?.windowStart ?? -1))
+    const former = rows.get(row.id, ALL);
+    if (former !== undefined && former.recordKey !== row.recordKey) decoder.warn("merged", row);
+    if (row.json !== undefined && (row.windowStart ?? Infinity) < (former?.windowStart ?? -1))
       decoder.warn("window", row);
     rows.put(row, kafka.cluster.platform.clock.nowMs());
     if (rows.bytes <= maxBytes) return;

@@ -1,5 +1,8 @@
 /** Connects a viewer to the response of a web framework. */
 import { Readable } from "node:stream";
+import { duration } from "../client/options/kinds.ts";
+import { declareOptions } from "../client/options/options.ts";
+import { helloFrame } from "./frames.ts";
 import type { LiveSelections } from "./selection.ts";
 import { isClosed, pageOf, Viewer, type Page } from "./viewer.ts";
 
@@ -18,6 +21,16 @@ const STALLED = Object.assign(new Error("a browser has stopped reading its live 
 });
 const HTTP2_CANCEL = 8;
 
+/** The options of {@link sendLive} and {@link liveResponse}. */
+export interface LiveStreamOptions {
+  /** The stream ends within this time, so that the route checks its user again. From one second to the default of five minutes. */
+  readonly recheckMs?: number | undefined;
+}
+
+const streamOptions = declareOptions({
+  recheckMs: duration({ min: 1_000, max: 300_000 }).or(300_000),
+});
+
 /** The response of Node's `http` or `http2`, or of Express. */
 export interface LiveServerResponse {
   readonly req: { readonly method?: string | undefined; readonly httpVersionMajor: number };
@@ -28,7 +41,7 @@ export interface LiveServerResponse {
   writeHead(status: number, headers: Record<string, string>): unknown;
   removeHeader(name: string): void;
   write(chunk: Uint8Array): boolean;
-  end(): unknown;
+  end(chunk?: never): unknown;
   destroy(): unknown;
   on(event: "close" | "drain", listener: () => void): unknown;
 }
@@ -44,7 +57,7 @@ export interface LiveReply {
 
 /**
  * Answers a request with a stream of the selected rows, which `watchLive` reads. It keeps the headers that were set before.
- * The stream ends after at most five minutes, and the page then requests it again. A closed view answers with status 503.
+ * The stream ends within `recheckMs`, or at once if nothing is selected, and the page then requests it again. A closed view answers with status 503.
  *
  * @param response The response of Node's `http` or `http2` or of Express, or the `reply` of Fastify.
  * @throws KafkaError `INVALID_ARGUMENT` if `selections` has anything but selections
@@ -52,7 +65,9 @@ export interface LiveReply {
 export function sendLive(
   response: LiveServerResponse | LiveReply,
   selections: LiveSelections,
+  options: LiveStreamOptions = {},
 ): void {
+  const { recheckMs } = streamOptions.read(options);
   const page = pageOf(selections);
   const raw = "hijack" in response ? response.raw : response;
   // Such a response has already emitted "close".
@@ -66,17 +81,18 @@ export function sendLive(
     // Then the body needs no chunks, and a frame is one write instead of four.
     if (hasBody) raw.removeHeader("transfer-encoding");
   }
+  const noViews = hasBody && page.length === 0 ? helloFrame(0, []) : undefined;
   if ("hijack" in response) {
     response.code(status);
     response.headers(headers);
     // `send` runs the hooks of plugins, such as the one that sets cookies. `hijack` keeps Fastify from sending again.
-    response.send((hasBody ? readableOf(page, raw) : undefined) as never);
+    response.send((hasBody ? (noViews ?? readableOf(page, raw, recheckMs)) : undefined) as never);
     response.hijack();
     return;
   }
   response.writeHead(status, headers);
-  if (hasBody) writeTo(response, page);
-  else response.end();
+  if (hasBody && noViews === undefined) writeTo(response, page, recheckMs);
+  else response.end(noViews as never);
 }
 
 /**
@@ -85,9 +101,14 @@ export function sendLive(
  *
  * @throws KafkaError `INVALID_ARGUMENT` if `selections` has anything but selections
  */
-export function liveResponse(selections: LiveSelections): Response {
+export function liveResponse(
+  selections: LiveSelections,
+  options: LiveStreamOptions = {},
+): Response {
+  const { recheckMs } = streamOptions.read(options);
   const page = pageOf(selections);
   if (isClosed(page)) return new Response(null, { status: 503, headers: CLOSED_HEADERS });
+  if (page.length === 0) return new Response(String(helloFrame(0, [])), { headers: HEADERS });
   let viewer: Viewer | undefined;
   const body = new ReadableStream<Uint8Array>(
     {
@@ -106,6 +127,7 @@ export function liveResponse(selections: LiveSelections): Response {
             },
           },
           page,
+          recheckMs,
         );
       },
       cancel: () => viewer?.left(),
@@ -115,7 +137,7 @@ export function liveResponse(selections: LiveSelections): Response {
   return new Response(body, { headers: HEADERS });
 }
 
-function writeTo(response: LiveServerResponse, page: Page): void {
+function writeTo(response: LiveServerResponse, page: Page, recheckMs: number): void {
   const viewer = new Viewer(
     {
       // The program may end the response itself, as at a logout.
@@ -123,6 +145,7 @@ function writeTo(response: LiveServerResponse, page: Page): void {
       end: () => void (response.writableLength > 0 ? abort(response) : response.end()),
     },
     page,
+    recheckMs,
   );
   response.on("drain", () => viewer.drained());
   response.on("close", () => viewer.left());
@@ -134,7 +157,7 @@ function abort(response: LiveServerResponse): void {
   else response.stream.close(HTTP2_CANCEL);
 }
 
-function readableOf(page: Page, raw: LiveServerResponse): Readable {
+function readableOf(page: Page, raw: LiveServerResponse, recheckMs: number): Readable {
   let viewer: Viewer | undefined;
   const body: Readable = new Readable({
     read() {
@@ -145,6 +168,7 @@ function readableOf(page: Page, raw: LiveServerResponse): Readable {
           end: () => void (raw.writableLength > 0 ? abort(raw) : body.push(null)),
         },
         page,
+        recheckMs,
       );
     },
     destroy(error, done) {

@@ -4,29 +4,39 @@ import { RecordDecodeError, TopicDecoder } from "../client/reading/topic-decoder
 import { outageIn, RegistryWait } from "../client/topics/registry-wait.ts";
 import type { AnyTopic, Topic } from "../client/topics/topic.ts";
 import { messageOf } from "../core/errors.ts";
-import { hasLongNumber, isInteger } from "../core/exact-json.ts";
-import { holdsRoundedNumber, shareDigits } from "../schemas/json-numbers.ts";
 import { bigintAsNumber, stringifyJson } from "../schemas/json-writer.ts";
 import { UnusableSchema } from "../schemas/schema-problem.ts";
+import { isObject, withExactNumbers } from "./exact-numbers.ts";
 import { Row } from "./rows.ts";
 import { channelId, keyId, typeOfId } from "./selection.ts";
 
 /** A warning is repeated after this time at the earliest. */
 const WARN_EVERY_MS = 60_000;
 
+const BUFFER_JSON = /\{"type":"Buffer","data":(\[[\d,]*\])\}/g;
+
 const WARNINGS = {
   key: {
     message: "a live view skips a record whose key it cannot use",
     remedy:
-      "Give each record a key, and declare the codec of the keys. If they are objects, choose a field with the option key.",
+      "Give each record a key, and declare the codec of the keys. If they are objects, turn them into strings with the option key.",
   },
   value: {
     message: "a live view hides a row",
-    remedy: "Check the options channel and show, and the codec of the values, which is JSON for a topic that is given by its name.",
+    remedy:
+      "Check the options channel and show, and the codec of the values, which is JSON for a topic that is given by its name.",
   },
   type: {
     message: 'a route selects no row of a live view, because 1 and "1" are different',
     remedy: "Convert the key or channel of the route, with Number() or String().",
+  },
+  merged: {
+    message: "records with different keys replace each other in a live view",
+    remedy: "Let the option key use all fields of the record's key.",
+  },
+  boolean: {
+    message: "a live view hides the rows for which show returns false",
+    remedy: "To send a boolean, return it in an object.",
   },
   window: {
     message: "an earlier window has replaced a later one in a live view, because both have one key",
@@ -58,7 +68,7 @@ export class RowDecoder {
   readonly #topic: AnyTopic;
   readonly #callbacks: Callbacks;
   readonly #decoder: TopicDecoder;
-  /** Whether keys and channels have been strings or numbers. */
+  /** Whether keys and channels have been strings or numbers, and which booleans `show` has returned. */
   readonly #types = new Set<string>();
   readonly #warnedMs = new Map<string, number>();
 
@@ -66,9 +76,9 @@ export class RowDecoder {
     this.#cluster = cluster;
     this.#topic = topic;
     this.#callbacks = callbacks;
-    // Only `show` can lose the digits of a rounded number.
+    // A schema may have converted a rounded number, and then its digits are lost.
     this.#decoder = new TopicDecoder(topic, cluster.platform, (message, facts) => {
-      if (callbacks.show !== undefined) cluster.logger.warn(message, facts);
+      if (callbacks.show ?? callbacks.channel ?? callbacks.key) cluster.logger.warn(message, facts);
     });
   }
 
@@ -100,7 +110,7 @@ export class RowDecoder {
     at?: Pick<Row, "partition" | "offset">,
     thrown?: unknown,
   ): void {
-    if (kind === "key" || kind === "value") this.badRecords++;
+    if (kind === "key" || kind === "value" || kind === "merged") this.badRecords++;
     const nowMs = this.#cluster.platform.clock.monotonicMs();
     if (nowMs - (this.#warnedMs.get(kind) ?? -Infinity) < WARN_EVERY_MS) return;
     this.#warnedMs.set(kind, nowMs);
@@ -144,11 +154,13 @@ export class RowDecoder {
   #keyed(record: ConsumerRecord, decoded: unknown): Row | undefined {
     try {
       if (decoded === null) throw new TypeError("the record has no key");
-      const digits = lostDigits(this.#topic.key, decoded, record, "keyBytes");
-      if (digits !== undefined && !isInteger(digits)) throw new TypeError("the key was rounded");
-      const key = digits === undefined ? decoded : BigInt(digits);
+      const key = withExactNumbers(decoded, bareJson(this.#topic.key, decoded, record, "keyBytes"));
       const choose = this.#callbacks.key;
-      return new Row(keyId(choose === undefined ? key : settled(choose({ key }))), record);
+      const recordKey = choose && stringifyJson(key, bigintAsNumber);
+      const row = new Row(keyId(choose === undefined ? key : settled(choose({ key }))), record);
+      row.recordKey = recordKey;
+      Object.assign(record, { key });
+      return row;
     } catch (thrown) {
       this.warn("key", record, thrown);
       return undefined;
@@ -159,19 +171,24 @@ export class RowDecoder {
     const row = this.#keyed(record, record.key);
     if (row === undefined) return undefined;
     const { channel, show } = this.#callbacks;
-    const value: unknown = record.value;
+    const codec = this.#topic.value;
     try {
-      row.windowStart = windowStartOf(value);
+      const bare = bareJson(codec, record.value, record, "valueBytes");
+      const value = withExactNumbers(record.value, bare);
+      Object.assign(record, { value });
+      if (isWindow(value)) {
+        // A stream program writes this for a session that has become part of another one.
+        if (value.value === null && Object.keys(value).length === 3) return row;
+        row.windowStart = value.start;
+      }
       // The channel comes first, because `show` may remove its field from the value.
       const name = settled(channel?.(record)) ?? undefined;
       const inChannel = name === undefined ? undefined : channelId(name);
-      const shown = show === undefined ? value : withDigitsOf(value, settled(show(record)));
-      if (shown === undefined) return row;
-      const json =
-        (shown === value
-          ? lostDigits(this.#topic.value, value, record, "valueBytes")
-          : undefined) ?? stringifyJson(shown, bigintAsNumber);
+      const shown = show === undefined ? value : settled(show(record));
+      if (shown === undefined || (shown !== value && this.#hides(shown, row))) return row;
+      let json = stringifyJson(shown, bigintAsNumber);
       if (json === undefined) throw new TypeError(`JSON cannot hold a ${typeof shown}`);
+      if (!codec.name.startsWith("json")) json = json.replace(BUFFER_JSON, base64Of);
       // Unlike a template, `join` makes one flat string, which takes less memory.
       row.json = ["[", row.id, ",", json, "]"].join("");
       row.channel = inChannel;
@@ -182,24 +199,28 @@ export class RowDecoder {
     }
     return row;
   }
+
+  /** `isPublic && { … }` must not reveal a key. A `show` that also returns `true` means `false` as a value, so it gets a warning. */
+  #hides(shown: unknown, row: Row): boolean {
+    if (typeof shown !== "boolean") return shown === null;
+    this.#types.add(String(shown));
+    if (this.#types.has(String(!shown))) this.warn("boolean", row);
+    return !shown;
+  }
 }
 
-/** The digits of a key or value that is a bare JSON number. It has no enclosing object that could remember them. */
-function lostDigits(
+function bareJson(
   codec: { readonly name: string },
   decoded: unknown,
   record: ConsumerRecord,
   part: "keyBytes" | "valueBytes",
 ): string | undefined {
-  if (typeof decoded !== "number" || codec.name !== "json") return undefined;
-  const digits = String(record[part]).trim();
-  return Number(digits) === decoded && hasLongNumber(digits) ? digits : undefined;
+  const isBare = typeof decoded === "number" && codec.name === "json";
+  return isBare ? String(record[part]).trim() : undefined;
 }
 
-/** A field that `show` has copied under the same name keeps its digits. */
-function withDigitsOf(value: unknown, shown: unknown): unknown {
-  if (!isObject(value) || !holdsRoundedNumber(value)) return shown;
-  return isObject(shown) && !holdsRoundedNumber(shown) ? shareDigits(value, shown) : shown;
+function base64Of(_json: string, bytes: string): string {
+  return `"${Buffer.from(JSON.parse(bytes) as number[]).toString("base64")}"`;
 }
 
 function settled(result: unknown): unknown {
@@ -208,11 +229,8 @@ function settled(result: unknown): unknown {
   throw new TypeError("the callbacks of a live view must not be asynchronous");
 }
 
-function windowStartOf(value: unknown): number | undefined {
-  if (!isObject(value) || typeof value["start"] !== "number") return undefined;
-  return "end" in value && "value" in value ? value["start"] : undefined;
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null;
+function isWindow(value: unknown): value is { readonly start: number; readonly value: unknown } {
+  return (
+    isObject(value) && typeof value["start"] === "number" && "end" in value && "value" in value
+  );
 }

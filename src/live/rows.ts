@@ -16,6 +16,8 @@ export class Row {
   json: string | undefined = undefined;
   /** The id of the channel. */
   channel: string | undefined = undefined;
+  /** The JSON of the record's key, if the option `key` has chosen the id. */
+  recordKey: string | undefined = undefined;
   /** Set if the value is the result of a window. */
   windowStart: number | undefined = undefined;
   /** The row of this key in another partition, which has lost to this one. */
@@ -155,6 +157,6 @@ function withRow(first: Row | undefined, row: Row): Row {
   return first;
 }
 
-function bytesOf({ id, json = "", channel = "" }: Row): number {
-  return ROW_BYTES + id.length + json.length + channel.length;
+function bytesOf({ id, json = "", channel = "", recordKey = "" }: Row): number {
+  return ROW_BYTES + id.length + json.length + channel.length + recordKey.length;
 }

@@ -10,14 +10,13 @@ import { Subscription } from "./subscription.ts";
 
 /** A viewer whose socket stays full this long is disconnected. */
 const STALL_MS = 30_000;
-/** A stream ends after this time, so that the route authorizes its user again. */
-const LIFE_MS = 300_000;
-/** It ends up to this much earlier, so that pages which came together do not return together. */
-const LIFE_JITTER_MS = 60_000;
+/** A stream ends earlier by up to this share of its time, so that pages which came together do not return together. */
+const LIFE_JITTER = 0.2;
 
 /** What a {@link LiveSelection} stands for. It is kept apart, so that a selection which is sent as JSON shows nothing. */
 export interface Selected {
-  readonly topic: string;
+  /** The result of {@link identityOf}. */
+  readonly view: string;
   readonly id: string;
   readonly feeds: Feeds;
   readonly random: Random;
@@ -31,12 +30,15 @@ export function newSelection(kind: LiveSelection["kind"], what: Selected): LiveS
   return selection;
 }
 
-/** The selections of a page, by name. It is never empty. */
+/** The selections of a page, by name. */
 export type Page = readonly (readonly [name: string, selected: Selected])[];
 
 export function pageOf(selections: LiveSelections): Page {
   const remedy = "Name each view and choose its rows, as in { sales: sales.all() }.";
-  const page = Object.entries(selections)
+  // A view or a promise has no entries, and would silently select nothing.
+  if (Object.getPrototypeOf(Object.getPrototypeOf(selections) ?? Object.prototype) !== null)
+    throw invalidArgument({ message: "the selections must be a plain object", remedy });
+  return Object.entries(selections)
     .filter(([, selection]) => selection !== undefined)
     .map(([name, selection]) => {
       const found = selected.get(selection!);
@@ -44,8 +46,6 @@ export function pageOf(selections: LiveSelections): Page {
       const message = `"${name}" is not the result of a view's all(), key() or channel()`;
       throw invalidArgument({ message, remedy });
     });
-  if (page.length === 0) throw invalidArgument({ message: "no view is selected", remedy });
-  return page;
 }
 
 export function isClosed(page: Page): boolean {
@@ -60,7 +60,7 @@ export interface Sink {
   end(): void;
 }
 
-/** The stream of one page. */
+/** The stream of a page that has at least one view. */
 export class Viewer {
   isFull = false;
   writtenMs = 0;
@@ -73,7 +73,7 @@ export class Viewer {
   #isAwake = false;
   #turn = 0;
 
-  constructor(sink: Sink, page: Page) {
+  constructor(sink: Sink, page: Page, lifeMs: number) {
     const { feeds, random } = page[0]![1];
     this.#sink = sink;
     this.#clock = feeds.clock;
@@ -81,7 +81,8 @@ export class Viewer {
       sink.end();
       return;
     }
-    this.#life = this.#clock.setTimer(LIFE_MS - random.below(LIFE_JITTER_MS), () => this.end());
+    const earlyMs = random.below(Math.ceil(lifeMs * LIFE_JITTER));
+    this.#life = this.#clock.setTimer(lifeMs - earlyMs, () => this.end());
     this.#subscriptions = page.map(([name, what]) => new Subscription(this, name, what));
     for (const one of this.#subscriptions) one.feeds.add(one);
     const views = page.map(([name, what]) => [name, digestOf(what)] as const);
@@ -131,7 +132,16 @@ export class Viewer {
   }
 }
 
+const viewCounts = new Map<string, number>();
+
+/** Tells the views of a topic apart by the code of their callbacks, and those with equal code by the order of their creation. */
+export function identityOf(topic: string, callbacks: readonly unknown[]): string {
+  const code = JSON.stringify([topic, ...callbacks.map(String)]);
+  viewCounts.set(code, (viewCounts.get(code) ?? 0) + 1);
+  return `${code} ${viewCounts.get(code)}`;
+}
+
 /** It is the same on all instances. A page that gets another digest after a reconnect drops its rows at once. */
-function digestOf({ topic, id }: Selected): string {
-  return createHash("sha256").update(`${topic} ${id}`).digest("base64url").slice(0, 22);
+function digestOf({ view, id }: Selected): string {
+  return createHash("sha256").update(`${view} ${id}`).digest("base64url").slice(0, 22);
 }

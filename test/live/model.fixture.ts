@@ -49,7 +49,7 @@ type Frame = { view?: string; set?: [LiveKey, Value][]; delete?: LiveKey[] };
 
 const rides = topic("rides", {
   key: json<LiveKey>({ bigint: true }),
-  value: json<Value>({ bigint: true }),
+  value: json<Value>(),
 });
 
 function matches(choice: Choice | undefined, record: Written): boolean {
@@ -73,11 +73,12 @@ function startView(scene: Scene): LiveView {
   return liveView(scene.kafka, rides, {
     channel({ value }) {
       if (value.trick === "channel throws") throw new Error("no channel");
-      return value.channel as LiveKey;
+      // A double holds this integer, so it arrives as a number.
+      return value.channel === 2 ** 53 ? 2n ** 53n : (value.channel as LiveKey);
     },
     show({ value }) {
       if (value.trick === "show throws") throw new Error("not shown");
-      if (value.trick === "hidden") return undefined;
+      if (value.trick === "hidden") return [undefined, null, false][value.serial % 3];
       delete value.secret;
       return Object.assign(value, { channel: "*" });
     },
@@ -240,7 +241,7 @@ class World {
 
   #replace(page: Page): void {
     assert.equal(page.end?.reason, "refused");
-    for (const view of Object.values(page.views)) assert.equal(view?.rows.size, 0);
+    assert.deepEqual([page.views, [...page.drawn.values()].filter(Boolean)], [{}, []]);
     this.#users.delete(page);
     this.#openPage();
   }
@@ -255,7 +256,13 @@ class World {
 
   #route(page: Page, connection: Connection): void {
     const user = this.#users.get(page);
-    if (user === undefined) return void connection.writeHead(this.#pick([401, 403])).end();
+    if (user === undefined) {
+      // A page always gets the same answer, so it cannot wait for a better one.
+      const status = [401, 403, 307, 500, 200][[...this.#users.keys()].indexOf(page) % 5]!;
+      if (status === 200) sendLive(connection, { a: undefined });
+      else connection.writeHead(status).end();
+      return;
+    }
     const view = this.#pick(this.#views);
     const select = (choice: Choice) =>
       choice.kind === "all" ? view.all() : view[choice.kind](choice.name as LiveKey);

@@ -24,7 +24,6 @@ export class Connection extends Writable {
   readonly body: ReadableStream<Uint8Array>;
   status = 0;
   headers: Record<string, string> = {};
-  isRedirected = false;
   /** Each write that has left the server. */
   readonly chunks: Buffer[] = [];
   onChunk: ((chunk: Buffer) => void) | undefined;
@@ -106,12 +105,22 @@ export class Page {
   /** The errors that the page has reported. */
   readonly errors: unknown[] = [];
   readonly watch: LiveWatch;
+  readonly window = new EventTarget();
+  /** How long the computer has slept. Only its wall clock shows that. */
+  sleptMs = 0;
+  /** The number of rows of each view on the screen of a page that skips missing views. */
+  readonly drawn = new Map<string, number>();
 
   constructor(clock: Clock, route: Route, options?: WatchLiveOptions) {
     this.route = route;
     const globals = {
       ...timersOf(clock),
-      globalThis: { reportError: (error: unknown) => this.errors.push(error) },
+      Date: { now: () => clock.nowMs() + this.sleptMs },
+      globalThis: {
+        reportError: (error: unknown) => this.errors.push(error),
+        addEventListener: this.window.addEventListener.bind(this.window),
+        removeEventListener: this.window.removeEventListener.bind(this.window),
+      },
       fetch: (_url: string, request: RequestInit) => this.#fetch(request),
     };
     // oxlint-disable-next-line typescript/no-implied-eval -- the browser's globals become parameters
@@ -120,6 +129,7 @@ export class Page {
     const onChange = (views: LiveViews): void => {
       this.views = views;
       this.calls++;
+      for (const [name, view] of Object.entries(views)) this.drawn.set(name, view!.rows.size);
       this.onChange?.(views);
     };
     this.watch = watch("/live", onChange, options);
@@ -146,9 +156,12 @@ export class Page {
     request.signal?.addEventListener("abort", () => connection.destroy());
     this.connections.push(connection);
     await this.route(connection, request);
-    const { status, body, isRedirected: redirected } = connection;
+    const { body } = connection;
+    // As in a browser, for a redirect to another origin.
+    if (connection.status === 307 && request.redirect !== "manual") throw new TypeError("CORS");
+    const status = connection.status === 307 ? 0 : connection.status;
     const headers = new Headers(connection.headers);
-    return { ok: status < 300, status, body, headers, redirected };
+    return { ok: status === 200, status, body, headers };
   }
 }
 

@@ -34,7 +34,18 @@ function open(t: TestContext, options?: WatchLiveOptions) {
 }
 
 const ROWS = new Map([["a", 1]]);
-const EMPTY = { rows: new Map(), stale: true };
+
+function assertCleared(page: Page): void {
+  assert.deepEqual([page.views, [...page.drawn.values()]], [{}, [0, 0]]);
+}
+
+test("a watch begins with a call without views, so the rows of a former watch go", async () => {
+  const clock = new SimClock();
+  const page = new Page(clock, () => new Promise(() => undefined));
+  await clock.advance(1);
+  page.watch.stop();
+  assert.deepEqual([page.calls, page.views], [1, {}]);
+});
 
 test("a change makes new objects for its view only, and a heartbeat calls nothing", async (t) => {
   const { page, load, change } = open(t);
@@ -47,28 +58,84 @@ test("a change makes new objects for its view only, and a heartbeat calls nothin
   assert.equal(page.views["other"], before["other"]);
 });
 
-for (const status of [400, 401, 403, 404]) {
+for (const status of [301, 307, 400, 401, 403, 404]) {
   test(`status ${status} empties each view and ends the watch`, async (t) => {
     const { page, load, reconnect, clock } = open(t);
     await load();
     await reconnect((connection) => connection.writeHead(status).end());
-    assert.deepEqual(page.views, { view: EMPTY, other: EMPTY });
-    assert.deepEqual(page.end, { reason: "refused", status });
+    assertCleared(page);
+    assert.deepEqual(page.end, { reason: "refused", status: status < 400 ? 302 : status });
     assert.equal(clock.nextAtMs, undefined);
   });
 }
 
-test("other failures keep the rows as stale, and are retried with growing pauses", async (t) => {
+for (const status of [200, 204, 410, 419, 500]) {
+  test(`status ${status} without a stream drops the rows, and is retried`, async (t) => {
+    const { page, load, reconnect, clock } = open(t);
+    await load();
+    const { route } = page;
+    await reconnect((connection) => connection.writeHead(status).end());
+    assertCleared(page);
+    page.route = route;
+    await clock.advance(5_000);
+    await load();
+    assert.deepEqual(page.rows(), ROWS);
+  });
+}
+
+test("headers may be a Headers, and their error drops the rows and is reported", async (t) => {
+  let token: string | undefined = "ann";
+  const headers = () => new Headers({ authorization: token!.trim() });
+  const { page, load, reconnect } = open(t, { headers });
+  await load();
+  const { route } = page;
+  let sent: string | null = null;
+  await reconnect((connection, request) => {
+    sent = new Headers(request.headers).get("authorization");
+    route(connection, request);
+  });
+  await load();
+  token = undefined;
+  await reconnect(route);
+  assertCleared(page);
+  assert.deepEqual([sent, page.errors[0] instanceof TypeError, page.end], ["ann", true, undefined]);
+});
+
+for (const cause of ["an outage", "a sleep", "leaving the page"]) {
+  test(`rows go after ${cause}, and return with the next stream`, async (t) => {
+    const { page, load, reconnect, clock } = open(t);
+    await load();
+    const { route } = page;
+    if (cause === "an outage") {
+      await reconnect((connection) => connection.writeHead(503).end());
+      await clock.advance(590_000);
+      assert.deepEqual(page.rows(), ROWS);
+      await clock.advance(10_000);
+    } else if (cause === "a sleep") page.sleptMs = 600_000;
+    else page.window.dispatchEvent(new Event("pagehide"));
+    await clock.advance(500);
+    assertCleared(page);
+    page.route = route;
+    await clock.advance(5_000);
+    await load();
+    assert.deepEqual(page.rows(), ROWS);
+  });
+}
+
+test("outages keep the rows as stale, and are retried with growing pauses", async (t) => {
   const { page, load, reconnect, clock, hello } = open(t);
   await load();
   const failures: Route[] = [
-    (connection) => connection.writeHead(502).end(),
-    (connection) => connection.writeHead(200, { "content-type": "text/html" }).end(),
+    ...[408, 429, 502, 503, 504].map(
+      (status): Route =>
+        (one) =>
+          one.writeHead(status).end(),
+    ),
     (connection) =>
       connection.writeHead(200, { "content-type": "text/event-stream" }).write("data: {\n"),
     () => Promise.reject(new TypeError("Failed to fetch")),
   ];
-  await reconnect((one, request) => failures[page.connections.length % 4]!(one, request));
+  await reconnect((one, request) => failures[page.connections.length % 7]!(one, request));
   await clock.advance(60_000);
   assert.deepEqual([page.rows(), page.isStale(), page.end], [ROWS, true, undefined]);
   assert.ok(page.connections.length > 12 && page.connections.length < 50);
@@ -78,15 +145,11 @@ test("other failures keep the rows as stale, and are retried with growing pauses
   assert.equal(page.isStale(), false);
 });
 
-test("a redirect to a login page, or a first response that is no stream, ends the watch", async (t) => {
-  const html: Route = (connection) => connection.writeHead(200, { "content-type": "text/html" });
-  const { page, load, reconnect, clock } = open(t);
-  await load();
-  await reconnect((one, request) => html(Object.assign(one, { isRedirected: true }), request));
-  const mistyped = new Page(clock, html);
+test("a first response that is no stream ends the watch", async () => {
+  const clock = new SimClock();
+  const page = new Page(clock, (one) => one.writeHead(200, { "content-type": "text/html" }));
   await clock.advance(1);
-  assert.deepEqual(page.views["view"], EMPTY);
-  for (const { end } of [page, mistyped]) assert.deepEqual(end, { reason: "refused", status: 200 });
+  assert.deepEqual(page.end, { reason: "refused", status: 200 });
 });
 
 for (const views of [{ view: "bob", other: "all" }, { other: "all" }]) {
@@ -94,7 +157,8 @@ for (const views of [{ view: "bob", other: "all" }, { other: "all" }]) {
     const { page, load, reconnect, hello } = open(t);
     await load();
     await reconnect(hello(views));
-    assert.deepEqual(page.views, { view: EMPTY, other: { rows: ROWS, stale: false } });
+    assert.deepEqual(page.views, { other: { rows: ROWS, stale: false } });
+    assert.equal(page.drawn.get("view"), 0);
   });
 }
 
@@ -141,7 +205,7 @@ test("a silent stream or request is given up, and each request gets fresh header
 
 test("an error of the page's function is reported, and the watch continues", async (t) => {
   const { page, load } = open(t);
-  page.onChange = () => assert.fail("cannot draw");
+  page.onChange = (views) => assert.deepEqual(views, {}, "cannot draw");
   await load();
   assert.deepEqual([page.errors.length, page.connections.length], [2, 1]);
 });

@@ -49,7 +49,7 @@ test("an open transaction hides later commits, so the view loads after it and is
   const view = liveView(scene.kafka, "t");
   const page = scene.page(view.all());
   await scene.pause(25_000);
-  assert.deepEqual([view.status().state, page.calls], ["loading", 0]);
+  assert.deepEqual([view.status().state, page.views], ["loading", {}]);
   assert.equal(page.connections.length, 1, "heartbeats keep a waiting stream open");
   await first.abort();
   await scene.shows(page, { a: 1 });

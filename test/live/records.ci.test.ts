@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { avro, json, protobuf, topic } from "../../src/index.ts";
 import { liveView, type LiveKey } from "../../src/live/index.ts";
-import { streams, tumbling } from "../../src/streams/index.ts";
+import { session, streams, tumbling } from "../../src/streams/index.ts";
 import { markedBlock } from "../../scripts/docs/marked-blocks.ts";
 import { runWith } from "../client/documented-program.fixture.ts";
 import { Scene, START_MS } from "./scene.fixture.ts";
@@ -26,6 +26,90 @@ test("numbers keep their digits on the page, however the topic is declared", asy
   const typed = topic("t", { value: json<{ id: number }>() });
   const picked = liveView(scene.kafka, typed, { show: ({ value: { id } }) => ({ id }) });
   await scene.shows(scene.page(picked.key("object")), { object: { id: ID } });
+  const long = topic("t", { value: json<{ list: number[] }>({ bigint: true }) });
+  const moved = liveView(scene.kafka, long, {
+    show: ({
+      value: {
+        list: [, a, b, c, d],
+      },
+    }) => ({ a, b: [`${b}`], sum: c! + d! }),
+  });
+  const object = { a: DECIMAL, b: ["1234567890123.4567"], sum: 0.1 + 0.2 + 0.1 };
+  await scene.shows(scene.page(moved.key("object")), { object });
+  const doubled = liveView(scene.kafka, topic("t", { value: json<number>() }), {
+    show: ({ value }) => 2 * value,
+  });
+  await scene.shows(scene.page(doubled.all()), {});
+  assert.equal(doubled.status().badRecords, 3);
+});
+
+test("each callback gets exact ids, and keys that become one row cause a warning", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t");
+  const ids = [ID - 1n, ID];
+  for (const id of ids) await scene.write("t", `{"t":"a","id":${id}}`, `{"of":{"user":${id}}}`);
+  const declared = topic("t", {
+    key: json<{ t: string; id: number }>(),
+    value: json<{ of: { user: number } }>(),
+  });
+  const view = liveView(scene.kafka, declared, {
+    key: ({ key }) => `${key.t}/${key.id}`,
+    channel: ({ value }) => String(value.of.user),
+    show: ({ key }) => ({ renamed: key.id }),
+  });
+  for (const id of ids)
+    await scene.shows(scene.page(view.channel(`${id}`)), { [`a/${id}`]: { renamed: id } });
+  const merging = liveView(scene.kafka, declared, { key: ({ key }) => key.t });
+  await merging.ready();
+  assert.deepEqual([view.status().badRecords, merging.status().badRecords], [0, 1]);
+  assert.match(scene.warnings.join(), /different keys replace each other/);
+});
+
+test("null and false from show hide a row, and no boolean is lost silently", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t");
+  for (const on of [true, false, null]) await scene.write("t", `${on}`, `{"on":${on}}`);
+  await scene.write("t", "bare", "false");
+  const declared = topic("t", { value: json<{ on: boolean | null }>() });
+  const guarded = liveView(scene.kafka, declared, { show: ({ value }) => value.on && [1] });
+  await scene.shows(scene.page(guarded.all()), { true: [1] });
+  const same = liveView(scene.kafka, declared, { show: ({ value }) => value });
+  await scene.shows(scene.page(same.key("bare")), { bare: false });
+  assert.equal(scene.warnings.length, 0);
+  await liveView(scene.kafka, declared, { show: ({ value }) => value.on }).ready();
+  assert.match(scene.warnings.join(), /show returns false/);
+});
+
+test("bytes reach the page as Base64, and a warning of an outage names no option of the client", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t");
+  await scene.write("t", "a", "hi");
+  const view = liveView(scene.kafka, topic("t"), { show: ({ value }) => ({ value }) });
+  await scene.shows(scene.page(view.all()), { a: { value: "aGk=" } });
+  await scene.broker.faults.stop();
+  await scene.until("the view warns", () => /cannot read/.test(scene.warnings.join()));
+  assert.match(scene.warnings.join(), /cannot read its topic.*"remedy":"Check the brokers/);
+});
+
+test("a session that was merged into another one disappears", async () => {
+  await using scene = await Scene.open();
+  const input = topic("in", { key: "string", value: json() });
+  const output = topic("out", { key: "string", value: json() });
+  await scene.writer.admin.ensure([input, output]);
+  const program = streams("sessions");
+  program
+    .stream(input)
+    .window(session({ gapMs: 10_000, graceMs: 60_000 }))
+    .count("visits")
+    .updates()
+    .to(output, { key: ({ start }, { key }) => [key, start] });
+  await program.start(scene.writer);
+  const page = scene.page(liveView(scene.kafka, output).all());
+  const [start, end] = [START_MS - 16_000, START_MS];
+  for (const timestamp of [start, end]) await scene.write("in", "u", "1", { timestamp });
+  await scene.until("the page has two sessions", () => page.rows()?.size === 2);
+  await scene.write("in", "u", "1", { timestamp: start + 8_000 });
+  await scene.shows(page, { [`["u",${start}]`]: { start, end, value: 3 } });
 });
 
 test("64-bit ids that round to the same number share no row and no channel", async () => {
@@ -129,7 +213,7 @@ test("a view reads registry codecs, and hides no row while the registry is unava
     const view = liveView(scene.kafka, declared("http://two"));
     const page = scene.page(view.key("a"));
     await scene.pause(3_000);
-    assert.deepEqual([view.status().state, page.calls], ["loading", 0]);
+    assert.deepEqual([view.status().state, page.views], ["loading", {}]);
     await scene.broker.schemaRegistry.start();
     await scene.shows(page, { a: { id: name === "avro" ? ID : String(ID) } });
     assert.equal(view.status().badRecords, 0);
@@ -141,11 +225,15 @@ test("a table and the guide's windows reach the page, and windows that share a k
   const declare = <const N extends string>(name: N) =>
     topic(name, { key: "string", value: json(), config: { "cleanup.policy": "compact" } });
   const orders = topic("orders", { key: "string", value: json() });
-  const [totals, ordersPerMinute, shared] = [declare("t"), declare("m"), declare("s")];
+  const [totals, ordersPerMinute, shared] = [
+    declare("t"),
+    declare("orders-per-minute"),
+    declare("s"),
+  ];
   await scene.writer.admin.ensure([orders, totals, ordersPerMinute, shared]);
   const { kafka } = scene;
   const program = streams("guide");
-  const names = { program, orders, ordersPerMinute, tumbling, liveView, kafka };
+  const names = { program, orders, topic, json, tumbling, liveView, kafka };
   const minutes = await runWith(names, `${markedBlock("live-windows")}; return minutes;`);
   const other = streams("other");
   const stream = other.stream(orders);

@@ -56,6 +56,35 @@ test("a stream equals the documented sample, and a page reads that sample", asyn
   assert.deepEqual(page.views, { drivers: { rows: new Map([["bob", bob]]), stale: false } });
 });
 
+test("views of one topic have different digests, also if their callbacks have the same code", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t");
+  const byField = (field: string) =>
+    liveView(scene.kafka, topic("t", { value: json<Record<string, number>>() }), {
+      channel: ({ value }) => value[field],
+    });
+  const views = [byField("customer"), byField("seller")];
+  views.push(liveView(scene.kafka, "t", { channel: () => 7 }));
+  const digests = [...views, ...views].map(
+    (view) => /"views":.*/.exec(connect(view.channel(7)).text)![0],
+  );
+  assert.equal(new Set(digests).size, 3);
+});
+
+test("the route is asked again within recheckMs, and may then select nothing", async () => {
+  await using scene = await Scene.open();
+  const view = await openView(scene);
+  let selection: LiveSelection | undefined = view.all();
+  const page = scene.page((one) => sendLive(one, { view: selection }, { recheckMs: 2_000 }));
+  await scene.shows(page, {});
+  selection = undefined;
+  await scene.until("the view is missing", () => page.rows() === undefined, 2_600);
+  selection = view.all();
+  await scene.shows(page, {});
+  assert.match(await liveResponse({}).text(), /"views":\[\]/);
+  assert.throws(() => liveResponse({}, { recheckMs: 300_001 }), /recheckMs/);
+});
+
 test("viewers of a selection share the bytes of a change, and others get nothing", async () => {
   await using scene = await Scene.open();
   const view = await openView(scene);
@@ -121,7 +150,7 @@ test("a large snapshot is sent in slices as the socket drains, and the page gets
     assert.ok(page.connection.writableLength > 60_000 && page.connection.writableLength < 70_000);
     page.connection.step();
   }
-  assert.equal(page.calls, 0);
+  assert.deepEqual(page.views, {});
   page.connection.resume();
   await scene.shows(page, rows);
   assert.equal(page.connections.length, 1);
@@ -204,7 +233,7 @@ test("a HEAD request, a client that has left and an invalid selection leave no v
   const { headers } = liveResponse({ view: view.all() });
   assert.equal(headers.get("cache-control"), "no-store, no-transform");
   assert.equal(headers.get("x-accel-buffering"), "no");
-  for (const selections of [{}, { view }, view.all(), { ok: view.all(), bad: { kind: "all" } }])
+  for (const selections of [view, { view }, view.all(), { ok: view.all(), bad: { kind: "all" } }])
     assert.throws(() => sendLive(invalid, selections as never), { code: "INVALID_ARGUMENT" });
   await scene.pause(100);
   assert.deepEqual([invalid.status, view.status().viewers], [0, 0]);

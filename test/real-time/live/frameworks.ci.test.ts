@@ -49,6 +49,13 @@ for (const name of FRAMEWORKS) {
       assert.doesNotMatch(stream.text, /note/);
     });
 
+    test("a route that selects nothing sends a stream without views", async () => {
+      using stream = await server.open(name, "guest");
+      await until("the response ends", () => stream.hasEnded);
+      assert.match(stream.headers["content-type"] ?? "", /^text\/event-stream/);
+      assert.match(stream.text, /^data: .*"views":\[\]\}\n\n$/);
+    });
+
     test("neither a HEAD request nor a user who leaves during the login stays a viewer", async () => {
       {
         using _ = await server.open(name, "slow");

@@ -65,7 +65,7 @@ async function reactPage(): Promise<string> {
     import { StrictMode } from "react";
     import { createRoot } from "react-dom/client";
     globalThis.root = createRoot(document.querySelector("main"));
-    root.render(<StrictMode><Sales /></StrictMode>);`;
+    root.render(<StrictMode><Sales url="/live" /></StrictMode>);`;
   const { outputFiles } = await build({
     stdin: { contents, loader: "jsx", resolveDir: scratch.path },
     nodePaths: [join(installed, "node_modules")],
@@ -90,15 +90,23 @@ async function startServer(): Promise<Example> {
     const kafka = await connect("${broker.bootstrap}");
     for (const name of ["sales-by-region", "locations", "orders", "orders-per-minute"])
       await kafka.admin.createTopic({ name });
+    const loggedOut = new Set();
     const requireLogin = (request, response, next) => {
+      request.sessionID = request.headers.cookie;
       request.user = { city: request.headers.cookie?.split("=")[1] };
+      if (loggedOut.has(request.sessionID)) return response.redirect("http://localhost:" + server.address().port + "/login");
       return request.user.city ? next() : response.sendStatus(401);
     };
     ${markedBlock("live-server")}
     ${markedBlock("live-file")}
+    ${markedBlock("live-logout")}
+    app.post("/logout", requireLogin, (request, response) => {
+      loggedOut.add(request.sessionID);
+      endStreams(request.sessionID);
+      response.end();
+    });
     const program = streams("shop", { startFrom: { "orders-per-minute": "history" } });
     const orders = topic("orders", { key: "string", value: json() });
-    const ordersPerMinute = topic("orders-per-minute", { key: "string", value: json() });
     ${markedBlock("live-windows")}
     await program.start(kafka);
     app.get("/minutes", (request, response) => sendLive(response, { minutes: minutes.channel("EU") }));
@@ -172,6 +180,20 @@ test("a channel has each window of its region, also after a late record", async 
       { start: start + 60_000, end: start + 120_000, value: 1 },
     ]),
   );
+});
+
+test("a logout ends the streams of its session, and a redirect to another origin is a refusal", async () => {
+  const page = await openPage("login", []);
+  await page.context().addCookies([{ name: "city", value: "Bern", url: origin }]);
+  const result = await page.evaluate(`import("/moldau-browser.js").then(async ({ watchLive }) => {
+    let last;
+    const end = await watchLive("/drivers", (views) => {
+      if (views.drivers && !last.drivers) fetch("/logout", { method: "POST" });
+      last = views;
+    });
+    return [end, last];
+  })`);
+  assert.deepEqual(result, [{ reason: "refused", status: 302 }, {}]);
 });
 
 test("the plain page and the React page follow the topic, a logout, an unmount and an outage", async () => {
