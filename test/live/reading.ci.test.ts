@@ -34,7 +34,9 @@ test("the first snapshot has the transaction that was committed just before the 
   for (let value = 0; value < 3; value++) {
     await scene.writer.transaction("id", (one) => one.send("t", { key: "a", value: `${value}` }));
     const page = scene.page(view.all());
-    const first = await new Promise((resolve) => (page.onChange = resolve));
+    const first = await new Promise((resolve) => {
+      page.onChange = (views) => views["view"] && resolve(views);
+    });
     assert.deepEqual(first, { view: { rows: new Map([["a", value]]), stale: false } });
   }
 });
@@ -58,7 +60,7 @@ test("an open transaction hides later commits, so the view loads after it and is
   await second.send("t", { key: "b", value: "2" });
   const late = scene.page(view.all());
   await scene.pause(4_900);
-  assert.equal(late.calls, 0);
+  assert.deepEqual(late.views, {});
   await scene.pause(1_200);
   assert.deepEqual([late.rows(), late.isStale()], [new Map([["a", 1]]), true]);
   assert.equal(page.isStale(), true);

@@ -84,7 +84,9 @@ for (const name of names) {
   await view.ready();
   served.set(name, {
     view,
-    ...(await frameworks[name]((user) => ({ notes: user === "guest" ? undefined : view.channel(user) }))),
+    ...(await frameworks[name]((user) => ({
+      notes: user === "guest" ? undefined : view.channel(user),
+    }))),
   });
 }
 
