@@ -160,13 +160,14 @@ export async function fillLarge(broker: ConsoleBroker): Promise<void> {
   const kafka = await connect(broker.bootstrap, { clientId: "bench" });
   const name = (kind: string, index: number): string => `${kind}-${String(index).padStart(4, "0")}`;
   for (let from = 0; from < TOPICS; from += 100) {
-    await kafka.admin.createTopics(
+    const created = await kafka.admin.createTopics(
       Array.from({ length: 100 }, (_, index) => ({
         name: name("topic", from + index),
         partitions: PARTITIONS,
       })),
       { timeoutMs: 120_000 },
     );
+    for (const { error } of created) if (error !== undefined) throw error;
   }
   const producer = kafka.producer();
   for (let topic = 0; topic < TOPICS; topic++) {

@@ -14,6 +14,7 @@ export class FieldReader {
   #read = 0;
   #present = 0;
   #unreadable = 0;
+  #hasHidden = false;
   #mayHaveSchema = false;
   readonly #withLongKeys = new Set<string>();
 
@@ -24,19 +25,22 @@ export class FieldReader {
   }
 
   /**
-   * Returns the field's value, `undefined` if the record lacks it, or {@link UNREADABLE}.
+   * Returns the field's value, `undefined` if the record lacks it, or {@link UNREADABLE}. A field is also unreadable if only
+   * this record hides it, such as in a value that is not JSON.
    *
-   * @throws MoldauError if a mask hides the field, because the answer would reveal it or be wrong
+   * @throws MoldauError if a mask hides the field in the whole topic, because the answer would reveal it or be wrong
    */
   read(record: SelectableRecord): unknown {
-    const value = this.#decoder.field(record, this.field);
-    if (value === HIDDEN) {
+    const found = this.#decoder.field(record, this.field);
+    if (found === HIDDEN && this.#decoder.hidesInTopic(record.topic, this.field)) {
       throw selectionRefusal(
         `${this.field.text} is hidden in ${record.topic}, so it can be neither compared nor counted`,
         "Choose another field.",
         this.#condition,
       );
     }
+    const value = found === HIDDEN ? UNREADABLE : found;
+    this.#hasHidden ||= found === HIDDEN;
     this.#read++;
     if (value === UNREADABLE) this.#unreadable++;
     else if (value !== undefined) this.#present++;
@@ -49,7 +53,13 @@ export class FieldReader {
 
   /** Why the field of a record is {@link UNREADABLE}. */
   doubtAbout(record: SelectableRecord): Doubt {
-    const { root } = this.field;
+    const { root, text } = this.field;
+    // The other reasons would tell something about the hidden bytes.
+    if (this.#decoder.hides(record, this.field)) {
+      const isWhole = this.#decoder.hides(record, { ...this.field, path: "" });
+      const reason = isWhole ? `the ${root} is hidden as a whole` : `${text} is hidden`;
+      return { kind: "unreadable", reason };
+    }
     if (root !== "key" && root !== "value")
       return { kind: "unreadable", reason: "the header is not text" };
     if (this.#decoder.lacksSchema(record, root)) return unknownSchema(root);
@@ -65,7 +75,8 @@ export class FieldReader {
     const { text, root } = this.field;
     if (withLeftOut && this.#unreadable > 0) {
       const part = root === "headers" ? "header" : root;
-      yield `The answer leaves out ${recordsText(this.#unreadable, isCounted)} in which ${text} cannot be read. Such a ${part} is not JSON, or its schema is unknown.`;
+      const hidden = this.#hasHidden ? "hidden or " : "";
+      yield `The answer leaves out ${recordsText(this.#unreadable, isCounted)} in which ${text} cannot be read. Such a ${part} is ${hidden}not JSON, or its schema is unknown.`;
     }
     if (this.#mayHaveSchema)
       yield "Keys of 8 bytes were read as 64-bit integers. If they have a schema instead, name their schema registry, as with --registry.";

@@ -13,6 +13,7 @@ import { HIDDEN, type RecordDecoder } from "./record-decoder.ts";
 import { RecordFilter } from "./record-filter.ts";
 import { SelectionScan } from "./selection-scan.ts";
 import { selectionRefusal } from "./refusal.ts";
+import { jsonIn } from "./same-json.ts";
 import type { SelectableRecord, Selection } from "./selection.ts";
 import { WaitingGroups } from "./waiting-groups.ts";
 
@@ -28,8 +29,8 @@ const TRACE_ID = /^(?:[\da-f]{2}-)?(?!0{32})([\da-f]{32})(?:-.*)?$/i;
 /** What the records of a trail share. A record needs only one of the two. */
 export interface TrailMarks {
   readonly key?: Buffer | undefined;
-  /** The key as it was typed, if it had spaces around it. Records with this key belong to the trail too. */
-  readonly untrimmedKey?: Buffer | undefined;
+  /** The key as it was typed, if it had spaces, quotes or `key =` around it. Records with these keys belong to the trail too. */
+  readonly typedKeys?: readonly Buffer[] | undefined;
   readonly traceId?: string | undefined;
 }
 
@@ -76,17 +77,24 @@ export function parseTraceId(text: string): string {
 
 /**
  * The marks for a text that is a key, a trace id or a header `traceparent`. A hash has the form of a trace id, so such a text
- * is searched as both.
+ * is searched as both. It may be written as in the search bar, with quotes or `key =`.
  * @throws MoldauError if the text is blank
  */
 export function marksOfText(text: string): TrailMarks {
   const trimmed = text.trim();
   if (trimmed === "") throw nothingToFollow();
+  const bare = unquoted(trimmed.replace(/^(?:key\s*=+|(?:headers\.)?traceparent\s*[:=])\s*/i, ""));
+  const [key = "", ...typed] = new Set([bare || trimmed, trimmed, text]);
   return {
-    key: Buffer.from(trimmed),
-    untrimmedKey: trimmed === text ? undefined : Buffer.from(text),
-    traceId: traceIdIn(trimmed.replace(/^traceparent\s*[:=]\s*/i, "")),
+    key: Buffer.from(key),
+    typedKeys: typed.map((one) => Buffer.from(one)),
+    traceId: traceIdIn(bare),
   };
+}
+
+function unquoted(text: string): string {
+  const json = text.startsWith('"') ? jsonIn(text) : undefined;
+  return typeof json === "string" ? json : text.replace(/^(["'])(.*)\1$/s, "$2");
 }
 
 /** The key and the trace id of a record, unless they are hidden. A decoded key also finds the same key under another schema id. */
@@ -179,15 +187,13 @@ async function chooseTopics(
 class MarkFinder {
   readonly #decoder: RecordDecoder;
   readonly #byKey: RecordFilter | undefined;
-  readonly #untrimmedKey: Buffer | undefined;
   readonly #traceId: string | undefined;
   readonly #hiding = { key: new Set<string>(), "trace id": new Set<string>() };
 
-  constructor({ key, untrimmedKey, traceId }: TrailMarks, decoder: RecordDecoder) {
+  constructor({ key, typedKeys = [], traceId }: TrailMarks, decoder: RecordDecoder) {
     if (key === undefined && traceId === undefined) throw nothingToFollow();
-    this.#untrimmedKey = untrimmedKey;
     this.#decoder = decoder;
-    this.#byKey = key && new RecordFilter({ key }, decoder);
+    this.#byKey = key && new RecordFilter({ key, keys: typedKeys }, decoder);
     this.#traceId = traceId;
   }
 
@@ -206,19 +212,13 @@ class MarkFinder {
   }
 
   #find(record: SelectableRecord, hasKey: boolean): FoundBy {
-    if (hasKey || this.#hasUntrimmedKey(record)) return "key";
+    if (hasKey) return "key";
     if (this.#byKey !== undefined && this.#decoder.hides(record, KEY))
       this.#hiding.key.add(record.topic);
     if (this.#traceId === undefined) return undefined;
     const header = this.#decoder.field(record, TRACE_PARENT);
     if (header === HIDDEN) this.#hiding["trace id"].add(record.topic);
     return traceIdIn(header) === this.#traceId ? "trace" : undefined;
-  }
-
-  #hasUntrimmedKey(record: SelectableRecord): boolean {
-    const key = this.#untrimmedKey;
-    if (key === undefined || record.key?.equals(key) !== true) return false;
-    return this.#decoder.shown(record).key?.equals(key) === true;
   }
 }
 

@@ -31,6 +31,8 @@ export type Part = "key" | "value";
 export interface RecordMasks {
   /** Returns `undefined` if nothing in the record is hidden. */
   of(record: SelectableRecord): RecordMask | undefined;
+  /** Whether a rule hides the field in the whole topic. Other fields are hidden only in records of an unexpected form, or in copies. */
+  names(topic: string, field: Field): boolean;
 }
 
 export interface RecordMask {
@@ -142,6 +144,10 @@ export class RecordDecoder {
 
   isMasked(record: SelectableRecord): boolean {
     return this.#masks?.of(record) !== undefined;
+  }
+
+  hidesInTopic(topic: string, field: Field): boolean {
+    return this.#masks?.names(topic, field) === true;
   }
 
   hides(record: SelectableRecord, field: Field): boolean {

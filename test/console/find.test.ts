@@ -23,6 +23,8 @@ test("a typed text finds keys and trace ids in the last 24 hours, in each form t
     { key: "order-7", value: "old", timestamp: oldMs },
     { key: "order-7", value: "new", headers: { traceparent: PARENT } },
     { key: "order-7 ", value: "padded" },
+    { key: '"order-8"', value: "quoted" },
+    { key: "key=order-8", value: "named" },
     { key: TRACE, value: "hashed" },
     { key: "17", value: "digits" },
     { key: Buffer.from("0000000000000011", "hex"), value: "long" },
@@ -34,6 +36,15 @@ test("a typed text finds keys and trace ids in the last 24 hours, in each form t
     [pathOf("order-7 "), "new padded"],
     [pathOf("order-7", { from: "oldest" }), "new old"],
     [pathOf("order-7", { to: `time:${oldMs + 1}` }), "old"],
+    [pathOf('"order-7"'), "new"],
+    [pathOf("'order-7'"), "new"],
+    [pathOf("key = order-7"), "new"],
+    [pathOf('key=="order\\u002d7"', { by: "key" }), "new"],
+    [pathOf(' "order-8" '), "quoted"],
+    [pathOf("key=order-8", { by: "key" }), "named"],
+    [pathOf('key = "17"'), "digits long"],
+    [pathOf(`"${TRACE}"`), "hashed new"],
+    [pathOf("key ="), ""],
     [pathOf("order"), ""],
     [pathOf(TRACE), "hashed new"],
     [pathOf(TRACE, { by: "key" }), "hashed"],
@@ -61,7 +72,7 @@ test("the answer for a hidden key is the same whether or not a record has that k
   );
   const masks = new Masks(["people:key"]);
   const client = await cluster.startConsole({ hidden: { masks, exceptUsers: new Set() } });
-  for (const find of ["ada", "bob ", "eve"]) {
+  for (const find of ["ada", "bob ", "eve", 'key = "ada"']) {
     const { steps, notes } = await client.get<TrailAnswer>(pathOf(find));
     assert.deepEqual(steps, []);
     assert.deepEqual(notes, ["The answer may lack records whose key is hidden, in people."]);

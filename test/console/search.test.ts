@@ -260,10 +260,51 @@ test("a search stops when its connection is closed", async (t) => {
   assert.ok(mock.callCount() < records / 2, `${mock.callCount()} records were checked`);
 });
 
+test("a record that hides more than the rules name is left out and counted in every view", async () => {
+  await using features = await Features.start();
+  const masks = new Masks(["value.user.email"]);
+  const client = await features.console("ada", { hidden: { masks, exceptUsers: new Set() } });
+  const conditions = [readCondition("value.user.n > 0")];
+  const query = queryOf(conditions);
+  const live = client.events(`/api/live?tail=orders&${query}`, "message", () => true);
+  await sleep(features.cluster.clock, 1000);
+  const unknownSchema = Buffer.from("00000000070102", "hex");
+  const values = ["secret", unknownSchema, '{"user":"secret"}', '{"user":{"n":1,"id":"found"}}'];
+  await features.kafka.producer().sendAll(
+    "orders",
+    values.map((value) => ({ value })),
+  );
+  const replay = jsonRequest("POST", { ...WHOLE, conditions });
+  const replayed = await (await client.fetch(`${ORDERS}/replay`, replay)).text();
+  assert.match(replayed, /leaves out 3 records .* hidden or not JSON/);
+  const views = [
+    JSON.stringify(await live),
+    (await features.records("copy")).map(({ value }) => String(value)).join(),
+  ];
+  for (const route of ["messages", "messages.ndjson", "messages.csv"])
+    views.push(await client.text(`${ORDERS}/${route}?${query}`));
+  for (const route of ["search", "count"])
+    views.push(await client.text(`${ORDERS}/${route}?by=value.user.id`));
+  for (const text of views)
+    assert.deepEqual(new Set(text.match(/found|secret/g)), new Set(["found"]), text);
+  for (const question of [query, "by=value.user.n", "sum=value.user.n"]) {
+    const { count, leftOut } = await client.get<SearchAnswer>(`${ORDERS}/search?${question}`);
+    assert.deepEqual([count, leftOut.map((records) => records.count)], [1, [3]]);
+    assert.match(leftOut[0]!.text, /the value is hidden as a whole/);
+    const chosen = [...(question === query ? conditions : []), ...leftOut[0]!.conditions!];
+    assert.deepEqual(await offsetsOf(client, chosen), [0, 1, 2]);
+  }
+  assert.equal((await client.fetch(`${ORDERS}/search?by=value.user.email`)).status, 400);
+});
+
 test("topics that differ only in hidden values get the same answers", async () => {
   const secrets = [
     ["ada@a.org", "ada@a.org", "ada@a.org", "ada@a.org"],
     [7, "***", { deep: ["ada", "green"] }, "*\\bob"],
+  ];
+  const withoutFields = [
+    ["ada", "ada", "ada", "ada"],
+    ["7", "***", '{"n":1,"item":"green"', Buffer.of(0xff, 7)],
   ];
   const questions = [
     "",
@@ -289,6 +330,12 @@ test("topics that differ only in hidden values get the same answers", async () =
     "where=value>a",
     "where=value.n>0&leftOut=type",
     "where=value.n>0&leftOut=unreadable",
+    "where=value.n=1",
+    "where=value.n!=1",
+    "where=value.n=null",
+    "where=value.n is unreadable",
+    "where=value.n>0&leftOut=schema",
+    "by=value.item",
     "by=value",
     "by=key",
     "by=value.email",
@@ -297,7 +344,7 @@ test("topics that differ only in hidden values get the same answers", async () =
     "columns=value.email,key,headers.mail",
   ];
   const answers: Map<string, string>[] = [];
-  for (const own of secrets) {
+  for (const [index, own] of secrets.entries()) {
     await using features = await Features.start({ startMs: 1_800_000_000_000 });
     const hidden = {
       masks: new Masks(["value.email", "key", "headers.mail"]),
@@ -315,7 +362,12 @@ test("topics that differ only in hidden values get the same answers", async () =
       });
       return { key: text, value, headers: { mail: text }, timestamp: 1_800_000_000_000 - n };
     });
-    await features.kafka.producer().sendAll("orders", records);
+    await features.kafka
+      .producer()
+      .sendAll("orders", [
+        ...records,
+        ...withoutFields[index]!.map((value) => ({ value, timestamp: 1_800_000_000_000 })),
+      ]);
     const answer = new Map([["live", JSON.stringify(await live)]]);
     const routes = ["messages", "messages.ndjson", "messages.csv", "search", "count", "histogram"];
     for (const path of routes.flatMap((route) =>
@@ -331,6 +383,7 @@ test("topics that differ only in hidden values get the same answers", async () =
     answers[0]?.get("search?notes=last&search=green") ?? "",
     /"count":1,.*hidden fields/,
   );
+  assert.match(answers[0]?.get("search?notes=last&by=value.item") ?? "", /Left out 4 records/);
 });
 
 test("a search needs the permission to read, and a histogram that to describe", async () => {

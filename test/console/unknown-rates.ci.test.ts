@@ -1,8 +1,9 @@
 /** Under constant traffic no rate is 0, so each 0 that the console reports stands for a rate that it does not know. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { stretchesOf } from "../../src/console/shared/chart-points.ts";
 import type { FlowSample } from "../../src/console/shared/flow-api.ts";
-import type { OverviewSample } from "../../src/console/shared/live-api.ts";
+import type { OverviewPoint, OverviewSample } from "../../src/console/shared/live-api.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import { checkFigures, keepBusy, zerosIn } from "./busy-figures.fixture.ts";
 import { jsonRequest } from "./console-client.fixture.ts";
@@ -36,6 +37,30 @@ for (const [kind, options] of KINDS) {
     assert.ok((healed.last.get("flow") as FlowSample).edges.every(({ records }) => records! > 0));
   });
 }
+
+test("new topics make no gap in the chart of an idle cluster, before or after a login", async () => {
+  await using cluster = await ConsoleCluster.startBrokers({ settings: WITH_LOGINS });
+  await cluster.connectShop(AS_ADA);
+  await cluster.kafka.admin.createTopic({ name: "old" });
+  const client = await cluster.startConsole(loginAccessOf(cluster));
+  const create = async (name: string): Promise<void> => {
+    await sleep(cluster.clock, 12_000);
+    await cluster.kafka.admin.createTopic({ name });
+    await cluster.kafka.producer().send(name, { value: "x" });
+    await sleep(cluster.clock, 12_000);
+  };
+  await create("before");
+  const login = jsonRequest("POST", { user: "ada", password: "secret" });
+  const cookie = (await client.fetch("/api/session", login)).headers.get("set-cookie")!;
+  const init = { headers: { cookie: cookie.split(";")[0]! } };
+  const history = async (): Promise<OverviewPoint[]> =>
+    (await client.events<OverviewPoint[]>("/api/live", "history", () => true, init))[0]!;
+  await history();
+  await create("after");
+  const [stretch = [], ...others] = stretchesOf(await history(), "inRecords");
+  assert.deepEqual(others, []);
+  assert.ok(stretch.at(-1)!.atMs - stretch[0]!.atMs > 35_000);
+});
 
 test("a rate is unknown while the leader does not tell its offsets", async () => {
   await using cluster = await ConsoleCluster.start();

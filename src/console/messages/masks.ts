@@ -1,3 +1,4 @@
+import type { Field } from "../../selection/field.ts";
 import type { RecordContent } from "../../selection/selection.ts";
 import {
   hideInDecoded,
@@ -30,6 +31,12 @@ export class Masks {
     const copied = rulesForCopy(record, (origin) => this.#rulesFor(origin));
     const rules = [...this.#rulesFor(record.topic), ...copied];
     return rules.length === 0 ? undefined : new RecordMask(rules);
+  }
+
+  /** Whether a rule of the topic names this field, or a field that contains it. */
+  names(topic: string, { root, path }: Field): boolean {
+    const paths = this.#rulesFor(topic).flatMap((rule) => (rule.part === root ? [rule.path] : []));
+    return (path === "" ? paths : pathsInField(path, paths)).includes("whole");
   }
 
   /** The first rule that applies to the source topic, but would not apply to a copy of it. */

@@ -95,14 +95,16 @@ export class ClusterFigures {
     const unknownLags = groups.filter(({ lag }) => lag === undefined).length;
     const hasLag = unknownLags === 0 || unknownLags < groups.length;
     const sizes = rows.map(({ sizeBytes }) => sizeBytes);
-    const rates = own.map(({ inBytes }) => inBytes);
+    const measured = own.filter(({ name }) => !this.view.awaitsFirstRate(name));
+    const lacksRate = measured.some((row) => row.inRecords === undefined);
+    const rates = measured.map(({ inBytes }) => inBytes);
     return {
       atMs: sample.atMs,
       ...(sample.isAfterGap && { isAfterGap: true }),
       topics: own.length,
       partitions: sum(own.map(({ partitions }) => partitions)),
       groups: groups.length,
-      ...(inRecords === 0 && unknownRates > 0 ? {} : { inRecords }),
+      ...(inRecords === 0 && lacksRate ? {} : { inRecords }),
       ...(rates.includes(undefined) ? {} : { inBytes: sum(rates) }),
       ...(this.view.hasSizes ? { diskBytes: sum(sizes) } : {}),
       ...(hasLag ? { totalLag: sum(groups.map(({ lag }) => lag)) } : {}),

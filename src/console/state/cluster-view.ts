@@ -50,6 +50,8 @@ const NO_FACTS: SlowFacts = {
 };
 /** Period over which rates are calculated: long enough to be steady, short enough to follow changes. */
 export const RATE_WINDOW_MS = 3000;
+/** A new topic needs a leader and two samples for its first rate. */
+const NEW_FOR_MS = 15_000;
 const TREND_WINDOW_MS = 10_000;
 /** A group with lag is stuck if it has committed nothing for this long. */
 const STUCK_AFTER_MS = 15_000;
@@ -60,6 +62,8 @@ const CRASH_LOOP_STARTS = 2;
 const CRASH_LOOP_PAUSE_MS = 60_000;
 
 interface TopicState {
+  /** When the topic appeared between two samples in a row. */
+  readonly appearedMs: number;
   readonly written: CounterRate;
   readonly bytes: CounterRate;
   readonly partitions: Map<number, CounterRate>;
@@ -142,6 +146,13 @@ export class ClusterView {
 
   topicRow(name: string): TopicRow | undefined {
     return this.#topics.get(name)?.row;
+  }
+
+  /** Whether the topic is too new to have a rate. Totals leave it out, and do not become unknown because of it. */
+  awaitsFirstRate(name: string): boolean {
+    const state = this.#topics.get(name);
+    if (state === undefined || state.row.inRecords !== undefined) return false;
+    return this.#sample.atMs - state.appearedMs < NEW_FOR_MS;
   }
 
   groupRow(name: string): GroupRow | undefined {
@@ -315,7 +326,8 @@ export class ClusterView {
     };
     const row = topicRowOf(isCounted ? facts : withEstimatedBytes(facts));
     const counted = { isCounted, producedBytes: produced };
-    return { written, bytes, partitions, sample: topic, reading, ...counted, row };
+    const appearedMs = before?.appearedMs ?? (this.#previousMs === undefined ? -Infinity : atMs);
+    return { appearedMs, written, bytes, partitions, sample: topic, reading, ...counted, row };
   }
 
   #applyGroups(sample: ClusterSample, beforeMs: number, lags: Lags): ViewChanges["groups"] {

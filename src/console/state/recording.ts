@@ -29,7 +29,9 @@ export class Recording {
   take(figures: ClusterFigures, { atMs, isAfterGap, outBytes, totalLag }: OverviewSample): void {
     this.#figures = figures;
     const points = this.#points;
-    const busy = figures.view.topicRows.filter((row) => !row.isInternal && row.inRecords !== 0);
+    const busy = figures.view.topicRows.filter(
+      (row) => !row.isInternal && row.inRecords !== 0 && !figures.view.awaitsFirstRate(row.name),
+    );
     const before = points.at(-1)?.topics ?? [];
     const isSame =
       busy.length === before.length && busy.every(({ name }, at) => name === before[at]);

@@ -37,6 +37,10 @@ test("the key f leads from any page to the timeline, and Enter repeats the searc
   await summary("2 records");
   await summary("2 topics in the last 24 hours");
   await page.getByRole("list", { name: "Timeline" }).getByText("batch (no members)").waitFor();
+  await page
+    .getByText(/^partition \d+, offset \d+$/)
+    .nth(1)
+    .waitFor();
   assert.deepEqual(await violationsInBothThemes(page), []);
   await cluster.kafka.producer().send("payments", { key: "order-7", value: "refund" });
   await find("");

@@ -52,6 +52,7 @@ test("after the login, each chart says since when it records and has its gap, an
     .waitFor();
   for (const line of await charts.locator("path.line").all())
     assert.equal((await line.getAttribute("d"))?.match(/M/g)?.length, 2, "the login is no gap");
+  await charts.getByText("to consumers and this console").waitFor();
   assert.deepEqual(await violationsInBothThemes(page), []);
   await page.keyboard.type("gf");
   await page.locator(".flow-picture").getByText(/\d\/s/).nth(1).waitFor();
@@ -84,4 +85,23 @@ test("the permission to describe the cluster shows no topic either", async () =>
   ]);
   await logIn("eve", "hidden");
   await checkNoneVisible("", "topic", "eve");
+});
+
+test("a user who may see a topic but no group gets no 0 for its groups and their lag", async () => {
+  const resource = { resourceType: "topic", resourceName: "orders" } as const;
+  await cluster.kafka.admin.createAcls([{ ...resource, principal: "User:bob", operation: "read" }]);
+  await logIn("bob", "sawed");
+  const unknown = page.getByTitle("There may be groups that your user may not see.");
+  for (const [path, figures] of [
+    ["", 2],
+    ["topics/orders", 1],
+    ["topics", 2],
+  ] as const) {
+    await open(`#/${path}`);
+    await page
+      .getByRole("heading", { level: 1, name: path.split("/").at(-1) || "Overview" })
+      .waitFor();
+    await hurry(unknown.nth(figures - 1).waitFor());
+    assert.doesNotMatch(await page.locator("main").innerText(), /\b0 groups/);
+  }
 });

@@ -35,10 +35,17 @@ test("pages report that the broker does not answer, keep their data, and reconne
   await overview.locator("main").getByText("orders").first().waitFor();
   await partitions.locator("tbody tr").nth(1).waitFor();
   await tail.getByText("Live: 0 new records").waitFor();
+  const colorOf = (view: Page): Promise<unknown> =>
+    view.evaluate(`getComputedStyle(document.querySelector(".tile dd, .facts strong")).color`);
+  const freshColor = await colorOf(overview);
   await cluster.broker.faults.stop();
   for (const view of pages) {
     await hurry(view.getByText("The broker does not answer.").waitFor());
     await view.getByText("Waiting for the broker", { exact: true }).waitFor();
+    const notice = await view.locator(".notice.warning").first().innerText();
+    assert.match(notice, /The figures below are from .*\d, \d+ \w+ ago\./);
+    assert.doesNotMatch(notice, /not done within/);
+    assert.notEqual(await colorOf(view), freshColor);
   }
   assert.match(await overview.locator("main").innerText(), /orders/);
   assert.equal(await partitions.locator("tbody tr").count(), 2);

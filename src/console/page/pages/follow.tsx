@@ -271,6 +271,9 @@ function Step({ step, isStart }: { step: TrailRow; isStart: boolean }): JSX.Elem
         <a href={linkTo(["topics", topic], { at: placeOf(step) })}>
           <strong>{topic}</strong>
         </a>
+        <span class="muted num">
+          partition {record.partition}, offset {record.offset}
+        </span>
         <span class="muted num" title={format.fullTime(record.timestamp)}>
           {format.time(record.timestamp)}
         </span>

@@ -15,7 +15,15 @@ import { cluster, groupList, health, history, overview, topicList } from "../sta
 import { isNarrow } from "../state/narrow.ts";
 import { linkTo } from "../state/router.ts";
 import { GroupBadge, UnusualStateBadge } from "../parts/groups/state-badge.tsx";
-import { Figure, RecordFigure, Unknown, Unmeasured } from "../parts/common/figure.tsx";
+import {
+  Figure,
+  mayHideAll,
+  OfGroups,
+  RecordFigure,
+  TopicLag,
+  Unknown,
+  Unmeasured,
+} from "../parts/common/figure.tsx";
 
 /** Topics and groups in the lists of the overview. */
 const LIST_MAX = 6;
@@ -103,7 +111,7 @@ const byteRate = (rate: number): string => `${format.bytes(rate)}/s`;
 function Trends({ now }: { now: OverviewSample }): JSX.Element {
   const { inRecords, inBytes, outBytes, totalLag, unknownRates, unknownLags, onlyNode } = now;
   const info = cluster.value;
-  const isReported = outBytes !== undefined || info?.product === "moldau";
+  const isReported = outBytes !== undefined || info?.product !== "other";
   const isLimited = info?.isLimited === true;
   const missing = isReported ? <Unmeasured /> : <Unknown isNotAllowed={isLimited} />;
   const lacking =
@@ -111,7 +119,8 @@ function Trends({ now }: { now: OverviewSample }): JSX.Element {
       ? ""
       : `, unknown for ${format.plural(unknownRates, "topic")}`;
   const lackingLags = unknownLags === 0 ? "" : `, unknown for ${format.count(unknownLags)}`;
-  const toConsumers = `to consumers${onlyNode === undefined ? "" : `, from node ${onlyNode} only`}`;
+  const seesNoGroup = mayHideAll(now.groups);
+  const toConsumers = `to consumers and this console${onlyNode === undefined ? "" : `, from node ${onlyNode} only`}`;
   return (
     <div class="tiles trends">
       <Trend
@@ -136,12 +145,18 @@ function Trends({ now }: { now: OverviewSample }): JSX.Element {
           totalLag === undefined ? (
             <Unknown />
           ) : (
-            <RecordFigure row={{ ...now, lag: totalLag }} name="lag" as={format.short} />
+            <OfGroups groups={now.groups}>
+              <RecordFigure row={{ ...now, lag: totalLag }} name="lag" as={format.short} />
+            </OfGroups>
           )
         }
-        note={`over ${format.plural(now.groups - unknownLags, "group")}${lackingLags}`}
+        note={
+          seesNoGroup
+            ? "you may see no group"
+            : `over ${format.plural(now.groups - unknownLags, "group")}${lackingLags}`
+        }
         about="Lag"
-        of="totalLag"
+        of={seesNoGroup ? undefined : "totalLag"}
         as={format.short}
       />
     </div>
@@ -165,7 +180,9 @@ function Figures({ now }: { now: OverviewSample }): JSX.Element {
         <Brokers />
         <Tile
           name="Disk"
-          value={<Figure of={now.diskBytes} as={format.bytes} isNotAllowed={isLimited} />}
+          value={
+            <Figure comesLater of={now.diskBytes} as={format.bytes} isNotAllowed={isLimited} />
+          }
           note="with indexes"
         />
         <Process now={now} />
@@ -257,7 +274,7 @@ function Busiest(): JSX.Element {
             {
               title: "Lag",
               class: "num",
-              cell: (topic) => <RecordFigure row={topic} name="lag" as={format.short} />,
+              cell: (topic) => <TopicLag topic={topic} as={format.short} />,
             },
           ]}
         />

@@ -41,7 +41,7 @@ import { wantedOf } from "../state/wanted.ts";
 import { problemIn } from "../../shared/conditions.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
 import { Messages } from "./messages.tsx";
-import { Figure, RecordFigure, Unknown } from "../parts/common/figure.tsx";
+import { Figure, mayHideAll, RecordFigure, TopicLag, Unknown } from "../parts/common/figure.tsx";
 import { callWithUndo, UndoOutlook } from "../parts/backup/undo.tsx";
 import { usePlan } from "../parts/common/plan.tsx";
 import type { TopicNoteChange } from "../../shared/topic-note.ts";
@@ -305,6 +305,7 @@ function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
           name: "On disk",
           value: (
             <Figure
+              comesLater
               of={topic.sizeBytes}
               as={format.bytes}
               isNotAllowed={notAllowed.includes("size")}
@@ -323,6 +324,7 @@ function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
               "newest"
             ) : (
               <Figure
+                comesLater
                 of={retentionMs}
                 as={format.retention}
                 isNotAllowed={notAllowed.includes("settings")}
@@ -332,8 +334,10 @@ function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
         },
         {
           name: "Lag",
-          value: <RecordFigure row={topic} name="lag" as={format.count} />,
-          note: `in ${format.plural(topic.groups, "group")}${cluster.value?.isLimited === true ? " that you may see" : ""}`,
+          value: <TopicLag topic={topic} as={format.count} />,
+          note: mayHideAll(topic.groups)
+            ? "you may see no group of this topic"
+            : `in ${format.plural(topic.groups, "group")}${cluster.value?.isLimited === true ? " that you may see" : ""}`,
         },
       ]}
     />

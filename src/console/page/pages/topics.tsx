@@ -22,7 +22,7 @@ import * as format from "../state/format.ts";
 import { connection } from "../state/connection.ts";
 import { topicList } from "../state/live.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
-import { Figure, RecordFigure } from "../parts/common/figure.tsx";
+import { Figure, OfGroups, RecordFigure, TopicLag } from "../parts/common/figure.tsx";
 
 /** Separators between the parts of a topic name. */
 const PREFIX_END = /[._-]/;
@@ -100,6 +100,7 @@ const columns: readonly Column<TopicRow>[] = [
         "newest per key"
       ) : (
         <Figure
+          comesLater
           of={topic.retentionMs}
           as={format.retention}
           isNotAllowed={topic.notAllowed.includes("settings")}
@@ -113,20 +114,27 @@ const columns: readonly Column<TopicRow>[] = [
     isNumber: true,
     isOptional: true,
     order: (topic) => topic.groups,
-    cell: (topic) => format.count(topic.groups),
+    cell: (topic) => <OfGroups groups={topic.groups}>{format.count(topic.groups)}</OfGroups>,
   },
   {
     key: "lag",
     title: "Lag",
-    width: "64px",
+    width: "70px",
     isNumber: true,
     order: (topic) => topic.lag ?? -1,
-    cell: (topic) => <RecordFigure row={topic} name="lag" as={format.short} />,
+    cell: (topic) => <TopicLag topic={topic} as={format.short} />,
   },
 ];
 
 function Size({ topic: { sizeBytes, notAllowed } }: { topic: TopicRow }): JSX.Element {
-  return <Figure of={sizeBytes} as={format.bytes} isNotAllowed={notAllowed.includes("size")} />;
+  return (
+    <Figure
+      comesLater
+      of={sizeBytes}
+      as={format.bytes}
+      isNotAllowed={notAllowed.includes("size")}
+    />
+  );
 }
 
 export function Topics(): JSX.Element {
@@ -272,7 +280,9 @@ function BulkTopics({
         cells: [
           <RecordFigure key="records" row={row} name="records" as={format.count} />,
           <Size key="size" topic={row} />,
-          row.groups === 0 ? "none" : format.count(row.groups),
+          <OfGroups key="groups" groups={row.groups}>
+            {row.groups === 0 ? "none" : format.count(row.groups)}
+          </OfGroups>,
         ],
       }))}
       onClose={onClose}

@@ -1,18 +1,59 @@
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
+import type { TopicRow } from "../../../shared/topic-api.ts";
 import { isUpperBound, type Counted, type CountedFigure } from "../../../shared/upper-bounds.ts";
 import * as format from "../../state/format.ts";
+import { cluster } from "../../state/live.ts";
 
 /** A figure, or the reason why there is none. */
 export function Figure({
   of,
   as,
   isNotAllowed = false,
+  comesLater = false,
 }: {
   of: number | undefined;
   as: (value: number) => string;
+  /** The console asks for this figure after its first sample. */
+  comesLater?: boolean;
   isNotAllowed?: boolean | undefined;
 }): JSX.Element {
-  return of === undefined ? <Unknown isNotAllowed={isNotAllowed} /> : <>{as(of)}</>;
+  if (of !== undefined) return <>{as(of)}</>;
+  return comesLater && !isNotAllowed ? <Unmeasured /> : <Unknown isNotAllowed={isNotAllowed} />;
+}
+
+/** A figure about a number of groups. Brokers hide groups from a limited user, so finding none does not mean that there is none. */
+export function OfGroups({
+  groups,
+  children,
+}: {
+  groups: number;
+  children: ComponentChildren;
+}): JSX.Element {
+  if (groups === 0 && cluster.value === undefined) return <Unmeasured />;
+  if (!mayHideAll(groups)) return <>{children}</>;
+  return (
+    <span class="unknown" title="There may be groups that your user may not see.">
+      unknown
+    </span>
+  );
+}
+
+export function mayHideAll(groups: number): boolean {
+  return groups === 0 && cluster.value?.isLimited === true;
+}
+
+export function TopicLag({
+  topic,
+  as,
+}: {
+  topic: TopicRow;
+  as: (value: number) => string;
+}): JSX.Element {
+  return (
+    <OfGroups groups={topic.groups}>
+      <RecordFigure row={topic} name="lag" as={as} />
+    </OfGroups>
+  );
 }
 
 const COUNTS_OFFSETS =
@@ -35,7 +76,7 @@ export function RecordFigure({
   return <span title={as === format.short ? format.count(value) : undefined}>{as(value)}</span>;
 }
 
-/** A rate that needs another sample. */
+/** A figure that needs another sample. */
 export function Unmeasured(): JSX.Element {
   return (
     <span class="unknown" role="img" aria-label="not measured yet" title="Not measured yet.">

@@ -1,9 +1,10 @@
 import type { ComponentChildren, JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
 import { connection, trouble } from "../../state/connection.ts";
 import { groups, health, overview, cluster, topics } from "../../state/live.ts";
 import { programNames } from "../../state/programs.ts";
 import { route } from "../../state/router.ts";
-import { short } from "../../state/format.ts";
+import { roughly, short, time } from "../../state/format.ts";
 import { call } from "../../state/api.ts";
 import { session } from "../../state/session.ts";
 import { ClusterSwitch } from "./cluster-switch.tsx";
@@ -13,6 +14,7 @@ import { Button } from "../common/button.tsx";
 import { Icon, type IconName } from "../common/icons.tsx";
 import { toggleTheme } from "./theme.ts";
 import { UndoNotice } from "../backup/undo.tsx";
+import "./out-of-date.css";
 
 const entries: readonly (readonly [path: string, title: string, icon: IconName])[] = [
   ["", "Overview", "overview"],
@@ -58,7 +60,11 @@ export function Frame({ children }: { children: ComponentChildren }): JSX.Elemen
           <User />
         </div>
       </header>
-      <main class="main" id="main" tabIndex={-1}>
+      <main
+        class={connection.value === "waiting" ? "main out-of-date" : "main"}
+        id="main"
+        tabIndex={-1}
+      >
         <WaitingNotice />
         <UndoNotice />
         {children}
@@ -131,9 +137,26 @@ function LinkState(): JSX.Element {
   );
 }
 
+function Age({ atMs }: { atMs: number }): JSX.Element {
+  const [nowMs, setNow] = useState(Date.now());
+  useEffect(() => {
+    const timer = setInterval(() => setNow(Date.now()), 1000);
+    return () => clearInterval(timer);
+  }, []);
+  // A screen reader must not announce each second.
+  return (
+    <>
+      The figures below are from {time(atMs).replace(/\.\d+$/, "")}
+      <span aria-hidden="true">, {roughly(Math.max(1000, nowMs - atMs))} ago</span>.{" "}
+    </>
+  );
+}
+
 function WaitingNotice(): JSX.Element | null {
   if (connection.value !== "waiting") return null;
-  const why = trouble.value ?? "The console's server does not answer. It stops with the broker.";
+  const why =
+    trouble.value?.replace(/^not done within/, "The last request timed out after") ??
+    "The console's server does not answer. It stops with the broker.";
   return (
     <div class="notice warning" role="status" style={{ marginBottom: "16px" }}>
       <strong>
@@ -142,7 +165,7 @@ function WaitingNotice(): JSX.Element | null {
         .
       </strong>
       <span>
-        {overview.value === undefined ? "" : "The values below are the last known ones. "}
+        {overview.value && <Age atMs={overview.value.atMs} />}
         The page reconnects automatically.
       </span>
       <span class="muted small">{why}</span>
