@@ -152,7 +152,7 @@ function Trends({ now }: { now: OverviewSample }): JSX.Element {
         }
         note={
           seesNoGroup
-            ? "you may see no group"
+            ? "no group that you may see"
             : `over ${format.plural(now.groups - unknownLags, "group")}${lackingLags}`
         }
         about="Lag"

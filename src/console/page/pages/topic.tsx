@@ -336,7 +336,7 @@ function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
           name: "Lag",
           value: <TopicLag topic={topic} as={format.count} />,
           note: mayHideAll(topic.groups)
-            ? "you may see no group of this topic"
+            ? "(no group that you may see)"
             : `in ${format.plural(topic.groups, "group")}${cluster.value?.isLimited === true ? " that you may see" : ""}`,
         },
       ]}

@@ -119,7 +119,7 @@ const columns: readonly Column<TopicRow>[] = [
   {
     key: "lag",
     title: "Lag",
-    width: "70px",
+    width: "64px",
     isNumber: true,
     order: (topic) => topic.lag ?? -1,
     cell: (topic) => <TopicLag topic={topic} as={format.short} />,
