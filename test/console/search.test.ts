@@ -174,6 +174,7 @@ test("each row of a count, each bar and each group of records that is left out l
     const { rows, leftOut, fromMs, stepMs } = await client.get<SearchAnswer>(
       `${ORDERS}/search?${fields}&${queryOf(selection)}`,
     );
+    if (fields === "by=value.v") assert.ok(rows.every((row) => row.conditions?.length === 1));
     const found: number[] = [];
     for (const { count, conditions = [] } of [...rows, ...leftOut]) {
       const offsets = await offsetsOf(client, [...selection, ...conditions]);

@@ -230,3 +230,15 @@ test("records are deleted up to an offset, or all of them", async () => {
   await remove(() => page.getByLabel(/Type the name/).fill("many"));
   await page.getByText("30,000 records deleted").waitFor();
 });
+
+test("the live list counts the records that JavaScript cannot decide", async () => {
+  await cluster.kafka.admin.createTopic({ name: "undecided", partitions: 1 });
+  await open("#/topics/undecided?tail=1&filter=value.n>0");
+  await page.getByText(/Live: 0 new records/).waitFor();
+  await using producer = cluster.kafka.producer();
+  await producer.send("undecided", { value: "oops" });
+  await page.getByText("could not decide 1 record: the value is not JSON.").waitFor();
+  await producer.send("undecided", { value: Buffer.from("000000000702", "hex") });
+  await page.getByText(/could not decide 2 records: the value is not JSON; .*schema/).waitFor();
+  assert.equal(await page.getByText("could not decide").count(), 1);
+});

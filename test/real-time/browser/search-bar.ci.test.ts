@@ -25,7 +25,7 @@ import {
   searched,
   showView,
 } from "./search-bar.fixture.ts";
-import { page } from "./windows.fixture.ts";
+import { DESKTOP, page, PHONE } from "./windows.fixture.ts";
 
 useAwkwardPage();
 
@@ -218,4 +218,23 @@ test("seconds and a misspelt sum are named, and the last hour moves with a repea
   await searched();
   await page.getByRole("button", { name: "Search again" }).click();
   await page.waitForURL(() => parameter("from") !== start);
+});
+
+test("the shares of a count add up to the whole, and a phone has its tools in one line", async (t) => {
+  await openTopic("clocks?count=1&by=value.region");
+  const shares = await page
+    .locator(".share .meter span")
+    .evaluateAll((bars) => bars.map(({ style }) => Number.parseFloat(style.width)));
+  assert.equal(Math.round(shares.reduce((sum, share) => sum + share)), 100);
+  t.after(() => page.setViewportSize(DESKTOP));
+  await page.setViewportSize(PHONE);
+  await openTopic("clocks");
+  const boxOf = async (name: string) =>
+    (await page.getByRole("button", { name, exact: true }).boundingBox()) ?? assert.fail();
+  const [live, first, last] = [
+    await boxOf("Live"),
+    await boxOf("Histogram"),
+    await boxOf("Download or replay"),
+  ];
+  assert.ok(live.x + live.width <= first.x && last.y < first.y + first.height);
 });
