@@ -92,12 +92,13 @@ test("text copied from an opened message is found", async () => {
 test("the flow begins with what moves", async () => {
   // What other tests have written counts as traffic for some seconds.
   await using quiet = await startCluster();
-  const { address } = await quiet.startConsole();
   const producer = quiet.kafka.producer();
   for (const name of ["orders", "archive"]) {
     await quiet.kafka.admin.createTopic({ name, partitions: 1 });
     await producer.send(name, { value: "x" });
   }
+  // The console samples from its start, so an earlier start would see these records as traffic.
+  const { address } = await quiet.startConsole();
   await page.goto(`${address}/#/flow`);
   await page.getByText(/nothing has traffic now/).waitFor();
   quiet.repeat(200, () => producer.send("orders", { value: "x" }));

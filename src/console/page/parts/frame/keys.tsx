@@ -33,6 +33,7 @@ const descriptions = [
   ["/", "Search on this page"],
   ["j, k", "Next and previous record"],
   ["Enter", "Open the record"],
+  ["→", "Go to Follow in the record's row"],
   ["d", "Toggle dark mode"],
   ["Esc", "Close the dialog"],
 ];
