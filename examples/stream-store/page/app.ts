@@ -14,12 +14,16 @@ import { startOrderForm } from "./parts/order-form.ts";
 import { showPayments } from "./parts/payments.ts";
 import { showServices } from "./parts/services.ts";
 import { showShop } from "./parts/shop.ts";
+import { SteadyCheck } from "./steady-check.ts";
 
-function show(moment: Moment): void {
+const steadyCheck = new SteadyCheck();
+
+function show(newest: Moment): void {
+  const moment = steadyCheck.apply(newest);
   const address = moment.state.stage?.console;
   setShown("console", address !== undefined);
   if (address !== undefined) setAttribute("console", "href", address);
-  showHeadline(moment);
+  showHeadline(moment, steadyCheck.hasInShop(moment.nowMs));
   showShop(moment);
   showLog(moment);
   showBrokers(moment);

@@ -33,14 +33,21 @@ function caption(scene: string, tone: Tone, fact: string, effect: string): Capti
 export class Narrator {
   #shown: Caption | undefined;
   #next: { readonly scene: string; readonly sinceMs: number } | undefined;
+  /** The newest event. The next one replaces it, and so does a change of the controls. */
+  #news:
+    | { readonly tell: (moment: Moment) => Caption | undefined; readonly untilMs: number }
+    | undefined;
+  #controls = "";
   #deadLetters: number | undefined;
-  #deadLetterMs = -Infinity;
-  #replayMs = -Infinity;
-  #behindMs = -Infinity;
+  #lost = 0;
+  #isReplaying = false;
+  /** The last time at which payments was behind, and its lag then. */
+  #behind = { atMs: -Infinity, lag: 0 };
   #isFalling = false;
 
   captionAt(moment: Moment): Caption {
-    this.#remember(moment);
+    this.#followNews(moment);
+    this.#followLag(moment);
     const wanted = this.#choose(moment);
     if (this.#next?.scene !== wanted.scene)
       this.#next = { scene: wanted.scene, sinceMs: moment.nowMs };
@@ -50,14 +57,28 @@ export class Narrator {
     return this.#shown;
   }
 
-  #remember({ state, history, nowMs }: Moment): void {
-    const deadLetters = state.check?.deadLetters;
-    if ((deadLetters ?? 0) > (this.#deadLetters ?? Infinity)) this.#deadLetterMs = nowMs;
-    this.#deadLetters = deadLetters;
-    if (state.replay?.isRunning === true) this.#replayMs = nowMs;
+  #followNews({ state, nowMs }: Moment): void {
+    const { check, cluster, replay, stage } = state;
+    const down = cluster?.brokers.filter(({ isUp }) => !isUp).length;
+    const controls = [paymentsScene(state)?.scene, stage?.isBlackFriday, down].join();
+    if (controls !== this.#controls) this.#news = undefined;
+    this.#controls = controls;
+    const isReplaying = replay?.isRunning === true;
+    if (isReplaying !== this.#isReplaying)
+      this.#news = { tell: replayScene, untilMs: isReplaying ? Infinity : nowMs + NEWS_MS };
+    this.#isReplaying = isReplaying;
+    if (check === null) return;
+    if (check.deadLetters > (this.#deadLetters ?? Infinity))
+      this.#news = { tell: poisonScene, untilMs: nowMs + NEWS_MS };
+    if (check.lost > this.#lost) this.#news = { tell: lossScene, untilMs: Infinity };
+    this.#deadLetters = check.deadLetters;
+    this.#lost = check.lost;
+  }
+
+  #followLag({ state, history, nowMs }: Moment): void {
     const lag = state.services.payments.lag?.records;
     if (lag === undefined || !isBehind(lag, state)) return;
-    this.#behindMs = nowMs;
+    this.#behind = { atMs: nowMs, lag };
     // The lag falls in steps, one for each commit, so a small change is no trend.
     const before = TREND_MS.map(
       (ms) => history.findLast(({ atMs }) => atMs <= nowMs - ms)?.lags.payments ?? lag,
@@ -68,29 +89,33 @@ export class Narrator {
   /** The first scene that applies wins. */
   #choose(moment: Moment): Caption {
     const { state, nowMs } = moment;
-    const isNews = (atMs: number): boolean => nowMs - atMs < NEWS_MS;
+    if (!moment.isConnected) {
+      return caption(
+        "offline",
+        "bad",
+        "There is no connection to the shop.",
+        "These are its last figures.",
+      );
+    }
+    const news = nowMs < (this.#news?.untilMs ?? 0) ? this.#news?.tell(moment) : undefined;
+    if (news?.scene === "lost") return news;
+    // More traffic raises the lag that counts as behind, so the lag itself must have fallen.
+    const hasCaughtUp =
+      nowMs - this.#behind.atMs < NEWS_MS &&
+      (state.services.payments.lag?.records ?? Infinity) <= this.#behind.lag / 2;
     return (
-      alarm(moment) ??
       brokerScene(moment) ??
-      (isNews(this.#replayMs) ? replayScene(moment) : undefined) ??
-      (isNews(this.#deadLetterMs) ? poisonScene(state) : undefined) ??
+      news ??
       paymentsScene(state) ??
       lagScene(state, this.#isFalling) ??
-      poisonScene(state) ??
-      calmScene(state, isNews(this.#behindMs))
+      (this.#isReplaying ? replayScene(moment) : undefined) ??
+      poisonScene(moment) ??
+      calmScene(state, hasCaughtUp)
     );
   }
 }
 
-function alarm({ state, isConnected }: Moment): Caption | undefined {
-  if (!isConnected) {
-    return caption(
-      "offline",
-      "bad",
-      "There is no connection to the shop.",
-      "These are its last figures.",
-    );
-  }
+function lossScene({ state }: Moment): Caption | undefined {
   const lost = state.check?.lost ?? 0;
   if (lost === 0) return undefined;
   return lost === 1
@@ -161,19 +186,20 @@ function brokerScene(moment: Moment): Caption | undefined {
 function replayScene(moment: Moment): Caption | undefined {
   const result = replayResultOf(moment);
   if (result === undefined) {
+    if (moment.state.replay?.isRunning !== true) return undefined;
     return caption(
       "replay",
       "plain",
-      "The log keeps every order.",
-      "A new service reads them all from the start.",
+      "Paid orders stay in the log.",
+      "A new service reads it from the start.",
     );
   }
   return result.isSameAsLive === true
     ? caption(
         "replayed",
         "good",
-        "The replay has read every order again.",
-        "It got the same sales.",
+        "The replay has counted the sales again.",
+        "It got the same totals.",
       )
     : caption(
         "replay-differs",
@@ -183,15 +209,20 @@ function replayScene(moment: Moment): Caption | undefined {
       );
 }
 
-function poisonScene({ check }: ShopState): Caption | undefined {
+function poisonScene({ state: { check } }: Moment): Caption | undefined {
   if (check === null || check.deadLetters === 0) return undefined;
   return check.deadLetters === 1
-    ? caption("poison", "warn", "An order cannot be paid.", "It is set aside, and blocks no other.")
+    ? caption(
+        "poison",
+        "warn",
+        "An order cannot be paid.",
+        "It is set aside, and the others go on.",
+      )
     : caption(
         "poison",
         "warn",
         "Some orders cannot be paid.",
-        "They are set aside, and block no others.",
+        "They are set aside, and the others go on.",
       );
 }
 
@@ -257,7 +288,7 @@ function lagScene(state: ShopState, isFalling: boolean): Caption | undefined {
   return caption("black-friday-behind", "warn", "Black Friday is too much for payments.", effect);
 }
 
-function calmScene(state: ShopState, wasBehind: boolean): Caption {
+function calmScene(state: ShopState, hasCaughtUp: boolean): Caption {
   const { check, stage, ordersPerSecond } = state;
   if (check === null || check.isChecking) {
     return caption(
@@ -269,8 +300,15 @@ function calmScene(state: ShopState, wasBehind: boolean): Caption {
   }
   if (check.placed === 0)
     return caption("empty", "plain", "The log is empty.", "Place the first order.");
-  if (wasBehind)
-    return caption("caught-up", "good", "Payments has caught up.", "No order was lost.");
+  if (hasCaughtUp) {
+    const effect = check.lost === 0 ? "No order was lost." : "The lost orders stay unpaid.";
+    return caption(
+      "caught-up",
+      check.lost === 0 ? "good" : "warn",
+      "Payments has caught up.",
+      effect,
+    );
+  }
   if (stage?.perSecond === 0 && (ordersPerSecond ?? 0) < 2) {
     return caption(
       "quiet",

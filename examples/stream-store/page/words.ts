@@ -2,8 +2,8 @@
 const UNKNOWN = "…";
 const wholeFormat = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const moneyFormat = new Intl.NumberFormat("en", {
-  minimumFractionDigits: 2,
-  maximumFractionDigits: 2,
+  style: "currency",
+  currency: "EUR",
 });
 
 export function whole(value: number | null | undefined): string {

@@ -16,7 +16,7 @@ const STICKING_OUT = `[...document.querySelectorAll(".card, .log")].flatMap((car
   const box = card.getBoundingClientRect();
   return [...card.querySelectorAll("button, b, h2, h3, p:not(#flag), canvas")].filter((part) => {
     const { left, right, bottom, width } = part.getBoundingClientRect();
-    return width > 0 && !part.closest("[popover]") && (left < box.left || right > box.right || bottom > box.bottom);
+    return width > 0 && !part.closest("[popover]") && getComputedStyle(part).position !== "fixed" && (left < box.left || right > box.right || bottom > box.bottom);
   }).map((part) => part.outerHTML);
 })`;
 
@@ -141,6 +141,44 @@ test("on a phone each panel opens within the screen, and Escape returns to its b
     await page.keyboard.press("Escape");
     assert.equal(await page.getByRole("button", { name }).and(page.locator(":focus")).count(), 1);
   }
+});
+
+test("on a phone the button that the caption names is in sight, also beside the belts", async () => {
+  stage(scenes.healthy);
+  await using page = await openPage({ viewport: PHONE });
+  await untilScene(page, "healthy");
+  for (const id of ["shop", "belts"]) {
+    await page.locator(`#${id}`).scrollIntoViewIfNeeded();
+    const box = (await page.locator("#payments-switch").boundingBox()) ?? assert.fail("no button");
+    assert.ok(box.y >= 0 && box.y + box.height <= PHONE.height, id);
+  }
+});
+
+test("both clicks of a double click on Black Friday count", async () => {
+  stage(scenes.healthy);
+  await using page = await openPage();
+  await untilScene(page, "healthy");
+  const sent: unknown[] = [];
+  page.on("request", (request) => {
+    if (request.method() === "POST") sent.push(request.postDataJSON().isOn);
+  });
+  const second = page.waitForRequest(() => sent.length === 2);
+  await page.getByRole("switch").dblclick();
+  await second;
+  assert.deepEqual(sent, [true, false]);
+});
+
+test("the page has one figure for the waiting orders, and only the brokers of the present cluster", async () => {
+  stage({ lag: 17, check: { waiting: 15 } });
+  await using page = await openPage();
+  await page.getByText("Broker 3", { exact: true }).first().waitFor();
+  assert.deepEqual(await page.locator("#waiting, #payments-lag").allInnerTexts(), ["15", "15"]);
+  shop.stateAt = (atMs) => {
+    const state = stagedState(atMs);
+    return { ...state, cluster: { atMs, brokers: state.cluster!.brokers.slice(0, 1) } };
+  };
+  await page.locator(".broker").nth(1).waitFor({ state: "detached" });
+  assert.deepEqual(await page.locator(".broker b").allInnerTexts(), ["Broker 1"]);
 });
 
 test("before the first measurement the page shows no figure", async () => {

@@ -1,8 +1,14 @@
-/** The decisions of the Stream Store's page that need no browser: its caption, and the scale of its belts. */
+/** The decisions of the Stream Store's page that need no browser: its caption, its sum, what it calls live, and the scale of its belts. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BeltScale } from "../../../examples/stream-store/page/drawing/belt-scale.ts";
+import {
+  driversFreshness,
+  salesFreshness,
+  type Moment,
+} from "../../../examples/stream-store/page/moment.ts";
 import { Narrator } from "../../../examples/stream-store/page/narrator.ts";
+import { SteadyCheck } from "../../../examples/stream-store/page/steady-check.ts";
 import { scenes, stagedMoment, type Staging } from "./staged-states.fixture.ts";
 
 /** The scenes that the caption passes through, if each staging lasts for the given seconds. */
@@ -59,6 +65,74 @@ test("the caption does not say that no order was lost while the check has no res
 test("a new dead letter is news even while payments is behind", () => {
   const poisoned = { ...scenes.behind, check: { deadLetters: 1 } };
   assert.deepEqual(story([scenes.behind, 2], [poisoned, 20]), ["behind", "poison", "behind"]);
+});
+
+test("more traffic is not called catching up", () => {
+  const rush = { ...scenes["black-friday"], lag: 159 };
+  assert.deepEqual(story([{ lag: 37 }, 2], [rush, 5]), ["behind", "black-friday"]);
+});
+
+test("no news hides the control that is pressed after it", () => {
+  const news = { replay: scenes.replay, poison: scenes.poison, lost: { check: { lost: 15 } } };
+  for (const [name, staging] of Object.entries(news)) {
+    for (const next of [
+      "stopped",
+      "gateway-slow",
+      "gateway-down",
+      "black-friday-behind",
+      "broker-killed",
+    ] as const) {
+      const told = story([{}, 1], [staging, 2], [{ ...staging, ...scenes[next] }, 2]);
+      assert.deepEqual(told, ["healthy", name, next]);
+    }
+  }
+  assert.deepEqual(story([scenes.replay, 2], [{ ...scenes.replay, ...scenes.poison }, 2]), [
+    "replay",
+    "poison",
+  ]);
+  assert.deepEqual(story([news.lost, 20], [{ ...news.lost, ...scenes.replay }, 2]), [
+    "lost",
+    "replay",
+  ]);
+});
+
+test("after a loss, catching up does not deny it", () => {
+  const narrator = new Narrator();
+  const check = { lost: 15 };
+  narrator.captionAt(stagedMoment(0, { ...scenes.stopped, check }));
+  narrator.captionAt(stagedMoment(1000, { check }));
+  assert.partialDeepStrictEqual(narrator.captionAt(stagedMoment(2000, { check })), {
+    scene: "caught-up",
+    effect: "The lost orders stay unpaid.",
+  });
+});
+
+test("the sum skips an order that passes through the shop, but never keeps an old check for that", () => {
+  const paidAfter = (ageMs: number): number | undefined => {
+    const steady = new SteadyCheck();
+    steady.apply(stagedMoment(100_000, { ageMs, check: { paid: 1 } }));
+    return steady.apply(stagedMoment(100_250, { check: { paid: 2, inShop: 1 } })).state.check?.paid;
+  };
+  assert.deepEqual([0, 2000, 14_000].map(paidAfter), [1, 2, 2]);
+});
+
+test("a current view is live only while its service is known to keep up", () => {
+  const view = { rows: new Map<string, never>(), age: undefined };
+  const of = (staging: Staging): Moment => ({
+    ...stagedMoment(100_000, staging),
+    live: { today: view, sales: view, drivers: view },
+  });
+  const { state } = of({});
+  const { services, totals } = state;
+  const analytics = { ...services.analytics, lag: { atMs: state.atMs, records: 136 } };
+  const hanging = {
+    ...state,
+    services: { ...services, analytics },
+    totals: { ...totals!, perSecond: { ...totals!.perSecond, locations: 0 } },
+  };
+  const moments = [of({}), of({ ageMs: 5000 }), { ...of({}), state: hanging }];
+  assert.deepEqual(moments.map(salesFreshness), ["live", "5 s ago", "delayed"]);
+  assert.deepEqual(moments.map(driversFreshness), ["live", "5 s ago", "silent"]);
 });
 
 test("every lag fits on its belt, and a lag that wavers does not change the scale back and forth", () => {

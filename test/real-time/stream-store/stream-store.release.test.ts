@@ -302,7 +302,7 @@ test("when orders stop, all are paid, the sales equal the topic, and a replay ge
       (sum, order) => sum + ((region ?? order.region) === order.region ? order.amount : 0),
       0,
     );
-    return (cents / 100).toLocaleString("en", { minimumFractionDigits: 2 });
+    return (cents / 100).toLocaleString("en", { style: "currency", currency: "EUR" });
   };
   const bars = ["EU", "US", "Africa"].map((region) => region + salesIn(region)).join("");
   await inDetails(async () => {

@@ -10,6 +10,8 @@ const BLOCK = { width: 9, top: 2, height: 20 };
 const FADE = 110;
 export const OTHER_READERS = ["fraud", "analytics", "unpaid"] as const;
 
+type Span = Readonly<Record<"left" | "right", number>>;
+
 export class Belt {
   readonly surface: Surface;
   readonly #onPayments: ((x: number) => void) | undefined;
@@ -63,14 +65,17 @@ export class Belt {
     paintBlocks(context, { shift, length: this.#length.at(nowMs), waiting: payments, width });
     context.font = `600 12px ${styleOf("--sans")}`;
     context.textBaseline = "middle";
+    let tag: Span | undefined;
     if (marks.payments !== undefined) {
-      paintWaiting(context, payments, marks.payments.lag);
       const { instance } = marks.payments;
-      paintMark(context, payments, "#fff", instance === null ? "" : `#${instance}`, width);
+      const label = instance === null ? "" : `instance ${instance}`;
+      tag = paintMark(context, { x: payments, color: "#fff", label }, width);
+      paintWaiting(context, tag.left, marks.payments.lag);
       this.#onPayments?.(payments);
     }
     if (marks.replay !== undefined) {
-      paintMark(context, placeOf(this.#marks.replay), styleOf("--log-good"), "replay", width);
+      const x = placeOf(this.#marks.replay);
+      paintMark(context, { x, color: styleOf("--log-good"), label: "replay" }, width, tag);
     }
     const others = OTHER_READERS.filter((name) => marks[name] !== undefined);
     paintTriangles(
@@ -133,22 +138,26 @@ function paintWaiting(context: CanvasRenderingContext2D, x: number, lag: number)
   }
 }
 
+/** Returns the place of the mark's tag, which gives way to the tag at `taken`. */
 function paintMark(
   context: CanvasRenderingContext2D,
-  x: number,
-  color: string,
-  label: string,
+  { x, color, label }: { readonly x: number; readonly color: string; readonly label: string },
   beltWidth: number,
-): void {
+  taken?: Span,
+): Span {
   const width = label === "" ? 0 : context.measureText(label).width + 10;
-  const left = x + width > beltWidth ? x - width + 3 : x;
+  let left = x + width > beltWidth ? x - width + 3 : x;
+  if (taken !== undefined && left < taken.right && left + width > taken.left)
+    left = taken.right + width > beltWidth ? taken.left - width : taken.right;
   context.fillStyle = color;
   context.beginPath();
-  context.roundRect(x, 0, 3, 24, 1.5);
+  const top = taken !== undefined && x > taken.left && x < taken.right ? BLOCK.height - 1 : 0;
+  context.roundRect(x, top, 3, 24 - top, 1.5);
   context.roundRect(left, BLOCK.top, width, BLOCK.height, 3);
   context.fill();
   context.fillStyle = "#14212b";
   context.fillText(label, left + 5.5, BLOCK.top + BLOCK.height / 2 + 0.5);
+  return { left, right: left + width };
 }
 
 /** Groups at the same place stand side by side, so that none hides another. */

@@ -36,10 +36,15 @@ export function showBrokers(moment: Moment): void {
   for (const { id } of brokers) if (!chips.has(id)) addChip(id);
   for (const [id, { chip, note, kill }] of chips) {
     const broker = brokers.find((one) => one.id === id);
+    if (broker === undefined && cluster !== null) {
+      chip.remove();
+      chips.delete(id);
+      continue;
+    }
     const [text, tone] = areAllDown ? ["down", "bad"] : conditionOf(broker, moment);
     setText(note, text);
     setAttribute(chip, "data-tone", tone);
-    setShown(kill, isOwn && chips.size > 1);
+    setShown(kill, isOwn && brokers.length > 1);
     setEnabled(kill, tone !== "bad");
   }
 }

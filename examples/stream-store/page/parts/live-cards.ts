@@ -1,11 +1,11 @@
 /** The figures that come from live views: the sales with the verdict of a replay, and the drivers. */
 import { setBars } from "../drawing/bars.ts";
 import { setAttribute, setShown, setText } from "../drawing/dom.ts";
-import { replayResultOf, type Moment, type Rows } from "../moment.ts";
+import { driversFreshness, replayResultOf, salesFreshness, type Moment } from "../moment.ts";
 import { money, plural, whole } from "../words.ts";
 
-function freshnessOf(view: Rows<unknown> | undefined): string {
-  return view === undefined ? "" : `, ${view.age ?? "live"}`;
+function withFreshness(text: string, freshness: string | undefined): string {
+  return freshness === undefined ? text : `${text}, ${freshness}`;
 }
 
 export function showSales(moment: Moment): void {
@@ -16,7 +16,7 @@ export function showSales(moment: Moment): void {
   const nothing = live.today === undefined ? undefined : 0;
   const regions = [...new Set(state.log?.partitions.map(({ region }) => region))];
   setText("today", money(day?.revenue ?? nothing));
-  setText("today-unit", `sales today${freshnessOf(live.today)}`);
+  setText("today-unit", withFreshness("sales today", salesFreshness(moment)));
   setBars(
     "regions",
     regions.map((region) => [region, day?.byRegion[region] ?? nothing]),
@@ -30,7 +30,7 @@ function showReplayVerdict(moment: Moment): void {
   const result = replayResultOf(moment);
   setShown("replay-verdict", result !== undefined || moment.state.replay?.isRunning === true);
   if (result === undefined) {
-    setText("replay-verdict", "A replay counts all orders again …");
+    setText("replay-verdict", "A replay counts the sales again …");
     setAttribute("replay-verdict", "data-tone", "plain");
     return;
   }
@@ -43,9 +43,10 @@ function showReplayVerdict(moment: Moment): void {
   setAttribute("replay-verdict", "data-tone", isSame ? "good" : "bad");
 }
 
-export function showRides({ live: { drivers } }: Moment): void {
+export function showRides(moment: Moment): void {
+  const { drivers } = moment.live;
   const all = drivers && [...drivers.rows.values()];
-  setText("drivers-text", `${plural(all?.length, "driver")}${freshnessOf(drivers)}`);
+  setText("drivers-text", withFreshness(plural(all?.length, "driver"), driversFreshness(moment)));
   setText("busy", whole(all?.filter(({ isBusy }) => isBusy).length));
   setText("free", whole(all?.filter(({ isBusy }) => !isBusy).length));
   setAttribute("rides", "data-stale", drivers?.age !== undefined);

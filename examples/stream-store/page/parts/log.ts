@@ -55,7 +55,7 @@ export function showLog(moment: Moment): void {
   if (log === null) return;
   const isEmpty = log.partitions.every(({ first, end }) => first === end);
   const hint = isEmpty
-    ? "It is empty. Place the first order."
+    ? "It is empty. Place an order."
     : "New orders enter on the left and move along →";
   setText("log-hint", age === undefined ? hint : `As of ${age}`);
   for (const partition of log.partitions) showLeader(rowOf(partition), partition.leader, moment);

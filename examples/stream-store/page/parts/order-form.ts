@@ -1,5 +1,5 @@
 /** The form for one order, and the poison order. */
-import { notify, post } from "../actions.ts";
+import { ask, notify, post } from "../actions.ts";
 import { byId, onPress, setText } from "../drawing/dom.ts";
 import { money } from "../words.ts";
 
@@ -13,7 +13,7 @@ const item = byId<HTMLSelectElement>("item");
 
 async function loadCatalog(): Promise<void> {
   if (item.length > 0) return;
-  const { catalog, regions } = (await (await fetch("/api/catalog")).json()) as Catalog;
+  const { catalog, regions } = await ask<Catalog>("/api/catalog");
   region.replaceChildren(...regions.map((name) => new Option(name)));
   item.replaceChildren(
     ...catalog.map((one) => new Option(`${one.item}, ${money(one.price)}`, one.item)),

@@ -33,16 +33,17 @@ onPress("gateway-down", () =>
 
 export function showPayments(moment: Moment): void {
   const { state } = moment;
-  const { lag, status } = state.services.payments;
-  const age = ageOf(lag, moment);
-  const tone = isBehind(lag?.records, state) ? "warn" : "plain";
+  const { status } = state.services.payments;
+  const waiting = state.check?.waiting;
+  const age = ageOf(state.check, moment);
+  const tone = isBehind(waiting, state) ? "warn" : "plain";
   showStatus("payments", moment, troubleOf(moment));
   setAttribute("payments", "data-stale", age !== undefined);
   setText("payments-note", noteOf(moment));
-  setText("payments-lag", whole(lag?.records));
+  setText("payments-lag", whole(waiting));
   setText(
     "payments-unit",
-    age === undefined ? `${nounFor(lag?.records, "order")} waiting (its lag)` : `waiting ${age}`,
+    age === undefined ? `${nounFor(waiting, "order")} waiting` : `waiting ${age}`,
   );
   setAttribute("payments-lag", "data-tone", tone);
   setAttribute("lag-chart", "data-tone", tone);
@@ -63,7 +64,7 @@ function troubleOf(moment: Moment): Status | undefined {
 }
 
 function noteOf({ state }: Moment): string {
-  if (isPaymentsStopped(state)) return "Will continue exactly where it stopped.";
+  if (isPaymentsStopped(state)) return "Will continue at its mark in the log.";
   const gateway = gatewayOf(state);
   const leftMs = (state.stage?.gatewayDownUntilMs ?? 0) - state.atMs;
   if (gateway === "down") return `The gateway is back in ${duration(leftMs + 999)}.`;

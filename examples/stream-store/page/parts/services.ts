@@ -2,14 +2,10 @@
 import type { LogName, Reader, ServiceName, Totals } from "../../shop-state.ts";
 import { OTHER_READERS } from "../drawing/belt.ts";
 import { setAttribute, setText } from "../drawing/dom.ts";
-import { ageOf, type Moment, type Tone } from "../moment.ts";
+import { ageOf, keepsUp, type Moment, type Tone } from "../moment.ts";
 import { duration, nounFor, plural, whole } from "../words.ts";
 
 export type Status = readonly [text: string, tone: Tone];
-
-/** A stream program commits about once a second, so it keeps up even with a lag of a few seconds. */
-const KEEPS_UP_SECONDS = 3;
-const KEEPS_UP_MIN = 50;
 
 const inputs: Readonly<Partial<Record<ServiceName, LogName>>> = {
   payments: "orders",
@@ -81,14 +77,6 @@ export function showServices(moment: Moment): void {
 }
 
 function paceOf(moment: Moment): string {
-  const { services, ordersPerSecond } = moment.state;
-  const most = Math.max(KEEPS_UP_MIN, (ordersPerSecond ?? 0) * KEEPS_UP_SECONDS);
-  const keepUp = OTHER_READERS.map((name) => services[name]).every(
-    ({ status, lag }) =>
-      status === "running" &&
-      lag !== null &&
-      lag.records <= most &&
-      ageOf(lag, moment) === undefined,
-  );
+  const keepUp = OTHER_READERS.every((name) => keepsUp(name, moment));
   return keepUp ? ", and keep up" : ", each at its own pace";
 }

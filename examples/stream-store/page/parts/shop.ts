@@ -6,16 +6,20 @@ import { ageOf, areAllBrokersDown, isBehind, type Moment } from "../moment.ts";
 import { showStatus } from "./services.ts";
 import { whole } from "../words.ts";
 
-/** After the user has moved the slider, it stays there for this long while the shop's answer is on its way. */
-const SLIDER_STAYS_MS = 3000;
+/** After the user has moved a control, it stays there for this long while the shop's answer is on its way. */
+const CONTROL_STAYS_MS = 3000;
 
 const chart = new Chart(byId("rate-chart"), 60_000, ({ ordersPerSecond }) => ordersPerSecond);
 const slider = byId<HTMLInputElement>("traffic");
 let movedMs = -Infinity;
+let switchedMs = -Infinity;
 
-onPress("black-friday", (button) =>
-  act({ kind: "black-friday", isOn: button.ariaChecked !== "true" }),
-);
+onPress("black-friday", (button) => {
+  const isOn = button.ariaChecked !== "true";
+  switchedMs = performance.now();
+  setAttribute(button, "aria-checked", isOn);
+  act({ kind: "black-friday", isOn });
+});
 slider.addEventListener("input", () => {
   movedMs = performance.now();
   showTraffic(slider.valueAsNumber);
@@ -46,7 +50,8 @@ export function showShop(moment: Moment): void {
   setText("rate", whole(ordersPerSecond));
   chart.draw(moment, Math.max(20, chart.highest(moment)));
   if (stage === null) return;
-  setAttribute("black-friday", "aria-checked", stage.isBlackFriday);
-  const isHeld = slider.matches(":active") || performance.now() - movedMs < SLIDER_STAYS_MS;
+  if (performance.now() - switchedMs >= CONTROL_STAYS_MS)
+    setAttribute("black-friday", "aria-checked", stage.isBlackFriday);
+  const isHeld = slider.matches(":active") || performance.now() - movedMs < CONTROL_STAYS_MS;
   if (!isHeld) showTraffic(stage.perSecond);
 }
