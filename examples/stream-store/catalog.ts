@@ -1,4 +1,4 @@
-/** The shop's products with prices in cents. */
+/** The shop's products with prices in euro cents. */
 export const catalog = [
   { item: "Darjeeling", price: 1290 },
   { item: "Assam", price: 990 },

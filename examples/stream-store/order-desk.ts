@@ -39,7 +39,10 @@ export class OrderDesk {
   readonly #producer: Producer;
   readonly #timer: NodeJS.Timeout;
   readonly #sending: Promise<void>;
+  /** The numbers from `#next` on that other programs have used. */
+  readonly #taken = new Set<number>();
   #next: number;
+  #placedCount = 0;
   #waitingCount: number;
   #owed = 0;
   #generatedMs = performance.now();
@@ -87,6 +90,11 @@ export class OrderDesk {
     return this.#next - 1;
   }
 
+  /** How many orders it has accepted since it was opened. */
+  get placed(): number {
+    return this.#placedCount;
+  }
+
   /** How many orders wait for the brokers. */
   get unsent(): number {
     return this.#waitingCount;
@@ -102,8 +110,14 @@ export class OrderDesk {
     for (const { number } of this.#accepted.iterate(after, last)) yield Number(number);
   }
 
+  /** Leaves out a number that the log already has. Services would take a second order with it for a repetition. */
+  avoid(number: number): void {
+    if (number >= this.#next) this.#taken.add(number);
+  }
+
   /** Stores an order in the database. A poison order is paid with a voucher that the gateway does not know yet. */
   place(region: Region, item: string, quantity: number, isPoison = false): Order {
+    while (this.#taken.delete(this.#next)) this.#next++;
     const number = this.#next++;
     const order: Order = {
       id: orderId(number),
@@ -115,6 +129,7 @@ export class OrderDesk {
       ...(isPoison && { voucher: `GIFT-${number}` }),
     };
     this.#insert.run(number, JSON.stringify(order), traceparent());
+    this.#placedCount++;
     this.#waitingCount++;
     this.#wake();
     return order;

@@ -30,9 +30,12 @@ export class PaymentGateway {
     this.#find = this.#database.prepare("SELECT paid_ms FROM payments WHERE order_id = ?");
   }
 
-  /** Charges an order and returns the time of its payment. */
+  /**
+   * Charges an order and returns the time of its payment. A repeated request is answered at once. That matters after a
+   * poison order, when the worker passes the orders of the failed batch again, one at a time.
+   */
   async charge({ id: orderId, amount, voucher, placedMs }: Order): Promise<number> {
-    await pause(this.state.delayMs);
+    if (this.#find.get(orderId) === undefined) await pause(this.state.delayMs);
     if (Date.now() < this.state.downUntilMs) throw new RetryLater("the gateway does not answer");
     if (voucher !== undefined && placedMs > this.state.vouchersUntilMs)
       throw new UnknownVoucher(`the voucher ${voucher} is not registered`);

@@ -119,10 +119,19 @@ function startService(name: string): Promise<void> {
       resolve();
       setTimeout(() => {
         // Meanwhile a button may have stopped or started the service.
-        if (wanted.has(name) && !running.has(name) && !isStopping) void startService(name);
+        if (!wanted.has(name) || running.has(name) || isStopping) return;
+        if (!name.startsWith(REPLAY_PREFIX)) return void startService(name);
+        // The totals of a replay were in its memory, so it must not continue at its committed offsets.
+        wanted.delete(name);
+        void startReplay();
       }, RESTART_MS);
     });
   });
+}
+
+function startReplay(): Promise<void> {
+  newestReplay = `${REPLAY_PREFIX}${++replays}`;
+  return startService(newestReplay);
 }
 
 async function stopService(name: string): Promise<void> {
@@ -203,7 +212,7 @@ async function act(action: Action): Promise<void> {
       break;
     }
     case "remove-payments": {
-      const last = paymentsRunning().at(-1);
+      const last = paymentsRunning().findLast((name) => wanted.has(name));
       if (last !== undefined) await stopService(last);
       break;
     }
@@ -228,8 +237,7 @@ async function act(action: Action): Promise<void> {
       sendTraffic();
       break;
     case "replay":
-      newestReplay = `${REPLAY_PREFIX}${++replays}`;
-      await startService(newestReplay);
+      await startReplay();
       break;
     case "kill-broker":
       cluster?.killBroker(action.id);

@@ -1,6 +1,7 @@
 /** Measures the logs twice a second: the groups' positions and lags, the totals and rates, and the check for lost orders. */
 import { isKafkaError, type Kafka } from "moldau/client";
 import type { OrderDesk } from "../order-desk.ts";
+import { orderNumber } from "../order-set.ts";
 import { pause } from "../service.ts";
 import type { LogName, OrderPartition, Sample, ShopState, Totals } from "../shop-state.ts";
 import { driverLocations, failedOrders, inventory, orders, payments } from "../topics.ts";
@@ -65,7 +66,10 @@ export class LogWatch {
     const { kafka, desk, settled, stopping, replayGroup } = this.#options;
     const checker = new OrderChecker(settled, (after, last) => desk.acceptedBetween(after, last));
     const tally = new EventTally(checker);
-    await using reader = new LogReader(kafka, (record) => tally.take(record));
+    await using reader = new LogReader(kafka, (record) => {
+      if (record.topic === "shop.orders") desk.avoid(orderNumber(record.value.id));
+      tally.take(record);
+    });
     const rates = new LogRates();
     let before: Positions | undefined;
     for (let nextMs = 0; !stopping.aborted; await pause(Math.max(0, nextMs - Date.now()))) {

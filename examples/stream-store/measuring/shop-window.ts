@@ -115,7 +115,7 @@ export class ShopWindow {
   #sample(): void {
     const atMs = Date.now();
     const { reading } = this.logs;
-    this.#orderRate.add(atMs, this.#desk.last);
+    this.#orderRate.add(atMs, this.#desk.placed);
     const lags = reading !== undefined && atMs - reading.atMs <= FRESH_MS ? reading.lags : {};
     this.history.push({ atMs, ordersPerSecond: this.#orderRate.perSecond, lags });
     if (this.history.length > SAMPLES_MAX) this.history.shift();

@@ -33,6 +33,8 @@ await runService("batch-analytics", async ({ kafka, name, stopping, send }) => {
     figures = addToSales(figures, event);
     if (seen.size % perStep === 0) await pause(STEP_MS);
   }
+  // A replay that was stopped has only a part of the figures.
+  if (stopping.aborted) return;
   const isSame = figures.orders === live.orders && figures.revenue === live.revenue;
   const producer = kafka.producer();
   await producer.send(sales, { key: name, value: { ...figures, isSameAsLive: isSame } });

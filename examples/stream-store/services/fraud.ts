@@ -16,7 +16,7 @@ app
   .to(fraudAlerts, { headers: () => ({ source: "fraud" }) });
 
 function suspicion({ amount, quantity }: Order): string | undefined {
-  if (amount >= LARGE_AMOUNT) return `unusually large: ${(amount / 100).toFixed(2)}`;
+  if (amount >= LARGE_AMOUNT) return `unusually large: €${(amount / 100).toFixed(2)}`;
   return quantity >= 9 ? `${quantity} of the same` : undefined;
 }
 

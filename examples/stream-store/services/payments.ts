@@ -6,7 +6,7 @@
  * the transaction is aborted, consumers of `payments` never see its events, and the orders are read again. The gateway
  * recognises the orders that it has charged.
  *
- * An order with an unknown voucher becomes a dead letter at once. During an outage the gateway throws `RetryLater`, so orders wait.
+ * An order with an unknown voucher becomes a dead letter without retries. During an outage the gateway throws `RetryLater`, so orders wait.
  */
 import { PaymentGateway } from "../payment-gateway.ts";
 import { headersFrom, runService } from "../service.ts";
