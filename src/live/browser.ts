@@ -10,6 +10,8 @@ const CONFIRMED_MS = 600_000;
 const STALE_MS = 10_000;
 /** The server sends a frame about every five seconds, so a connection that is silent this long is lost. */
 const SILENCE_MS = 20_000;
+/** A tab that is hidden this long closes its stream, because a browser has only six connections to a server. */
+const HIDDEN_MS = 3_000;
 const CHECK_MS = 500;
 /** The longest pause before a new request doubles from the first to the last of these times. */
 const RETRY_MS = { first: 500, max: 5_000 };
@@ -62,7 +64,7 @@ export interface LiveWatch extends Promise<LiveEnd> {
 
 /**
  * Reads the stream of a route that calls `sendLive` or `liveResponse`, and calls `onChange` at the start and after each change.
- * It reconnects by itself, and keeps rows only while the route confirms their selection.
+ * It reconnects by itself, and keeps rows only while the route confirms their selection. A hidden tab has no stream.
  */
 export function watchLive<Values = Record<string, unknown>>(
   url: string | URL,
@@ -95,6 +97,10 @@ interface View {
   shown?: LiveRows;
 }
 
+type PageGlobals = Partial<EventTarget> & {
+  readonly document?: EventTarget & { readonly hidden: boolean };
+};
+
 class Watch {
   readonly #url: string | URL;
   readonly #onChange: (views: LiveViews) => unknown;
@@ -103,6 +109,8 @@ class Watch {
   #isStopped = false;
   /** Ends the request or the pause that is under way. */
   #interrupt = (): void => undefined;
+  #isHidden = false;
+  #hiding: ReturnType<typeof setTimeout> | undefined;
   #failures = 0;
   #wasConnected = false;
   #heardMs = 0;
@@ -132,13 +140,25 @@ class Watch {
     this.#interrupt();
   };
 
+  readonly #followVisibility = (): void => {
+    const setHidden = (isHidden: boolean): void => {
+      if (this.#isHidden !== isHidden) this.#interrupt();
+      this.#isHidden = isHidden;
+    };
+    clearTimeout(this.#hiding);
+    if ((globalThis as PageGlobals).document?.hidden !== true) setHidden(false);
+    else this.#hiding = setTimeout(() => setHidden(true), HIDDEN_MS);
+  };
+
   async run(): Promise<LiveEnd> {
     const { signal } = this.#options;
-    const page = globalThis as Partial<EventTarget>;
+    const page = globalThis as PageGlobals;
     if (signal?.aborted === true) this.stop();
     signal?.addEventListener("abort", this.stop);
     // The back button may bring the page back after a logout.
     page.addEventListener?.("pagehide", this.#forget);
+    page.document?.addEventListener("visibilitychange", this.#followVisibility);
+    this.#followVisibility();
     // The page may still show the rows of a former watch.
     queueMicrotask(() => this.#show(true));
     const checks = setInterval(() => {
@@ -149,7 +169,7 @@ class Watch {
     }, CHECK_MS);
     try {
       while (!this.#isStopped) {
-        const status = await this.#request();
+        const status = this.#isHidden ? undefined : await this.#request();
         if (this.#isStopped) break;
         if (status !== undefined) return { reason: "refused", status };
         await this.#pause();
@@ -157,6 +177,8 @@ class Watch {
       return { reason: "stopped" };
     } finally {
       clearInterval(checks);
+      clearTimeout(this.#hiding);
+      page.document?.removeEventListener("visibilitychange", this.#followVisibility);
       page.removeEventListener?.("pagehide", this.#forget);
       signal?.removeEventListener("abort", this.stop);
     }

@@ -30,15 +30,15 @@ const WARN_EVERY_MS = 60_000;
 
 /** The options of {@link liveView}. `R` is the type of the topic's records. */
 export interface LiveViewOptions<R extends { readonly key: unknown } = LiveRecord<string>> {
-  /** Puts each row into a channel, which a route can select. With `null` or `undefined` the row is in no channel. */
+  /** Puts each row into a channel, which a route can select. With `null` or `undefined` the row is in no channel. It runs once for each record, so it must depend on the record alone. */
   readonly channel?: ((record: R) => LiveKey | null | undefined) | undefined;
-  /** Returns the value that browsers get, or hides the row with `undefined`, `null` or `false`. Default: the record's value. */
+  /** Returns the value that browsers get, or hides the row with `undefined`, `null` or `false`. It runs once for each record, so it must depend on the record alone. Default: the record's value. */
   readonly show?: ((record: R) => unknown) | undefined;
   /** Returns the key of the row, for a topic whose keys are objects. Different keys need different results. It gets no value, because a tombstone has none. */
   readonly key?: ((record: Pick<R, "key">) => LiveKey) | undefined;
   /** Deletes a row when the timestamp of its record is this old. Default: a row stays as long as its record. */
   readonly keepMs?: number | undefined;
-  /** The view stops if its rows take more memory. Default 256 MiB. */
+  /** The view stops if its rows take more memory. Recent deletions may take as much again. Default 256 MiB. */
   readonly maxBytes?: number | undefined;
 }
 

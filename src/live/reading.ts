@@ -130,6 +130,7 @@ export class Reading {
     if (row.json !== undefined && (row.windowStart ?? Infinity) < (former?.windowStart ?? -1))
       decoder.warn("window", row);
     rows.put(row, kafka.cluster.platform.clock.nowMs());
+    rows.limitDeletions(maxBytes);
     if (rows.bytes <= maxBytes) return;
     throw new MoldauError(`the rows of topic ${topic.name} take more than ${maxBytes} bytes`, {
       code: "VIEW_TOO_LARGE",

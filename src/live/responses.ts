@@ -35,8 +35,8 @@ const streamOptions = declareOptions({
 export interface LiveServerResponse {
   readonly req: { readonly method?: string | undefined; readonly httpVersionMajor: number };
   readonly destroyed?: boolean;
-  readonly stream?: { readonly destroyed: boolean; close(code: number): void };
-  readonly writableEnded: boolean;
+  readonly stream?: { readonly destroyed: boolean; close(code: number): void; end(): unknown };
+  readonly socket?: { readonly destroyed: boolean; destroySoon?(): void } | null;
   readonly writableLength: number;
   writeHead(status: number, headers: Record<string, string>): unknown;
   removeHeader(name: string): void;
@@ -140,21 +140,33 @@ export function liveResponse(
 function writeTo(response: LiveServerResponse, page: Page, recheckMs: number): void {
   const viewer = new Viewer(
     {
-      // The program may end the response itself, as at a logout.
-      write: (frame) => !response.writableEnded && response.write(frame),
-      end: () => void (response.writableLength > 0 ? abort(response) : response.end()),
+      write: (frame) => response.write(frame),
+      end: () => hangUp(response),
     },
     page,
     recheckMs,
   );
+  // The program may end the response itself, as at a logout.
+  response.end = () => {
+    viewer.end();
+    return response;
+  };
   response.on("drain", () => viewer.drained());
   response.on("close", () => viewer.left());
 }
 
-/** With HTTP/2, `destroy` would wait for the unsent bytes. */
-function abort(response: LiveServerResponse): void {
-  if (response.stream === undefined) response.destroy();
-  else response.stream.close(HTTP2_CANCEL);
+/**
+ * Ends the connection or the HTTP/2 stream below a response. express-session wraps `response.end` and saves the request's copy
+ * of the session there, which would undo a logout that has happened since.
+ */
+function hangUp(response: LiveServerResponse): void {
+  const { stream, socket, writableLength } = response;
+  if (stream !== undefined) {
+    // With HTTP/2, `destroy` would wait for the unsent bytes.
+    if (writableLength > 0) stream.close(HTTP2_CANCEL);
+    else stream.end();
+  } else if (writableLength === 0 && socket?.destroySoon !== undefined) socket.destroySoon();
+  else response.destroy();
 }
 
 function readableOf(page: Page, raw: LiveServerResponse, recheckMs: number): Readable {
@@ -165,7 +177,7 @@ function readableOf(page: Page, raw: LiveServerResponse, recheckMs: number): Rea
       viewer ??= new Viewer(
         {
           write: (frame) => body.push(frame),
-          end: () => void (raw.writableLength > 0 ? abort(raw) : body.push(null)),
+          end: () => hangUp(raw),
         },
         page,
         recheckMs,

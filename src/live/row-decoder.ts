@@ -1,12 +1,13 @@
 import type { Cluster } from "../client/cluster/cluster.ts";
 import type { ConsumerRecord } from "../client/reading/consumer-record.ts";
 import { RecordDecodeError, TopicDecoder } from "../client/reading/topic-decoder.ts";
+import { codecAt } from "../client/topics/codec.ts";
 import { outageIn, RegistryWait } from "../client/topics/registry-wait.ts";
 import type { AnyTopic, Topic } from "../client/topics/topic.ts";
 import { messageOf } from "../core/errors.ts";
 import { bigintAsNumber, stringifyJson } from "../schemas/json-writer.ts";
 import { UnusableSchema } from "../schemas/schema-problem.ts";
-import { isObject, withExactNumbers } from "./exact-numbers.ts";
+import { exactCodec, exactJson, unrounded } from "./exact-numbers.ts";
 import { Row } from "./rows.ts";
 import { channelId, keyId, typeOfId } from "./selection.ts";
 
@@ -34,9 +35,14 @@ const WARNINGS = {
     message: "records with different keys replace each other in a live view",
     remedy: "Let the option key use all fields of the record's key.",
   },
-  boolean: {
-    message: "a live view hides the rows for which show returns false",
-    remedy: "To send a boolean, return it in an object.",
+  channel: {
+    message: "a route selects a channel of a live view in which no row has one",
+    remedy:
+      "Check the option channel, as in ({ value }) => value.city. Return null for no channel.",
+  },
+  empty: {
+    message: 'a live view cannot tell whether false, 0 or "" from show is a value or hides the row',
+    remedy: "Return a value in an object, and undefined to hide the row.",
   },
   window: {
     message: "an earlier window has replaced a later one in a live view, because both have one key",
@@ -68,22 +74,30 @@ export class RowDecoder {
   readonly #topic: AnyTopic;
   readonly #callbacks: Callbacks;
   readonly #decoder: TopicDecoder;
-  /** Whether keys and channels have been strings or numbers, and which booleans `show` has returned. */
+  /** Whether keys and channels have been strings or numbers, and what `show` has returned. */
   readonly #types = new Set<string>();
+  /** The numbers in the key and the value of the current record. */
+  readonly #keyNumbers: string[] = [];
+  readonly #valueNumbers: string[] = [];
+  /** Whether the code of `show` has `&&`, whose result may be a flag of the record. */
+  readonly #hasGuard: boolean;
   readonly #warnedMs = new Map<string, number>();
 
   constructor(cluster: Cluster, topic: AnyTopic, callbacks: Callbacks) {
     this.#cluster = cluster;
     this.#topic = topic;
     this.#callbacks = callbacks;
-    // A schema may have converted a rounded number, and then its digits are lost.
-    this.#decoder = new TopicDecoder(topic, cluster.platform, (message, facts) => {
-      if (callbacks.show ?? callbacks.channel ?? callbacks.key) cluster.logger.warn(message, facts);
-    });
+    this.#hasGuard = String(callbacks.show).includes("&&");
+    const key = exactCodec(codecAt(topic.key, cluster.platform), this.#keyNumbers);
+    const value = exactCodec(codecAt(topic.value, cluster.platform), this.#valueNumbers);
+    this.#decoder = new TopicDecoder({ ...topic, key, value }, undefined, (message, facts) =>
+      cluster.logger.warn(message, facts),
+    );
   }
 
   /** The result is `undefined` for a record without a usable key. It waits while the schema registry is unavailable. */
   rowOf(record: ConsumerRecord, signal: AbortSignal): Row | undefined | Promise<Row | undefined> {
+    this.#keyNumbers.length = this.#valueNumbers.length = 0;
     try {
       const decoding = record.isTombstone ? null : this.#decoder.decode(record);
       if (decoding === undefined) return this.#shown(record);
@@ -101,8 +115,10 @@ export class RowDecoder {
 
   /** A parameter of a URL is always a string, and would silently select nothing if the keys are numbers. */
   checkType(kind: "key" | "channel", id: string): void {
-    const hasRows = this.#types.has(`${kind} string`) || this.#types.has(`${kind} number`);
-    if (hasRows && !this.#types.has(typeOfId(id))) this.warn("type");
+    const has = (what: string): boolean =>
+      this.#types.has(`${what} string`) || this.#types.has(`${what} number`);
+    if (has(kind) && !this.#types.has(typeOfId(id))) this.warn("type");
+    if (!has(kind) && has("key") && !this.#types.has("no channel")) this.warn("channel");
   }
 
   warn(
@@ -151,13 +167,13 @@ export class RowDecoder {
     }
   }
 
-  #keyed(record: ConsumerRecord, decoded: unknown): Row | undefined {
+  #keyed(record: ConsumerRecord, key: unknown): Row | undefined {
     try {
-      if (decoded === null) throw new TypeError("the record has no key");
-      const key = withExactNumbers(decoded, bareJson(this.#topic.key, decoded, record, "keyBytes"));
+      if (key === null) throw new TypeError("the record has no key");
       const choose = this.#callbacks.key;
       const recordKey = choose && stringifyJson(key, bigintAsNumber);
-      const row = new Row(keyId(choose === undefined ? key : settled(choose({ key }))), record);
+      const chosen = choose === undefined ? key : settled(choose({ key }));
+      const row = new Row(keyId(unrounded(chosen, this.#keyNumbers)), record);
       row.recordKey = recordKey;
       Object.assign(record, { key });
       return row;
@@ -173,21 +189,20 @@ export class RowDecoder {
     const { channel, show } = this.#callbacks;
     const codec = this.#topic.value;
     try {
-      const bare = bareJson(codec, record.value, record, "valueBytes");
-      const value = withExactNumbers(record.value, bare);
-      Object.assign(record, { value });
+      const { value } = record;
+      const numbers = this.#keyNumbers.concat(this.#valueNumbers);
       if (isWindow(value)) {
         // A stream program writes this for a session that has become part of another one.
         if (value.value === null && Object.keys(value).length === 3) return row;
         row.windowStart = value.start;
       }
       // The channel comes first, because `show` may remove its field from the value.
-      const name = settled(channel?.(record)) ?? undefined;
-      const inChannel = name === undefined ? undefined : channelId(name);
+      const name = unrounded(settled(channel?.(record)), numbers);
+      if (name === null) this.#types.add("no channel");
+      const inChannel = name === undefined || name === null ? undefined : channelId(name);
       const shown = show === undefined ? value : settled(show(record));
       if (shown === undefined || (shown !== value && this.#hides(shown, row))) return row;
-      let json = stringifyJson(shown, bigintAsNumber);
-      if (json === undefined) throw new TypeError(`JSON cannot hold a ${typeof shown}`);
+      let json = exactJson(shown, numbers);
       if (!codec.name.startsWith("json")) json = json.replace(BUFFER_JSON, base64Of);
       // Unlike a template, `join` makes one flat string, which takes less memory.
       row.json = ["[", row.id, ",", json, "]"].join("");
@@ -200,23 +215,18 @@ export class RowDecoder {
     return row;
   }
 
-  /** `isPublic && { … }` must not reveal a key. A `show` that also returns `true` means `false` as a value, so it gets a warning. */
+  /** `isPublic && { … }` must not reveal a key, also if the flag is 0 or "". A result that may be meant otherwise gets a warning. */
   #hides(shown: unknown, row: Row): boolean {
-    if (typeof shown !== "boolean") return shown === null;
-    this.#types.add(String(shown));
-    if (this.#types.has(String(!shown))) this.warn("boolean", row);
-    return !shown;
+    if (shown === null || Number.isNaN(shown)) return shown === null;
+    const types = this.#types;
+    const type = typeof shown;
+    const hides = !shown && (type === "boolean" || this.#hasGuard || types.has("object"));
+    types.add(shown ? type : hides ? `hidden ${type}` : "empty");
+    const isUnclear =
+      type === "object" ? types.has("empty") : types.has(type) && types.has(`hidden ${type}`);
+    if (isUnclear) this.warn("empty", row);
+    return hides;
   }
-}
-
-function bareJson(
-  codec: { readonly name: string },
-  decoded: unknown,
-  record: ConsumerRecord,
-  part: "keyBytes" | "valueBytes",
-): string | undefined {
-  const isBare = typeof decoded === "number" && codec.name === "json";
-  return isBare ? String(record[part]).trim() : undefined;
 }
 
 function base64Of(_json: string, bytes: string): string {
@@ -230,7 +240,6 @@ function settled(result: unknown): unknown {
 }
 
 function isWindow(value: unknown): value is { readonly start: number; readonly value: unknown } {
-  return (
-    isObject(value) && typeof value["start"] === "number" && "end" in value && "value" in value
-  );
+  if (typeof value !== "object" || value === null) return false;
+  return "start" in value && typeof value.start === "number" && "end" in value && "value" in value;
 }

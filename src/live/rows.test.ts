@@ -56,3 +56,14 @@ test("a tombstone is forgotten after a minute, unless the view is behind or anot
   rows.expire(660_000, true);
   assert.deepEqual([[...rows.ids(ALL).keys()], rows.size], [["shared"], 0]);
 });
+
+test("deletions have a bound of their own, and the newest ones stay", () => {
+  const rows = new Rows();
+  for (let offset = 0; offset < 1_000; offset++) {
+    rows.put(rowOf(`${offset}`, { partition: 0, offset, timestamp: 2 }), 0);
+    rows.limitDeletions(3_000);
+    assert.ok(rows.ids(ALL).size <= 10);
+  }
+  rows.put(rowOf("999", { partition: 1, offset: 0, timestamp: 1 }, "older"), 0);
+  assert.deepEqual([rows.size, rows.bytes], [0, 308]);
+});

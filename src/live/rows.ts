@@ -42,7 +42,11 @@ export class Rows {
   onChange: ((id: string, before: Row | undefined, after: Row | undefined) => void) | undefined;
   /** The number of rows that pages can see. */
   size = 0;
+  /** The memory of the rows that have a value. */
   bytes = 0;
+  /** Tombstones and hidden rows, the oldest first. */
+  readonly #deletions = new Set<Row>();
+  #deletionBytes = 0;
   readonly #keepMs: number;
   readonly #winners = new Map<string, Row>();
   readonly #channels = new Map<string, Set<string>>();
@@ -81,8 +85,21 @@ export class Rows {
     row.newer = ring;
     ring.older.newer = row;
     ring.older = row;
-    this.bytes += bytesOf(row);
+    if (row.json === undefined) {
+      this.#deletions.add(row);
+      this.#deletionBytes += bytesOf(row);
+    } else this.bytes += bytesOf(row);
     this.#replace(row, row);
+  }
+
+  /** Forgets the older half of the deletions if they take more memory, together with the rows that have lost to them. */
+  limitDeletions(maxBytes: number): void {
+    if (this.#deletionBytes <= maxBytes) return;
+    for (const row of this.#deletions) {
+      if (this.#deletionBytes <= maxBytes / 2) return;
+      while (row.loser !== undefined) this.#replace(row.loser, undefined);
+      this.#replace(row, undefined);
+    }
   }
 
   /** Deletes the rows whose records are no longer in the log. */
@@ -132,7 +149,8 @@ export class Rows {
     row.older.newer = row.newer;
     row.newer.older = row.older;
     this.#due.delete(row);
-    this.bytes -= bytesOf(row);
+    if (this.#deletions.delete(row)) this.#deletionBytes -= bytesOf(row);
+    else this.bytes -= bytesOf(row);
     return row.loser;
   }
 

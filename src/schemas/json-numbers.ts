@@ -11,6 +11,24 @@ const DOUBLE_DIGITS_MAX = 17;
 const digitsByHolder = sharedByCopies("json-digits", new WeakMap<object, Map<string, string>>());
 const seen = sharedByCopies("json-numbers", { hasKeptDigits: false, roundedIntegers: 0 });
 
+const exact = sharedByCopies<{ reading?: { numbers: string[]; isExact: boolean } | undefined }>(
+  "json-exact",
+  {},
+);
+
+/**
+ * Until `read` returns, long numbers are parsed as with `bigint`, and `numbers` gets the texts of the numbers around them too.
+ * `isExact` says whether such a text was parsed in that time.
+ */
+export function readExactly<T>(numbers: string[], read: () => T): { result: T; isExact: boolean } {
+  const reading = (exact.reading = { numbers, isExact: false });
+  try {
+    return { result: read(), isExact: reading.isExact };
+  } finally {
+    exact.reading = undefined;
+  }
+}
+
 /** Counts the integers that were rounded. A caller compares the counts before and after decoding. */
 export function roundedIntegerCount(): number {
   return seen.roundedIntegers;
@@ -73,6 +91,8 @@ function isHolder(value: unknown): value is Record<string, unknown> {
 
 /** Parses JSON. A large integer becomes a `bigint` if `bigint` is set, and is otherwise rounded. */
 export function parseLongNumbers(text: string, bigint: boolean): unknown {
+  const { reading } = exact;
+  if (reading !== undefined) reading.isExact = true;
   function revive(
     this: object,
     name: string,
@@ -80,9 +100,11 @@ export function parseLongNumbers(text: string, bigint: boolean): unknown {
     context?: { source?: string },
   ): unknown {
     const digits = context?.source;
-    if (typeof value !== "number" || digits === undefined || !hasLongNumber(digits)) return value;
+    if (typeof value !== "number" || digits === undefined) return value;
+    reading?.numbers.push(digits);
+    if (!hasLongNumber(digits)) return value;
     if (isInteger(digits)) {
-      if (bigint) return BigInt(digits);
+      if (bigint || reading !== undefined) return BigInt(digits);
       if (String(value) === digits) return value;
       seen.roundedIntegers++;
     }
@@ -98,6 +120,7 @@ export function parseLongNumbers(text: string, bigint: boolean): unknown {
  */
 export function parseExactIntegers(bytes: Buffer, bigint: boolean): unknown {
   const text = bytes.toString("utf8");
+  if (exact.reading !== undefined) return parseLongNumbers(text, true);
   if (!hasLongNumber(text)) return JSON.parse(text);
   return JSON.parse(
     text,

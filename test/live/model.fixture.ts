@@ -73,8 +73,7 @@ function startView(scene: Scene): LiveView {
   return liveView(scene.kafka, rides, {
     channel({ value }) {
       if (value.trick === "channel throws") throw new Error("no channel");
-      // A double holds this integer, so it arrives as a number.
-      return value.channel === 2 ** 53 ? 2n ** 53n : (value.channel as LiveKey);
+      return value.channel as LiveKey;
     },
     show({ value }) {
       if (value.trick === "show throws") throw new Error("not shown");

@@ -21,6 +21,10 @@ const script = `${code.replace("export function", "function")}; return watchLive
 /** The server's end of a connection. It is a real stream, so it has Node's back pressure. */
 export class Connection extends Writable {
   readonly req = { method: "GET", httpVersionMajor: 1 };
+  readonly socket = {
+    destroyed: false,
+    destroySoon: () => void Writable.prototype.end.call(this, undefined, "utf8"),
+  };
   readonly body: ReadableStream<Uint8Array>;
   status = 0;
   headers: Record<string, string> = {};
@@ -106,6 +110,7 @@ export class Page {
   readonly errors: unknown[] = [];
   readonly watch: LiveWatch;
   readonly window = new EventTarget();
+  readonly document = Object.assign(new EventTarget(), { hidden: false });
   /** How long the computer has slept. Only its wall clock shows that. */
   sleptMs = 0;
   /** The number of rows of each view on the screen of a page that skips missing views. */
@@ -117,6 +122,7 @@ export class Page {
       ...timersOf(clock),
       Date: { now: () => clock.nowMs() + this.sleptMs },
       globalThis: {
+        document: this.document,
         reportError: (error: unknown) => this.errors.push(error),
         addEventListener: this.window.addEventListener.bind(this.window),
         removeEventListener: this.window.removeEventListener.bind(this.window),
@@ -169,7 +175,7 @@ function timersOf(clock: Clock): Record<string, unknown> {
   const random = new SimRandom(1);
   // The clock of a page has another origin than that of the server.
   const originMs = clock.monotonicMs();
-  const cancel = (timer: Timer): void => timer.cancel();
+  const cancel = (timer?: Timer): void => timer?.cancel();
   return {
     performance: { now: () => clock.monotonicMs() - originMs },
     Math: Object.create(Math, { random: { value: () => random.fraction() } }),

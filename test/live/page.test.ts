@@ -122,6 +122,24 @@ for (const cause of ["an outage", "a sleep", "leaving the page"]) {
   });
 }
 
+test("a hidden tab gives up its connection, and reconnects as soon as it is visible", async (t) => {
+  const { page, load, clock } = open(t);
+  const setHidden = async (hidden: boolean, forMs: number): Promise<[number, boolean]> => {
+    Object.assign(page.document, { hidden }).dispatchEvent(new Event("visibilitychange"));
+    await clock.advance(forMs);
+    return [page.connections.length, page.connection.destroyed];
+  };
+  await load();
+  await setHidden(true, 2_000);
+  assert.deepEqual(await setHidden(false, 2_000), [1, false]);
+  assert.deepEqual(await setHidden(true, 3_001), [1, true]);
+  await clock.advance(60_000);
+  assert.deepEqual([page.connections.length, page.rows(), page.isStale()], [1, ROWS, true]);
+  assert.deepEqual(await setHidden(false, 1), [2, false]);
+  await load();
+  assert.equal(page.isStale(), false);
+});
+
 test("outages keep the rows as stale, and are retried with growing pauses", async (t) => {
   const { page, load, reconnect, clock, hello } = open(t);
   await load();

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { avro, json, protobuf, topic } from "../../src/index.ts";
+import { z } from "zod";
+import { avro, json, jsonSchema, protobuf, topic } from "../../src/index.ts";
 import { liveView, type LiveKey } from "../../src/live/index.ts";
 import { session, streams, tumbling } from "../../src/streams/index.ts";
 import { markedBlock } from "../../scripts/docs/marked-blocks.ts";
@@ -32,15 +33,106 @@ test("numbers keep their digits on the page, however the topic is declared", asy
       value: {
         list: [, a, b, c, d],
       },
-    }) => ({ a, b: [`${b}`], sum: c! + d! }),
+    }) => ({ a, b: [b], sum: c! + d! }),
   });
   const object = { a: DECIMAL, b: ["1234567890123.4567"], sum: 0.1 + 0.2 + 0.1 };
   await scene.shows(scene.page(moved.key("object")), { object });
   const doubled = liveView(scene.kafka, topic("t", { value: json<number>() }), {
     show: ({ value }) => 2 * value,
   });
-  await scene.shows(scene.page(doubled.all()), {});
-  assert.equal(doubled.status().badRecords, 3);
+  await scene.shows(scene.page(doubled.all()), { decimal: 2 * Number(DECIMAL) });
+});
+
+test("schemas get exact integers and ordinary decimals, with each JSON codec", async () => {
+  await using scene = await Scene.open({ schemaRegistry: true });
+  const key = z.coerce.string();
+  const value = z
+    .object({ user: z.coerce.string(), d: z.number(), large: z.number() })
+    .transform(({ user, d, large }) => ({ user, renamed: d, fixed: d.toFixed(2), large }));
+  const registry = "http://one";
+  const through = (url: string, schema: z.ZodType) =>
+    jsonSchema({ registry: url, schema: z.any().pipe(schema) });
+  const any = jsonSchema({ registry, schema: "{}" });
+  for (const [name, written, read] of [
+    ["plain", json(), { key: json(key), value: json(value) }],
+    ["registry", any, { key: through("http://two", key), value: through("http://three", value) }],
+  ] as const) {
+    await scene.create(name);
+    for (const id of [ID, ID - 1n]) {
+      const user = JSON.rawJSON(`${id}`);
+      const fields = { user, d: JSON.rawJSON(DECIMAL), large: JSON.rawJSON("1.0E+20") };
+      const declared = topic(name, { key: written, value: written });
+      await scene.writer.producer().send(declared, { key: user, value: fields });
+    }
+    const view = liveView(scene.kafka, topic(name, read), {
+      channel: (record) => (record.value as { user: string }).user,
+    });
+    for (const user of [`${ID}`, `${ID - 1n}`]) {
+      const row = { user, renamed: DECIMAL, fixed: "0.12", large: 1e20 };
+      await scene.shows(scene.page(view.channel(user)), { [user]: row });
+    }
+  }
+  assert.deepEqual(scene.warnings, []);
+});
+
+test("a row is hidden with a warning if its number would be rounded, and a copy gets no foreign digits", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t");
+  await scene.write("t", "a", `{"id":${ID},"d":${DECIMAL},"n":1,"near":1.00000000000000000001}`);
+  const declared = topic("t", { value: json<{ d: number; n: number }>() });
+  const foreign = { ...json(), decode: (bytes: Buffer): unknown => JSON.parse(String(bytes)) };
+  for (const view of [
+    liveView(scene.kafka, declared, { channel: ({ value }) => value.d }),
+    liveView(scene.kafka, topic("t", { value: json(z.object({ id: z.number() })) })),
+    liveView(scene.kafka, topic("t", { value: foreign })),
+  ]) {
+    await view.ready();
+    assert.deepEqual([view.status().rows, view.status().badRecords], [0, 1]);
+  }
+  const copied = liveView(scene.kafka, declared, { show: ({ value }) => [value.n] });
+  await scene.shows(scene.page(copied.all()), { a: [1] });
+});
+
+test("a flag that is 0 or empty reveals no key, and a computed one is a value", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t");
+  for (const [key, on] of Object.entries({ zero: 0, empty: "", one: 1 }))
+    await scene.write("t", key, JSON.stringify({ on }));
+  const declared = topic("t", { value: json<{ on: unknown }>() });
+  const guard = ({ on }: { on: unknown }): unknown => on && [1];
+  const guarded = liveView(scene.kafka, declared, { show: ({ value }) => value.on && [1] });
+  await scene.shows(scene.page(guarded.all()), { one: [1] });
+  const picked = liveView(scene.kafka, declared, { show: ({ value }) => value.on });
+  await scene.shows(scene.page(picked.all()), { zero: 0, empty: "", one: 1 });
+  assert.equal(scene.warnings.length, 0);
+  await liveView(scene.kafka, declared, { show: ({ value }) => guard(value) }).ready();
+  assert.match(scene.warnings.join(), /is a value or hides the row/);
+});
+
+test("a route that selects a channel gets a warning if no row has one", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t");
+  await scene.write("t", "a", "1");
+  for (const name of [null, undefined]) {
+    const view = liveView(scene.kafka, "t", { channel: () => name });
+    await view.ready();
+    view.channel("Rome");
+    assert.equal(/no row has one/.test(scene.warnings.join()), name === undefined);
+  }
+});
+
+test("deletions do not stop a load, and a forgotten one brings back no row", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t", 2);
+  await scene.write("t", "moved", "1", { partition: 0, timestamp: START_MS - 1 });
+  const running = liveView(scene.kafka, "t", { maxBytes: 2_000 });
+  await running.ready();
+  for (const key of ["moved", ...Array.from({ length: 20 }, (_, at) => `${at}`)])
+    for (const value of ["1", null]) await scene.write("t", key, value, { partition: 1 });
+  await scene.write("t", "stays", "1");
+  await scene.shows(scene.page(running.all()), { stays: 1 });
+  const started = liveView(scene.kafka, "t", { maxBytes: 2_000 });
+  await scene.shows(scene.page(started.key("stays")), { stays: 1 });
 });
 
 test("each callback gets exact ids, and keys that become one row cause a warning", async () => {
@@ -77,7 +169,7 @@ test("null and false from show hide a row, and no boolean is lost silently", asy
   await scene.shows(scene.page(same.key("bare")), { bare: false });
   assert.equal(scene.warnings.length, 0);
   await liveView(scene.kafka, declared, { show: ({ value }) => value.on }).ready();
-  assert.match(scene.warnings.join(), /show returns false/);
+  assert.match(scene.warnings.join(), /is a value or hides the row/);
 });
 
 test("bytes reach the page as Base64, and a warning of an outage names no option of the client", async () => {
@@ -121,8 +213,9 @@ test("64-bit ids that round to the same number share no row and no channel", asy
   await scene.shows(scene.page(byKey.key(ID)), new Map([[ID, { user: ID }]]));
   assert.throws(() => byKey.key(Number(ID)), /may have been rounded/);
   const byChannel = liveView(scene.kafka, rounding, { channel: ({ value }) => value.user });
-  await scene.shows(scene.page(byChannel.channel(ID - 1n)), {});
-  assert.match(scene.warnings.join(), /hides a row.*json\(\{ bigint: true \}\)/);
+  for (const id of [ID - 1n, ID])
+    await scene.shows(scene.page(byChannel.channel(id)), new Map([[id, { user: id }]]));
+  assert.deepEqual(scene.warnings, []);
 });
 
 test("a row that cannot be shown replaces the former one, with one warning a minute", async () => {

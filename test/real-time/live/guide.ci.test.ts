@@ -209,12 +209,15 @@ test("the plain page and the React page follow the topic, a logout, an unmount a
   await react.evaluate("root.unmount()");
   await untilViewers(1);
 
-  await plain.context().clearCookies();
+  await react.reload();
+  await untilViewers(2);
+  for (const page of [plain, react]) await page.context().clearCookies();
   example.server.closeAllConnections();
-  await plain.waitForURL(`${origin}/login`);
-
-  await plain.context().addCookies([{ name: "city", value: "Rome", url: origin }]);
-  await Promise.all([plain.goto(`${origin}/plain`), react.reload()]);
+  for (const page of [plain, react]) {
+    await page.waitForURL(`${origin}/login`);
+    await page.context().addCookies([{ name: "city", value: "Rome", url: origin }]);
+  }
+  await Promise.all([plain.goto(`${origin}/plain`), react.goto(`${origin}/react`)]);
   for (const page of [plain, react]) {
     await untilItems(page, ["<b>US</b>: 7"]);
     assert.equal(await page.locator("ul.stale").count(), 0);
