@@ -151,3 +151,53 @@ test("a search says that it could not decode records with a schema, but not bina
     }
   }
 });
+
+async function answerOf(where: string, ...values: string[]): Promise<[string[], string]> {
+  const filter = filterOf({ where: parseComparisons(where) });
+  const found = [];
+  for (const a of values) if (await filter.matches(recordOf(JSON.stringify({ a })))) found.push(a);
+  return [found, filter.notes().join(" ")];
+}
+
+test("a constant that is not plain keeps its result, and has a note unless it is in quotes", async () => {
+  for (const constant of [
+    "value.b",
+    "headers.c",
+    "now",
+    "now-1d",
+    "NULL",
+    "missing",
+    "PA*",
+    "c,d",
+  ]) {
+    const [found, notes] = await answerOf(`value.a != ${constant}`, "x");
+    assert.deepEqual(found, ["x"]);
+    assert.match(notes, /was taken literally/, constant);
+    assert.deepEqual(await answerOf(`value.a != "${constant}"`, "x"), [["x"], ""]);
+  }
+  for (const word of ["none", "nowhere", "key-7", "a+b@c.de", "köln", "-1e+3", "12:00", "/a/b_c"])
+    assert.deepEqual(await answerOf(`value.a = ${word}`, "x", word), [[word], ""]);
+});
+
+test("times in strings are ordered as instants or by a prefix, and otherwise with a note", async () => {
+  const times = ["2027-01-04T09:30:00Z", "2027-01-04T09:50:00.5Z"];
+  for (const constant of [
+    "2027-01-04T10:45:00+01:00",
+    "'2027-01-04 09:45Z'",
+    "2027-01-04T09:45",
+    "2027-01-04T09:50:00Z",
+  ])
+    assert.deepEqual(await answerOf(`value.a > ${constant}`, ...times), [[times[1]], ""]);
+  assert.deepEqual(await answerOf("value.a >= 2027-01-04", ...times), [times, ""]);
+  for (const constant of [
+    "'2027-01-04 09:45'",
+    "yesterday",
+    "04.01.2027",
+    "2027-1-4",
+    "'1799080000'",
+  ])
+    assert.match((await answerOf(`value.a < ${constant}`, ...times))[1], /does not fit the times/);
+  for (const time of ["2027-01-04T09:30:00", "2027-01-04 09:30:00", "2027-01-04"])
+    assert.match((await answerOf("value.a < 2027-01-04T09:45:00Z", time))[1], /does not fit/);
+  assert.match((await answerOf("value.a = '2027-01-04 09:30'", ...times))[1], /fits none/);
+});

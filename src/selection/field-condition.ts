@@ -5,9 +5,11 @@ import { holds, type Comparison, type Constant } from "./comparison.ts";
 import { compareDecimals, decimalOf, nearestFloat, type Decimal } from "./decimal.ts";
 import { countedText, FieldReader, recordsText } from "./field-reader.ts";
 import { isBinary, KeyPattern } from "./key-pattern.ts";
+import { isLikeNull, whyNotPlain } from "./plain-constant.ts";
 import { UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
 import { isSameJson, jsonIn } from "./same-json.ts";
 import type { Doubt, SelectableRecord } from "./selection.ts";
+import { isOrderedAsText, shapeOf, timeFormOf } from "./time-text.ts";
 
 /** A number with separators, such as 1,000, 1_000 or 1.000,50. */
 const FORMATTED_NUMBER = /^[+-]?\d[\d.]*[,_][\d.,_]*\d$/;
@@ -47,6 +49,9 @@ export class FieldCondition {
   #hasUnlikeString = false;
   #hasFitted = false;
   #isOrderInDoubt = false;
+  #hasSeenText = false;
+  /** The form of the times that were ordered as text, although the constant has another form. */
+  #otherTimeForm: string | undefined;
   /** Why the last record has not passed, if the comparison could not decide about it. */
   doubt: Doubt | undefined;
 
@@ -104,9 +109,11 @@ export class FieldCondition {
       else if (options.withLeftOut)
         yield `The answer leaves out ${records} in which ${field.text} is ${what}.`;
     }
-    if (!constant.isQuoted && FORMATTED_NUMBER.test(constant.text))
-      yield `${constant.text} is not a number. Write a number like 1000.5, and put a string in quotes.`;
+    const literalNote = this.#literalNote;
+    if (literalNote !== undefined && !this.#isMeantAsText) yield literalNote;
     else if (this.#hasUnlikeString && !this.#hasFitted) yield this.#unlikeNote;
+    if (this.#otherTimeForm !== undefined)
+      yield `The constant ${constant.text} does not fit the times in ${field.text}, so they were ordered as text. Write it like ${this.#otherTimeForm}.`;
     if (this.#isOrderInDoubt)
       yield `${field.text} holds numbers, but "${constant.text}" is in quotes, so they were ordered as text. Remove the quotes to order them as numbers.`;
   }
@@ -114,6 +121,27 @@ export class FieldCondition {
   *refutedNotes(): Generator<string> {
     yield* this.#reader.refutedNotes();
     if (this.#hasFitted) yield this.#unlikeNote;
+    const literalNote = this.#literalNote;
+    if (literalNote !== undefined && this.#isMeantAsText) yield literalNote;
+  }
+
+  /** A word such as `none` may be a value of the field. */
+  get #isMeantAsText(): boolean {
+    return this.#hasSeenText && isLikeNull(this.#comparison.constant?.text ?? "");
+  }
+
+  /** A shell removes quotes, so a constant that is not plain is compared all the same. */
+  get #literalNote(): string | undefined {
+    const { constant } = this.#comparison;
+    if (constant === null || constant.isQuoted) return undefined;
+    const { text } = constant;
+    if (FORMATTED_NUMBER.test(text))
+      return `${text} is not a number. Write a number like 1000.5, and put a string in quotes.`;
+    const why = whyNotPlain(text);
+    return (
+      why &&
+      `The constant ${text} was taken literally. ${why} If you mean this text, put it in quotes.`
+    );
   }
 
   get #unlikeNote(): string {
@@ -166,6 +194,13 @@ export class FieldCondition {
 
   #orderOfString(value: string, { text, isQuoted }: Constant, record: SelectableRecord): Order {
     const asText = value === text ? 0 : value < text ? -1 : 1;
+    this.#hasSeenText ||= asText === 0;
+    const timeForm = this.#isEquality ? undefined : timeFormOf(value);
+    if (timeForm !== undefined && (isQuoted || this.#number === undefined)) {
+      const order = this.#orderOfInstant(value);
+      if (order === undefined && !isOrderedAsText(value, text)) this.#otherTimeForm = timeForm;
+      return this.#fit(order ?? asText);
+    }
     if (this.#number !== undefined) {
       const number = decimalOf(value);
       if (number === undefined) {
@@ -179,8 +214,8 @@ export class FieldCondition {
       return this.#fit(asText);
     }
     if (this.#instant !== undefined && this.#typeIn(record)?.name === "protobuf") {
-      const instant = timeOf(value, "timestamp-nanos");
-      if (instant !== undefined) return this.#fit(compareDecimals(instant, this.#instant));
+      const order = this.#orderOfInstant(value);
+      if (order !== undefined) return this.#fit(order);
     }
     if (asText === 0) return this.#fit(0);
     if (this.#keyword !== undefined && value.toLowerCase() === this.#keyword)
@@ -197,10 +232,18 @@ export class FieldCondition {
     return this.#isUnlike(value, text, record) ? this.#unlike(asText) : this.#fit(asText);
   }
 
+  /** Only two times with a zone have such an order. */
+  #orderOfInstant(value: string): Order {
+    if (this.#instant === undefined) return undefined;
+    const instant = timeOf(value, "timestamp-nanos");
+    return instant && compareDecimals(instant, this.#instant);
+  }
+
   /** Whether a string is of another kind than a constant that is not a number. */
   #isUnlike(value: string, text: string, record: SelectableRecord): boolean {
     if (decimalOf(value) !== undefined) return !isCode(text, value);
     if (this.#typeIn(record)?.symbols?.includes(text) === false) return true;
+    if (timeFormOf(value) !== undefined) return shapeOf(value) !== shapeOf(text);
     // A day never equals a time.
     return this.#isEquality && parseDate(text) !== undefined && /^[\d-]{10}[T ]\d/.test(value);
   }

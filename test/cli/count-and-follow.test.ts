@@ -110,7 +110,7 @@ test("follow shows the records of a key or a trace in time order, with dead lett
   );
   assert.match(
     stderr,
-    /^Searched 3 topics from \d.* until latest\. For older records, add --from\.\n$/,
+    /^Searched 3 topics from \d.* until latest\. For older records, add --from\.\n.*only in the header traceparent.*\n$/,
   );
   assert.match(
     await ok(`${line} -o table`),

@@ -18,3 +18,20 @@ test("the points cover an hour, and keep their gaps when older ones are thinned 
   assert.deepEqual(begins("totalLag").slice(1), [1002]);
   assert.deepEqual(begins("outBytes"), []);
 });
+
+test("a burst of one second keeps its peak when the points are thinned out", () => {
+  for (let burst = 10; burst < 16; burst++) {
+    let points: readonly OverviewPoint[] = [];
+    for (let second = 1; second <= 300; second++) {
+      const value = second === burst ? 30 : 0;
+      points = withPoint(points, {
+        atMs: second * 1000,
+        inRecords: value,
+        outBytes: value,
+        totalLag: value,
+      });
+    }
+    for (const name of ["inRecords", "outBytes", "totalLag"] as const)
+      assert.deepEqual(points.map((point) => point[name]).filter(Boolean), [30]);
+  }
+});

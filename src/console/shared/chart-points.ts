@@ -20,8 +20,11 @@ export function withPoint(
   const kept: OverviewPoint[] = [];
   for (const point of points) {
     const ageMs = atMs - point.atMs;
-    if (ageMs > HISTORY_MS || (ageMs > RECENT_MS && addsNothing(kept.at(-1), point))) continue;
-    kept.push(point);
+    if (ageMs > HISTORY_MS) continue;
+    const before = kept.at(-1);
+    if (before !== undefined && ageMs > RECENT_MS && canMerge(before, point))
+      kept[kept.length - 1] = merged(before, point);
+    else kept.push(point);
   }
   kept.push({
     atMs,
@@ -33,10 +36,19 @@ export function withPoint(
   return kept;
 }
 
+/** Keeps the larger of each figure, so that a short burst stays in the chart with its peak. */
+function merged(before: OverviewPoint, point: OverviewPoint): OverviewPoint {
+  let result = before;
+  for (const name of FIGURES) {
+    const value = point[name];
+    if (value !== undefined && value > (before[name] ?? 0)) result = { ...result, [name]: value };
+  }
+  return result;
+}
+
 /** A point at which a gap begins or ends must stay. */
-function addsNothing(before: OverviewPoint | undefined, point: OverviewPoint): boolean {
+function canMerge(before: OverviewPoint, point: OverviewPoint): boolean {
   return (
-    before !== undefined &&
     point.atMs - before.atMs < OLDER_STEP_MS &&
     !point.isAfterGap &&
     FIGURES.every((name) => (before[name] === undefined) === (point[name] === undefined))

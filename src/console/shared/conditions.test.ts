@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { chipsOf, conditionsIn, conditionText, problemIn, readCondition } from "./conditions.ts";
+import {
+  chipsOf,
+  conditionsIn,
+  conditionText,
+  problemIn,
+  readCondition,
+  rightForms,
+} from "./conditions.ts";
 
 test("typed text becomes the condition that it looks like", () => {
   for (const [typed, name, value] of [
@@ -107,6 +114,12 @@ test("chips are the same if they are typed at once, one by one or into the addre
   ];
   for (const texts of parts.flatMap((a) => parts.flatMap((b) => parts.map((c) => [a, b, c])))) {
     const chips = chipsOf(texts.map(readCondition));
+    if (["key", "partition"].some((kind) => chips.filter(({ name }) => name === kind).length > 1)) {
+      const value = texts.join(" and ");
+      assert.match(problemIn(readCondition(value))?.message ?? "", /only one key/);
+      assert.deepEqual(chipsOf([{ name: "where", value }]), [{ name: "where", value }]);
+      continue;
+    }
     for (const conditions of [
       [readCondition(texts.join(" and "))],
       [readCondition(texts.join("&&"))],
@@ -124,4 +137,35 @@ test("uncommitted is on for 1 and true, and off for 0 and false", () => {
     given.map(([one]) => one?.value),
     ["1", "1", undefined, undefined],
   );
+});
+
+test("the bar takes a constant that is not plain only in quotes, and an address keeps it", () => {
+  for (const constant of [
+    "value.b",
+    "key",
+    "now-1d",
+    "NULL",
+    "None",
+    "empty",
+    "PA*",
+    "c,d",
+    "u;",
+    "{a,b}",
+  ]) {
+    for (const start of ["value.a != ", "key = ", "key:", "offset > 1 and headers.a < "]) {
+      const { name, value } = readCondition(start + constant);
+      const [chip] = chipsOf(conditionsIn([[name, value]]));
+      assert.match(problemIn(chip!)?.message ?? "", /literally only in quotes/, start + constant);
+      assert.equal(problemIn(readCondition(`${start}"${constant}"`)), undefined);
+    }
+    assert.equal(problemIn({ name: "where", value: `value.a = ${constant}` }), undefined);
+    assert.equal(conditionText({ name: "key", value: constant }), `key = "${constant}"`);
+  }
+  assert.match(problemIn(readCondition("value.a = value.b"))?.remedy ?? "", /js:/);
+});
+
+test("the advice of a refusal depends only on the field", () => {
+  for (const typed of ["value.a is empty", "value.a:*", "-value.a:u", "value.a like 'P%D'"])
+    assert.equal(rightForms(typed), rightForms("value.a"));
+  assert.match(rightForms("value.a"), /^After value.a, .*= null/);
 });

@@ -1,12 +1,23 @@
 /** The conditions of the search bar. The page and the server check them with the same code. */
 import { MoldauError } from "../../core/errors.ts";
 import { parseComparisons } from "../../selection/comparison.ts";
+import { whyNotPlain } from "../../selection/plain-constant.ts";
 import { selectionRefusal } from "../../selection/refusal.ts";
+import { jsonIn } from "../../selection/same-json.ts";
 
 /** The conditions that one request may have. */
 export const CONDITIONS_MAX = 50;
 
-const NAMES = ["search", "key", "partition", "where", "uncommitted", "leftOut", "filter"] as const;
+const NAMES = [
+  "search",
+  "key",
+  "partition",
+  "where",
+  "uncommitted",
+  "leftOut",
+  "filter",
+  "refused",
+] as const;
 const LEFT_OUT_KINDS = ["unreadable", "type", "schema"];
 /** Text that begins like JSON is searched as it is. */
 const LIKE_COMPARISON = /^[^"'[{<].*[=<>]|^[=>]|^\S+\s+is\s+(?:["']|(?:un)?readable$)/is;
@@ -28,6 +39,7 @@ const OTHER_SPELLINGS =
  * - `uncommitted`: `1` adds the records of open and aborted transactions
  * - `leftOut`: in place of the matches, the records that the other conditions could not decide, for this kind of reason
  * - `filter`: JavaScript, which only the page runs. It sends `filtered=1` instead
+ * - `refused`: comparisons that the bar has refused, although a `where` in an address may have them. It is always invalid
  */
 export interface Condition {
   readonly name: (typeof NAMES)[number];
@@ -52,21 +64,64 @@ export function readCondition(typed: string): Condition {
   if (text.startsWith("left out:")) return { name: "leftOut", value: text.slice(9).trim() };
   if (!LIKE_COMPARISON.test(text) && !BEGINS_WITH_FIELD.test(text))
     return { name: "search", value: unquoted(text) };
-  return comparisonOf(
-    text.replace(OTHER_SPELLINGS, (piece, field?: string, not?: string, isNull?: string) => {
+  const spelt = text.replace(
+    OTHER_SPELLINGS,
+    (piece, field?: string, not?: string, isNull?: string) => {
       if (field !== undefined) return `${field.toLowerCase()} = `;
       return isNull === undefined ? piece : ` ${not === undefined ? "=" : "!="} null`;
-    }),
+    },
   );
+  return ambiguityIn(spelt) === undefined ? comparisonOf(spelt) : { name: "refused", value: spelt };
+}
+
+/** Why typed comparisons could mean something else than they would select. */
+function ambiguityIn(text: string): MoldauError | undefined {
+  const condition = comparisonOf(text);
+  if (condition.name === "partition" || problemIn(condition) !== undefined) return undefined;
+  const isKey = condition.name === "key";
+  const isJson = /^[[{]/.test(condition.value) && jsonIn(condition.value) !== undefined;
+  if (isKey && (isJson || /["']$/.test(text))) return undefined;
+  const constants = isKey
+    ? [{ text: condition.value, isQuoted: false }]
+    : parseComparisons(text).flatMap(({ constant }) => constant ?? []);
+  for (const constant of constants) {
+    const why = constant.isQuoted ? undefined : whyNotPlain(constant.text);
+    if (why) return selectionRefusal(`${constant.text} is taken literally only in quotes`, why);
+  }
+  if (isKey || !hasAlternatives(partsOf(text))) return undefined;
+  return selectionRefusal(
+    "a record has only one key and one partition",
+    "To find the records of several, press Enter after each.",
+  );
+}
+
+function partsOf(text: string): Condition[] {
+  return parseComparisons(text).map((comparison) => comparisonOf(comparison.text));
+}
+
+/** As chips, two keys or two partitions would be joined by "or". */
+function hasAlternatives(parts: readonly Condition[]): boolean {
+  return parts.some(
+    (a) => a.name !== "where" && parts.some((b) => a.name === b.name && a.value !== b.value),
+  );
+}
+
+/** The right forms for the field with which a refused text begins. Nothing else of the text is used, because that would be a guess. */
+export function rightForms(text: string): string {
+  if (/^\W*(?:partition|offset|timestamp)\b/.test(text))
+    return "To find it as text, put it in quotes.";
+  const [field = "value.name"] =
+    /\b(?:value|key|headers(?=\.))(?:\.[\p{L}\p{N}_-]+|\[\d+\])*/u.exec(text) ?? [];
+  return `After ${field}, you can write = "text", = "" (empty), = null (missing), != null or > 5. To find a text anywhere, type only that text, in quotes. For anything else, begin with js:.`;
 }
 
 /** One chip for each comparison, and each chip once. So equal chips select equal records, however they were written. */
 export function chipsOf(conditions: readonly Condition[]): Condition[] {
-  const chips = conditions.flatMap((condition) =>
-    condition.name === "where" && problemIn(condition) === undefined
-      ? parseComparisons(condition.value).map(({ text }) => comparisonOf(text))
-      : condition,
-  );
+  const chips = conditions.flatMap((condition) => {
+    if (condition.name !== "where" || problemIn(condition) !== undefined) return condition;
+    const parts = partsOf(condition.value);
+    return hasAlternatives(parts) ? condition : parts;
+  });
   return [...new Map(chips.map((chip) => [`${chip.name} ${chip.value}`, chip])).values()];
 }
 
@@ -81,7 +136,7 @@ function comparisonOf(text: string): Condition {
 
 /** A condition as a user would type it. */
 export function conditionText({ name, value }: Condition): string {
-  if (name === "where") return value;
+  if (name === "where" || name === "refused") return value;
   if (name === "uncommitted") return name;
   if (name === "filter") return `js: ${value}`;
   if (name === "leftOut") return `left out: ${value}`;
@@ -94,6 +149,8 @@ export function conditionText({ name, value }: Condition): string {
 /** Why a condition is invalid. Only the server knows the partitions and the hidden fields of a topic. */
 export function problemIn({ name, value }: Condition): MoldauError | undefined {
   if (value === "") return selectionRefusal("the condition is empty", "Complete it or remove it.");
+  if (name === "refused")
+    return ambiguityIn(value) ?? selectionRefusal("the condition was refused", "Type it again.");
   if (name === "partition" && !/^\d{1,9}$/.test(value))
     return selectionRefusal(`"${value}" is not a valid partition`, "Use a whole number.");
   if (name === "leftOut" && !LEFT_OUT_KINDS.includes(value)) {

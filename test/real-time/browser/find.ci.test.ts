@@ -55,6 +55,7 @@ test("an empty timeline says what was searched, offers a wider range, and names 
   await find("order-1");
   await summary("0 records");
   await summary("orders, payments");
+  await summary("only in the header traceparent");
   await page.getByRole("button", { name: "7 more days" }).press("Enter");
   await summary("1 record");
   await find("orders");

@@ -155,9 +155,13 @@ test("chips alone decide the selection, and a guess is never searched as text wi
   await addCondition("key = order-8");
   assert.deepEqual(await listed(), placesWhere("clocks", "key IN ('order-7', 'order-8')"));
   await addCondition("region:south");
-  await page.getByText("To compare a field, write value.region = south.").waitFor();
+  await page.getByText("To compare a field, write it like").waitFor();
   await addCondition("value.total between 1 and 2");
-  await page.getByRole("alert").getByText("Write value.total >= 1 and value.total <= 2.").waitFor();
+  await page.getByRole("alert").getByText('After value.total, you can write = "text"').waitFor();
+  await addCondition("value.region != sou*");
+  await page.getByRole("alert").getByText("sou* is taken literally only in quotes").waitFor();
+  await openTopic("clocks?where=value.region!=sou*");
+  assert.match(await searched(), /records match.*sou\* was taken literally/s);
 });
 
 test("JavaScript counts the records that it cannot decide, and refuses code that decides nothing", async () => {
@@ -172,7 +176,16 @@ test("JavaScript counts the records that it cannot decide, and refuses code that
   await page.locator(".toast", { hasText: note }).waitFor();
   await open("key.id > 1");
   assert.match(await searched(), /could not decide \d+ records: the key is not JSON/);
+  for (const code of ["r => false", "[].filter(Boolean)", "(async () => false)()"]) {
+    await open(code);
+    assert.match(await searched(), /could not decide \d+ records: its result is an? /);
+  }
+  await open("value.region.match(/south/)");
+  assert.deepEqual(await listed(), placesWhere("clocks", SOUTH));
   for (const [code, reason] of [
+    ["[1].some((n) => n = 2)", "= assigns a value"],
+    ["offset < 0 ? false : value.total = 1", "= assigns a value"],
+    ['value.region in ["south"]', "in looks at the indexes"],
     ['value.region = "south"', "= assigns a value"],
     ["const n = value.total; n > 1", "it returns nothing"],
   ] as const) {

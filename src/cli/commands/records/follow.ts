@@ -15,6 +15,7 @@ import {
   type TrailMarks,
   type TrailStep,
 } from "../../../selection/follow-record.ts";
+import { followedPlaces } from "../../../selection/followed-places.ts";
 import { isBinary } from "../../../selection/key-pattern.ts";
 import { RecordDecoder } from "../../../selection/record-decoder.ts";
 import { SelectionScan } from "../../../selection/selection-scan.ts";
@@ -129,9 +130,10 @@ export const follow = queryCommand({
         });
         const range = `from ${label(from, options.from)} until ${label(until, options.until)}`;
         const hint = givenFrom === undefined ? " For older records, add --from." : "";
+        const places = followedPlaces(request, steps.length);
         await write(
           terminal.stderr,
-          `Searched ${countText(topics.length, "topic")} ${range}.${hint}\n${topicHint(word, topics)}`,
+          `Searched ${countText(topics.length, "topic")} ${range}.${hint}\n${places ? `${places}\n` : ""}${topicHint(word, topics)}`,
         );
       },
     );

@@ -1,4 +1,5 @@
 import type { JSX } from "preact";
+import { followedPlaces } from "../../../selection/followed-places.ts";
 import { readBeginning } from "../../shared/message-cursor.ts";
 import type { TrailAnswer, TrailRow } from "../../shared/trail-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
@@ -222,6 +223,7 @@ function Summary({ answer, query }: { answer: TrailAnswer; query: TrailQuery }):
     route.value.query.has("find") &&
     steps.length > 0 &&
     steps.every(({ foundBy }) => foundBy === "trace");
+  const places = followedPlaces(answer, steps.length);
   const more = topics.length - TOPICS_NAMED_MAX;
   return (
     <div role="status" class="answer-summary">
@@ -256,6 +258,7 @@ function Summary({ answer, query }: { answer: TrailAnswer; query: TrailQuery }):
           </>
         )}
       </dl>
+      {places && <p class="muted small">{places}</p>}
       {cluster.value === undefined || cluster.value.showsAll === true ? null : (
         <p class="muted small">Topics and groups that you may not describe are left out.</p>
       )}

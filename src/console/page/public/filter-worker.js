@@ -16,11 +16,33 @@ function exact(text) {
 
 const NAMES = ["partition", "offset", "timestamp", "key", "value", "headers"];
 const ASSIGNMENT = String.raw`\s*(?:${NAMES.join("|")})\b[\w$.[\]"]*\s*=(?![=>])`;
+/** An assignment as the result of a callback, as in `some((item) => item.id = 1)`. */
+const IN_CALLBACK =
+  /(?:\.(?:some|every|filter|find\w*)\([\w$\s(){},]*=>|\breturn\b)[\s(]*[\w$.[\]"]+\s*=(?![=>])/;
+const ASSIGNS = "= assigns a value. Compare with == or ===.";
+
+/** Makes any other assignment to a field throw. Lists may still be sorted. */
+function frozen(value) {
+  if (typeof value !== "object" || value === null) return value;
+  for (const item of Object.values(value)) frozen(item);
+  return Array.isArray(value) ? value : Object.freeze(value);
+}
+
+/** JavaScript takes these results as true, whatever they hold. The result of `match` has an index, and does mean true. */
+function verdictOf(result) {
+  const isList = Array.isArray(result) && !("index" in result);
+  if (isList || typeof result === "function" || result instanceof Promise)
+    return `its result is ${isList ? "an array" : result instanceof Promise ? "a promise" : "a function"}, not true or false`;
+  return Boolean(result);
+}
 
 function compile(filter) {
   const text = exact(filter);
   const code = text.replace(PIECES, '""');
-  const assigns = new Error("= assigns a value. Compare with == or ===.");
+  const assigns = new Error(ASSIGNS);
+  if (IN_CALLBACK.test(code)) throw assigns;
+  if (/\sin\s*\[/.test(code))
+    throw new Error('in looks at the indexes of a list. Write ["a", "b"].includes(value.name).');
   let expression;
   try {
     expression = new Function(...NAMES, `"use strict"; return (${text.replace(/;\s*$/, "")}\n);`);
@@ -28,7 +50,6 @@ function compile(filter) {
     const body = new Function(...NAMES, `"use strict"; ${text}`);
     if (!/\breturn\b/.test(code))
       throw new Error("it returns nothing. Write one expression, or use return.");
-    if (new RegExp(`\\breturn${ASSIGNMENT}`).test(code)) throw assigns;
     return body;
   }
   // Before a comma, an assignment prepares the expression that decides.
@@ -45,8 +66,11 @@ onmessage = ({ data }) => {
     }
     const kept = messages.map((m) => {
       try {
-        return Boolean(compiled(m.partition, m.offset, m.timestamp, m.key, m.value, m.headers));
+        const { partition, offset, timestamp, key, value, headers } = frozen(m);
+        return verdictOf(compiled(partition, offset, timestamp, key, value, headers));
       } catch (error) {
+        if (/read.?only|not extensible/.test(error?.message))
+          throw new Error(ASSIGNS, { cause: error });
         // A message without the field is not decided. Mixing bigint and number is an error in the filter.
         if (error instanceof TypeError && !/BigInt/.test(error.message)) return error.message;
         throw error;

@@ -1,6 +1,7 @@
 /** Completes the names and values of fields from the records that the page has loaded. */
 import { binaryKeyText } from "../../../selection/binary-key.ts";
 import { parseComparisons } from "../../../selection/comparison.ts";
+import { whyNotPlain } from "../../../selection/plain-constant.ts";
 import { MASK_TEXT, valueAt } from "../../../selection/value-at.ts";
 import {
   conditionText,
@@ -15,8 +16,8 @@ import { jsonOf, leavesOf } from "./field-paths.ts";
 const OFFERED_MAX = 8;
 const EXAMPLES_MAX = 3;
 const VALUE_LENGTH_MAX = 200;
-/** Such a string needs no quotes, unless it is a keyword. */
-const WORD = /^(?!(?:true|false|null|none|nil|and)$)\p{L}[\p{L}\p{N}_.@:/-]*$/iu;
+/** Such a string is not read as a number or a keyword. */
+const WORD = /^(?!(?:true|false|and)$)\p{L}/iu;
 const TYPED_COMPARISON = /^(.+?)\s*(!=|<=|>=|=+|<|>)\s*(.*)$/s;
 
 /** For each field, how often each value occurs. The values are written as in a comparison. */
@@ -84,7 +85,11 @@ function literalOf(value: unknown): string | undefined {
   if (value === undefined) return undefined;
   const json = JSON.stringify(value);
   if (json.length > VALUE_LENGTH_MAX || /^[[{]/.test(json)) return undefined;
-  return typeof value === "string" && WORD.test(value) ? value : json;
+  return typeof value === "string" && needsNoQuotes(value) ? value : json;
+}
+
+function needsNoQuotes(text: string): boolean {
+  return WORD.test(text) && whyNotPlain(text) === undefined;
 }
 
 /** Whether a comparison reads the name as this field. */
@@ -104,7 +109,7 @@ export function completionsOf(typed: string, fields: FieldValues): Completion[] 
   const field = [name, `value.${name}`, `headers.${name}`].find((known) => fields.has(known));
   const wantsString = /^["']/.test(begun);
   const values = mostFrequent(fields.get(field ?? "")).filter(
-    (literal) => !wantsString || literal.startsWith('"') || WORD.test(literal),
+    (literal) => !wantsString || literal.startsWith('"') || needsNoQuotes(literal),
   );
   return matching(values, begun.replace(/^["']|["']$/g, ""))
     .map((literal) => {

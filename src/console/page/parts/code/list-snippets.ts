@@ -172,10 +172,7 @@ function partitionsOption(wanted: Wanted): string[] {
 
 function selectingProgram(topic: string, wanted: Wanted): string {
   const filters = valuesOf(wanted, "filter").map(filterBody);
-  const filter =
-    filters.length < 2
-      ? (filters[0] ?? "")
-      : `return ${filters.map((body) => `(() => {\n    ${body}\n    })()`).join(" && ")};`;
+  const filter = filters.map((body) => `isTrue(() => {\n      ${body}\n    })`).join(" && ");
   const to = readBeginning(wanted.to);
   const range = [
     `from: ${positionOption(startOf(wanted))}`,
@@ -216,7 +213,7 @@ function filterBody(filter: string): string {
   // A `return` in a string or in a callback does not make the filter a function body.
   let outer = text.replace(PIECES, "");
   while (/\([^()]*\)/.test(outer)) outer = outer.replace(/\([^()]*\)/g, " ");
-  return /\breturn\b/.test(outer) ? text : `return Boolean(${text.replace(/;$/, "")}\n    );`;
+  return /\breturn\b/.test(outer) ? text : `return (${text.replace(/;$/, "")}\n      );`;
 }
 
 /** The filter as a function with the same parameters as on the page. */
@@ -239,6 +236,15 @@ function contentOf(content: Uint8Array | string | null | undefined): any {
   }
 }
 
+/** JavaScript takes any function, array or promise as true. Of these, only the result of match() means that. */
+function isTrue(filter: () => unknown): boolean {
+  const result = filter();
+  const isList = Array.isArray(result) && !("index" in result);
+  if (!isList && typeof result !== "function" && !(result instanceof Promise)) return Boolean(result);
+  console.warn("The filter could not decide a record: its result is a function, an array or a promise.");
+  return false;
+}
+
 function isWanted(
   partition: number,
   offset: number,
@@ -251,7 +257,7 @@ function isWanted(
   const value = contentOf(valueText);
   const headers = Object.fromEntries([...headerList].map((one) => [one.key, contentOf(one.value)]));
   try {
-    ${body}
+    return ${body};
   } catch {
     return false;
   }

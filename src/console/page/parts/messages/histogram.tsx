@@ -37,7 +37,9 @@ export function HistogramChart({
   const { fromMs, stepMs, offsets } = histogram;
   const [plot, width] = useWidth();
   const { span, isMoving, pointer, keys } = useSpan(bars, wanted, plot);
-  const top = roundUp(largest(found?.searched ?? [], 0) || largest(offsets, 1));
+  const searchedMost = largest(found?.searched ?? [], 0);
+  // A grey bar that is cut off would look more searched than it is.
+  const top = roundUp((isComplete && searchedMost) || largest(offsets, Math.max(1, searchedMost)));
   const grey = isComplete ? offsetsOutside(histogram, wanted) : offsets;
   const percent = (at: number): string => `${(at / offsets.length) * 100}%`;
   const timeAt = (at: number): number => Math.round(fromMs + at * stepMs);

@@ -101,8 +101,12 @@ function widthOf(lengths: readonly number[], least: number, most = Infinity): nu
 }
 
 function placeColumns({ rows, wanted }: RowsProps): Column[] {
-  const keyLength = ({ key }: MessageRow): number =>
-    (key.decoded?.text ?? key.text).length * (key.kind === "binary" && !key.decoded ? 3 : 1);
+  const keyLength = ({ key }: MessageRow): number => {
+    if (key.kind === "binary" && !key.decoded) return key.text.length * 3;
+    const { text } = key.decoded ?? key;
+    // JSON is shown with a space after each colon and comma.
+    return (/^[[{]/.test(text) ? text.slice(0, 100).replace(/[:,] ?/g, ", ") : text).length;
+  };
   const isNewest = wanted.view === "live" || isNewestFirst(wanted);
   const other = isNewest ? "oldest" : "newest";
   const turn = (): void =>
@@ -142,7 +146,7 @@ function placeColumns({ rows, wanted }: RowsProps): Column[] {
     {
       title: "Key",
       class: "key",
-      width: widthOf(rows.map(keyLength), 6, 24),
+      width: widthOf(rows.map(keyLength), 6, 28),
       cell: (row) => <PayloadLine payload={row.key} />,
     },
     { title: "Partition", class: "num partition", width: 76, cell: (row) => row.partition },

@@ -1,7 +1,6 @@
 import type { JSX } from "preact";
 import { readCursor } from "../../../shared/message-cursor.ts";
 import * as format from "../../state/format.ts";
-import { literalNotes } from "../../state/guesses.ts";
 import {
   hasRange,
   isNarrowed,
@@ -19,12 +18,10 @@ const ENDS_MAX = 12;
 /** Says what was searched without a result, and offers to search more. */
 export function NoMessages({
   wanted,
-  fields,
   older,
   onProduce,
 }: {
   wanted: Wanted;
-  fields: readonly string[];
   /** The cursor of older messages, if there are any. */
   older: string | undefined;
   onProduce: () => void;
@@ -33,7 +30,12 @@ export function NoMessages({
   const hasConditions = isNarrowed(wanted) || valuesOf(wanted, "partition").length > 0;
   const isAtOffset = wanted.from.startsWith("offset:") && !isNarrowed(wanted) && wanted.to === "";
   if (isAtOffset && older !== undefined) return <BeyondEnd wanted={wanted} older={older} />;
-  const notes = literalNotes(wanted.conditions, fields).map((note) => <p key={note}>{note}</p>);
+  const notes = valuesOf(wanted, "search").length > 0 && (
+    <p>
+      A text is searched as it is, as one phrase and without wildcards, in keys, values and headers.
+      To compare a field, write it like <code>value.name = "text"</code>.
+    </p>
+  );
   if (isLive || !(hasConditions || hasRange(wanted))) {
     return (
       <div class="empty">

@@ -7,10 +7,10 @@ import {
   NOT_APPLIED,
   problemIn,
   readCondition,
+  rightForms,
   type Condition,
 } from "../../../shared/conditions.ts";
 import { completionsOf, type Completion, type FieldValues } from "../../state/completion.ts";
-import { rightFormOf } from "../../state/guesses.ts";
 import { isNarrow } from "../../state/narrow.ts";
 import { isAbout, setConditions, type Wanted } from "../../state/wanted.ts";
 import { Icon } from "../common/icons.tsx";
@@ -113,10 +113,8 @@ export function SearchBar(props: SearchBarProps): JSX.Element {
 function whyInvalid(condition: Condition, refusal: Problem | undefined): string | undefined {
   const problem = problemIn(condition) ?? (isAbout(refusal, condition) ? refusal : undefined);
   if (problem === undefined) return undefined;
-  const isMistyped = problemIn(condition) !== undefined && condition.name === "where";
-  const remedy = isMistyped
-    ? `${rightFormOf(condition.value) ?? problem.remedy ?? ""} To find it as text, put it in quotes.`
-    : (problem.remedy ?? "");
+  const isMistyped = problem !== refusal && ["where", "refused"].includes(condition.name);
+  const remedy = `${problem.remedy ?? ""} ${isMistyped ? rightForms(condition.value) : ""}`.trim();
   return `Invalid condition: ${problem.message.replace(/\.$/, "")}. ${remedy}`;
 }
 
