@@ -180,7 +180,7 @@ test("JavaScript counts the records that it cannot decide, and refuses code that
     await open(code);
     assert.match(await searched(), /could not decide \d+ records: its result is an? /);
   }
-  await open("value.region.match(/south/)");
+  await open("value.region.match(/south/gi)");
   assert.deepEqual(await listed(), placesWhere("clocks", SOUTH));
   for (const [code, reason] of [
     ["[1].some((n) => n = 2)", "= assigns a value"],
@@ -250,4 +250,20 @@ test("the shares of a count add up to the whole, and a phone has its tools in on
     await boxOf("Download or replay"),
   ];
   assert.ok(live.x + live.width <= first.x && last.y < first.y + first.height);
+});
+
+test("a short JSON key and the field of a count are shown whole", async () => {
+  const { kafka } = awkward.kit;
+  await kafka.admin.createTopic({ name: "json-keys-shown", partitions: 1 });
+  await kafka.producer().send("json-keys-shown", { key: '{"id":138,"n":1}', value: "a" });
+  const isCut = (selector: string): Promise<boolean> =>
+    page
+      .locator(selector)
+      .evaluateAll((all) => all.some((one) => one.scrollWidth > one.clientWidth));
+  await openTopic("json-keys-shown");
+  await page.locator("td.key").waitFor();
+  assert.equal(await isCut("td.key, td.key > *"), false);
+  await openTopic("json-keys-shown?count=1&by=value.after.customer.status");
+  await page.getByLabel("Count by").waitFor();
+  assert.equal(await isCut(".count-form input"), false);
 });

@@ -28,9 +28,10 @@ function frozen(value) {
   return Array.isArray(value) ? value : Object.freeze(value);
 }
 
-/** JavaScript takes these results as true, whatever they hold. The result of `match` has an index, and does mean true. */
+/** JavaScript takes these results as true, whatever they hold. Only the strings that `match` has found do mean true. */
 function verdictOf(result) {
-  const isList = Array.isArray(result) && !("index" in result);
+  const isList =
+    Array.isArray(result) && !(typeof result[0] === "string" && source.includes(".match("));
   if (isList || typeof result === "function" || result instanceof Promise)
     return `its result is ${isList ? "an array" : result instanceof Promise ? "a promise" : "a function"}, not true or false`;
   return Boolean(result);

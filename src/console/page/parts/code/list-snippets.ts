@@ -239,7 +239,7 @@ function contentOf(content: Uint8Array | string | null | undefined): any {
 /** JavaScript takes any function, array or promise as true. Of these, only the result of match() means that. */
 function isTrue(filter: () => unknown): boolean {
   const result = filter();
-  const isList = Array.isArray(result) && !("index" in result);
+  const isList = Array.isArray(result) && !(typeof result[0] === "string" && String(filter).includes(".match("));
   if (!isList && typeof result !== "function" && !(result instanceof Promise)) return Boolean(result);
   console.warn("The filter could not decide a record: its result is a function, an array or a promise.");
   return false;
