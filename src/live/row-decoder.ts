@@ -41,7 +41,7 @@ const WARNINGS = {
       "Check the option channel, as in ({ value }) => value.city. Return null for no channel.",
   },
   empty: {
-    message: 'a live view cannot tell whether false, 0 or "" from show is a value or hides the row',
+    message: 'the option show of a live view may be wrong: false hides a row, but 0 and "" do not',
     remedy: "Return a value in an object, and undefined to hide the row.",
   },
   window: {
@@ -79,15 +79,12 @@ export class RowDecoder {
   /** The numbers in the key and the value of the current record. */
   readonly #keyNumbers: string[] = [];
   readonly #valueNumbers: string[] = [];
-  /** Whether the code of `show` has `&&`, whose result may be a flag of the record. */
-  readonly #hasGuard: boolean;
   readonly #warnedMs = new Map<string, number>();
 
   constructor(cluster: Cluster, topic: AnyTopic, callbacks: Callbacks) {
     this.#cluster = cluster;
     this.#topic = topic;
     this.#callbacks = callbacks;
-    this.#hasGuard = String(callbacks.show).includes("&&");
     const key = exactCodec(codecAt(topic.key, cluster.platform), this.#keyNumbers);
     const value = exactCodec(codecAt(topic.value, cluster.platform), this.#valueNumbers);
     this.#decoder = new TopicDecoder({ ...topic, key, value }, undefined, (message, facts) =>
@@ -215,17 +212,17 @@ export class RowDecoder {
     return row;
   }
 
-  /** `isPublic && { … }` must not reveal a key, also if the flag is 0 or "". A result that may be meant otherwise gets a warning. */
+  /** The result depends on `shown` alone, so all instances agree. A mix that suggests another meaning gets a warning. */
   #hides(shown: unknown, row: Row): boolean {
-    if (shown === null || Number.isNaN(shown)) return shown === null;
+    if (shown === null) return true;
     const types = this.#types;
-    const type = typeof shown;
-    const hides = !shown && (type === "boolean" || this.#hasGuard || types.has("object"));
-    types.add(shown ? type : hides ? `hidden ${type}` : "empty");
-    const isUnclear =
-      type === "object" ? types.has("empty") : types.has(type) && types.has(`hidden ${type}`);
-    if (isUnclear) this.warn("empty", row);
-    return hides;
+    if (typeof shown === "boolean") types.add(String(shown));
+    else types.add(shown === 0 || shown === "" ? "empty" : typeof shown);
+    const losesBoolean = types.has("true") && types.has("false");
+    // `value.isPublic && { … }` with a flag of 0 or "".
+    const showsFlag = types.has("object") && types.has("empty");
+    if (losesBoolean || showsFlag) this.warn("empty", row);
+    return shown === false;
   }
 }
 

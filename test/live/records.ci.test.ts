@@ -93,20 +93,17 @@ test("a row is hidden with a warning if its number would be rounded, and a copy 
   await scene.shows(scene.page(copied.all()), { a: [1] });
 });
 
-test("a flag that is 0 or empty reveals no key, and a computed one is a value", async () => {
+test("0 and an empty text from show are values, and cause a warning beside objects", async () => {
   await using scene = await Scene.open();
   await scene.create("t");
   for (const [key, on] of Object.entries({ zero: 0, empty: "", one: 1 }))
     await scene.write("t", key, JSON.stringify({ on }));
   const declared = topic("t", { value: json<{ on: unknown }>() });
-  const guard = ({ on }: { on: unknown }): unknown => on && [1];
-  const guarded = liveView(scene.kafka, declared, { show: ({ value }) => value.on && [1] });
-  await scene.shows(scene.page(guarded.all()), { one: [1] });
   const picked = liveView(scene.kafka, declared, { show: ({ value }) => value.on });
   await scene.shows(scene.page(picked.all()), { zero: 0, empty: "", one: 1 });
   assert.equal(scene.warnings.length, 0);
-  await liveView(scene.kafka, declared, { show: ({ value }) => guard(value) }).ready();
-  assert.match(scene.warnings.join(), /is a value or hides the row/);
+  await liveView(scene.kafka, declared, { show: ({ value }) => value.on && [1] }).ready();
+  assert.match(scene.warnings.join(), /false hides a row, but 0/);
 });
 
 test("a route that selects a channel gets a warning if no row has one", async () => {
@@ -169,7 +166,7 @@ test("null and false from show hide a row, and no boolean is lost silently", asy
   await scene.shows(scene.page(same.key("bare")), { bare: false });
   assert.equal(scene.warnings.length, 0);
   await liveView(scene.kafka, declared, { show: ({ value }) => value.on }).ready();
-  assert.match(scene.warnings.join(), /is a value or hides the row/);
+  assert.match(scene.warnings.join(), /false hides a row, but 0/);
 });
 
 test("bytes reach the page as Base64, and a warning of an outage names no option of the client", async () => {
