@@ -432,10 +432,10 @@ test("no code is shown before the address of the cluster is known", async () => 
     mayAnswer.promise.then(() => route.continue()),
   );
   await page.goto(address);
-  await page.getByLabel("Language").waitFor();
+  await page.getByText("the topics").waitFor();
   assert.equal(await page.locator("pre").count(), 0);
   await page.goto(`${address}/#/groups`);
-  await page.getByText("No groups yet").waitFor();
+  await page.getByText("the groups").waitFor();
   await page.getByRole("button", { name: "As CLI" }).click();
   await page.getByRole("dialog").waitFor();
   assert.equal(await page.locator("pre").count(), 0);
