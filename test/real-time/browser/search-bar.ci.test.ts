@@ -267,3 +267,41 @@ test("a short JSON key and the field of a count are shown whole", async () => {
   await page.getByLabel("Count by").waitFor();
   assert.equal(await isCut(".count-form input"), false);
 });
+
+test("after Stop, a bar shows the share that was searched", async (t) => {
+  await openTopic("clocks");
+  await page.locator(".plot rect.searched").first().waitFor();
+  t.after(() => page.reload());
+  // The search reads one record of each bar, and then stalls.
+  await page.evaluate(() => {
+    const real = fetch;
+    globalThis.fetch = async (path, options) => {
+      if (typeof path !== "string" || !path.includes("/search?")) return real(path, options);
+      const ones = Array.from({ length: 100 }, () => 1);
+      const bars = { matches: [], searched: ones };
+      const progress = {
+        count: 0,
+        searched: 100,
+        share: 0.1,
+        tookMs: 1,
+        bars,
+        leftOut: [],
+        notes: [],
+      };
+      const event = new TextEncoder().encode(
+        `event: progress\ndata: ${JSON.stringify(progress)}\n\n`,
+      );
+      const body = new ReadableStream({ start: (stream) => stream.enqueue(event) });
+      return new Response(body, { headers: { "content-type": "text/event-stream" } });
+    };
+  });
+  const top = await page.locator(".amounts span").first().innerText();
+  await addCondition("south");
+  await page
+    .locator(".plot title", { hasText: "1 searched" })
+    .first()
+    .waitFor({ state: "attached" });
+  await page.getByRole("button", { name: "Stop" }).click();
+  assert.notEqual(top, "1");
+  assert.equal(await page.locator(".amounts span").first().innerText(), top);
+});

@@ -123,6 +123,13 @@ test("the program of a filter finds the same messages as the page", async () => 
   assert.equal((await runProgram(filtered.typescript)).trim().split("\n").length, 9);
 });
 
+test("the program of a filter takes no function, array or promise as a match", async () => {
+  for (const filter of ["() => false", "[]", "return Promise.resolve(false)"]) {
+    await load(`#/topics/orders/messages?from=oldest&filter=${encodeURIComponent(filter)}`);
+    assert.doesNotMatch(await runProgram((await shown()).typescript), /^\d+ \d+ /m, filter);
+  }
+});
+
 test("the program of a filter tells 64-bit ids apart", async () => {
   await cluster.kafka.admin.createTopic({ name: "ids", partitions: 1 });
   const records = [2, 3].map((last) => ({ value: `{"id":900719925474099${last}}` }));
