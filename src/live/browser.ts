@@ -4,6 +4,7 @@
 const FINAL_STATUSES = [400, 401, 403, 404];
 /** These say nothing about the user, so the page keeps its rows. */
 const OUTAGE_STATUSES = [408, 429, 502, 503, 504];
+const BAD_GATEWAY = 502;
 /** Rows go if the route has not selected them for this long. A stream lasts at most half as long. */
 const CONFIRMED_MS = 600_000;
 /** A view is stale if its newest frame left the server this long ago. */
@@ -113,6 +114,7 @@ class Watch {
   #hiding: ReturnType<typeof setTimeout> | undefined;
   #failures = 0;
   #wasConnected = false;
+  #wasBadGateway = false;
   #heardMs = 0;
   /** When the last stream began, by the wall clock, because `performance.now()` stands still while a computer sleeps. */
   #confirmedMs = 0;
@@ -212,8 +214,14 @@ class Watch {
     // With its cache, Chromium lets a second request for the same address wait for the first one.
     // A redirect to a login page of another origin would look like a failure of the network.
     const init = { headers, credentials, signal, cache: "no-store", redirect: "manual" };
+    // After a server has failed, nginx sends it one request in ten seconds until such a request has ended. A stream would not end.
+    if (this.#wasBadGateway) {
+      const trial = await fetch(this.#url, { ...init, method: "HEAD" } as RequestInit);
+      if (trial.status === BAD_GATEWAY) return undefined;
+    }
     const response = await fetch(this.#url, init as RequestInit);
     const { ok, status, body } = response;
+    this.#wasBadGateway = status === BAD_GATEWAY;
     if (OUTAGE_STATUSES.includes(status)) return undefined;
     if (!ok || !body || !response.headers.get("content-type")?.startsWith("text/event-stream")) {
       this.#select([]);

@@ -163,6 +163,26 @@ test("outages keep the rows as stale, and are retried with growing pauses", asyn
   assert.equal(page.isStale(), false);
 });
 
+test("pages return together through a proxy that trusts a server again only after a request has ended", async (t) => {
+  const { clock, hello } = open(t);
+  let nextTrialMs = clock.monotonicMs() + 10_000;
+  let isTrusted = false;
+  let streams = 0;
+  const proxy: Route = (connection, request) => {
+    if (!isTrusted && clock.monotonicMs() < nextTrialMs) return connection.writeHead(502).end();
+    nextTrialMs = clock.monotonicMs() + 10_000;
+    if (request.method === "HEAD") {
+      isTrusted = true;
+      return connection.writeHead(200).end();
+    }
+    streams++;
+    return hello({ view: "ann" })(connection, request);
+  };
+  for (let count = 0; count < 5; count++) t.after(new Page(clock, proxy).watch.stop);
+  await clock.advance(20_000);
+  assert.equal(streams, 5);
+});
+
 test("a first response that is no stream ends the watch", async () => {
   const clock = new SimClock();
   const page = new Page(clock, (one) => one.writeHead(200, { "content-type": "text/html" }));
