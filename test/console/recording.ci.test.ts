@@ -3,9 +3,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stretchesOf } from "../../src/console/shared/chart-points.ts";
 import type { GroupHistory } from "../../src/console/shared/group-api.ts";
-import type { OverviewPoint } from "../../src/console/shared/live-api.ts";
+import type { LiveEvents, OverviewPoint } from "../../src/console/shared/live-api.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import { StandardAuthorizer } from "../../src/security/authorizer/standard-authorizer.ts";
+import { Shop } from "../streams/programs/shop.fixture.ts";
 import { jsonRequest, type ConsoleClient } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
 import { AS_ADA, loginAccessOf, WITH_LOGINS } from "./logins.fixture.ts";
@@ -91,6 +92,26 @@ test("the first visitor of each kind of console sees an incident that is over", 
   ];
   await incident(cluster);
   for (const one of visitors) assert.deepEqual(await one.peaks(), EVERYTHING);
+});
+
+test("the first visitor sees that a stream program has started again", async () => {
+  await using cluster = await ConsoleCluster.start();
+  const shop = new Shop(cluster);
+  const stopped = await shop.start("a");
+  await shop.sell(["tea"]);
+  await sleep(cluster.clock, PHASE_MS);
+  await stopped.close();
+  const [early, late] = [await cluster.startConsole(), await cluster.startConsole()];
+  const stateAt = async (client: ConsoleClient): Promise<string | undefined> => {
+    const [first] = await client.events<LiveEvents["groups"]>("/api/live", "groups", () => true);
+    return first!.changed.find(({ name }) => name === "shop")?.program?.state;
+  };
+  await sleep(cluster.clock, 1000);
+  assert.equal(await stateAt(early), "stopped");
+  const running = await shop.start("a");
+  await sleep(cluster.clock, 7000);
+  assert.equal(await stateAt(late), "running");
+  await running.close();
 });
 
 test("an outage without a visitor is a gap in each chart", async () => {

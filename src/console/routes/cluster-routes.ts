@@ -28,7 +28,9 @@ export function clusterRoutes(app: Hono, state: ConsoleState): void {
     if (state.view.sample.atMs > 0) listener(eventText("flow", state.figures.flow()));
     return unlisten;
   };
-  app.get("/api/live", (context) => {
+  app.get("/api/live", async (context) => {
+    // A sample of the recording may have old warnings, and lacks the figures that only pages need.
+    if (state.live.isAnswered) await state.firstSample();
     const { tail, flow, ...query } = context.req.query();
     const lastEventId = context.req.header("last-event-id");
     return follow(

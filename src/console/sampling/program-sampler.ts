@@ -21,27 +21,31 @@ interface Reading {
 export class ProgramSampler {
   readonly #cluster: Cluster;
   readonly #readings = new Map<string, Reading>();
+  #wasWatched = false;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 
-  /** Waits only briefly and only for new programs, so that a slow status topic does not delay the sample. */
+  /** Waits only briefly, and only for new programs or a new visitor, so that a slow status topic does not delay each sample. */
   async sample(names: ReadonlySet<string>, isWatched: boolean): Promise<Map<string, StreamHealth>> {
     const nowMs = this.#cluster.platform.clock.monotonicMs();
-    const everyMs = isWatched ? STATUS_EVERY_MS : UNWATCHED_EVERY_MS;
+    const hasNewVisitor = isWatched && !this.#wasWatched;
+    this.#wasWatched = isWatched;
+    const everyMs = hasNewVisitor ? 0 : isWatched ? STATUS_EVERY_MS : UNWATCHED_EVERY_MS;
+    const awaited: Promise<void>[] = [];
     for (const [name, { health, atMs }] of this.#readings) {
       const isUnreadable =
         health?.state === "unknown" && health.reason.includes("AUTHORIZATION_FAILED");
       if (!names.has(name)) this.#readings.delete(name);
-      else if (nowMs - atMs >= (isUnreadable ? UNREADABLE_EVERY_MS : everyMs))
-        void this.#read(name);
+      else if (nowMs - atMs >= (isUnreadable ? UNREADABLE_EVERY_MS : everyMs)) {
+        const read = this.#read(name);
+        if (hasNewVisitor) awaited.push(read);
+      }
     }
-    const added = [...names].filter((name) => !this.#readings.has(name));
-    if (added.length > 0) {
-      const reads = Promise.all(added.map((name) => this.#read(name)));
-      await Promise.allSettled([this.#cluster.deadline(FIRST_READ).within(reads)]);
-    }
+    for (const name of names) if (!this.#readings.has(name)) awaited.push(this.#read(name));
+    if (awaited.length > 0)
+      await Promise.allSettled([this.#cluster.deadline(FIRST_READ).within(Promise.all(awaited))]);
     return new Map(
       [...this.#readings].flatMap(([name, { health }]) =>
         health ? [[name, health] as const] : [],

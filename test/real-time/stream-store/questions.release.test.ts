@@ -95,7 +95,7 @@ test("the timeline of an order shows its payment, its dead letter, or the group 
   const shipped = await follow("shop.payments", (await ordersOf(show))[0]!.order.id);
   assert.match(
     shipped.join("\n"),
-    /^shop\.orders\n[^]*^shop\.payments\n.*\n\+\d[^]*^shop\.inventory\n/m,
+    /^shop\.orders\n[^]*^shop\.payments\npartition \d, offset \d+\n.*\n\+\d[^]*^shop\.inventory\n/m,
   );
   assert.deepEqual(
     (await runShownCommand()).map((line) => line["topic"]),
