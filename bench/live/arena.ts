@@ -89,7 +89,9 @@ export class Arena implements AsyncDisposable {
     ({ port: this.port, loadCpuMs: this.loadCpuMs } = started as Pick<Arena, "port" | "loadCpuMs">);
   }
 
-  async ask(question: "cpuMs" | "residentMegabytes" | "liveMegabytes"): Promise<number> {
+  async ask(
+    question: "cpuMs" | "residentMegabytes" | "youngMegabytes" | "liveMegabytes",
+  ): Promise<number> {
     this.#server!.send(question);
     return (await once(this.#server!, "message"))[0] as number;
   }

@@ -155,6 +155,8 @@ async function measureViewers(run: Run): Promise<Row[]> {
       [`${title}: CPU µs per arrival`, [(1000 * arrivalMs) / viewers], []],
       [`${title}: CPU µs per viewer and second`, [(1000 * changeMs) / viewers], []],
       [`${title}: resident MB`, [await arena.ask("residentMegabytes")], []],
+      [`${title}: of that V8's young generation, MB`, [await arena.ask("youngMegabytes")], []],
+      [`${title}: live MB`, [await arena.ask("liveMegabytes")], []],
     );
   }
   return rows;

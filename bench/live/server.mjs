@@ -1,6 +1,7 @@
 /** A web server that sends the rows of one topic to its viewers, with a live view or with Socket.IO. */
 import { createServer } from "node:http";
 import { createRequire } from "node:module";
+import { getHeapSpaceStatistics } from "node:v8";
 
 const BATCH_MS = 100;
 /** No row becomes this old, but the view has to look for such rows. */
@@ -69,6 +70,9 @@ function cpuMs() {
 const questions = {
   cpuMs,
   residentMegabytes: () => process.memoryUsage.rss() / 1e6,
+  youngMegabytes: () =>
+    getHeapSpaceStatistics().find((one) => one.space_name === "new_space").physical_space_size /
+    1e6,
   liveMegabytes() {
     // The second collection waits until the first has freed its buffers.
     globalThis.gc();
