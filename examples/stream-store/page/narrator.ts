@@ -38,6 +38,7 @@ export class Narrator {
     | { readonly tell: (moment: Moment) => Caption | undefined; readonly untilMs: number }
     | undefined;
   #controls = "";
+  #onlyBrokerDown: number | undefined;
   #deadLetters: number | undefined;
   #lost = 0;
   #isReplaying = false;
@@ -59,10 +60,15 @@ export class Narrator {
 
   #followNews({ state, nowMs }: Moment): void {
     const { check, cluster, replay, stage } = state;
-    const down = cluster?.brokers.filter(({ isUp }) => !isUp).length;
-    const controls = [paymentsScene(state)?.scene, stage?.isBlackFriday, down].join();
+    const down = cluster?.brokers.filter(({ isUp }) => !isUp);
+    const controls = [paymentsScene(state)?.scene, stage?.isBlackFriday, down?.length].join();
     if (controls !== this.#controls) this.#news = undefined;
     this.#controls = controls;
+    // On a quick machine, a broker is back before its caption could be read.
+    const back = down?.length === 0 ? this.#onlyBrokerDown : undefined;
+    if (back !== undefined) this.#news = { tell: () => backScene(back), untilMs: nowMs + NEWS_MS };
+    this.#onlyBrokerDown =
+      down?.length === 1 && !areAllBrokersDown(state) ? down[0]?.id : undefined;
     const isReplaying = replay?.isRunning === true;
     if (isReplaying !== this.#isReplaying)
       this.#news = { tell: replayScene, untilMs: isReplaying ? Infinity : nowMs + NEWS_MS };
@@ -126,6 +132,11 @@ function lossScene({ state }: Moment): Caption | undefined {
         `${whole(lost)} orders are lost.`,
         "They are neither paid nor in the log.",
       );
+}
+
+function backScene(brokerId: number): Caption {
+  const fact = `Broker ${brokerId} was killed, and is back.`;
+  return caption("broker-back", "good", fact, "The others had copies of its partitions.");
 }
 
 function brokerScene(moment: Moment): Caption | undefined {

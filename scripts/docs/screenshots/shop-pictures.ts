@@ -51,13 +51,12 @@ async function story(page: Page): Promise<void> {
   await untilScene(page, "caught-up");
   await page.waitForTimeout(READING_MS);
   await killBroker(page);
-  await page.waitForTimeout(READING_MS / 2);
+  await page.waitForTimeout(READING_MS);
 }
 
 async function killBroker(page: Page): Promise<void> {
   await press(page, "Kill broker 2");
-  await untilScene(page, "electing", "broker-killed");
-  await page.locator('#caption:not([data-scene="electing"])').waitFor();
+  await untilScene(page, "broker-back");
 }
 
 async function takeScene(page: Page, name: string): Promise<void> {

@@ -51,9 +51,17 @@ test("a lag that grows slowly is not called catching up", () => {
 });
 
 test("a short change does not replace the caption, but a loss does at once", () => {
-  assert.deepEqual(story([{}, 2], [scenes["broker-killed"], 0.5], [{}, 2], [scenes.lost, 0.25]), [
+  assert.deepEqual(story([{}, 2], [scenes["black-friday"], 0.5], [{}, 2], [scenes.lost, 0.25]), [
     "healthy",
     "lost",
+  ]);
+});
+
+test("a killed broker is news even if it is back at once", () => {
+  assert.deepEqual(story([{}, 2], [scenes["broker-killed"], 0.25], [{}, 20]), [
+    "healthy",
+    "broker-back",
+    "healthy",
   ]);
 });
 
