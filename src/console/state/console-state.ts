@@ -148,7 +148,10 @@ export class ConsoleState {
       onRetention: (retention) => this.view.learnRetention(retention),
       onOwners: (owners) => this.view.learnOwners(owners),
       onTrouble: (reason) => {
-        this.live.publishTrouble(reason, this.figures.nodes.health);
+        // A timeout does not say which address was tried.
+        const isNamed = /:\d/.test(reason) || options.bootstrap === "";
+        const message = isNamed ? reason : `${reason} (${options.bootstrap})`;
+        this.live.publishTrouble(message, this.figures.nodes.health);
         this.brokers().catch(() => undefined);
       },
     });

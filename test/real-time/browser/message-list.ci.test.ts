@@ -58,14 +58,18 @@ test("a long search shows its progress, stops, and continues without repeating a
 });
 
 test("leaving the page stops its search on the server", async (t) => {
+  // The page's own stream is open before the streams are counted.
+  await open("#/topics");
+  await page.getByRole("link", { name: "many", exact: true }).waitFor();
   const streams = t.mock.method(OpenStreams.prototype, "open").mock;
   const counts = t.mock.method(RecordCounter.prototype, "run").mock;
   // The first record takes as long as the test wants.
   const held = Promise.withResolvers<boolean>();
   t.after(() => held.resolve(false));
   const checks = t.mock.method(RecordFilter.prototype, "matches", () => held.promise).mock;
-  await open("#/topics/many/messages?search=hay&count=1");
-  await eventually(nodeClock, "the search has begun", () => checks.callCount() > 0);
+  await page.evaluate('location.hash = "#/topics/many/messages?search=hay&count=1"');
+  const hasBegun = (): boolean => streams.callCount() > 0 && counts.callCount() > 0;
+  await eventually(nodeClock, "the search has begun", () => hasBegun() && checks.callCount() > 0);
   const { signal } = streams.calls.at(-1)!.result!;
   await page.getByRole("link", { name: "Partitions" }).click();
   await eventually(nodeClock, "the connection is closed", () => signal.aborted);
