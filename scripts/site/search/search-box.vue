@@ -51,17 +51,23 @@ function select(position: number): void {
   document.getElementById(`result-${selected.value}`)?.scrollIntoView({ block: "nearest" });
 }
 
+/** The dialog reports its closing only with the next frame, which would close a search that was opened meanwhile. */
+function close(): void {
+  dialog.value?.close();
+  emit("close");
+}
+
 function openSelected(): void {
   const result = results.value[selected.value];
   if (result === undefined) return;
-  dialog.value?.close();
+  close();
   void router.go(withBase(`/${result.url}`));
 }
 </script>
 
 <template>
   <Teleport to="body">
-    <dialog ref="dialog" aria-label="Search" @close="emit('close')" @click.self="dialog?.close()">
+    <dialog ref="dialog" aria-label="Search" @close="emit('close')" @click.self="close">
       <form @submit.prevent="openSelected">
         <input
           ref="input"
@@ -78,9 +84,9 @@ function openSelected(): void {
           enterkeyhint="go"
           @keydown.down.prevent="select(selected + 1)"
           @keydown.up.prevent="select(selected - 1)"
-          @keydown.esc.prevent="dialog?.close()"
+          @keydown.esc.prevent="close"
         />
-        <button type="button" @click="dialog?.close()">Close</button>
+        <button type="button" @click="close">Close</button>
       </form>
       <p role="status">{{ status }}</p>
       <div id="results" role="listbox" aria-label="Results">
@@ -93,7 +99,7 @@ function openSelected(): void {
           :aria-selected="position === selected"
           :href="withBase(`/${result.url}`)"
           @focus="selected = position"
-          @click="dialog?.close()"
+          @click="close"
         >
           <span class="path">{{ result.parents.join(" › ") }}</span>
           <span class="title">{{ result.title }}</span>
