@@ -34,7 +34,7 @@ Object.assign(globalThis, framework, { require: createRequire(import.meta.url) }
 
 registerHooks({
   resolve(specifier, context, next) {
-    const entry = /^moldau(\/\w+)?$/.exec(specifier);
+    const entry = /^moldau(?:\/(\w+))?$/.exec(specifier);
     if (entry !== null) {
       const { href } = pathToFileURL(sourcePath(posix.join(entry[1] ?? "", "index.ts"), code));
       return { url: href, shortCircuit: true };
