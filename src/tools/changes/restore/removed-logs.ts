@@ -116,8 +116,12 @@ async function findSplits(
   const splits: Split[] = [];
   for (const [partition, log] of saved.logs.entries()) {
     const [sharedEnd, now] = [shared[partition]!, present.logs[partition]];
+    // The abort marker names the transaction, even if all its records are deleted.
     const mayBeTorn =
-      now !== undefined && now.first < sharedEnd && sharedEnd < Math.min(log.end, now.end);
+      now !== undefined &&
+      sharedEnd > 0 &&
+      now.first <= sharedEnd &&
+      sharedEnd < Math.min(log.end, now.end);
     const torn = mayBeTorn
       ? await findTorn(cluster, { topic: present.name, partition, offset: sharedEnd })
       : new Map<number, number>();
