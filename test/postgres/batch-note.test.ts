@@ -26,8 +26,20 @@ test("the note is read from the outbox's topic, and a stable read waits for the 
     await transaction[end]();
     assert.equal(await reading, after);
   }
-  for (const other of [{ id: "2" }, { name: "copy" }]) {
+  const partitions = [{ topic: NAME, partition: 0 }];
+  const [stored] = await kafka.admin.groupOffsets(NAME, { partitions });
+  assert.deepEqual(
+    [stored?.offset, stored?.leaderEpoch, stored?.metadata],
+    [0, null, "moldau-outbox 1 c 1 shop"],
+  );
+  for (const [other, message] of [
+    [{ id: "2" }, /belongs to an earlier or another database that is also named shop$/],
+    [{ name: "copy" }, /belongs to another database, named shop$/],
+  ] as const) {
     const foreign = new BatchNote(kafka, NAME, { ...DATABASE, ...other });
-    await assert.rejects(foreign.read({ requireStable: false }), { code: "NAME_CONFLICT" });
+    await assert.rejects(foreign.read({ requireStable: false }), {
+      code: "NAME_CONFLICT",
+      message,
+    });
   }
 });
