@@ -123,7 +123,9 @@ export class CommitQueue {
     if (options.retryPolicy !== undefined) this.#noteTimer ??= this.#scheduleNotes();
     this.#renewalTimer ??= cluster.platform.clock.setTimer(RENEWAL_CHECK_MS, () => {
       const timer = this.#renewalTimer;
-      const due = [...partitions.values()].filter((one) => this.#isOlder(one, RENEWAL_AGE_MS));
+      // Looking a topic up keeps it in the metadata cache. The topic of a paused partition would otherwise count as deleted.
+      const existing = [...partitions.values()].filter((one) => this.#exists(one));
+      const due = existing.filter((one) => this.#isOlder(one, RENEWAL_AGE_MS));
       void this.#renew(due, () => cluster.deadline()).then(() => {
         if (this.#renewalTimer !== timer) return;
         this.#renewalTimer = undefined;
