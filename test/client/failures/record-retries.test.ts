@@ -18,7 +18,7 @@ import {
 import { RecordDecodeError } from "../../../src/libraries/client/reading/topic-decoder.ts";
 import { KitScene } from "../kit-scene.fixture.ts";
 
-const dead = topic("dead", { partitions: 2, config: { "retention.ms": -1 } });
+const dead = topic("dead", { partitions: 5, config: { "retention.ms": -1 } });
 const declined = new Error("declined");
 const ORIGIN = { topic: "payments", partition: 0, offset: 7, timestamp: 0 };
 
@@ -37,7 +37,7 @@ async function open(retry: RetryOptions) {
     "moldau.deadletter.attempts": "9",
     "moldau.deadletter.error": "the first error",
   };
-  const sent = { partition: 1, value: "v", headers };
+  const sent = { partition: 1, key: "k", value: "v", headers };
   await kafka.producer().sendAll("t", [sent, sent]);
   const records: ConsumerRecord[] = [];
   for await (const record of kafka.consume("t", { until: "end" })) records.push(record);
@@ -82,6 +82,7 @@ test("a record beyond giveUpMax is retried, and its warning says why and what to
     ],
   );
   assert.match(String(group.lines.at(-1)?.remedy), /--clear-failures/);
+  assert.partialDeepStrictEqual(group.failures.report(0), { givenUp: 1, failure: { offset: 1 } });
   assert.ok(group.lines.every((line) => !("rerunOf" in line)));
   assert.deepEqual(
     (await group.letters()).map(({ partition }) => partition),
@@ -138,7 +139,7 @@ test("a refused letter is logged with the command for its topic, and a revocatio
   const line = await group.scene.until("a refusal", () => group.lines[0]);
   group.stop.abort();
   assert.equal(await recovering, "cancelled");
-  assert.match(String(line.remedy), /moldau topic create dead .*--partitions[= ]2/);
+  assert.match(String(line.remedy), /moldau topic create dead .*--partitions[= ]5/);
   assert.equal(group.failures.report(0).failure?.heldBy, "deadLetter");
 });
 
@@ -190,7 +191,9 @@ test("only an error that a logger can read is logged as an object", () => {
     get: () => assert.fail("the cause cannot be read"),
   });
   assert.deepEqual(
-    [declined, unreadable, 42].map((thrown) => loggable(thrown)),
-    [declined, "declined", "42"],
+    [declined, unreadable, { name: "Fault", message: "declined" }, 42].map((thrown) =>
+      loggable(thrown),
+    ),
+    [declined, "declined", "declined", "42"],
   );
 });

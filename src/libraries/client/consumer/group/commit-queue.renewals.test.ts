@@ -128,6 +128,13 @@ test("a start takes the place of a lost commit, and of an offset that the log la
     assert.deepEqual(await scene.requestsAfter(), ["fetch 0,1", "commit 0@20,1@20"]);
   }));
 
+test("a partition without a commit and without a start costs a renewal only one request", () =>
+  QueueScene.run({}, async (scene) => {
+    scene.own(0, { committedOffset: -1 });
+    await scene.handOver();
+    assert.deepEqual(await scene.requestsAfter(), ["fetch 0"]);
+  }));
+
 test("a start is kept until some member of the group has committed", () =>
   QueueScene.run({}, async (scene) => {
     scene.ownWithStart(0);

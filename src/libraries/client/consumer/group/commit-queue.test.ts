@@ -217,6 +217,7 @@ test("the offset of a replaced topic gets no note, and does not stop the notes o
 test("a consumer outside its group asks for no offsets, and logs no failure", () =>
   QueueScene.run(RETRIED, async (scene) => {
     fail(scene.own());
+    scene.ownWithStart(1);
     scene.core.membership = undefined;
     await scene.updateNotes();
     await scene.handOver();
