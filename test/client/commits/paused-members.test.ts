@@ -2,10 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { testBroker } from "../../../src/testing/index.ts";
 
-const METADATA_AGE_MS = 70_000;
+const PAUSE_MS = 11 * 60_000;
 
-for (const commit of ["manual", { everyMs: 0 }] as const) {
-  test(`the offset of a consumer that was paused for long survives a restart (commit: ${JSON.stringify(commit)})`, async () => {
+for (const [commit, metadataMaxAgeMs] of [
+  ["manual", 300_000],
+  [{ everyMs: 0 }, 300_000],
+  ["manual", 20_000],
+] as const) {
+  test(`the offset of a consumer that was paused for long survives a restart (${JSON.stringify({ commit, metadataMaxAgeMs })})`, async () => {
     const settings = {
       "offsets.retention.minutes": "1",
       "offsets.retention.check.interval.ms": "2000",
@@ -14,13 +18,13 @@ for (const commit of ["manual", { everyMs: 0 }] as const) {
     const other = await broker.connect();
     await broker.topic("t").create({ partitions: 1 });
     await other.producer().send("t", { value: "v" });
-    const kafka = await broker.connect({ metadataMaxAgeMs: METADATA_AGE_MS });
+    const kafka = await broker.connect({ metadataMaxAgeMs });
     const consumer = kafka.consume("t", { group: "g", groupProtocol: "consumer", commit });
     const loop = consumer.forEach(async (record) => {
       await consumer.commit(record);
       consumer.pause();
     });
-    await broker.clock.advance(3 * METADATA_AGE_MS);
+    await broker.clock.advance(PAUSE_MS);
     await consumer.close();
     await loop;
     await broker.clock.advance(5_000);

@@ -182,9 +182,10 @@ test("old metadata is refreshed for topics in use only", async () => {
   await scene.world.clock.wait(Promise.all([cluster.topic("t"), cluster.topic("idle")]));
   const asked = (): (string | null)[] =>
     (scene.questions.at(-1)?.topics ?? []).map(({ name }) => name).sort();
-  for (let minute = 0; minute < 3; minute++) {
+  for (let minute = 1; minute <= 10; minute++) {
     cluster.knownLeaderOf("t", 0);
     await scene.world.clock.advance(60_100);
+    if (minute === 5) assert.deepEqual(asked(), ["idle", "t"]);
   }
   assert.deepEqual(asked(), ["t"]);
   scene.topics.set("t", [{ leaderId: 1, leaderEpoch: 7 }]);

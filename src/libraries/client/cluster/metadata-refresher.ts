@@ -21,6 +21,8 @@ const metadataCall = apiCall(ApiKey.METADATA, metadataRequest, metadataResponse)
 /** Since this version null asks for all topics, and an empty list for none. */
 const NULL_IS_ALL_VERSION = 1;
 const AUTO_CREATE_VERSION = 4;
+/** A topic stays in the cache at least this long after its last use, however often it is refreshed (`metadata.max.idle.ms`). */
+const TOPIC_IDLE_MS = 300_000;
 
 /**
  * Asks one broker for topics by name, or for all with `null`. Brokers before 0.11 decide themselves whether they create
@@ -71,6 +73,7 @@ export class MetadataRefresher {
     this.#ask([...names], true),
   );
   #ageTimer: Timer | undefined;
+  #sinceDropMs = 0;
   /** Whether a refresh in the background runs, or waits for its retry. */
   #isBusy = false;
   #retryTimer: Timer | undefined;
@@ -186,7 +189,11 @@ export class MetadataRefresher {
     const { platform, cache, maxAgeMs } = this.#options;
     this.#ageTimer = platform.clock.setTimer(maxAgeMs, () => {
       this.#ageTimer = undefined;
-      cache.dropUnused();
+      this.#sinceDropMs += maxAgeMs;
+      if (this.#sinceDropMs >= TOPIC_IDLE_MS) {
+        this.#sinceDropMs = 0;
+        cache.dropUnused();
+      }
       this.soon();
       this.#watchAge();
     });
