@@ -119,7 +119,7 @@ export class Lanes {
     if (key !== undefined) shared.byKey.set(key, lane);
     if (hasSlot) this.#giveSlot(lane);
     // A lane with the only slot need not hold its partition, which therefore keeps its turn in the buffer.
-    if (this.#limits.order === "partition" && (!hasSlot || this.#limits.slots > 1)) this.hold(lane);
+    if (this.#limits.order === "partition" && this.#limits.slots > 1) this.hold(lane);
     return lane;
   }
 
