@@ -1,73 +1,7 @@
 import assert from "node:assert/strict";
-import { buildBatch } from "../../../../common/records/build.ts";
-import {
-  FIRST,
-  IDLE_MS,
-  polled,
-  testConsumer,
-  type ConsumerScene,
-} from "../consumer-scene.fixture.ts";
-import type { Consumer } from "../consumer.ts";
-import type { ForEachOptions } from "./for-each-options.ts";
-
-/** A `forEach` of a member, whose calls end when the test says so. */
-class HeldWork {
-  readonly consumer: Consumer;
-  /** Resolves with the message of the error that ends the loop. */
-  readonly ended: Promise<string | void>;
-  /** The values of the records for which work has started. */
-  started = "";
-  readonly #scene: ConsumerScene;
-  readonly #calls: PromiseWithResolvers<void>[] = [];
-
-  private constructor(scene: ConsumerScene, options: ForEachOptions) {
-    this.#scene = scene;
-    this.consumer = scene.consume({ group: "g" });
-    const work = ({ value }: { value: unknown }): Promise<void> => {
-      this.started += String(value);
-      this.#calls.push(Promise.withResolvers());
-      return this.#calls.at(-1)!.promise;
-    };
-    this.ended = this.consumer.forEach(work, options).catch(({ message }: Error) => message);
-  }
-
-  static async start(scene: ConsumerScene, options: ForEachOptions): Promise<HeldWork> {
-    const work = new HeldWork(scene, options);
-    await scene.pass();
-    return work;
-  }
-
-  /** Ends calls by their numbers, which count from 0 in the order of their start. */
-  async finish(...calls: number[]): Promise<void> {
-    for (const call of calls) {
-      this.#calls[call]!.resolve();
-      await this.#scene.pass();
-    }
-  }
-
-  async fail(...calls: number[]): Promise<void> {
-    for (const call of calls) {
-      this.#calls[call]!.reject(new Error(`call ${call}`));
-      await this.#scene.pass();
-    }
-  }
-
-  async commit(): Promise<number> {
-    await this.consumer.commit();
-    return this.#scene.committed;
-  }
-}
-
-/** Gives the six records these keys; `-` stands for no key. */
-function setKeys({ model }: ConsumerScene, keys: string): void {
-  const records = keys.split("").map((key, offset) => ({
-    timestamp: 0,
-    key: key === "-" ? null : Buffer.from(key),
-    value: Buffer.from(String(offset)),
-  }));
-  const { batches } = model.log("t");
-  batches[0] = { ...batches[0]!, bytes: buildBatch(records) };
-}
+import { clientError } from "../../errors.ts";
+import { FIRST, IDLE_MS, polled, testConsumer } from "../consumer-scene.fixture.ts";
+import { HeldWork, setKeys } from "./held-work.fixture.ts";
 
 for (const [options, atFirst, afterFirstCall] of [
   [{}, "0", "01"],
@@ -198,3 +132,111 @@ for (const concurrency of [1, 2]) {
     assert.equal(scene.committed, 6);
   });
 }
+
+for (const end of ["close", "close that gives up", "loss"] as const) {
+  for (const finished of [[], [2, 3]]) {
+    testConsumer(
+      `a ${end} with ${finished.length} records done behind an unfinished one says once how many run again`,
+      async (scene) => {
+        const work = await HeldWork.start(
+          scene,
+          { concurrency: 6 },
+          { retry: { delayMs: 60_000 } },
+        );
+        await work.finish(0, ...finished);
+        if (end === "loss") await scene.member.revoke([FIRST], "lost");
+        else if (end === "close that gives up") await work.consumer.close({ drainMs: 0 });
+        await work.fail(1, 2, 3, 4, 5);
+        await Promise.all([work.consumer.close(), work.ended]);
+        assert.deepEqual(
+          scene.logged(/will run again/),
+          finished.length === 0 ? [] : [{ group: "g", records: 2, unfinished: "t-0@1" }],
+        );
+      },
+    );
+  }
+}
+
+for (const event of ["seek", "failure", "close without a group"] as const) {
+  testConsumer(`a ${event} causes no warning of repeated records`, async (scene) => {
+    const consume = event === "close without a group" ? { group: undefined } : {};
+    const work = await HeldWork.start(scene, { concurrency: 2 }, consume);
+    await work.finish(1);
+    if (event === "seek") work.consumer.seek(FIRST, 5);
+    else if (event === "failure") await work.fail(0, 2);
+    else await work.consumer.close({ drainMs: 0 });
+    assert.deepEqual(scene.logged(/will run again/), []);
+  });
+}
+
+testConsumer(
+  "a loop until the end follows a seek during its last call, and then ends at once",
+  async (scene) => {
+    const work = await HeldWork.start(scene, { concurrency: 10 }, { until: "end" });
+    await work.finish(0, 1, 2, 3, 4);
+    const { polls } = scene.member;
+    await scene.pass(2_500);
+    assert.ok(scene.member.polls >= polls + 2);
+    work.consumer.seek(FIRST, 4);
+    await scene.pass(500);
+    assert.equal(work.started, "01234545");
+    const beganMs = scene.nowMs;
+    await work.finish(5, 6, 7);
+    await work.ended;
+    assert.deepEqual([scene.nowMs - beganMs < 50, scene.committed], [true, 6]);
+  },
+);
+
+testConsumer(
+  "an error of the group ends a loop whose last record waits for a retry",
+  async (scene) => {
+    const work = await HeldWork.start(
+      scene,
+      { concurrency: 10 },
+      { until: "end", retry: { delayMs: 60_000 } },
+    );
+    await work.finish(0, 1, 2, 3, 4);
+    await work.fail(5);
+    scene.member.listener.onFailed(clientError("INVALID_ARGUMENT", "the group has failed"));
+    assert.deepEqual([await work.ended, scene.nowMs < 5_000], ["the group has failed", true]);
+  },
+);
+
+for (const state of ["waits for records", "waits for a retry", "is at maxAtWork"] as const) {
+  testConsumer(
+    `another loop takes over from one that ${state}, and misses no record`,
+    async (scene) => {
+      const options =
+        state === "is at maxAtWork" ? ({ concurrency: "key", maxAtWork: 2 } as const) : {};
+      const work = await HeldWork.start(scene, options, { retry: { delayMs: 60_000 } });
+      if (state === "waits for records") await work.finish(0, 1, 2, 3, 4, 5);
+      else await work.fail(0);
+      if (state === "is at maxAtWork") await work.finish(1);
+      let seen = "";
+      void work.consumer.forEach(({ value }) => (seen += String(value)));
+      scene.append(0, "6");
+      await scene.pass(2_000);
+      assert.equal(seen, state === "waits for records" ? "6" : "0123456");
+      assert.match(String(await work.ended), /another loop/);
+      await scene.pass(IDLE_MS);
+      assert.deepEqual([scene.member.hasLeft, scene.nowMs < 5_000], [false, true]);
+    },
+  );
+}
+
+testConsumer(
+  "forEachBatch takes no further batch while its call runs, or after an error",
+  async (scene) => {
+    const consumer = scene.consume({ group: "g" });
+    scene.append(1, "x");
+    const events: string[] = [];
+    const work = async (batch: { value: unknown }[]): Promise<void> => {
+      events.push(batch.map(({ value }) => String(value)).join(""));
+      await scene.pass(100);
+      events.push("end");
+      if (events.length > 2) throw new Error("failed");
+    };
+    await assert.rejects(consumer.forEachBatch(work, { max: 2 }), /failed/);
+    assert.match(events.join(), /^01,end,(23|x),end$/);
+  },
+);

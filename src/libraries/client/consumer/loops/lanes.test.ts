@@ -1,0 +1,303 @@
+import assert from "node:assert/strict";
+import { SimRandom } from "../../../../common/platform/simulated/random.ts";
+import { RetryLater } from "../../failures/handler-errors.ts";
+import { FIRST, SECOND, testConsumer, type ConsumerScene } from "../consumer-scene.fixture.ts";
+import { appendKeys, HeldWork, setKeys } from "./held-work.fixture.ts";
+
+type Given = { readonly partition: number; readonly offset: number; readonly key: unknown };
+
+const BY_KEY = { concurrency: "key" } as const;
+/** A retry comes after 800 to 1,200 ms. */
+const RETRIED = { retry: { delayMs: 1_000 } } as const;
+
+testConsumer("a rebalance waits for the calls of its own partitions only", async (scene) => {
+  scene.append(1, "x", "y");
+  const work = await HeldWork.start(scene, { concurrency: "partition" });
+  let isRevoked = false;
+  void scene.member.revoke([FIRST], "rebalance").then(() => (isRevoked = true));
+  await scene.pass(100);
+  assert.equal(isRevoked, false);
+  await work.finish(0);
+  assert.deepEqual([isRevoked, scene.committed, work.started], [true, 1, "0x"]);
+});
+
+for (const end of ["rebalance", "close"] as const) {
+  const begin = (scene: ConsumerScene, work: HeldWork): Promise<void> =>
+    end === "close" ? work.consumer.close() : scene.member.revoke([FIRST], "rebalance");
+
+  testConsumer(`a ${end} starts only the records before one that has started`, async (scene) => {
+    setKeys(scene, "aabbaa");
+    const work = await HeldWork.start(scene, BY_KEY);
+    const ending = begin(scene, work);
+    await work.finish(1, 0, 2);
+    await ending;
+    assert.deepEqual([work.started, scene.committed], ["021", 3]);
+  });
+
+  testConsumer(`a ${end} after a seek ignores what had started before it`, async (scene) => {
+    setKeys(scene, "aaaaab");
+    const work = await HeldWork.start(scene, BY_KEY);
+    await work.finish(1);
+    setKeys(scene, "aaaaaa");
+    work.consumer.seek(FIRST, 1);
+    await scene.pass(500);
+    await work.finish(0);
+    const ending = begin(scene, work);
+    await work.finish(2);
+    await ending;
+    assert.deepEqual([work.started, scene.committed], ["051", 2]);
+  });
+
+  testConsumer(
+    `a ${end} ends when the last running call fails, without its retry`,
+    async (scene) => {
+      const work = await HeldWork.start(scene, {}, RETRIED);
+      let hasEnded = false;
+      void begin(scene, work).then(() => (hasEnded = true));
+      await work.fail(0);
+      await scene.pass(10);
+      assert.equal(hasEnded, true);
+      await scene.pass(2_000);
+      assert.deepEqual([work.started, scene.committed], ["0", 0]);
+    },
+  );
+}
+
+for (const [afterMs, started] of [
+  [7_900, "021"],
+  [8_100, "02"],
+] as const) {
+  testConsumer(
+    `after ${afterMs} ms of a shutdown of 10 s, ${started} have started`,
+    async (scene) => {
+      setKeys(scene, "aabbbb");
+      const work = await HeldWork.start(scene, BY_KEY);
+      void work.consumer.close({ drainMs: 10_000 });
+      await scene.pass(afterMs);
+      await work.finish(0);
+      assert.equal(work.started, started);
+    },
+  );
+}
+
+for (const when of ["before", "during"] as const) {
+  testConsumer(`a shutdown starts no record after a rate limit ${when} it`, async (scene) => {
+    setKeys(scene, "aabbbb");
+    const work = await HeldWork.start(scene, BY_KEY, RETRIED);
+    if (when === "before") await work.postpone(1, 60_000);
+    void work.consumer.close();
+    if (when === "during") await work.postpone(1, 60_000);
+    await work.finish(0);
+    await scene.pass(10);
+    assert.deepEqual([work.started, scene.member.hasLeft, scene.committed], ["02", true, 1]);
+  });
+}
+
+for (const [options, consume, whilePaused] of [
+  [{}, {}, "0"],
+  [BY_KEY, {}, "01"],
+  [BY_KEY, RETRIED, "0"],
+] as const) {
+  testConsumer(
+    `with ${JSON.stringify({ ...options, ...consume })}, a pause of the partition lets ${whilePaused} start`,
+    async (scene) => {
+      setKeys(scene, "aaaaaa");
+      const work = await HeldWork.start(scene, options, consume);
+      work.consumer.pause([FIRST]);
+      await work.finish(0);
+      await scene.pass(1_000);
+      assert.equal(work.started, whilePaused);
+      work.consumer.resume([FIRST]);
+      await scene.pass(110);
+      assert.equal(work.started, "01");
+    },
+  );
+}
+
+testConsumer(
+  "a record that waits for its retry leaves its slot to another partition",
+  async (scene) => {
+    scene.append(1, "x", "y");
+    const work = await HeldWork.start(scene, {}, RETRIED);
+    await work.fail(0);
+    await scene.pass(1_500);
+    assert.equal(work.started, "0x");
+  },
+);
+
+testConsumer(
+  "a record that waits for its key frees its slot when its turn comes",
+  async (scene) => {
+    setKeys(scene, "aaabcd");
+    const work = await HeldWork.start(scene, { ...BY_KEY, maxAtWork: 3 });
+    const started = [work.started];
+    for (const call of [0, 1]) {
+      await work.finish(call);
+      started.push(work.started.split("").sort().join(""));
+    }
+    assert.deepEqual(started, ["0", "013", "01234"]);
+  },
+);
+
+testConsumer(
+  "a key that has failed twice and then succeeds no longer limits its partition",
+  async (scene) => {
+    setKeys(scene, "abcdef");
+    const work = await HeldWork.start(scene, { ...BY_KEY, maxAtWork: 2 }, RETRIED);
+    await work.fail(0);
+    await scene.pass(1_200);
+    await work.fail(2);
+    await scene.pass(2_400);
+    assert.equal(work.started, "0100");
+    assert.partialDeepStrictEqual(scene.logged(/maxAtWork/), [
+      { ...FIRST, offset: 0, maxAtWork: 2 },
+    ]);
+    await work.finish(3, 4, 5, 6);
+    assert.deepEqual([work.started, scene.logged(/maxAtWork/).length], ["01002345", 1]);
+  },
+);
+
+testConsumer("a seek ends the wait for a retry, and later retries wait as usual", async (scene) => {
+  const work = await HeldWork.start(scene, {}, { retry: { delayMs: 5_000 } });
+  await work.fail(0);
+  work.consumer.seek(FIRST, 4);
+  await scene.pass(600);
+  await work.fail(1);
+  await scene.pass(3_000);
+  assert.equal(work.started, "04");
+  await scene.pass(3_000);
+  assert.equal(work.started, "044");
+});
+
+testConsumer("a retry outlasts the loss of another partition", async (scene) => {
+  const work = await HeldWork.start(scene, {}, RETRIED);
+  await work.fail(0);
+  await scene.member.revoke([SECOND], "lost");
+  await scene.pass(1_200);
+  assert.equal(work.started, "00");
+});
+
+for (const [options, slots] of [
+  [{}, 1],
+  [{ concurrency: 3 }, 3],
+  [{ concurrency: "partition" }, 2],
+  [{ ...BY_KEY, maxAtWork: 5 }, 5],
+] as const) {
+  for (const seed of [1, 2, 3]) {
+    testConsumer(
+      `failures and pauses cost no record, order or slot (${JSON.stringify(options)}, seed ${seed})`,
+      async (scene) => {
+        const random = new SimRandom(seed);
+        const consumer = scene.consume({ group: "g", retry: { delayMs: 30, delayMaxMs: 60 } });
+        const lastDone = new Map<string, number>();
+        const counts = { running: 0, most: 0, done: 0, unordered: 0 };
+        let isCalm = false;
+        const work = async ({ partition, offset, key }: Given): Promise<void> => {
+          counts.most = Math.max(counts.most, ++counts.running);
+          await scene.pass(isCalm ? 100 : random.below(30));
+          counts.running--;
+          if (!isCalm && random.chance(0.3))
+            throw random.chance(0.2) ? new RetryLater("busy", { afterMs: 20 }) : new Error("no");
+          const lane = `${partition} ${slots === 5 ? (key === null ? offset : String(key)) : ""}`;
+          if (slots !== 3 && offset <= (lastDone.get(lane) ?? -1)) counts.unordered++;
+          lastDone.set(lane, offset);
+          counts.done++;
+        };
+        void consumer.forEach(work, options);
+        await scene.pass();
+        for (let round = 0; round < 30; round++) {
+          appendKeys(scene, random.below(2), random.pick(["aa", "ab", "ba", "ca"]));
+          if (random.chance(0.2)) consumer.pause([FIRST]);
+          await scene.pass(random.below(150));
+          consumer.resume([FIRST]);
+        }
+        await scene.pass(5_000);
+        assert.deepEqual([counts.done, counts.unordered, counts.most <= slots], [66, 0, true]);
+
+        [isCalm, counts.most] = [true, 0];
+        for (const partition of [0, 1]) appendKeys(scene, partition, "abcdefgh");
+        await scene.pass(3_000);
+        assert.deepEqual([counts.done, counts.most], [82, slots]);
+      },
+    );
+  }
+}
+
+testConsumer("records behind a failing key leave the slots to other partitions", async (scene) => {
+  const work = await HeldWork.start(
+    scene,
+    { ...BY_KEY, maxAtWork: 6 },
+    { retry: { delayMs: 9_000 } },
+  );
+  await work.finish(0, 1, 2, 3, 4, 5);
+  appendKeys(scene, 0, "a");
+  await scene.pass(10);
+  await work.fail(6);
+  appendKeys(scene, 0, "aabaaaaaa");
+  await scene.pass(10);
+  await work.finish(7);
+  scene.append(1, "u", "v", "w", "x", "y", "z");
+  await scene.pass(1_000);
+  assert.equal(work.started, "01234569uvwxyz");
+  await scene.pass(10_000);
+  await work.finish(8);
+  await work.fail(14);
+  assert.equal(scene.logged(/maxAtWork/).length, 1);
+});
+
+testConsumer(
+  "a failure with a numeric concurrency holds its partition, whatever maxAtWork is",
+  async (scene) => {
+    const work = await HeldWork.start(scene, { concurrency: 3, maxAtWork: 2 }, RETRIED);
+    await work.fail(0);
+    await work.finish(1, 2);
+    assert.deepEqual([work.started, scene.logged(/maxAtWork/)], ["012", []]);
+  },
+);
+
+testConsumer(
+  "a rate limit holds up the records of other keys, until its time is over",
+  async (scene) => {
+    setKeys(scene, "aabbbb");
+    const work = await HeldWork.start(scene, BY_KEY, RETRIED);
+    await work.postpone(1, 5_000);
+    await work.finish(0);
+    await scene.pass(4_900);
+    assert.equal(work.started, "02");
+    await scene.pass(200);
+    assert.match(work.started, /1/);
+  },
+);
+
+for (const end of ["close", "seek", "rebalance"] as const) {
+  for (const when of ["before", "after"] as const) {
+    testConsumer(`a ${end} ends the wait of all records that fail ${when} it`, async (scene) => {
+      scene.append(0, ..."6789ab".split(""));
+      const warnings: Error[] = [];
+      const note = (warning: Error): number => warnings.push(warning);
+      process.on("warning", note);
+      using _ = { [Symbol.dispose]: () => process.off("warning", note) };
+      const consume = { until: "end", retry: { delayMs: 60_000 } } as const;
+      const work = await HeldWork.start(scene, BY_KEY, consume);
+      const calls = Array.from({ length: 12 }, (__, call) => call);
+      if (when === "before") await work.fail(...calls);
+      if (end === "close") void work.consumer.close();
+      else if (end === "seek") work.consumer.seek(FIRST, 12);
+      else void scene.member.revoke([FIRST], "rebalance");
+      if (when === "after") await work.fail(...calls);
+      if (end === "rebalance") void work.consumer.close();
+      await work.ended;
+      assert.deepEqual([work.started.length, scene.nowMs < 5_000, warnings], [12, true, []]);
+    });
+  }
+}
+
+testConsumer(
+  "a shutdown ends the loop at once, although a rate limit holds it up",
+  async (scene) => {
+    const work = await HeldWork.start(scene, {}, RETRIED);
+    await work.postpone(0, 60_000);
+    await Promise.all([work.consumer.close(), work.ended]);
+    assert.ok(scene.nowMs < 1_000);
+  },
+);
