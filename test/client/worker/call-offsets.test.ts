@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { Unprocessable } from "../../../src/index.ts";
 import { brokerError } from "../../../src/libraries/client/errors.ts";
 import { ErrorCode } from "../../../src/common/protocol/error-code.ts";
-import { forever, group, openShop, orders, refunds } from "./shop.fixture.ts";
+import { dead, forever, group, openShop, orders, refunds, withKeyCodec } from "./shop.fixture.ts";
 
 const MANUAL = { group, commit: "manual", until: "end" } as const;
 
@@ -19,14 +19,16 @@ for (const [way, partitions] of [
     await shop.fill("b", 1);
     const retry = way === "retries" ? {} : undefined;
     await using consumer = shop.kafka.consume(orders, { ...MANUAL, retry });
-    let calls = 0;
-    const work = async (): Promise<void> => {
-      if (++calls === 2) await shop.kafka.transaction("t", (one) => one.commitOffsets(consumer));
+    const called: number[] = [];
+    const work = async (given: { partition: number } | { partition: number }[]): Promise<void> => {
+      if (called.push([given].flat()[0]!.partition) === 2)
+        await shop.kafka.transaction("t", (one) => one.commitOffsets(consumer));
     };
     if (way === "batches") await consumer.forEachBatch(work);
     else await consumer.forEach(work, { concurrency: way === "partitions" ? "partition" : 1 });
     const committed = await shop.kafka.admin.groupOffsets(group);
-    assert.equal(committed.filter(({ offset }) => offset === 1).length, partitions);
+    const done = committed.filter(({ offset }) => offset === 1).map(({ partition }) => partition);
+    assert.deepEqual([done.length, done.includes(called[1]!)], [partitions, true]);
   });
 }
 
@@ -85,4 +87,43 @@ test("a worker whose loop has failed reports it while another call still hangs",
   await shop.scene.pause(2_000);
   assert.equal(worker.status().alive, false);
   await failed;
+});
+
+test("no commit passes a record that its codec is still decoding, and a worker reports it", async () => {
+  await using shop = await openShop("abc");
+  const source = withKeyCodec((key) =>
+    key === "b" ? shop.scene.pause(60_000).then(() => key) : key,
+  );
+  await using worker = shop.kafka.worker(source, { group }, () => undefined);
+  await shop.scene.pause(50_000);
+  assert.deepEqual([await shop.committed(), worker.status().stuck], [1, true]);
+});
+
+for (const [way, expected] of [
+  ["worker", ["a", "b"]],
+  ["forEachBatch", ["ab"]],
+] as const) {
+  test(`reruns reach the batches of ${way} as ${expected.join(" and ")}`, async () => {
+    await using shop = await openShop("ab");
+    const job = { group, until: "end", deadLetter: dead } as const;
+    await shop.kafka.worker(orders, job, () => Promise.reject(new Unprocessable("invalid"))).done;
+    await shop.kafka.admin.rerunDeadLetters(group, { all: true });
+    const batches: string[] = [];
+    const work = (batch: { key: unknown }[]): number =>
+      batches.push(batch.map(({ key }) => String(key)).join(""));
+    if (way === "worker") await shop.kafka.worker(orders, { ...job, batch: true }, work).done;
+    else await shop.kafka.consume(orders, job).forEachBatch(work);
+    assert.deepEqual(batches, expected);
+  });
+}
+
+test("a success from before an outage does not let more than giveUpMax letters through", async () => {
+  await using shop = await openShop("aaaaaaab");
+  const retry = { attempts: 2, delayMs: 10, giveUpMax: 2 };
+  await using _ = shop.kafka.worker(orders, { group, order: "key", retry }, async ({ offset }) => {
+    await shop.scene.pause(offset === 0 ? 100 : 1);
+    if (offset !== 0 && offset !== 7) throw new Error("down");
+  });
+  await shop.scene.pause(5_000);
+  assert.deepEqual(await shop.letters(), [1, 2]);
 });

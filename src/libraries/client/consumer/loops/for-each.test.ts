@@ -213,7 +213,7 @@ for (const state of ["waits for records", "waits for a retry", "is at maxAtWork"
       else await work.fail(0);
       if (state === "is at maxAtWork") await work.finish(1);
       let seen = "";
-      void work.consumer.forEach(({ value }) => (seen += String(value)));
+      void work.consumer.forEach(({ value }) => ((seen += String(value)), scene.pass(200)));
       scene.append(0, "6");
       await scene.pass(2_000);
       assert.equal(seen, state === "waits for records" ? "6" : "0123456");
@@ -240,3 +240,14 @@ testConsumer(
     assert.match(events.join(), /^01,end,(23|x),end$/);
   },
 );
+
+testConsumer("a stop by the signal says how many finished records run again", async (scene) => {
+  const stop = new AbortController();
+  const consume = { signal: stop.signal, retry: { delayMs: 60_000 } };
+  const work = await HeldWork.start(scene, { concurrency: "key" }, consume);
+  await work.fail(0);
+  await work.finish(1, 2, 3, 4, 5);
+  stop.abort();
+  await work.ended;
+  assert.deepEqual(scene.logged(/run again/), [{ group: "g", records: 5, unfinished: "t-0@0" }]);
+});

@@ -5,6 +5,7 @@ import { HeldWork } from "./held-work.fixture.ts";
 for (const [commit, concurrency, expected] of [
   ["manual", 1, [1, 2, 3]],
   ["manual", 2, [0, 0, 0]],
+  ["manual", "partition", [0, 1, 2]],
   ["processed", 1, [0, 1, 2]],
 ] as const) {
   testConsumer(

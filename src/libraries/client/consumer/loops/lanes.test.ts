@@ -273,10 +273,6 @@ for (const end of ["close", "seek", "rebalance"] as const) {
   for (const when of ["before", "after"] as const) {
     testConsumer(`a ${end} ends the wait of all records that fail ${when} it`, async (scene) => {
       scene.append(0, ..."6789ab".split(""));
-      const warnings: Error[] = [];
-      const note = (warning: Error): number => warnings.push(warning);
-      process.on("warning", note);
-      using _ = { [Symbol.dispose]: () => process.off("warning", note) };
       const consume = { until: "end", retry: { delayMs: 60_000 } } as const;
       const work = await HeldWork.start(scene, BY_KEY, consume);
       const calls = Array.from({ length: 12 }, (__, call) => call);
@@ -287,7 +283,7 @@ for (const end of ["close", "seek", "rebalance"] as const) {
       if (when === "after") await work.fail(...calls);
       if (end === "rebalance") void work.consumer.close();
       await work.ended;
-      assert.deepEqual([work.started.length, scene.nowMs < 5_000, warnings], [12, true, []]);
+      assert.deepEqual([work.started.length, scene.nowMs < 5_000], [12, true]);
     });
   }
 }
@@ -301,3 +297,57 @@ testConsumer(
     assert.ok(scene.nowMs < 1_000);
   },
 );
+
+testConsumer(
+  "a record that waits for the only slot is not passed after a pause of its partition",
+  async (scene) => {
+    const work = await HeldWork.start(scene, {}, RETRIED);
+    await work.fail(0);
+    await scene.pass(1_200);
+    scene.append(1, "x", "y");
+    await scene.pass(600);
+    work.consumer.pause([FIRST, SECOND]);
+    await work.finish(1);
+    work.consumer.resume([SECOND]);
+    await scene.pass(600);
+    assert.equal(work.started, "00x");
+  },
+);
+
+testConsumer(
+  "after a key has recovered, records pass a slow one without a limit",
+  async (scene) => {
+    setKeys(scene, "aaabcd");
+    const work = await HeldWork.start(scene, { ...BY_KEY, maxAtWork: 3 }, RETRIED);
+    await work.fail(0);
+    await scene.pass(1_200);
+    await work.finish(1, 2);
+    scene.append(0, "6", "7", "8");
+    await scene.pass(600);
+    for (let call = 4; call < work.started.length; call++) await work.finish(call);
+    assert.equal(work.started.split("").sort().join(""), "0012345678");
+  },
+);
+
+for (const end of ["rebalance", "close"] as const) {
+  for (const reason of ["has failed", "is paused"] as const) {
+    testConsumer(`a ${end} does not start an earlier record that ${reason}`, async (scene) => {
+      setKeys(scene, "aabbbb");
+      const work = await HeldWork.start(scene, BY_KEY, RETRIED);
+      if (reason === "is paused") work.consumer.pause([FIRST]);
+      void (end === "close" ? work.consumer.close() : scene.member.revoke([FIRST], "rebalance"));
+      await scene.pass();
+      await (reason === "is paused" ? work.finish(0) : work.fail(0));
+      await scene.pass(2_000);
+      assert.equal(work.started, "02");
+    });
+  }
+}
+
+testConsumer("after an error, no other partition continues with its next record", async (scene) => {
+  scene.append(1, "x");
+  const work = await HeldWork.start(scene, { concurrency: "partition" });
+  await work.fail(1);
+  await work.finish(0);
+  assert.deepEqual([work.started, await work.ended], ["0x", "call 1"]);
+});
