@@ -127,3 +127,54 @@ test("a success from before an outage does not let more than giveUpMax letters t
   await shop.scene.pause(5_000);
   assert.deepEqual(await shop.letters(), [1, 2]);
 });
+
+test("after a seek back, the transaction of an earlier call does not replace a retry", async () => {
+  await using shop = await openShop("ab");
+  await using consumer = shop.kafka.consume(orders, { ...MANUAL, retry: { delayMs: 10 } });
+  const called: number[] = [];
+  await consumer.forEach(async ({ offset }) => {
+    if (called.push(offset) === 3) throw new Error("failed");
+    await shop.kafka.transaction("t", (one) => one.commitOffsets(consumer));
+    if (called.length === 2) consumer.seek({ topic: orders.name, partition: 0 }, 0);
+  });
+  assert.deepEqual(called, [0, 1, 0, 0, 1]);
+});
+
+for (const end of ["close", "failure"] as const) {
+  test(`a record that its codec returns after a ${end} gets no call, and is not committed`, async () => {
+    await using shop = await openShop("ab");
+    const source = withKeyCodec((key) =>
+      key === "b" ? shop.scene.pause(2_000).then(() => key) : key,
+    );
+    const consumer = shop.kafka.consume(source, { group });
+    const called: number[] = [];
+    const work = async ({ offset }: { offset: number }): Promise<void> => {
+      called.push(offset);
+      await shop.scene.pause(end === "close" ? 3_000 : 1_000);
+      if (end === "failure") throw new Error("failed");
+    };
+    const running = consumer.forEach(work, { concurrency: 2 });
+    if (end === "failure") await assert.rejects(running, /failed/);
+    else await shop.until(() => called.length > 0);
+    await consumer.close();
+    assert.deepEqual([called, (await shop.committed()) ?? 0], [[0], end === "close" ? 1 : 0]);
+  });
+}
+
+test("a rebalance waits for letters that are being written, and no longer", async () => {
+  await using shop = await openShop("a");
+  await shop.fill("b", 1);
+  const options = { group, groupProtocol: "classic", heartbeatIntervalMs: 100 } as const;
+  let letters = 0;
+  const onDeadLetter = (): Promise<void> => (letters++, shop.scene.pause(3_300));
+  await using _ = shop.kafka.worker(orders, { ...options, onDeadLetter }, () => {
+    throw new Unprocessable("invalid");
+  });
+  await shop.until(() => letters === 2);
+  const beganMs = shop.nowMs();
+  await using other = shop.kafka.consume(orders, options);
+  void other.forEach(() => undefined);
+  await shop.until(() => other.assignment.length > 0);
+  const waitedMs = shop.nowMs() - beganMs;
+  assert.ok(waitedMs > 3_000 && waitedMs < 3_800, `${waitedMs} ms`);
+});

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { queryObjects } from "node:v8";
 import { SimRandom } from "../../../../common/platform/simulated/random.ts";
 import { RetryLater } from "../../failures/handler-errors.ts";
 import { FIRST, SECOND, testConsumer, type ConsumerScene } from "../consumer-scene.fixture.ts";
+import { AssignedPartition } from "../state/assigned-partition.ts";
 import { appendKeys, HeldWork, setKeys } from "./held-work.fixture.ts";
 
 type Given = { readonly partition: number; readonly offset: number; readonly key: unknown };
@@ -350,4 +352,47 @@ testConsumer("after an error, no other partition continues with its next record"
   await work.fail(1);
   await work.finish(0);
   assert.deepEqual([work.started, await work.ended], ["0x", "call 1"]);
+});
+
+testConsumer("a retry waits for a renewal of its offset, and no longer", async (scene) => {
+  await scene.consume({ group: "g", until: "end" }).forEach(() => undefined);
+  scene.append(0, "6");
+  const work = await HeldWork.start(scene, {}, { commit: "manual", retry: { delayMs: 20_000 } });
+  const answer = Promise.withResolvers<void>();
+  scene.member.fetchCommitted = () => answer.promise.then(() => scene.member.stored);
+  await work.fail(0);
+  await scene.pass(30_050);
+  assert.equal(work.started, "6");
+  answer.resolve();
+  await scene.pass();
+  assert.equal(work.started, "66");
+});
+
+testConsumer("a retry that gets the slot of another one counts as polling", async (scene) => {
+  scene.append(1, "x");
+  const work = await HeldWork.start(scene, {}, RETRIED);
+  await work.fail(0, 1);
+  await scene.pass(1_300);
+  const { polls } = scene.member;
+  await work.fail(2);
+  assert.deepEqual([work.started.length, scene.member.polls > polls], [4, true]);
+});
+
+testConsumer("partitions that the group has taken away do not pile up in memory", async (scene) => {
+  const before = queryObjects(AssignedPartition, { format: "count" });
+  const consumer = scene.consume({ group: "g", commit: "manual" });
+  let calls = 0;
+  void consumer.forEachBatch(() => calls++, { max: 4, withinMs: 2_000 });
+  await scene.pass(600);
+  for (let round = 0; round < 60; round++) {
+    // The last two records still wait for their batch to fill.
+    await scene.member.revoke([FIRST], "lost");
+    await scene.pass(2_000);
+    await scene.member.assign([FIRST]);
+    await scene.pass(600);
+  }
+  assert.equal(calls, 61);
+  // The list of batches in process is swept only now and then, and keeps up to 16 of them.
+  const kept = queryObjects(AssignedPartition, { format: "count" }) - before;
+  assert.ok(kept <= 20, `${kept} partitions`);
 });
