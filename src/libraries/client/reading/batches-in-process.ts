@@ -90,7 +90,10 @@ export class BatchesInProcess<P extends BatchOwner> {
   }
 
   #firstUndone(from: P): number {
-    if (from.heldCount === undefined) return this.#core.loop?.firstUndone(from) ?? Infinity;
+    const { loop } = this.#core;
+    // A record that waited for a retry stays unfinished if the group takes its partition away.
+    if (from.isGone && loop?.isAtWorkOn?.(from) === false) return Infinity;
+    if (from.heldCount === undefined) return loop?.firstUndone(from) ?? Infinity;
     return from.heldCount > 0 && !from.isGone ? 0 : Infinity;
   }
 }

@@ -24,6 +24,8 @@ export interface RecordLoop<P> {
   readonly awaitsCommit?: boolean;
   /** Whether the program is processing records of this loop. */
   readonly isAtWork: boolean;
+  /** Whether the program is processing records of the partition. Without this method, all records that are not processed count. */
+  isAtWorkOn?(partition: P): boolean;
   /** The source position of the loop's body, from `callerLocations`; empty if it is not known. */
   readonly bodyLocation: string;
   /** Whether the program calls `poll`: then only its next call shows that records are processed. */

@@ -44,8 +44,6 @@ export interface ConsumerLoop extends RecordLoop<AssignedPartition> {
   readonly caller?: CommittingCall | undefined;
   /** Throws, and ends the loop, if no transaction can commit the offsets of its records. */
   checkTransaction?(): void;
-  /** Whether the program is processing records of the partition. Without this method, all records that are not processed count. */
-  isAtWorkOn?(partition: AssignedPartition): boolean;
   /** Records of the partition that wait for a retry stay unfinished, because of a seek or a revocation. */
   cancelWaits?(partition: AssignedPartition): void;
   /** The consumer begins to close, and waits this long for the records in process. */

@@ -396,3 +396,21 @@ testConsumer("partitions that the group has taken away do not pile up in memory"
   const kept = queryObjects(AssignedPartition, { format: "count" }) - before;
   assert.ok(kept <= 20, `${kept} partitions`);
 });
+
+for (const reason of ["rebalance", "lost"] as const) {
+  testConsumer(
+    `partitions with a failing record do not pile up in memory (${reason})`,
+    async (scene) => {
+      const before = queryObjects(AssignedPartition, { format: "count" });
+      const consumer = scene.consume({ group: "g", retry: { delayMs: 60_000 } });
+      void consumer.forEach(() => Promise.reject(new Error("failed")));
+      for (let round = 0; round < 100; round++) {
+        await scene.pass(600);
+        await scene.member.revoke([FIRST], reason);
+        await scene.member.assign([FIRST]);
+      }
+      const kept = queryObjects(AssignedPartition, { format: "count" }) - before;
+      assert.ok(kept <= 20, `${kept} partitions`);
+    },
+  );
+}
