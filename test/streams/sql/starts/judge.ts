@@ -31,6 +31,7 @@ const WAITING_LOOKUP = /records for a lookup in "\w+" may still wait/;
 const WAITING_AT_SOURCE =
   /records for the step "(\w+)\.moved[\w-]*" may still wait in "[\w.-]+-gate-order-/;
 const LACKING_TABLE = /the new table "\w+" would lack the records/;
+const STOPS_AFTER_MOVE = "that fails after its automatic repartition will stop the program";
 const LATE = "counted as late";
 
 /** A reason for the program to warn about a step. */
@@ -66,7 +67,7 @@ export function judge(story: Story, seen: Observations): Verdict {
     ...causes
       .filter((cause) => cause.isRequired && !warned.includes(cause))
       .map(({ step, words }) => `a warning is missing: ${step.name}, "${words}"`),
-    ...needlessWarnings(story, warnings, causes),
+    ...needlessWarnings(story, seen, causes),
     ...judgeRefusal(story, seen),
     ...judgeCounts(story, seen, expected),
   ];
@@ -152,12 +153,23 @@ function duplicatesLookup(story: Story): boolean {
     );
 }
 
-function needlessWarnings(
-  { scenario }: Story,
-  warnings: readonly string[],
-  causes: readonly Cause[],
-): string[] {
+/** A new step from history commits apart from the other branches of its source, so `onError` cannot undo a record in all of them. */
+function splitSources(story: Story, { choice }: Observations): string[] {
+  const { scenario, oldOutputs } = story;
+  if (scenario.deployment.skipsFailures !== true || choice !== "history") return [];
+  const outputs = [...new Set([...oldOutputs, ...scenario.outputs])];
+  return newSteps(story)
+    .filter((step) => !isStateless(step))
+    .flatMap(sourcesOf)
+    .filter((source) => outputs.filter((output) => sourcesOf(output).includes(source)).length > 1)
+    .map(({ name }) => name);
+}
+
+function needlessWarnings(story: Story, seen: Observations, causes: readonly Cause[]): string[] {
+  const { scenario } = story;
+  const { warnings } = seen;
   const permitted = causes.map(({ words }) => words);
+  for (const name of splitSources(story, seen)) permitted.push(`"${name}" ${STOPS_AFTER_MOVE}`);
   if (scenario.steps.some(({ isOrdered }) => !isOrdered)) permitted.push(LATE);
   // A topic that is empty at the start shows its partitioner only later.
   for (const { name, partitioner } of scenario.topics)
