@@ -32,6 +32,10 @@ export const BOUNDED_KINDS: readonly BoundedKinds[] = [
   { kinds: /^16 KiB of buffers in SourceBatch\.#origin$/, countMax: 2 * 16 * 4 },
   // A node keeps the last histogram that it has sent to the console for each API. There are fewer than 100 APIs.
   { kinds: /^rows of ChangedRows\.#sent$/, countMax: 3 * 100 * 22 },
+  // The cache has at most 32 MiB. Here it slowly fills with the nine replicas of __remote_log_metadata, which need less than 2 MiB.
+  { kinds: /^16 KiB of buffers in TailCache\.#chunks$/, countMax: 128 },
+  // A replica creates each of its four sets of fetches at its first use, and 42 replicas last the whole year. Not all have led by then.
+  { kinds: /^instances of SmallSet$/, countMax: 42 * 4 },
 
   // These grow without a limit, for the reasons in the README.
   // A log whose start never moves keeps a leader epoch for each election, and the inventory has a copy of it.
