@@ -1,5 +1,7 @@
 /** Builds docker/Dockerfile with buildah. Its two base images are made here, so that no image registry is needed. */
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { type Outcome, root, run } from "../../../scripts/lib.ts";
@@ -98,9 +100,7 @@ export function build(folder: string, ...options: string[]): Promise<string> {
   );
 }
 
-/** Leaves {@link IMAGE} in {@link imageStore}. */
-export async function buildImage(): Promise<void> {
-  assert.equal(process.getuid?.(), 0, "the tests with containers need Linux, and the user root");
+async function makeImages(): Promise<void> {
   writePolicy(cache);
   const images = await buildah("images", "--format", "{{.Name}}:{{.Tag}}");
   if (!images.includes(DEBIAN)) await makeDebian();
@@ -113,4 +113,19 @@ export async function buildImage(): Promise<void> {
   await build(root, `--tag=${IMAGE}`, "--tag=docker.io/library/moldau:8.0.0");
   // --force also removes the container that a failed build has left.
   await buildah("rmi", "--prune", "--force");
+}
+
+/** Leaves {@link IMAGE} in {@link imageStore}. Tests that run side by side take turns, because they share the cache. */
+export async function buildImage(): Promise<void> {
+  assert.equal(process.getuid?.(), 0, "the tests with containers need Linux, and the user root");
+  fs.mkdirSync(cache, { recursive: true });
+  const lock = fs.openSync(join(cache, "images.lock"), "w");
+  try {
+    // The lock belongs to the open file, so it lasts until this process closes the file.
+    const [code] = await once(spawn("flock", ["0"], { stdio: [lock] }), "exit");
+    assert.equal(code, 0, "flock must lock the cache of images");
+    await makeImages();
+  } finally {
+    fs.closeSync(lock);
+  }
 }
