@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { connect as connectTcp, createServer, type Socket } from "node:net";
+import { describeTopics } from "../../../src/libraries/client/admin/describe-topics.ts";
+import { only } from "../../../src/libraries/client/admin/outcome.ts";
 import { connect } from "../../../src/libraries/client/connect.ts";
 import type { Kafka } from "../../../src/libraries/client/kafka.ts";
 import { topic } from "../../../src/libraries/client/topics/topic.ts";
@@ -16,6 +18,7 @@ const name = "former-leader";
 const CONTROLLER = 9;
 const BROKERS = [1, 2, 3];
 const CUT_OFF = 1;
+const WITNESS = 2;
 const START_MS = 180_000;
 const orders = topic("orders", { key: "string", value: "string" });
 
@@ -151,8 +154,9 @@ async function run({ scratch, report }: PartContext): Promise<void> {
     clock,
     "another broker leads",
     async () => {
-      const { partitions } = await healthy.admin.describeTopic(orders.name);
-      return ![CUT_OFF, null].includes(partitions[0]!.leader);
+      // The admin client asks any broker, and the one that is cut off never learns of the election.
+      const described = await describeTopics(healthy.cluster, [orders.name], {}, WITNESS);
+      return ![CUT_OFF, null].includes(only(described).partitions[0]!.leader);
     },
     { withinMs: START_MS },
   );
