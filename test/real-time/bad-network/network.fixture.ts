@@ -118,10 +118,12 @@ export class Network implements AsyncDisposable {
     });
   }
 
-  async heal(): Promise<void> {
-    for (const machine of this.#filtered)
+  async heal({ except }: { readonly except?: Machine } = {}): Promise<void> {
+    for (const machine of this.#filtered) {
+      if (machine === except) continue;
       await this.output(machine, ["nft", "delete", "table", "ip", "fault"]);
-    this.#filtered.clear();
+      this.#filtered.delete(machine);
+    }
   }
 
   /** Gives a machine another address under the same name. The old address no longer answers. */

@@ -22,9 +22,12 @@ const COUNT_EVERY_MS = 2_000;
 /** kcat sends nothing until it has read this much. It skips empty lines. */
 const KCAT_INPUT_BYTES = 1_024;
 
-/** kcat looks for new leaders often, so that the delays are those of the service. */
+/**
+ * kcat looks for new leaders often, so that the delays are those of the service. It sends one request at a time, because
+ * librdkafka before 2.1 can return to a former leader for good if Metadata waits behind another request.
+ */
 const KCAT = [
-  ["kcat", "-q", "-E", "-b", BOOTSTRAP],
+  ["kcat", "-q", "-E", "-b", BOOTSTRAP, "-X", "max.in.flight=1"],
   ["-X", "topic.metadata.refresh.interval.ms=1000", "-X", "metadata.max.age.ms=900000"],
   ["-X", "reconnect.backoff.max.ms=500", "-X", "socket.connection.setup.timeout.ms=1000"],
 ].flat();
@@ -124,11 +127,11 @@ export class Observer implements Disposable {
     for (const name of INSTANCES) this.#deployment.tell(name, { kind: "take orders", isOn });
   }
 
-  /** Resets kcat's connections to a broker until the network heals. Otherwise the fault would stall kcat too. */
+  /** Resets kcat's connections to a broker until the judge's network heals. Otherwise the fault would stall kcat too. */
   async avoid(node: NodeName): Promise<void> {
     const { network } = this.#deployment;
-    const input = [`ip saddr ${network.addressesOf("judge")} tcp dport 9092 reject with tcp reset`];
-    await network.filter(node, { input });
+    const output = [`ip daddr ${network.addressesOf(node)} tcp dport 9092 reject with tcp reset`];
+    await network.filter("judge", { output });
   }
 
   #pay(): void {

@@ -77,8 +77,10 @@ async function runFault(fault: Fault, scene: Scene): Promise<Verdict> {
   const endedMs = Date.now();
   rules.faultEnds(endedMs);
   await fault.end?.(scene);
-  await network.heal();
+  // A broker that was cut off names the former leaders at first, and kcat would believe it.
+  await network.heal({ except: "judge" });
   await deployment.untilWhole();
+  await network.heal();
   const hasRecovered = await becomesSteady(
     (nowMs) =>
       rules.hasResumed(nowMs) && INSTANCES.every((name) => answersQueries(timeline, name, nowMs)),
