@@ -32,6 +32,16 @@ const LARGE_REQUEST_BYTES = 64 * 1024;
 const LARGE_RESPONSE_ENTRIES = 1000;
 /** A shorter delay only slows a client down. From here on its requests time out by default. */
 const BLOCKING_THROTTLE_MS = 30_000;
+/**
+ * These responses tell a client which broker to use. One that has waited behind another response could name a former leader, and
+ * librdkafka before 2.1 would return to it. So these requests are served when the earlier ones have ended, as in Kafka.
+ */
+const DISCOVERY_APIS: ReadonlySet<number> = new Set([
+  ApiKey.METADATA,
+  ApiKey.FIND_COORDINATOR,
+  ApiKey.DESCRIBE_CLUSTER,
+  ApiKey.DESCRIBE_TOPIC_PARTITIONS,
+]);
 
 export interface DispatcherOptions {
   readonly broker: Broker;
@@ -77,6 +87,10 @@ export function makeDispatcher(options: DispatcherOptions): FrameHandler {
     }
     options.metrics.received(route.key, reader.end);
     const received = { route, head, frameBytes, startMs };
+    if (exchange.connection.inFlightRequests > 1 && DISCOVERY_APIS.has(route.key)) {
+      const both = Promise.all([request, exchange.waitForTurn()]);
+      request = both.then(([decoded]) => decoded);
+    }
     if (request instanceof Promise) serveLater(options, received, request, exchange);
     else serve(options, received, request, exchange);
   };
@@ -114,7 +128,7 @@ interface Received {
   readonly startMs: number | undefined;
 }
 
-/** Serves a request that is still being decoded. */
+/** Serves a request that is still being decoded, or that waits for its turn. */
 function serveLater(
   options: DispatcherOptions,
   received: Received,

@@ -22,12 +22,9 @@ const COUNT_EVERY_MS = 2_000;
 /** kcat sends nothing until it has read this much. It skips empty lines. */
 const KCAT_INPUT_BYTES = 1_024;
 
-/**
- * kcat looks for new leaders often, so that the delays are those of the service. It sends one request at a time, because
- * librdkafka before 2.1 can return to a former leader for good if Metadata waits behind another request.
- */
+/** kcat looks for new leaders often, so that the delays are those of the service. */
 const KCAT = [
-  ["kcat", "-q", "-E", "-b", BOOTSTRAP, "-X", "max.in.flight=1"],
+  ["kcat", "-q", "-E", "-b", BOOTSTRAP],
   ["-X", "topic.metadata.refresh.interval.ms=1000", "-X", "metadata.max.age.ms=900000"],
   ["-X", "reconnect.backoff.max.ms=500", "-X", "socket.connection.setup.timeout.ms=1000"],
 ].flat();

@@ -70,6 +70,8 @@ export class Exchange {
   next: Exchange | undefined;
   /** Called if the connection ends before the response. */
   onClosed: (() => void) | undefined;
+  /** Called when the responses to all earlier requests are ready, or if the connection ends before that. */
+  onTurn: (() => void) | undefined;
   #outcome: Outcome | undefined;
   readonly #frameBytes: number;
   #keptBytes = 0;
@@ -93,6 +95,14 @@ export class Exchange {
   /** Later requests of the connection are handled after this response, as in Kafka. */
   holdNext(): void {
     this.#holdsNext = true;
+  }
+
+  /** Resolves when this response is the next one to be sent, or the connection has ended. Later requests wait too. */
+  waitForTurn(): Promise<void> {
+    this.holdNext();
+    return new Promise((resolve) => {
+      this.onTurn = resolve;
+    });
   }
 
   /** Later requests need not wait any longer. From now on this one counts like any request that waits. */
@@ -125,6 +135,7 @@ export class Exchange {
     if (typeof outcome === "object") outcome.onSent?.();
     if (outcome !== undefined) return;
     this.onClosed?.();
+    this.onTurn?.();
     // A handler that holds back later requests still runs, and responds at its end.
     if (!this.#holdsNext) this.#letGo();
   }
@@ -543,7 +554,10 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
   #collect(): void {
     for (let exchange = this.#oldest; exchange !== undefined; exchange = this.#oldest) {
       const { outcome, next } = exchange;
-      if (outcome === undefined) break;
+      if (outcome === undefined) {
+        exchange.onTurn?.();
+        break;
+      }
       this.#oldest = next;
       if (next === undefined) this.#newest = undefined;
       // Otherwise the garbage collector may keep the later requests as long as this one.
