@@ -39,7 +39,7 @@ export const BOUNDED_KINDS: readonly BoundedKinds[] = [
 
   // These grow without a limit, for the reasons in the README.
   // A log whose start never moves keeps a leader epoch for each election, and the inventory has a copy of it.
-  { kinds: / (LeaderEpochCache|Inventory)\.#entries$/, countMax: 600 },
+  { kinds: / (LeaderEpochCache\.#entries|InventoryEntry\.epochs)$/, countMax: 600 },
   { kinds: /^256 bytes in \/data\/moldau-inventory$/, countMax: 80 },
   // The topic has four records for each segment that was ever tiered.
   { kinds: /^256 bytes in \/data\/__remote_log_metadata-N\/N\.log$/, countMax: 2000 },

@@ -138,6 +138,9 @@ function ownersOf(graph: HeapGraph): { owners: Map<number, Owner>; tableList: nu
 
 function ownerBehind(graph: HeapGraph, node: number, edge: Edge, parent: Owner): Owner {
   if (edge.type === "context") return { name: String(edge.name), parent };
+  // Leader epochs may grow for ever, so they must not hide the growth of the rest of an inventory.
+  if (edge.name === "epochs" && parent.name === "Inventory.#entries")
+    return { name: "InventoryEntry.epochs", parent };
   if (!isInstance(graph, node)) return parent;
   const field = edge.type === "property" ? edge.name : "(internal)";
   const name = `${graph.nameOf(node)}.${field}`;
