@@ -26,10 +26,6 @@ export const BOUNDED_KINDS: readonly BoundedKinds[] = [
   { kinds: /^rows of RecentGrowth\.#samples$/, countMax: 3 * 100 * 33 },
   // A consumer remembers its last 64 ranges of a partition, and two partitions last the whole year.
   { kinds: / PartitionReads\.#ranges$/, countMax: 2 * 64 },
-  // A consumer drops its processed batches when it has 16 small ones, and two consumers last the whole year.
-  // A batch needs a row for its partition and one in its list, and keeps a buffer of at most 64 KiB here.
-  { kinds: /^rows of BatchesInProcess\.#batches$/, countMax: 2 * 16 * 2 },
-  { kinds: /^16 KiB of buffers in SourceBatch\.#origin$/, countMax: 2 * 16 * 4 },
   // A node keeps the last histogram that it has sent to the console for each API. There are fewer than 100 APIs.
   { kinds: /^rows of ChangedRows\.#sent$/, countMax: 3 * 100 * 22 },
   // The cache has at most 32 MiB. Here it slowly fills with the nine replicas of __remote_log_metadata, which need less than 2 MiB.

@@ -1,11 +1,45 @@
 import { ZERO_UUID, type Uuid } from "../../../common/core/uuid.ts";
-import type { RecordView } from "../../../common/records/record-cursor.ts";
+import type { RecordCursor, RecordView } from "../../../common/records/record-cursor.ts";
 import type { TimestampType } from "../../../common/records/record-batch.ts";
-import type { Headers } from "../topics/headers.ts";
+import { Headers } from "../topics/headers.ts";
 import { bufferView } from "./buffer-view.ts";
-import { SourceBatch, type RecordOrigin, type RecordPlace } from "./source-batch.ts";
 
-export type { RecordOrigin, RecordPlace };
+/** The fields that all records of a batch share. */
+export interface RecordOrigin {
+  readonly topic: string;
+  readonly topicId?: Uuid | undefined;
+  readonly partition: number;
+  /** The decompressed records. */
+  readonly bytes: Buffer;
+  /** `bytes.buffer` and `bytes.byteOffset`, which are too slow to read for each record. */
+  readonly memory?: ArrayBufferLike;
+  readonly memoryStart?: number;
+  readonly baseOffset: number;
+  /** Timestamps of the records are relative to this. */
+  readonly baseTimestamp: number;
+  readonly timestampType: TimestampType;
+  readonly leaderEpoch: number;
+  /** Whether codecs will set the key and value of each record. */
+  readonly hasCodecs?: boolean;
+  /** The headers of the records that have none. */
+  noHeaders?: Headers | undefined;
+  /** A copy of `bytes` that the program cannot change. */
+  original?: Buffer | undefined;
+}
+
+/** The positions of a record's parts in the bytes of its origin. `at` is the end of the record. */
+export type RecordPlace = Pick<
+  RecordCursor,
+  | "offsetDelta"
+  | "timestampDelta"
+  | "keyStart"
+  | "keyLength"
+  | "valueStart"
+  | "valueLength"
+  | "headersStart"
+  | "headerCount"
+  | "at"
+>;
 
 /** The position and timestamp of a record in the topic to which it was first written. */
 export interface FirstPosition<N extends string = string> {
@@ -28,10 +62,16 @@ export function setOrigin(record: ConsumerRecord, origin: FirstPosition): void {
 }
 
 let readOrigin: (record: ConsumerRecord) => RecordOrigin;
+let readPlace: (record: ConsumerRecord, offset: number) => RecordPlace;
 
 /** The batch in which a record was received. */
-export function batchOf(record: ConsumerRecord): SourceBatch {
-  return readOrigin(record).batch!;
+export function batchOf(record: ConsumerRecord): RecordOrigin {
+  return readOrigin(record);
+}
+
+/** The place of a record in its batch. The caller gives the offset, because the program may have changed that field. */
+export function placeOf(record: ConsumerRecord, offset: number): RecordPlace {
+  return readPlace(record, offset);
 }
 
 const NO_HEADER_VALUES: Readonly<Record<string, string | undefined>> = Object.freeze({});
@@ -67,10 +107,24 @@ export class ConsumerRecord<
   readonly #keyLength: number;
   readonly #valueStart: number;
   readonly #valueLength: number;
+  readonly #headersStart: number;
+  readonly #end: number;
+  readonly #timestampDelta: number;
   #header: unknown = NO_HEADER_VALUES;
 
   static {
     readOrigin = (record) => record.#origin;
+    readPlace = (record, offset) => ({
+      offsetDelta: offset - record.#origin.baseOffset,
+      timestampDelta: record.#timestampDelta,
+      keyStart: record.#keyStart,
+      keyLength: record.#keyLength,
+      valueStart: record.#valueStart,
+      valueLength: record.#valueLength,
+      headersStart: record.#headersStart,
+      headerCount: Math.sign(record.#end - record.#headersStart),
+      at: record.#end,
+    });
   }
 
   /** Creates the record at the position of the cursor. */
@@ -81,6 +135,9 @@ export class ConsumerRecord<
     this.#keyLength = at.keyLength;
     this.#valueStart = at.valueStart;
     this.#valueLength = at.valueLength;
+    this.#headersStart = at.headersStart;
+    this.#end = at.at;
+    this.#timestampDelta = at.timestampDelta;
     // The topic was looked up by this name.
     this.topic = origin.topic as N;
     this.partition = origin.partition;
@@ -90,11 +147,10 @@ export class ConsumerRecord<
     // Without a codec the type is that of the bytes. With one, `decoded` sets both.
     this.key = (hasCodecs === true ? null : this.keyBytes) as K;
     this.value = (hasCodecs === true ? null : this.valueBytes) as V;
-    const batch = (origin.batch ??= new SourceBatch(origin, at, ConsumerRecord));
     this.headers =
       at.headerCount === 0
-        ? batch.noHeaders
-        : batch.headersOf(viewOf(origin, at.headersStart, at.at - at.headersStart));
+        ? (origin.noHeaders ??= new Headers(NO_BYTES))
+        : new Headers(viewOf(origin, at.headersStart, at.at - at.headersStart));
   }
 
   /** The id of the topic, if the consumer knows it. A topic that is deleted and created again has another id. */

@@ -252,7 +252,6 @@ export abstract class RecordChunk<R> {
     const isAppendTime = timestampType === "LogAppendTime";
     const baseTimestamp = isAppendTime ? batch.maxTimestamp : batch.baseTimestamp;
     const { baseOffset } = batch;
-    const before = this.#origin.batch;
     this.#origin = originOf(
       owner,
       cursor.bytes,
@@ -261,7 +260,6 @@ export abstract class RecordChunk<R> {
       timestampType,
       partitionLeaderEpoch,
     );
-    if (before?.extend(cursor) === true) this.#origin.batch = before;
     this.#cursor = cursor;
     this.batch = batch;
     this.batchBytes = cursor.bytes === this.#bytes ? batch.sizeBytes : cursor.bytes.length;
@@ -340,7 +338,8 @@ function originOf(
     timestampType,
     leaderEpoch,
     hasCodecs: decoder !== undefined,
-    batch: undefined,
+    noHeaders: undefined,
+    original: undefined,
   };
 }
 

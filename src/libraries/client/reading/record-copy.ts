@@ -2,6 +2,7 @@ import { assert } from "../../../common/core/assert.ts";
 import {
   batchOf,
   ConsumerRecord,
+  placeOf,
   setOrigin,
   type FirstPosition,
   type RecordOrigin,
@@ -11,6 +12,8 @@ import {
 /** Copies share a buffer of this size, because a view of Node's own pool costs more than copying a small record. */
 const POOL_BYTES = 8 * 1024;
 
+/** The copies of received bytes, which several batches may share. */
+const originals = new WeakMap<Buffer, Buffer>();
 let pool = Buffer.alloc(0);
 let poolUsed = 0;
 
@@ -26,14 +29,21 @@ export function copyRecord(record: ConsumerRecord, changes?: CopyChanges): Consu
   return withOriginOf(record, new ConsumerRecord(saved, saved));
 }
 
-/** The record at this offset as it arrived, and not decoded. Its batch must have been told to `keepOriginal` before any call. */
+/** Copies the received bytes before the program can change them. That costs far less than a copy of each record. */
+export function keepOriginal(record: ConsumerRecord): void {
+  const batch = batchOf(record);
+  if (batch.original !== undefined) return;
+  batch.original = originals.get(batch.bytes) ?? Buffer.from(batch.bytes);
+  originals.set(batch.bytes, batch.original);
+}
+
+/** The record as it arrived at this offset, and not decoded. */
 export function originalOf(record: ConsumerRecord, offset: number): ConsumerRecord {
-  const original = batchOf(record).recordAt(offset);
-  assert(
-    original instanceof ConsumerRecord,
-    "a batch must have the records that were read from it",
-  );
-  return withOriginOf(record, original);
+  const batch = batchOf(record);
+  const bytes = batch.original;
+  assert(bytes !== undefined, "the original must be kept before the first call");
+  const kept = { ...batch, bytes, memory: bytes.buffer, memoryStart: bytes.byteOffset };
+  return withOriginOf(record, new ConsumerRecord(kept, placeOf(record, offset)));
 }
 
 function withOriginOf(source: ConsumerRecord, copy: ConsumerRecord): ConsumerRecord {

@@ -1,7 +1,6 @@
 import { yieldToEventLoop } from "../../../common/platform/waiting.ts";
 import { clientError, type KafkaError } from "../errors.ts";
-import { BatchesInProcess } from "./batches-in-process.ts";
-import { batchOf, type ConsumerRecord } from "./consumer-record.ts";
+import type { ConsumerRecord } from "./consumer-record.ts";
 import type { RecordLoop, ReadingCore } from "./reading-core.ts";
 import type { RecordDecoder } from "./topic-decoder.ts";
 import { TransactionReads, type Rereader } from "./transaction-reads.ts";
@@ -22,8 +21,6 @@ export interface TakenFrom {
   readonly seeks: number;
   /** Whether the partition was revoked, or the session lost. */
   readonly isGone: boolean;
-  /** In a share group: how many of its records the program has and has not acknowledged. */
-  readonly heldCount?: number;
 }
 
 /** A consumer as its loops see it. */
@@ -74,7 +71,6 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
   readonly #owner: LoopOwner<P, R>;
   readonly #core: RecordSource<P, R>;
   readonly #decoding: LoopOwner<P, R>["decoding"];
-  readonly #inProcess: BatchesInProcess<P>;
   /** A record that an asynchronous codec decodes, or that is sent to a dead letter topic. Later records wait for it. */
   #late: { readonly record: R; readonly isWanted: Promise<boolean> } | undefined;
   /** The source of that record, and its `seeks` when the record was taken. */
@@ -97,7 +93,6 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
     this.#owner = owner;
     this.#core = owner.core;
     this.#decoding = owner.decoding;
-    this.#inProcess = new BatchesInProcess(owner.core);
   }
 
   /**
@@ -178,7 +173,6 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
       const record = only === undefined ? core.buffer.take() : core.buffer.takeNext?.(only);
       if (record === undefined) return undefined;
       const partition = only ?? core.buffer.takenFrom!;
-      this.#inProcess.note(partition, batchOf(record));
       this.#reads?.add(core as Rereader<P>, partition, record.offset);
       if (partition.decoder === undefined) return record;
       const outcome = this.#decoding.decode(partition, record);

@@ -56,7 +56,7 @@ export class RecordDecodeError extends RecordError {
 export type Warn = (message: string, facts: Record<string, string | number>) => void;
 
 /** Decodes the records of a partition. */
-export type RecordDecoder = Pick<TopicDecoder, "decode"> & Partial<Pick<TopicDecoder, "decodeKey">>;
+export type RecordDecoder = Pick<TopicDecoder, "decode">;
 
 /** Decodes records with the codecs of their topic. */
 export class TopicDecoder {

@@ -396,7 +396,7 @@ export class AcquiredChunk
     if (this.#options.copiesRecords !== true) return new ShareRecord(origin, at, this);
     const original = new ConsumerRecord(origin, at);
     (this.#originals ??= new Map()).set(original.offset, original);
-    const copy = { ...saveRecord(original), hasCodecs: false, batch: origin.batch };
+    const copy = { ...saveRecord(original), hasCodecs: false };
     const record = new ShareRecord(copy, copy, this);
     if (this.requestPartition !== undefined) setOrigin(record, original.origin);
     return record;

@@ -3,10 +3,8 @@ import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
 import type { Handler, HandlerCalls } from "../consumer/loops/handler-calls.ts";
 import { RetryLater } from "../failures/handler-errors.ts";
 import { splitLetterHeaders } from "../failures/letter-headers.ts";
-import { addBatchKeeper } from "../reading/batches-in-process.ts";
-import { batchOf, setAttempt, type ConsumerRecord } from "../reading/consumer-record.ts";
+import { setAttempt, type ConsumerRecord } from "../reading/consumer-record.ts";
 import { copyRecord } from "../reading/record-copy.ts";
-import type { SourceBatch } from "../reading/source-batch.ts";
 import { abortIfSessionEnded } from "./ended-session.ts";
 import type { Given, Work } from "./guarded-work.ts";
 import type { ExtendedCall } from "./worker-extension.ts";
@@ -37,16 +35,6 @@ export class WorkerCalls {
     this.#settings = settings;
     this.#work = work;
     this.#transactions = transactions;
-    addBatchKeeper(this);
-  }
-
-  /** The running reruns with this offset, so that a producer can tell whether a copy of one has a new key. */
-  around(offset: number): SourceBatch[] {
-    if (!this.#mayOverlap) return [];
-    return this.all.flatMap(({ supervised }) => {
-      const record = supervised?.record;
-      return record?.offset === offset && record.isRerun ? batchOf(record) : [];
-    });
   }
 
   handlerFor(calls: HandlerCalls): Handler {
@@ -63,7 +51,6 @@ export class WorkerCalls {
     if (calls.partition.topic === this.#core.deadLetter) {
       // A batch of reruns has one record.
       const record = asFirstDelivered(Array.isArray(taken) ? taken[0]! : taken);
-      batchOf(record).decoder = this.#core.selection.decoderOf(record.topic);
       given = Array.isArray(taken) ? [record] : record;
       this.#mayOverlap = true;
     }

@@ -2,7 +2,7 @@ import { Semaphore } from "../../../common/core/semaphore.ts";
 import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
 import { isRerun } from "../failures/dead-letter-topic.ts";
 import { loggable, type WrittenLetter } from "../failures/record-retries.ts";
-import { batchOf, type ConsumerRecord } from "../reading/consumer-record.ts";
+import type { ConsumerRecord } from "../reading/consumer-record.ts";
 import { copyRecord } from "../reading/record-copy.ts";
 import { RecordDecodeError } from "../reading/topic-decoder.ts";
 import { asFirstDelivered } from "./worker-calls.ts";
@@ -75,7 +75,6 @@ export class WorkerLetters {
 
   async #decode(copy: ConsumerRecord): Promise<boolean> {
     const decoder = this.#core.selection.decoderOf(copy.topic);
-    batchOf(copy).decoder = decoder;
     try {
       if (decoder === undefined) copy.decoded(copy.keyBytes, copy.valueBytes, undefined);
       else await decoder.decode(copy);

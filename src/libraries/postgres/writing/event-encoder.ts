@@ -6,9 +6,12 @@ import { checkArgument } from "../../client/options/options.ts";
 import { RECORD_BYTES_MAX } from "../../client/options/topic-limits.ts";
 import { bytesOf } from "../../client/producer/batches/failed-records.ts";
 import { checkTopic, noRecord } from "../../client/producer/records/check-call.ts";
-import { CopyPartitioner, mayBeCopy } from "../../client/producer/records/copy-partitioner.ts";
 import { encodeFailed, invalidOption } from "../../client/producer/records/producer-error.ts";
-import type { TopicLike, UntypedRecord } from "../../client/producer/records/producer-record.ts";
+import {
+  chosenPartition,
+  type TopicLike,
+  type UntypedRecord,
+} from "../../client/producer/records/producer-record.ts";
 import {
   encodeHeaders,
   encodeKey,
@@ -45,12 +48,10 @@ export interface EncodedEvent {
 export class EventEncoder {
   readonly #cluster: Cluster;
   readonly #outboxName: string;
-  readonly #copies: CopyPartitioner;
 
   constructor(cluster: Cluster, outboxName: string) {
     this.#cluster = cluster;
     this.#outboxName = outboxName;
-    this.#copies = new CopyPartitioner(cluster.logger);
   }
 
   /** Calls `write` in the same tick, within a span whose context the event carries. Resolves with the event's id. */
@@ -83,8 +84,7 @@ export class EventEncoder {
     }
     if (!isObject(record)) throw noRecord(record);
     checkRecordFields(record);
-    if (record.partition !== undefined)
-      checkArgument(partitionNumber, record.partition, "partition");
+    checkArgument(partitionNumber, chosenPartition(record) ?? 0, "partition");
     if (record.timestamp !== undefined) checkArgument(timestampMs, record.timestamp, "timestamp");
   }
 
@@ -95,21 +95,15 @@ export class EventEncoder {
   ): Promise<EncodedEvent> {
     const { platform } = this.#cluster;
     const { timestamp } = record;
+    const partition = chosenPartition(record);
     const name = nameOf(topic);
     const id = newUuid(platform.random);
     const headerBytes = headers.length === 0 ? null : encodeHeaderList(headers);
-    const encodedKey = encodeKey(topic, record.key, platform);
-    const copiedKey = copyOf(encodedKey);
+    const copiedKey = copyOf(encodeKey(topic, record.key, platform));
     // Nothing waits for the key if the value is invalid.
     copiedKey.catch(() => undefined);
     const encodedValue = encodeValue(topic, record.value, platform);
-    const [key, value, partition] = await Promise.all([
-      copiedKey,
-      copyOf(encodedValue),
-      record.partition !== undefined && mayBeCopy(record)
-        ? this.#copies.partitionOf(name, record, { key: encodedKey, value: encodedValue })
-        : record.partition,
-    ]);
+    const [key, value] = await Promise.all([copiedKey, copyOf(encodedValue)]);
     const config = typeof topic === "string" ? {} : topic.config;
     if (key === null && config["cleanup.policy"]?.includes("compact") === true)
       throw encodeFailed(name, "key", new TypeError("a record of a compacted topic needs a key"));

@@ -2,7 +2,7 @@ import { unchecked, whole } from "../../client/options/kinds.ts";
 import { checkArgument, declareOptions } from "../../client/options/options.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { TopicDecoder } from "../../client/reading/topic-decoder.ts";
-import { CopyPartitioner } from "../../client/producer/records/copy-partitioner.ts";
+import { chosenPartition } from "../../client/producer/records/producer-record.ts";
 import { headersToWrite, type HeadersInput } from "../../client/topics/headers.ts";
 import { topic as declareTopic, type AnyTopic, type Topic } from "../../client/topics/topic.ts";
 import { planOf, type App } from "../app.ts";
@@ -152,7 +152,7 @@ class Driver {
     const existing = whole({ min: 0, max: this.#partitionsOf(declared.name) - 1 });
     for (const record of records) {
       inputFields.check(record);
-      checkArgument(existing, record.partition ?? 0, "partition");
+      checkArgument(existing, chosenPartition(record) ?? 0, "partition");
     }
     await this.#inTurn(async () => {
       for (const record of records) await this.#send(declared, record);
@@ -266,7 +266,6 @@ class Driver {
       timestamp: input.timestamp ?? this.#clock.nowMs(),
       headers: headersToWrite(input.headers),
     };
-    const partition = await new CopyPartitioner().partitionOf(topic.name, input, output);
     const { timestamp } = input;
     if (this.#followsRecords) {
       const time = await this.#tasks.timeOf(output);
@@ -276,7 +275,7 @@ class Driver {
     this.#lastRecordMs = this.#clock.nowMs();
     const record = this.#tasks.append(
       { ...output, timestamp: input.timestamp ?? this.#lastRecordMs },
-      partition,
+      chosenPartition(input),
     );
     if (timestamp !== undefined && (!this.#followsRecords || this.#writeTimes.areGiven))
       this.#stamped.add(record);

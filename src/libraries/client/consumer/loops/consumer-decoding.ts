@@ -1,5 +1,5 @@
 import { messageOf } from "../../../../common/core/errors.ts";
-import { batchOf, type ConsumerRecord } from "../../reading/consumer-record.ts";
+import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { DeadLetterTopic } from "../../failures/dead-letter-topic.ts";
 import { remedyIn } from "../../failures/cause.ts";
 import type { LetterListener } from "../../failures/record-retries.ts";
@@ -60,7 +60,6 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
     const copies = records.map((record) => copyRecord(record));
     try {
       for (const copy of copies) {
-        batchOf(copy).decoder = decoder;
         if (decoder === undefined) copy.decoded(copy.keyBytes, copy.valueBytes, undefined);
         else await this.#track(copy, decoder.decode(copy));
       }

@@ -1,5 +1,5 @@
-import { batchOf, type ConsumerRecord } from "../../reading/consumer-record.ts";
-import { originalOf } from "../../reading/record-copy.ts";
+import type { ConsumerRecord } from "../../reading/consumer-record.ts";
+import { keepOriginal, originalOf } from "../../reading/record-copy.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { Ticket } from "../state/unfinished-records.ts";
 
@@ -52,7 +52,7 @@ export class Job {
 
   /** The function gets these next records for the first time. */
   keepOriginals(given: readonly ConsumerRecord[]): void {
-    for (const record of given) batchOf(record).keepOriginal();
+    for (const record of given) keepOriginal(record);
     this.#keptOffsets = given.map(({ offset }) => offset);
   }
 

@@ -1,7 +1,7 @@
 import { retryLaterIn } from "../../failures/handler-errors.ts";
 import { callerLocation } from "../../reading/call-stack.ts";
-import { batchOf, type ConsumerRecord } from "../../reading/consumer-record.ts";
-import { originalOf } from "../../reading/record-copy.ts";
+import type { ConsumerRecord } from "../../reading/consumer-record.ts";
+import { keepOriginal, originalOf } from "../../reading/record-copy.ts";
 import { isThenable } from "../../reading/record-work.ts";
 import type { ConsumerRecordTaker } from "../core/consumer-core.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
@@ -58,7 +58,7 @@ export class LaneRunner {
 
   #begin(lane: Lane, record: ConsumerRecord): Ticket {
     const { shared } = lane;
-    if (this.#parts.context.retries !== undefined) batchOf(record).keepOriginal();
+    if (this.#parts.context.retries !== undefined) keepOriginal(record);
     shared.startedOffset = record.offset;
     lane.seeks = shared.partition.seeks;
     return shared.partition.progress.began(record.offset);

@@ -7,7 +7,6 @@ import type { ProducerMetrics } from "../../diagnostics/client-metrics.ts";
 import { activeTracing, type Tracing } from "../../diagnostics/open-telemetry.ts";
 import { clientError, KafkaError } from "../../errors.ts";
 import { checkRecords, checkTopic, noRecord } from "../records/check-call.ts";
-import { CopyPartitioner, mayBeCopy } from "../records/copy-partitioner.ts";
 import { GroupDelivery, PromisedDelivery, type Delivery } from "../records/delivery.ts";
 import {
   bytesOf,
@@ -25,7 +24,12 @@ import { PostFailures, type FailureReports, type PostFailureReader } from "./pos
 import { RegistryRetries } from "./registry-retries.ts";
 import { bufferFull, closedProducer, errorOf, invalidOption } from "../records/producer-error.ts";
 import type { ProducerTopic, QueuedBatch } from "../batches/producer-topic.ts";
-import type { RecordMetadata, TopicLike, UntypedRecord } from "../records/producer-record.ts";
+import {
+  chosenPartition,
+  type RecordMetadata,
+  type TopicLike,
+  type UntypedRecord,
+} from "../records/producer-record.ts";
 import { checkRecordFields } from "../records/record-fields.ts";
 import { Append, RecordAccumulator } from "../batches/record-accumulator.ts";
 import type { RecordSet } from "../batches/record-set.ts";
@@ -106,7 +110,6 @@ export class ProducerEngine {
   readonly #sender: Sender;
   readonly #identities: IdentitySource & { close(): void };
   readonly #registry: RegistryRetries;
-  readonly #copies: CopyPartitioner;
   #lastTopic: TopicLike = "";
   #lastState: ProducerTopic | undefined;
   #sweptMs: number;
@@ -125,7 +128,6 @@ export class ProducerEngine {
     this.#sweptMs = this.#clock.monotonicMs();
     this.options = options;
     this.#registry = new RegistryRetries(cluster, options.blockTimeoutMs);
-    this.#copies = new CopyPartitioner(cluster.logger);
     const onChange = (): void => this.#sender.schedule(false);
     this.#identities = (makeIdentities ?? defaultIdentities(cluster, options))(onChange);
     const { transactionalId, isTransactional } = this.#identities;
@@ -262,28 +264,19 @@ export class ProducerEngine {
     if (value instanceof Promise) value = this.#late(value, topic, "value", record.value);
     const { timestamp = this.#nowMs() } = record;
     if (record.timestamp !== undefined) checkTimestamp(record.timestamp);
-    const chosen =
-      record.partition !== undefined && mayBeCopy(record)
-        ? this.#copies.partitionOf(target.name, record, { key, value })
-        : record.partition;
-    const isLate = chosen instanceof Promise;
-    const partition = isLate ? undefined : chosen;
-    if (isLate) key = keyAfter(chosen, key);
+    const partition = chosenPartition(record);
     const tracing = this.createsSpans ? activeTracing(this.#cluster) : undefined;
-    const parked =
-      tracing === undefined
-        ? this.#take(target, key, value, headers, partition, timestamp, delivery, mayWait)
-        : this.#takeTraced(
-            tracing,
-            target,
-            key,
-            value,
-            { headers, partition, timestamp },
-            delivery,
-            mayWait,
-          );
-    if (isLate) setPartitionLater(parked!, chosen);
-    return parked;
+    return tracing === undefined
+      ? this.#take(target, key, value, headers, partition, timestamp, delivery, mayWait)
+      : this.#takeTraced(
+          tracing,
+          target,
+          key,
+          value,
+          { headers, partition, timestamp },
+          delivery,
+          mayWait,
+        );
   }
 
   /**
@@ -610,18 +603,6 @@ export class ProducerEngine {
 }
 
 const READY: Promise<void> = Promise.resolve();
-
-/** Keeps a record parked until its partition is known. */
-function keyAfter(partition: Promise<unknown>, key: EncodedField): Promise<NewField> {
-  const late = partition.then(() => key);
-  // Nothing waits for it if the buffer refuses the record.
-  late.catch(() => undefined);
-  return late;
-}
-
-function setPartitionLater(parked: ParkedRecord, partition: Promise<number | undefined>): void {
-  void partition.then((known) => (parked.partition = known));
-}
 
 /** The bytes of a field, if it is encoded already. */
 function knownField(field: EncodedField): Uint8Array | null {

@@ -7,7 +7,7 @@ export interface RawRecord {
   readonly key?: Uint8Array | string | null | undefined;
   readonly value: Uint8Array | string | null;
   readonly headers?: HeadersInput | Headers | undefined;
-  /** The partition. Default: chosen by the partitioner. */
+  /** The partition. It is ignored beside `offset`, as in a consumed record. Default: chosen by the partitioner. */
   readonly partition?: number | undefined;
   /** The timestamp, in milliseconds since 1970. Default: now. */
   readonly timestamp?: number | undefined;
@@ -28,7 +28,7 @@ export type TopicRecord<T> =
         /** The key. Records with the same key go to the same partition. Default null. */
         readonly key?: K | null | undefined;
         readonly value: V;
-        /** The partition. Default: chosen by the partitioner. */
+        /** The partition. It is ignored beside `offset`, as in a consumed record. Default: chosen by the partitioner. */
         readonly partition?: number | undefined;
         /** The timestamp, in milliseconds since 1970. Default: now. */
         readonly timestamp?: number | undefined;
@@ -48,6 +48,17 @@ export interface UntypedRecord {
   readonly headers?: HeadersInput | Headers | undefined;
   readonly partition?: number | undefined;
   readonly timestamp?: number | undefined;
+}
+
+/**
+ * The partition that the program has chosen. In an object with `offset`, it is the position of a consumed record, and
+ * following it would put one key into several partitions.
+ */
+export function chosenPartition(record: {
+  readonly partition?: number | undefined;
+  readonly offset?: unknown;
+}): number | undefined {
+  return record.offset === undefined ? record.partition : undefined;
 }
 
 /** The position of a written record. */
