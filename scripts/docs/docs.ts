@@ -1,11 +1,10 @@
-/** `npm run docs`: writes the generated documents, and adds new public names to their list. */
+/** `npm run docs`: writes the generated documents, and adds new output fields of commands to their list. */
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { apiDocuments } from "./api-document.ts";
 import { generatedDocuments } from "./generated-documents.ts";
 import { root } from "../lib.ts";
-import { LIST_FILE } from "../public-names/name-list.ts";
-import { extendList } from "../public-names/public-names.ts";
+import { extendList, LIST_FILE } from "../output-fields/field-list.ts";
 
 const documents = await apiDocuments();
 for (const [path, make] of generatedDocuments) documents.set(path, make());

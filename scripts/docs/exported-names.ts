@@ -1,4 +1,4 @@
-/** Reads the exports of the package with TypeScript's type checker, for the API reference and the list of public names. */
+/** Reads the exports of the package with TypeScript's type checker, for the API reference. */
 import * as fs from "node:fs";
 import { join, posix } from "node:path";
 import type { Node } from "typescript/unstable/ast";

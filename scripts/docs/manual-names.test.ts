@@ -43,8 +43,8 @@ const GENERATED_PAGE = /^docs\/(?:reference\/api\/|internals\/formats)/;
 /** These pages name the flags of the repository's scripts, and not those of the product. */
 const CONTRIBUTOR_PAGE = /^docs\/internals\/(?:tests|releasing)/;
 
-/** These pages are about the library. The pages about schemas also name fields of the registry, and the list of
- * public names lacks the options of kafkajs. */
+/** These pages are about the library. The pages about schemas also name fields of the registry, and the API
+ * reference lacks the options of kafkajs. */
 const LIBRARY_PAGE =
   /^(?:README|docs\/reference\/(?:client|failure|stream)-rules|docs\/(?:start|develop)\/(?!schema|kafkajs-drop-in))/;
 

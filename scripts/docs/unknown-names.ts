@@ -1,8 +1,10 @@
 /** Compares the names in a page of the manual with those that the product has. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { catalog, loadCommands } from "../../src/tools/cli/command-line/catalog.ts";
+import { parseFlags } from "../../src/tools/cli/command-line/command.ts";
+import { foreignFlagsOf } from "../../src/tools/cli/command-line/foreign-flags.ts";
 import { filesBelow, root } from "../lib.ts";
-import { LIST_FILE, parseList } from "../public-names/name-list.ts";
 import {
   camelCaseNames,
   codeSpans,
@@ -13,9 +15,17 @@ import {
 } from "./named-in-manual.ts";
 
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
-const publicNames = parseList(read(LIST_FILE));
-const namesOwnedBy = (owner: RegExp): string[] =>
-  [...publicNames].filter(([name]) => owner.test(name)).flatMap(([, names]) => [...names]);
+
+const nouns = new Set(catalog.flatMap(({ word, also }) => [word, ...also]));
+const flagsByCommand = new Map(
+  (await Promise.all(catalog.map(loadCommands))).flat().map((command) => {
+    const options = [...command.options, ...foreignFlagsOf(command)];
+    const flags = options
+      .map((option) => parseFlags(option.flags))
+      .flatMap(({ name, letter }) => [`--${name}`, `-${letter}`]);
+    return [command.name, new Set(flags)];
+  }),
+);
 
 /** The product's code without comments and tests, because these can repeat a mistake of the manual. */
 const productCode = ["src", "docker", "deploy", "examples"]
@@ -24,11 +34,9 @@ const productCode = ["src", "docker", "deploy", "examples"]
   .map((file) => read(file).replaceAll(/^\s*(?:\/\/|\/?\*|#\s).*/gm, ""))
   .join("\n");
 
-/** The list of public names lacks some nested options, so the generated API reference adds them. */
-const apiNames = new Set([
-  ...namesOwnedBy(/^(?:import|members of) /).map((name) => name.replaceAll('"', "")),
-  ...filesBelow("docs/reference/api", ".md").flatMap((file) => camelCaseNames(read(file))),
-]);
+const apiNames = new Set(
+  filesBelow("docs/reference/api", ".md").flatMap((file) => read(file).match(/\w+/g) ?? []),
+);
 const productNames = new Set(camelCaseNames(productCode));
 
 /** Every setting is a string in the code that declares it. One file lists the properties of other clients. */
@@ -45,7 +53,7 @@ const FILE_OR_HOST =
   /\.(?:[cm]?[jt]s|jsonl?|ndjson|yaml|md|properties|env|jks|pem|key|crt|conf|log|csv|sh|com)$/;
 
 const GLOBAL_FLAGS = ["--help", "--help-all", "-h", "--version"];
-const allFlags = new Set([...GLOBAL_FLAGS, ...namesOwnedBy(/^moldau /)]);
+const allFlags = new Set([...GLOBAL_FLAGS, ...[...flagsByCommand.values()].flatMap((flags) => [...flags])]);
 
 /** With `publicOnly`, a name that only the implementation has is unknown too. */
 export function unknownOptions(page: string, { publicOnly }: { publicOnly: boolean }): string[] {
@@ -78,8 +86,8 @@ export function unknownCommandsAndFlags(page: string): string[] {
 function unknownInCall(call: string): string[] {
   const [noun = "", verb = ""] = call.split(/\s+/);
   if (!/^[a-z][a-z-]*$/.test(noun) || noun === "help") return [];
-  if (publicNames.get("moldau")?.has(noun) !== true) return [`moldau ${noun}`];
-  const flags = publicNames.get(`moldau ${noun} ${verb}`) ?? publicNames.get(`moldau ${noun}`);
+  if (!nouns.has(noun)) return [`moldau ${noun}`];
+  const flags = flagsByCommand.get(`${noun} ${verb}`) ?? flagsByCommand.get(noun);
   if (flags === undefined && /^[a-z]/.test(verb)) return [`moldau ${noun} ${verb}`];
   return flagNames(call)
     .filter((flag) => !GLOBAL_FLAGS.includes(flag) && !(flags ?? allFlags).has(flag))

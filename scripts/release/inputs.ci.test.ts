@@ -87,8 +87,6 @@ const REVIEWED: Readonly<Record<string, string>> = {
   "test/real-time/systems/systemd/service.fixture.ts": "It copies files that count for all parts.",
   "test/real-time/systems/workflow.release.test.ts": "The workflows count for all parts.",
   "test/real-time/tools/release-progress.test.ts": "It lists a temporary clone.",
-  "test/real-time/upgrades/derived-types.release.test.ts":
-    "Its fixture seems unused, and so counts for all parts.",
   "test/real-time/upgrades/manual.fixture.ts": "It lists the pages of a release.",
 };
 

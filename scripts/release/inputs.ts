@@ -8,7 +8,7 @@ import { partOfTest, type Part } from "./parts.ts";
 
 /** Tests and the code that supports them. A folder `fixtures` holds data, whatever the names of its files are. */
 const TEST_CODE =
-  /^(?!.*\/fixtures\/)(?:(?:test|bench|scripts\/(?:checks|docs|hunt|mutation|public-names|release|site))\/.*|.*\.(?:test|fixture|fuzz|bench))\.ts$/;
+  /^(?!.*\/fixtures\/)(?:(?:test|bench|scripts\/(?:checks|docs|hunt|mutation|output-fields|release|site))\/.*|.*\.(?:test|fixture|fuzz|bench))\.ts$/;
 const PAGE = /^(?!.*\/fixtures\/).*\.md$|^docs\/images\//;
 const PROGRAM = /\.(?:[cm]?[jt]s|tsx|sh)$/;
 /** The test runner and the benchmarks find these files by the end of their names. */

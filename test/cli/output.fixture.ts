@@ -1,6 +1,6 @@
-/** Compares the output of a command with its fields in the list of public names. */
+/** Compares the output of a command with its fields in the list of output fields. */
 import assert from "node:assert/strict";
-import { itemKindsOf } from "../../scripts/public-names/command-output.ts";
+import { itemKindsOf } from "../../scripts/output-fields/command-output.ts";
 import { allCommands } from "../../src/tools/cli/command-line/catalog.ts";
 import { jsonSchemaOf } from "../../src/tools/cli/output/shape-text.ts";
 import type { CommandSpec } from "../../src/tools/cli/command-line/command.ts";

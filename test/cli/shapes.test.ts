@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { itemKindsOf } from "../../scripts/public-names/command-output.ts";
+import { itemKindsOf } from "../../scripts/output-fields/command-output.ts";
 import { allCommands } from "../../src/tools/cli/command-line/catalog.ts";
 import { onKafka } from "../client/target.fixture.ts";
 import { ON_ONE_BROKER, ON_THREE_NODES, WITH_A_BACKUP } from "../dry-run/commands.fixture.ts";

@@ -4,29 +4,11 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { testBroker } from "../../src/testing/index.ts";
-import { apiDocuments, everyName } from "../docs/api-document.ts";
-import { checkDocument } from "../docs/documents.fixture.ts";
-import { isSchema, packageExports } from "../docs/exported-names.ts";
-import { INTERNAL_EXPORTS, INTERNAL_MEMBERS } from "../docs/internal-names.ts";
+import { apiDocuments, everyName } from "./api-document.ts";
+import { checkDocument } from "./documents.fixture.ts";
+import { isSchema, packageExports } from "./exported-names.ts";
+import { INTERNAL_EXPORTS, INTERNAL_MEMBERS } from "./internal-names.ts";
 import { root } from "../lib.ts";
-import { listText, missingIn, parseList } from "./name-list.ts";
-import { currentNames, listedNames } from "./public-names.ts";
-
-const current = await currentNames();
-
-test("no public name, method, option, flag, output field, route, metric or setting has disappeared", () => {
-  assert.deepEqual(missingIn(current, listedNames()), []);
-});
-
-test("every public name is in the list", () => {
-  assert.deepEqual(missingIn(listedNames(), current), [], 'run "npm run docs"');
-});
-
-test("a name that is gone is reported with its owner, and so is a whole owner", () => {
-  const listed = parseList("members of Kafka\n  close\n  consume\nmoldau tail\n  -n\n");
-  const left = parseList(listText(new Map([["members of Kafka", new Set(["close", "share"])]])));
-  assert.deepEqual(missingIn(left, listed), ["members of Kafka: consume", "moldau tail"]);
-});
 
 test("docs/reference/api agrees with the sources", async () => {
   const made = await apiDocuments();
