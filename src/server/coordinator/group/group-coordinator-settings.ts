@@ -23,6 +23,7 @@ export const defaultGroupCoordinatorSettings: GroupCoordinatorSettings = {
 };
 
 const MINUTE_MS = 60_000;
+const IDLE_OFFSETS_BYTES_MAX = 2 * 2 ** 20;
 
 /** The settings of a broker. Those of single groups can change while it runs. */
 export function groupCoordinatorSettingsOf(config: BrokerConfig): GroupCoordinatorSettings {
@@ -34,6 +35,9 @@ export function groupCoordinatorSettingsOf(config: BrokerConfig): GroupCoordinat
       maxSize: config.get("group.max.size"),
       offsetMetadataMaxLength: config.get("offset.metadata.max.bytes"),
       offsetsRetentionMs: config.get("offsets.retention.minutes") * MINUTE_MS,
+      idleOffsetsBytesMax: config.isExplicit("offsets.retention.minutes")
+        ? 0
+        : IDLE_OFFSETS_BYTES_MAX,
       offsetsRetentionCheckIntervalMs: config.get("offsets.retention.check.interval.ms"),
       consumer: consumerGroupSettingsOf(config),
       share: shareGroupSettingsOf(config),

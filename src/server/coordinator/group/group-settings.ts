@@ -26,6 +26,8 @@ export interface GroupSettings {
   readonly offsetMetadataMaxLength: number;
   /** `offsets.retention.minutes`, in milliseconds. */
   readonly offsetsRetentionMs: number;
+  /** The memory in each shard for offsets that have outlived that time. It is 0 if the time is set. */
+  readonly idleOffsetsBytesMax: number;
   /** `offsets.retention.check.interval.ms` */
   readonly offsetsRetentionCheckIntervalMs: number;
   readonly consumer: ConsumerGroupSettings;
@@ -41,6 +43,7 @@ export const defaultGroupSettings: GroupSettings = {
   maxSize: 2 ** 31 - 1,
   offsetMetadataMaxLength: 4096,
   offsetsRetentionMs: 10_080 * 60_000,
+  idleOffsetsBytesMax: 0,
   offsetsRetentionCheckIntervalMs: 600_000,
   consumer: defaultConsumerGroupSettings,
   share: defaultShareGroupSettings,

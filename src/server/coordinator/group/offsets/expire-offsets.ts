@@ -5,6 +5,7 @@ import { NO_DECISION, type Decision } from "../../runtime/coordinator-machine.ts
 import { groupTombstones } from "../delete-groups.ts";
 import type { Group, GroupMachine } from "../group-machine.ts";
 import { NO_EXPIRE_TIME, offsetTombstone, type GroupRecord } from "../group-records.ts";
+import { keptOffsets } from "./idle-offsets.ts";
 import type { StoredOffset } from "./offset-store.ts";
 
 const EXPIRY_TIMER = "expire-offsets";
@@ -25,36 +26,37 @@ export function scheduleExpiry(machine: GroupMachine): void {
 
 /** Deletes expired offsets. The records of groups are independent, so they may be in several batches. */
 export function decideExpireOffsets(machine: GroupMachine): Decision<GroupRecord, undefined> {
+  // The state of share groups is in another topic, and only DeleteGroups deletes them.
+  const groups = [...machine.groups()].filter(({ type }) => type !== "share");
+  const overdue = new Map(groups.map((group) => [group, overdueOffsets(machine, group)]));
+  const kept = keptOffsets(machine, overdue);
   const records: GroupRecord[] = [];
-  for (const group of machine.groups()) {
-    const nothingLeft = expireOffsets(machine, group, records);
-    if (nothingLeft && group.isEmpty) {
+  for (const [group, offsets] of overdue) {
+    const { groupId } = group;
+    const expired = offsets.filter((offset) => !kept.has(offset));
+    for (const { topic, partition } of expired)
+      records.push(offsetTombstone(groupId, topic, partition));
+    const isNothingLeft =
+      expired.length === machine.offsets.countOf(groupId) &&
+      !machine.offsets.hasOpenTransaction(groupId);
+    if (isNothingLeft && group.isEmpty)
       for (const record of groupTombstones(group)) records.push(record);
-    }
   }
   return records.length === 0 ? NO_DECISION : { records, reply: undefined, divisible: true };
 }
 
-/** Returns whether the group has no offsets left, including those of open transactions. */
-function expireOffsets(machine: GroupMachine, group: Group, records: GroupRecord[]): boolean {
-  // The state of share groups is in another topic, and only DeleteGroups deletes them.
-  if (group.type === "share") return false;
+/** The offsets that Kafka would delete now. */
+function overdueOffsets(machine: GroupMachine, group: Group): StoredOffset[] {
+  if (!mayExpire(group)) return [];
   const { offsets, inputs } = machine;
-  const { groupId } = group;
-  let nothingLeft = !offsets.hasOpenTransaction(groupId);
-  if (!offsets.hasOffsets(groupId)) return nothingLeft;
-  if (!mayExpire(group)) return false;
   const nowMs = inputs.nowMs();
-  for (const offset of offsets.ofGroup(groupId)) {
-    const expired =
+  return [...offsets.ofGroup(group.groupId)].filter(
+    (offset) =>
       !group.isSubscribedTo(offset.topic) &&
       isExpired(group, offset, nowMs, inputs.settings.offsetsRetentionMs) &&
       !isCleanupSuspended(machine, offset.topic) &&
-      !offsets.isUnstable(groupId, offset.topic, offset.partition);
-    if (expired) records.push(offsetTombstone(groupId, offset.topic, offset.partition));
-    else nothingLeft = false;
-  }
-  return nothingLeft;
+      !offsets.isUnstable(group.groupId, offset.topic, offset.partition),
+  );
 }
 
 /** The offsets of an old recovery point would otherwise expire before their consumers have started. */

@@ -73,6 +73,10 @@ export class OffsetStore {
     return this.#open.keys();
   }
 
+  countOf(groupId: string): number {
+    return this.#groups.get(groupId)?.size ?? 0;
+  }
+
   hasOffsets(groupId: string): boolean {
     return this.#groups.has(groupId);
   }
