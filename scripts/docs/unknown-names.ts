@@ -53,7 +53,10 @@ const FILE_OR_HOST =
   /\.(?:[cm]?[jt]s|jsonl?|ndjson|yaml|md|properties|env|jks|pem|key|crt|conf|log|csv|sh|com)$/;
 
 const GLOBAL_FLAGS = ["--help", "--help-all", "-h", "--version"];
-const allFlags = new Set([...GLOBAL_FLAGS, ...[...flagsByCommand.values()].flatMap((flags) => [...flags])]);
+const allFlags = new Set([
+  ...GLOBAL_FLAGS,
+  ...[...flagsByCommand.values()].flatMap((flags) => [...flags]),
+]);
 
 /** With `publicOnly`, a name that only the implementation has is unknown too. */
 export function unknownOptions(page: string, { publicOnly }: { publicOnly: boolean }): string[] {

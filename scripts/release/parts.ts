@@ -170,7 +170,9 @@ export const parts: ReadonlyMap<string, Part> = new Map(
     ),
     "helm-cluster": helm("/cluster.release.test.ts", "rolling restarts, a drain and a lost quorum"),
     upgrades: {
-      about: "the programs and data of each released commit must give the same with today's code",
+      about:
+        "the data of every release, and the programs of the manuals since 0.6.0, with today's code",
+      preparation: PACK,
       tests: ["test/real-time/upgrades"],
     },
     threads: {

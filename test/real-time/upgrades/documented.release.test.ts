@@ -1,30 +1,32 @@
-/** The programs in the README and the manual of each release print the same with today's code. */
+/** The programs in the README and the manual of a release print the same with today's packed package. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import { delimiter, join } from "node:path";
 import { test } from "node:test";
-import { root } from "../../../scripts/lib.ts";
+import { root, run } from "../../../scripts/lib.ts";
+import { tarball } from "../../../scripts/release/pack.ts";
 import { connect } from "../../../src/index.ts";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
 import { environment } from "../../cli/moldau.fixture.ts";
 import { outcomeOf, type Ready } from "../cli/process.fixture.ts";
 import { FRAGMENTS } from "./fragments.fixture.ts";
-import { blocksOf, LEFT_OUT, PROGRAMS, SCRIPTS, TESTS, type Block } from "./manual.fixture.ts";
+import {
+  blocksOf,
+  BREAKS,
+  LEFT_OUT,
+  PROGRAMS,
+  SCRIPTS,
+  TESTS,
+  type Block,
+} from "./manual.fixture.ts";
 import { binOf, COMPILE_CACHE, startNode } from "./node.fixture.ts";
-import { install, RELEASES, type Release } from "./releases.fixture.ts";
+import { install, RELEASES_WITH_PROMISED_PROGRAMS } from "./releases.fixture.ts";
 
 const RUNNER = join(import.meta.dirname, "program-runner.fixture.ts");
 const RUN_MS_MAX = 300_000;
 const RUNNABLE = [...PROGRAMS, ...TESTS, ...Object.keys(FRAGMENTS)];
-
-/** The manual of a release without such a feature shows these programs for other brokers. */
-const NEEDS: Readonly<Record<string, Release["lacks"][number]>> = {
-  transaction: "transactions",
-  "transactions moldau": "transactions",
-  share: "share groups",
-};
 
 /** Fields in the output of commands that differ from run to run. */
 const VARYING_FIELDS = new Set(["timestamp", "id", "topicId"]);
@@ -34,12 +36,20 @@ interface Results {
   readonly commands: readonly unknown[];
 }
 
-for (const release of RELEASES) {
+test("the changelog has the upgrade step of each example that gives another result", () => {
+  const changelog = fs.readFileSync(join(root, "CHANGELOG.md"), "utf8");
+  const steps = changelog.match(/^### Before you upgrade$[^]*?(?=^##)/gm)?.join("") ?? "";
+  assert.notEqual(steps, "");
+  assert.deepEqual(
+    BREAKS.filter(({ step }) => !steps.includes(step)),
+    [],
+  );
+});
+
+for (const release of RELEASES_WITH_PROMISED_PROGRAMS) {
   test(`the documented programs of ${release.commit} give the same results`, async () => {
     const code = await install(release);
-    const blocks = blocksOf(code).filter(
-      ({ name }) => !release.lacks.some((feature) => feature === NEEDS[name]),
-    );
+    const blocks = blocksOf(code);
     const unknown = blocks
       .filter(({ name, language }) => /^(js|ts)$/.test(language) && !RUNNABLE.includes(name))
       .filter(({ name }) => !LEFT_OUT.some(([names]) => names.test(name)));
@@ -48,7 +58,8 @@ for (const release of RELEASES) {
       [],
       "each block needs a row in manual.fixture.ts or fragments.fixture.ts",
     );
-    const [before, now] = [await runAll(blocks, code), await runAll(blocks, root)];
+    const before = await runAll(blocks, code, (_name, program) => program);
+    const now = await runAll(blocks, await unpack(), upgraded);
     assert.deepEqual(now.programs, before.programs);
     // A command may print new fields.
     assert.equal(now.commands.length, before.commands.length);
@@ -57,31 +68,51 @@ for (const release of RELEASES) {
   });
 }
 
+/** Below the clone, the package finds its dependencies. */
+async function unpack(): Promise<string> {
+  assert.ok(fs.existsSync(tarball), "this test needs `npm run package -- --pack-only` first");
+  const folder = join(root, ".cache", "releases", "packed");
+  fs.rmSync(folder, { recursive: true, force: true });
+  fs.mkdirSync(folder, { recursive: true });
+  const tar = await run("tar", ["-xf", tarball, "--strip-components", "1"], {
+    cwd: folder,
+  });
+  assert.equal(tar.code, 0, tar.output);
+  return folder;
+}
+
+function upgraded(name: string, program: string): string {
+  return BREAKS.filter(({ blocks }) => blocks.test(name)).reduce(
+    (text, { upgrade }) => upgrade(text),
+    program,
+  );
+}
+
 /** Runs the blocks with the libraries, the commands and the node of one version. */
-async function runAll(blocks: readonly Block[], code: string): Promise<Results> {
+async function runAll(
+  blocks: readonly Block[],
+  code: string,
+  edit: (name: string, program: string) => string,
+): Promise<Results> {
   // Below the clone, the programs find the other packages that they import.
   const folder = fs.mkdtempSync(join(root, ".cache", "documented-"));
   try {
-    const needsRegistry = blocks.some(({ name }) => name === "first-schema");
     const find = (name: string): string | undefined =>
       blocks.find((block) => block.name === name)?.code;
-    await using node = await startNode(
-      code,
-      folder,
-      needsRegistry ? ["--schema-registry", "0"] : [],
-    );
+    await using node = await startNode(code, folder, ["--schema-registry", "0"]);
     const files = RUNNABLE.flatMap((name) => {
       const block = find(name);
       if (block === undefined) return [];
       const file = join(folder, `${name}.mts`);
       const program = FRAGMENTS[name]?.(block, (other) => find(other) ?? "") ?? block;
-      fs.writeFileSync(file, aimAt(node.ready, program));
+      fs.writeFileSync(file, aimAt(node.ready, edit(name, program)));
       return file;
     });
     const shim = `#!/bin/sh\nexec "${process.execPath}" "${binOf(code)}" "$@"\n`;
     fs.writeFileSync(join(folder, "moldau"), shim, { mode: 0o755 });
     const commands: string[] = [];
-    for (const script of SCRIPTS.flatMap((name) => find(name) ?? [])) {
+    for (const name of SCRIPTS) {
+      const script = edit(name, find(name) ?? assert.fail(`the manual has no block ${name}`));
       if (script.includes("MOLDAU_REGISTRY")) await untilRegistryAnswers(node.ready);
       commands.push(
         ...(await output(folder, node.ready, "sh", ["-ec", aimAt(node.ready, script)])),
@@ -90,7 +121,7 @@ async function runAll(blocks: readonly Block[], code: string): Promise<Results> 
     await using kafka = await connect(node.ready.bootstrap);
     // The programs expect a topic shipments, and create orders as one of the scripts does.
     await kafka.admin.createTopic({ name: "shipments", partitions: 1 });
-    if (needsRegistry) await kafka.admin.deleteTopic("orders");
+    await kafka.admin.deleteTopic("orders");
     const programs = await output(folder, node.ready, process.execPath, [RUNNER, code, ...files]);
     return { programs, commands: commands.map(parseLine) };
   } finally {

@@ -130,6 +130,71 @@ console.log((await database.query("SELECT total FROM revenue")).rows);
 await kafka.close();
 await database.close();`;
 
+const SCHEMA_ROUND_TRIP = `
+await kafka.producer().send(orders, { key: "bob", value: { id: "order-4", amount: 4 } });
+for await (const { value } of kafka.consume(orders, { until: "end" })) console.log(value);`;
+
+/** A service gets SIGTERM after ten virtual minutes. */
+const SERVICE = `
+import { createServer } from "node:http";
+const { RetryLater, Unprocessable } = moldau;
+const process = Object.assign(new EventEmitter(), { env: {} });
+broker.platform().clock.setTimer(600_000, () => process.emit("SIGTERM"));`;
+
+/** The gateway is unavailable once, and refuses the second order. */
+const GATEWAY = `
+const statuses = [];
+const fetch = async (url, { body }) => {
+  statuses.push(statuses.length === 0 ? 503 : JSON.parse(body).total === 2 ? 400 : 200);
+  return new Response(null, { status: statuses.at(-1) });
+};`;
+
+/** PGlite stands for the server and its pool. */
+const POOL = `
+import { PGlite } from "@electric-sql/pglite";
+import { fromPglite, postgresOutbox } from "moldau/postgres";
+const pool = Object.assign(await PGlite.create(), { end() {} });
+const printRows = async (table) => {
+  console.log((await pool.query("SELECT * FROM " + table + " ORDER BY 1")).rows);
+  await kafka.close();
+  await pool.close();
+};`;
+
+/** The routes of an Express app on Node's server. `printViews` prints the first rows of each view. */
+const WEB_APP = `
+import { createServer, get } from "node:http";
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+const routes = new Map();
+const app = { get: (path, _login, route) => routes.set(path, route) };
+const requireLogin = undefined;
+const printViews = async (path, count) => {
+  await broker.clock.advance(10_000);
+  const server = createServer((request, response) => routes.get(path)({ user: { city: "Prague" } }, response));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const [response] = await once(get("http://127.0.0.1:" + server.address().port), "response");
+  const views = {};
+  for await (const line of createInterface(response)) {
+    const { view, set } = line.startsWith("data:") ? JSON.parse(line.slice(5)) : {};
+    if (set !== undefined && Object.keys(Object.assign(views, { [view]: set })).length === count) break;
+  }
+  console.log(JSON.stringify(views, Object.keys(views).sort().concat("lat", "lon", "phone")));
+  response.on("error", () => {}).destroy();
+  server.close();
+};`;
+
+function withoutImports(code: string): string {
+  return code.replaceAll(/^import .*$/gm, "");
+}
+
+/** Makes a whole service use the shop's client and orders, and any free port. */
+function asService(code: string): string {
+  return withoutImports(code)
+    .replace(/^const kafka = .*$/m, "")
+    .replace(/^const orders = .*$/m, "")
+    .replace("listen(3000)", 'listen(0, "127.0.0.1")');
+}
+
 export const FRAGMENTS: Readonly<Record<string, Completion>> = {
   transaction: inShop(
     `await write("invoices");
@@ -154,21 +219,6 @@ const bill = ({ total }) => total === 2 && process.emit("SIGTERM");`,
     `const database = new DatabaseSync(":memory:");
 database.exec("CREATE TABLE revenue (total); INSERT INTO revenue VALUES (0)");`,
     `console.log(database.prepare("SELECT total FROM revenue").get().total);`,
-  ),
-  "always-fails": inShop(
-    `class InvalidOrder extends Error {}
-const bill = (order) => {
-  console.log(order);
-  if (order.total === 2) throw new InvalidOrder("this order fails");
-};
-await write("orders-dead");
-await kafka.producer().send("orders", { value: "{" });`,
-    `await print("orders-dead"); await printOffsets("billing");`,
-  ),
-  outbox: inShop(
-    `const database = new DatabaseSync(":memory:");
-database.exec("CREATE TABLE outbox (id, key, event, error); INSERT INTO outbox VALUES (1, 'a', '4', NULL), (2, 7, '5', NULL)");`,
-    `console.log(await sendOutbox(), await sendOutbox()); await print("orders");`,
   ),
   "other-outbox": inShop(
     `const database = new DatabaseSync(":memory:");`,
@@ -204,9 +254,6 @@ await kafka.admin.ensure(prices);
 await kafka.producer().sendAll(prices, [10, 12].map((value) => ({ key: "kettle", value })));`,
     `console.log(await running.get(table, "kettle")); await running.close();`,
   ),
-  // Its first edition has only the declaration of the steps.
-  "streams-fraud": (code, other) =>
-    code.startsWith("import") ? code : withInput("orders", "fraudAlerts")(code, other),
   "streams-test": (code, other) => {
     const steps = /^const app[^]*?\.to\(fraudAlerts\);/m.exec(other("streams-fraud"))?.[0] ?? "";
     const program = `import assert from "node:assert/strict";\n${steps}\n{ const order = { id: "b" };\n${code}}`;
@@ -214,7 +261,6 @@ await kafka.producer().sendAll(prices, [10, 12].map((value) => ({ key: "kettle",
   },
   "streams-sales": withInput("orders", "revenuePerMinute"),
   "streams-paid-revenue": withInput("orders customers payments", "hourlyRevenue"),
-  "streams-unpaid": withInput("orders payments", "unpaidOrders"),
   "streams-not-paid": withInput("orders payments", "unpaidOrders"),
   "streams-process": withInput("cardPayments", "scoredPayments"),
   "streams-maps": withInput("visits", "pageStatistics"),
@@ -241,4 +287,51 @@ await kafka.producer().sendAll(prices, [10, 12].map((value) => ({ key: "kettle",
   "worker-transactions": asBilling(`await write("invoices");`, "invoices"),
   "worker-transactional-batches": asBilling(`await write("invoices");`, "invoices"),
   "streams-time": withInput("orders", "ordersPerMinute"),
+  "worker-dead-letter": asBilling(
+    "const markAsFailed = (id, error) => console.log(id, error.message);",
+    "billing-dead",
+  ),
+  "worker-short-session": inShop(
+    "",
+    `await kafka.worker(orders, { ...options, until: "end" }, ({ value }) => console.log(value)).done;`,
+  ),
+  "worker-schema": (code, other) => inShop("{", `${SCHEMA_ROUND_TRIP}}`)(code, other),
+  "worker-service": (code, other) =>
+    inShop(`${SERVICE} ${GATEWAY} {`, `} console.log(statuses); await print("billing-dead");`)(
+      asService(code),
+      other,
+    ),
+  "outbox-service": (code, other) =>
+    inShop(`${SERVICE} ${POOL} {`, `} await printRows("invoices"); await print("invoiced");`)(
+      asService(code)
+        .replace(/^const pool = .*$/m, "")
+        .replace("fromPg(pool)", "fromPglite(pool)"),
+      other,
+    ),
+  "read-model-worker": (code, other) =>
+    inShop(
+      `${POOL}
+const outbox = postgresOutbox(kafka, { name: "shop.outbox", ...fromPglite(pool) });
+await outbox.install();
+await kafka.producer().send(orders, { value: { customer: "ada", total: 4 } });`,
+      `await printRows("sales");`,
+    )(
+      `${code.replace("[value.customer,", '[value.customer ?? "bob",')}
+${other("read-model-switch")
+  .replace(/^import .*$/m, "const setTimeout = (ms) => broker.clock.advance(ms);")
+  .replace('pool.query("DROP', 'pool.exec("DROP')}`,
+      other,
+    ),
+  "streams-service": inShop(
+    `import { streams } from "moldau/streams"; ${SERVICE}`,
+    `await print("shop-failed"); console.log((await observer.admin.groupOffsets("shop.order-counts")).map(({ offset }) => offset));`,
+  ),
+  "live-server": (code, other) =>
+    inShop(
+      `import { liveView, sendLive } from "moldau/live";
+await write("sales-by-region", { key: "EU", value: "7" });
+await write("locations", ...["Prague", "Brno"].map((city) => ({ key: city, value: JSON.stringify({ city, lat: 1, lon: 2, phone: 3 }) })));
+${WEB_APP}`,
+      `await printViews("/live", 2);`,
+    )(withoutImports(code), other),
 };

@@ -28,14 +28,9 @@ export const PROGRAMS: readonly string[] = [
   "client",
   "produce moldau",
   "consume moldau",
-  "consume-typed moldau",
-  "batches moldau",
-  "failed-work moldau",
   "transactions moldau",
-  "admin moldau",
-  "errors moldau",
-  "instrumentation moldau",
   "drop-in",
+  "streams-fraud",
 ];
 
 /** Test files, which start their own brokers. */
@@ -57,22 +52,33 @@ export const SCRIPTS: readonly string[] = ["cli", "first-schema", "retention", "
 export const LEFT_OUT: readonly (readonly [names: RegExp, reason: string])[] = [
   [/ kafkajs$|^tutorial-(gateway|.*-http)$|^outbox-exporter$/, "It does not use Moldau."],
   [
-    /^(login|frozen function.*)$/,
+    /^(login|frozen function.*|live-file)$/,
     "It needs certificates or an installed package, and prints nothing.",
   ],
+  [/^(outbox-nestjs|parquet-export)$/, "It needs a package that the clone lacks."],
   [
-    /^(shutdown moldau|tutorial-payments)$/,
-    "It runs until a signal. The fragment shutdown makes the same calls.",
+    /^(tutorial-payments|streams-probe)$/,
+    "It runs until a signal. The blocks worker-service and streams-service make the same calls.",
   ],
-  [/^((streams|worker)-service|streams-probe)$/, "It runs until a signal, and prints nothing."],
   [
-    /^outbox-(start|send|socket|with-(?!pglite)\w+)$/,
+    /^outbox-(send|socket|own-transaction|with-(?!pglite)\w+)$/,
     "It needs a PostgreSQL server. The block outbox-with-pglite makes the same calls.",
   ],
-  [/^(outbox-(service|own-transaction)|read-model-\w+)$/, "It needs a PostgreSQL server."],
-  [/^outbox-(drivers|once|schedule|cancel)$/, "It runs as a part of outbox-with-pglite."],
+  [/^(outbox-(drivers|once|schedule|cancel)|read-model-switch)$/, "It runs with another block."],
   [
-    /^(tutorial-orders|worker-rate-limit|streams-(start|today|history-import|paid-query))$/,
+    /^(tutorial-orders|worker-rate-limit|live-(logout|windows)|streams-(today|history-import|paid-query))$/,
     "It is a few lines of another program.",
   ],
 ];
+
+export interface Break {
+  /** The names of the blocks that give another result today. */
+  readonly blocks: RegExp;
+  /** The words of the upgrade step in the changelog. */
+  readonly step: string;
+  /** Follows that step. The program must then give the result of its release. */
+  readonly upgrade: (program: string) => string;
+}
+
+/** An example may fail only if the changelog has its upgrade step. */
+export const BREAKS: readonly Break[] = [];

@@ -1,4 +1,5 @@
 /** A single node of any version, in its own process. */
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { root, sourcePath } from "../../../scripts/lib.ts";
 import { bin, startBroker, type BrokerProcess } from "../cli/process.fixture.ts";
@@ -6,9 +7,12 @@ import { bin, startBroker, type BrokerProcess } from "../cli/process.fixture.ts"
 /** Releases run from their sources, so each process would strip the same types again. */
 export const COMPILE_CACHE = { NODE_COMPILE_CACHE: join(root, ".cache", "releases", "compiled") };
 
-/** The command line in the folder of a release, or in the clone. */
+/** The command line in the clone, in the sources of a release, or in an unpacked package. */
 export function binOf(code: string): string {
-  return code === root ? bin : sourcePath("cli/bin.ts", code);
+  if (code === root) return bin;
+  return existsSync(join(code, "src"))
+    ? sourcePath("cli/bin.ts", code)
+    : join(code, "dist/cli/bin.js");
 }
 
 /** Starts a node on the directory `data` in `folder`. */

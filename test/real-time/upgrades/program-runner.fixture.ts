@@ -1,11 +1,12 @@
 /**
  * `node program-runner.fixture.ts CODE FILE...` runs programs one after the other, with `moldau` taken from the sources
- * in the folder CODE. They share a process, because loading the sources takes longer than most programs run.
+ * or the unpacked package in the folder CODE. They share a process, because loading takes longer than most programs run.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { createRequire, registerHooks } from "node:module";
-import { basename, posix } from "node:path";
+import { basename, join, posix } from "node:path";
 import { pathToFileURL } from "node:url";
 import { sourcePath } from "../../../scripts/lib.ts";
 
@@ -35,6 +36,9 @@ Object.assign(globalThis, framework, { require: createRequire(import.meta.url) }
 registerHooks({
   resolve(specifier, context, next) {
     const entry = /^moldau(?:\/(\w+))?$/.exec(specifier);
+    // A package resolves its own name by its exports.
+    if (entry !== null && !existsSync(join(code, "src")))
+      return next(specifier, { ...context, parentURL: pathToFileURL(join(code, "index.js")).href });
     if (entry !== null) {
       const { href } = pathToFileURL(sourcePath(posix.join(entry[1] ?? "", "index.ts"), code));
       return { url: href, shortCircuit: true };

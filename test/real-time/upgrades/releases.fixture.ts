@@ -32,7 +32,13 @@ export const RELEASES: readonly Release[] = [
   { commit: "d3a2dba6", lacks: ["outbox"] },
   { commit: "b492e8fc", lacks: ["outbox"] },
   { commit: "200187ea", lacks: [] },
+  { commit: "c2466fa54", lacks: [] },
 ];
+
+/** The programs in the manuals of these releases must keep working. The data of all releases must open. */
+export const RELEASES_WITH_PROMISED_PROGRAMS = RELEASES.slice(
+  RELEASES.findIndex(({ commit }) => commit === "c2466fa54"),
+);
 
 const INSTALLED = join(root, ".cache", "releases");
 
