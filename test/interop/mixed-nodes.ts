@@ -190,6 +190,9 @@ export class MixedNodes {
       "advertised.listeners": listeners.join(),
       "controller.listener.names": "CONTROLLER",
       ...quorum,
+      // Kafka's defaults, so that a topic is the same whichever product creates it.
+      "default.replication.factor": "1",
+      "min.insync.replicas": "1",
       ...this.#settings,
       ...this.#options.ofNode?.[id],
     };

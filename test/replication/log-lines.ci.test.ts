@@ -1,9 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  createTopicsRequest,
-  createTopicsResponse,
-} from "../../src/common/protocol/messages/create-topics.ts";
 import { REPEAT_WARNING_MS } from "../../src/server/node/controller-watch.ts";
 import { SimulatedCluster } from "../../src/server/node/simulated-cluster.fixture.ts";
 import { runSeed } from "../simulator/simulation.ts";
@@ -104,21 +100,6 @@ test("a fencing that no majority has stored is logged as not known to be committ
       ],
     );
   }));
-
-for (const set of [[], ["default.replication.factor=1"]]) {
-  test(`a dedicated controller ${set.length === 0 ? "warns once of an unset" : "accepts a chosen"} default of one replica`, () =>
-    Orders.run({ set }, async (orders) => {
-      const { cluster } = orders;
-      for (const name of ["a", "b"]) {
-        const topics = [{ name, numPartitions: 1, replicationFactor: -1 }];
-        await cluster.sendToController(orders.node(9), createTopicsRequest, createTopicsResponse, {
-          topics,
-        });
-      }
-      const warnings = cluster.warnings.filter((line) => line.includes("with one replica"));
-      assert.equal(warnings.length, 1 - set.length);
-    }));
-}
 
 test("a single node logs no change of its cluster, even after a crash", () =>
   SimulatedCluster.run({}, async (cluster) => {

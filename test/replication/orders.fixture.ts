@@ -71,7 +71,11 @@ export class Orders {
     work: (orders: Orders) => Promise<void>,
   ): Promise<void> {
     const quorum = { roles: "controller", voters: [CONTROLLER] };
-    const options = { ...quorum, ...world, set: [...SHORT_TIMEOUTS, ...set] };
+    const options = {
+      ...quorum,
+      ...world,
+      set: [...SHORT_TIMEOUTS, "min.insync.replicas=1", ...set],
+    };
     const cluster = new SimulatedCluster(options);
     const whole = async (): Promise<void> => {
       if (releaseVersion !== undefined) formatController(cluster, releaseVersion);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { loadWith } from "./providers/sources.fixture.ts";
 
 test("only a node that is no controller warns of settings that controllers read, unless they have the default", () => {
-  const lines = ["default.replication.factor=3", "min.insync.replicas=2", "num.partitions=1"];
+  const lines = ["default.replication.factor=1", "min.insync.replicas=2", "num.partitions=1"];
   assert.deepEqual(loadWith(lines).notices, []);
   const broker = [
     "process.roles=broker",

@@ -23,8 +23,6 @@ export interface NodeFlags {
   readonly tier?: string;
   /** Each `name=value`. */
   readonly set?: readonly string[];
-  /** Like `set`, but chosen by Moldau. All settings of the operator override them. */
-  readonly defaults?: readonly string[];
 }
 
 export interface NodeConfigInputs {
@@ -82,8 +80,7 @@ function loadWithDefaults(
   const wholeNode = merged([...operators, set]).has("process.roles");
   const given = wholeNode ? operators : [...presetLayers(inputs.preset), ...operators];
   const implied = impliedLayer([...given, set], inputs.dataDirectory, wholeNode, flags);
-  const defaults = { ...setLayer(flags.defaults ?? []), origin: "the defaults", implied: true };
-  const base = [implied, defaults, ...given, set];
+  const base = [implied, ...given, set];
   const ofFlags = flagLayer(flags, merged(base), hasChosenInterface(inputs, operators));
   const layers = [...base.slice(0, -1), ofFlags, set];
   return loadBrokerConfig(

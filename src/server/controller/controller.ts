@@ -137,7 +137,6 @@ export class Controller implements DecidingController, QuorumListener {
   #isBusy = false;
   /** The decisions that wait for the end of that. */
   readonly #postponed: (() => void)[] = [];
-  #hasWarnedOfOneReplica = false;
   readonly #loggedHostWarnings = new Set<string>();
   #idleTimer: Timer | undefined;
   readonly #sessions: BrokerSessions;
@@ -313,7 +312,6 @@ export class Controller implements DecidingController, QuorumListener {
   #append<R>({ records, reply }: Decision<R>, options: SubmitOptions): Promise<R> {
     const { proposer, state } = this.#options;
     const before = state.head;
-    this.#warnOfOneReplica(records);
     if (records.some(concernsRecoveries)) this.#recoveries?.lookSoon();
     for (const { kind, value } of records) {
       if (kind !== "BrokerRegistrationChangeRecord" || value.inControlledShutdown === 0) continue;
@@ -333,23 +331,6 @@ export class Controller implements DecidingController, QuorumListener {
       this.#logWhenSettled(committed, { before, after: state.head, records, reason });
     }
     return committed;
-  }
-
-  /** Operators who set the default on the brokers alone get topics that the loss of one disk destroys. */
-  #warnOfOneReplica(records: readonly ClusterRecord[]): void {
-    const { config, state, logger } = this.#options;
-    if (this.#hasWarnedOfOneReplica || state.head.brokers.size < 2) return;
-    if (config.get("process.roles").includes("broker")) return;
-    if (config.isExplicit("default.replication.factor")) return;
-    if (
-      !records.some(({ kind, value }) => kind === "PartitionRecord" && value.replicas.length === 1)
-    )
-      return;
-    this.#hasWarnedOfOneReplica = true;
-    logger.warn(
-      "creating a partition with one replica. That is also the default, because default.replication.factor is not set on this " +
-        "controller; set it and min.insync.replicas on the controllers, not only on the brokers",
-    );
   }
 
   #warnOfSharedHosts(records: readonly ClusterRecord[]): void {

@@ -44,6 +44,7 @@ export async function requestTopicChanges(
     for (const [index, change] of creations.entries()) {
       responses.set(change, { error: created[index]?.error, created: created[index]?.value });
     }
+    if (!validateOnly) await removeStoredDefaults(cluster, creations, responses);
     // Settings come before partitions: they are refused more often, and added partitions cannot be removed.
     const configured = batch.filter(({ action, config }) => action === "alter" && config.size > 0);
     const alterations = configured.map(({ name, config }) => ({
@@ -64,4 +65,25 @@ export async function requestTopicChanges(
     }
   }
   return responses;
+}
+
+/** A controller stores some defaults with a new topic. Where the file has `null`, the next run would see them as a difference. */
+async function removeStoredDefaults(
+  cluster: Cluster,
+  creations: readonly TopicChange[],
+  responses: Map<TopicChange, TopicResponse>,
+): Promise<void> {
+  const removals = creations.flatMap((change) => {
+    const changes = (responses.get(change)?.created?.configs ?? [])
+      .filter(({ name, source }) => source === "topic" && change.topic.config.get(name) === null)
+      .map(({ name }) => ({ name, value: null }));
+    const resource = { type: "topic", name: change.name } as const;
+    return changes.length === 0 ? [] : [{ change, alteration: { resource, changes } }];
+  });
+  const results = await alterConfigs(
+    cluster,
+    removals.map(({ alteration }) => alteration),
+  );
+  for (const [index, { change }] of removals.entries())
+    responses.set(change, { ...responses.get(change), error: results[index]?.error });
 }

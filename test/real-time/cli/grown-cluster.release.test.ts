@@ -2,31 +2,24 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
+import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { moldauOnMachine, startBroker } from "./process.fixture.ts";
 
 const scratch = scratchFolder();
 after(() => scratch.remove());
 const folder = scratch.path;
 
-test("a hidden default of --brokers passes --strict, and the same value from the user fails", async () => {
+test("new topics of a grown cluster have three replicas and two in sync, and the stored value hides nothing", async () => {
   const args = ["start", "--port", "0", "--console", "off", "--data", join(folder, "data")];
   await using single = await startBroker(args, { folder });
   await single.stop();
-  const cases = [
-    [[], 0, "ok", /=2 in Moldau's defaults for nodes 1, 2, 3, so/],
-    [["--set", "min.insync.replicas=2"], 1, "warning", /=2 in the settings of nodes 1, 2, 3, so/],
-  ] as const;
-  for (const [set, exitCode, status, text] of cases) {
-    await using cluster = await startBroker([...args, "--brokers", "3", ...set], { folder });
-    const health = ["cluster", "health", "-o", "ndjson", "-b", cluster.ready.bootstrap];
-    assert.equal((await moldauOnMachine([...health, "--wait", "1m"])).code, 0);
-    const { code, stdout } = await moldauOnMachine([...health, "--strict"]);
-    const found = jsonLines(stdout).find(({ check }) => check === "settings");
-    assert.deepEqual([code, found?.["status"]], [exitCode, status], stdout);
-    assert.match(String(found?.["problems"]), text);
-    const log = jsonLines((await cluster.stop()).stdout);
-    const levels = log.filter(({ msg }) => String(msg).includes("hides")).map(({ level }) => level);
-    assert.deepEqual(new Set(levels), new Set([status === "ok" ? 30 : 40]));
-  }
+  await using cluster = await startBroker([...args, "--brokers", "3"], { folder });
+  const run = (line: string) =>
+    moldauOnMachine([...line.split(" "), "-b", cluster.ready.bootstrap]);
+  assert.equal((await run("cluster health --strict --wait 1m")).code, 0);
+  await run("topic create orders");
+  const { stdout } = await run("topic describe orders -o ndjson");
+  assert.match(stdout, /"replicas":\[\d,\d,\d\]/);
+  assert.match(stdout, /min\.insync\.replicas.{1,20}2/);
+  assert.doesNotMatch((await cluster.stop()).stdout, /hides/);
 });

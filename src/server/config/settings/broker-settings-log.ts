@@ -56,7 +56,8 @@ export const logSettings = settings(
   setting("default.replication.factor", int32({ default: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Default replication factor of new topics.",
+    about:
+      "Default replication factor of new topics. If it is not set, they get three replicas, or one on each broker of a smaller cluster.",
   }),
   setting("delete.topic.enable", boolean({ default: true }), {
     importance: "high",
@@ -316,7 +317,8 @@ export const logSettings = settings(
     changes: "cluster-wide",
     importance: "high",
     implemented: true,
-    about: "Minimum number of in-sync replicas; with fewer, writes with acks=all are refused.",
+    about:
+      "Minimum number of in-sync replicas; with fewer, writes with acks=all are refused. If it is not set, a new topic with three replicas or more gets 2.",
   }),
   setting("num.partitions", int32({ default: 1, min: 1 }), {
     importance: "medium",

@@ -10,7 +10,7 @@ import { recoverPartitions } from "./recover-partitions.ts";
 
 /** A partition of `orders` on brokers 1 to 3 of six. */
 function machineWithPartition(settings: readonly string[] = []): Machine {
-  const machine = Machine.withBrokers(6, settings);
+  const machine = Machine.withBrokers(6, ["min.insync.replicas=1", ...settings]);
   machine.createTopics({ assignments: [{ partitionIndex: 0, brokerIds: [1, 2, 3] }] });
   return machine;
 }

@@ -15,6 +15,7 @@ import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import { partitionRecord } from "../../metadata/image-writer.ts";
 import { changeConfigs, ConfigOperation } from "../rules/config-change.ts";
+import { MIN_INSYNC_REPLICAS } from "../rules/config-rules.ts";
 import type { ControllerApi } from "../rules/controller-api.ts";
 import {
   apiError,
@@ -27,6 +28,10 @@ import {
   type ControllerState,
   type DecisionSteps,
 } from "../rules/decision.ts";
+import {
+  defaultMinInsyncReplicas,
+  defaultReplicationFactor,
+} from "../rules/default-replication.ts";
 import { quotaExceeded, type MutationQuota } from "../rules/mutation-quota.ts";
 import { remoteCall } from "../rules/remote-call.ts";
 import {
@@ -50,6 +55,8 @@ const PARTITIONS_PER_STEP = 500;
 interface CreatedTopic {
   readonly result: TopicResult;
   readonly records: readonly ClusterRecord[];
+  /** The records among them that Kafka does not write. They do not count for the limit of a request. */
+  readonly addedRecords: number;
 }
 
 export const createTopics: ControllerApi<CreateTopicsRequest, CreateTopicsResponse> = {
@@ -74,6 +81,7 @@ export function* decideCreateTopics(
   const topics: TopicResult[] = [];
   const answered = new Set<string>();
   const effectiveConfigs = effectiveConfigsIn(state);
+  let recordsMax = RECORDS_PER_REQUEST_MAX;
   for (const topic of request.topics) {
     if (answered.has(topic.name)) continue;
     if (answered.size > 0) yield;
@@ -92,7 +100,8 @@ export function* decideCreateTopics(
     collisions.add(topic.name);
     topics.push(created.result);
     for (const record of created.records) records.push(record);
-    if (records.length > RECORDS_PER_REQUEST_MAX) {
+    recordsMax += created.addedRecords;
+    if (records.length > recordsMax) {
       yield;
       return { records: [], reply: refuseAll(request, tooManyRecords) };
     }
@@ -175,10 +184,19 @@ function* createTopic(
   if (quota?.take(assigned.assignments.length) === false) return quotaExceeded;
   if (assigned.assignments.length > PARTITIONS_PER_STEP) yield;
   const id = randomUuid(state.random);
+  const replicationFactor = assigned.assignments[0]?.length ?? 0;
+  // A restored topic gets the settings that it had.
+  const added = restore === undefined ? addedConfigs(state, topic, replicationFactor) : [];
+  const resource = { resourceType: ConfigResourceType.TOPIC, resourceName: topic.name };
   const records: ClusterRecord[] = [
     ...earlier,
     { kind: "TopicRecord", version: 0, value: { name: topic.name, topicId: id } },
     ...configs.records,
+    ...added.map((config): ClusterRecord => ({
+      kind: "ConfigRecord",
+      version: 0,
+      value: { ...resource, ...config },
+    })),
     ...notes.map(({ name, value }) => noteRecord(id, name, value)),
   ];
   const metadataVersion = metadataVersionOf(state.image);
@@ -195,20 +213,31 @@ function* createTopic(
     errorMessage: null,
     topicConfigErrorCode: ErrorCode.NONE,
     numPartitions: assigned.assignments.length,
-    replicationFactor: assigned.assignments[0]?.length ?? 0,
-    configs: effectiveConfigs(topic.configs),
+    replicationFactor,
+    configs: effectiveConfigs([...topic.configs, ...added]),
   };
-  return { result, records };
+  return { result, records, addedRecords: added.length };
+}
+
+function addedConfigs(
+  state: ControllerState,
+  { name, configs }: CreatableTopic,
+  replicationFactor: number,
+): CreatableTopic["configs"] {
+  if (configs.some((config) => config.name === MIN_INSYNC_REPLICAS)) return [];
+  const inSync = defaultMinInsyncReplicas(state, name, replicationFactor);
+  return inSync === undefined ? [] : [{ name: MIN_INSYNC_REPLICAS, value: String(inSync) }];
 }
 
 type EffectiveConfigs = (configs: CreatableTopic["configs"]) => TopicResult["configs"];
 
-/** The effective configs of new topics. Topics without configs of their own share one list. */
+/** The effective configs of new topics. Consecutive topics with the same configs share one list. */
 function effectiveConfigsIn(state: ControllerState): EffectiveConfigs {
-  let defaults: TopicResult["configs"] | undefined;
+  let last: { readonly key: string; readonly described: TopicResult["configs"] } | undefined;
   return (configs) => {
-    if (configs.length === 0) return (defaults ??= describeConfigs(state, new Map()));
-    return describeConfigs(state, textsOf(configs));
+    const key = JSON.stringify(configs);
+    if (last?.key !== key) last = { key, described: describeConfigs(state, textsOf(configs)) };
+    return last.described;
   };
 }
 
@@ -257,12 +286,12 @@ function assign(state: ControllerState, topic: CreatableTopic): AssignmentOutcom
     const message = "Number of partitions was set to an invalid non-positive value.";
     return { ok: false, error: apiError("INVALID_PARTITIONS", message) };
   }
-  const { config } = state;
-  return assignReplicas(
-    state,
-    numPartitions === DEFAULT ? config.get("num.partitions") : numPartitions,
-    replicationFactor === DEFAULT ? config.get("default.replication.factor") : replicationFactor,
-  );
+  const { config, image, quorum } = state;
+  const partitions = numPartitions === DEFAULT ? config.get("num.partitions") : numPartitions;
+  if (replicationFactor !== DEFAULT) return assignReplicas(state, partitions, replicationFactor);
+  const factor = defaultReplicationFactor(config, image, quorum.voterIds().length);
+  const isAutomatic = !config.isExplicit("default.replication.factor");
+  return assignReplicas(state, partitions, factor, { isAutomatic });
 }
 
 function assignByHand(state: ControllerState, topic: CreatableTopic): AssignmentOutcome {

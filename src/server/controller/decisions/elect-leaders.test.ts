@@ -11,7 +11,7 @@ const { PREFERRED, UNCLEAN } = ElectionType;
 
 /** Partitions of `orders` on brokers 1 to 3, with broker 1 as the preferred leader. */
 function machineWithPartitions(count: number, settings: readonly string[] = []): Machine {
-  const machine = Machine.withBrokers(3, settings);
+  const machine = Machine.withBrokers(3, ["min.insync.replicas=1", ...settings]);
   const assignments = Array.from({ length: count }, (_, partitionIndex) => {
     return { partitionIndex, brokerIds: [1, 2, 3] };
   });

@@ -10,30 +10,40 @@ import {
   type ApiError,
   type ControllerState,
 } from "./decision.ts";
-import { placementBroker, placeReplicas } from "./replica-placer.ts";
+import { placeReplicas } from "./replica-placer.ts";
 
 /** The replicas of each new partition, or the error. */
 export type AssignmentOutcome =
   | { readonly ok: true; readonly assignments: readonly (readonly number[])[] }
   | { readonly ok: false; readonly error: ApiError };
 
-/** Chooses the replicas of new partitions. */
+/**
+ * Chooses the replicas of new partitions. A factor that `isAutomatic` has counted the brokers that are stopping, so they get
+ * replicas like those that are down. Otherwise a rolling restart would refuse new topics.
+ */
 export function assignReplicas(
   state: ControllerState,
   partitions: number,
   replicationFactor: number,
+  { isAutomatic = false } = {},
 ): AssignmentOutcome {
   const refused = (reason: string): AssignmentOutcome => {
     const message = `Unable to replicate the partition ${replicationFactor} time(s): ${reason}`;
     return { ok: false, error: apiError("INVALID_REPLICATION_FACTOR", message) };
   };
-  const brokers = [...state.image.brokers.values()].filter(isUsable).map(placementBroker);
+  const brokers = [...state.image.brokers.values()]
+    .filter((broker) => (isAutomatic ? !isWhollyCordoned(broker) : isUsable(broker)))
+    .map(({ id, rack }) => ({ id, rack, fenced: !isActive(state.image, id) }));
   const placed = placeReplicas(brokers, partitions, replicationFactor, state.random);
   if (!placed.ok) {
     const cordons = [...state.image.brokers.values()]
       .filter(isWhollyCordoned)
       .map(({ id }) => ` Broker ${id} does not count, because its log directories are cordoned.`);
-    return refused(placed.reason + cordons.join(""));
+    const remedy =
+      isAutomatic && brokers.length < replicationFactor
+        ? " Start the other brokers, or set default.replication.factor on the controllers."
+        : "";
+    return refused(placed.reason + cordons.join("") + remedy);
   }
   for (const replicas of placed.assignments) {
     if (!replicas.some((id) => isActive(state.image, id))) {

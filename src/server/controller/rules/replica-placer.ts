@@ -1,4 +1,3 @@
-import type { BrokerImage } from "../../metadata/image.ts";
 import type { Random } from "../../../common/platform/random.ts";
 
 /** A broker that can get replicas. */
@@ -11,10 +10,6 @@ export interface PlacementBroker {
 export type Placement =
   | { readonly ok: true; readonly assignments: readonly (readonly number[])[] }
   | { readonly ok: false; readonly reason: string };
-
-export function placementBroker(broker: BrokerImage): PlacementBroker {
-  return { id: broker.id, rack: broker.rack, fenced: broker.fenced };
-}
 
 /**
  * Spreads replicas over racks and brokers like Kafka. The replicas of a partition go to one rack after the

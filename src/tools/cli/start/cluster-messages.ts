@@ -36,6 +36,3 @@ export type ToNode = typeof STOP | Ask;
 
 /** The other way: to stop in order. The end of the starting process means the same. */
 export const STOP = "stop";
-
-/** Precedes `name=value` in a node's arguments, for a setting that Moldau has chosen and the user has not. */
-export const DEFAULT_FLAG = "--default=";

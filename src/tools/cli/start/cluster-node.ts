@@ -6,7 +6,7 @@ import { readOptions } from "../command-line/option.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { problemOf } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
-import { DEFAULT_FLAG, STOP, type Ask, type FromNode, type ToNode } from "./cluster-messages.ts";
+import { STOP, type Ask, type FromNode, type ToNode } from "./cluster-messages.ts";
 import { Ending, endSoon } from "./ending.ts";
 import { readNodeConfiguration } from "./node-configuration.ts";
 import { factsOf } from "./node-facts.ts";
@@ -23,9 +23,7 @@ export async function runClusterNode(
   terminal: Terminal,
   argv: readonly string[],
 ): Promise<ExitCode> {
-  const isDefault = (word: string): boolean => word.startsWith(DEFAULT_FLAG);
-  const defaults = argv.filter(isDefault).map((word) => word.slice(DEFAULT_FLAG.length));
-  const parsed = await parseCommandLine(["start", ...argv.filter((word) => !isDefault(word))]);
+  const parsed = await parseCommandLine(["start", ...argv]);
   if (parsed.kind !== "run") return ExitCode.usage;
   const { args } = parsed;
   const options = readOptions(startOptions, parsed.given);
@@ -38,7 +36,7 @@ export async function runClusterNode(
     if (message === STOP) ending.stop();
     else void reply(message, answers);
   });
-  const configuration = readNodeConfiguration(terminal, args[0], { ...options, defaults });
+  const configuration = readNodeConfiguration(terminal, args[0], options);
   const logger = makeLogger(terminal, options, false, configuration.environment.logLevels);
   const own = {
     configuration,

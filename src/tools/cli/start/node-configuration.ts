@@ -50,8 +50,6 @@ export function readNodeConfiguration(
   > & {
     /** Takes no settings from variables, as Kafka's tools do. Config providers still see all variables. */
     readonly ignoresVariables?: boolean;
-    /** See `NodeFlags`. */
-    readonly defaults?: readonly string[];
   },
   dataFolder = options.data,
 ): NodeConfiguration {
@@ -75,7 +73,6 @@ export function readNodeConfiguration(
       ...(file === undefined ? {} : { file }),
       flags: {
         set,
-        defaults: options.defaults ?? [],
         anyControllerPort: options.development === true,
         ignoresVoterPort,
         ...(tier === undefined ? {} : { tier }),

@@ -1,6 +1,7 @@
 import type { Declaration } from "../../apply/declaration.ts";
 import { SCHEMAS_TOPIC } from "../../admin/names/internal-topics.ts";
 import { quorumVotersOf } from "../../../server/config/listeners.ts";
+import { defaultReplicationFactor } from "../../../server/controller/rules/default-replication.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import { largest } from "../../../common/core/lists.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
@@ -51,16 +52,15 @@ export async function awaitBrokers(
         "Declare fewer replicas. If more brokers will join, set MOLDAU_APPLY_BROKERS to the number of all brokers.",
     });
   }
-  const byDefault = config.get("default.replication.factor");
+  const voters = quorumVotersOf(config).length;
+  const byDefault = defaultReplicationFactor(config, node.broker.image, voters);
   const needed =
     brokers ??
     largest(
       missing.map(({ replicas = byDefault }) => replicas),
       1,
     );
-  const likely = config.get("process.roles").includes("controller")
-    ? quorumVotersOf(config).length
-    : 1;
+  const likely = config.get("process.roles").includes("controller") ? voters : 1;
   let othersUntilMs: number | undefined;
   const untilMs = clock.monotonicMs() + (waitMsMax ?? Infinity);
   for (; !signal.aborted && clock.monotonicMs() < untilMs; await sleep(clock, CHECK_MS, signal)) {

@@ -9,7 +9,6 @@ import { announce } from "../../start/announcement.ts";
 import { banner, type NodeFacts } from "../../start/banner.ts";
 import { openClusterFolder, type ClusterFolder } from "../../../host/cluster/cluster-folder.ts";
 import { listenersOfNodes, type NodesListeners } from "../../../host/cluster/cluster-listeners.ts";
-import { DEFAULT_FLAG } from "../../start/cluster-messages.ts";
 import { Ending } from "../../start/ending.ts";
 import { LocalCluster, type NodePlan } from "../../../host/cluster/local-cluster.ts";
 import { readNodeConfiguration } from "../../start/node-configuration.ts";
@@ -204,7 +203,7 @@ function plansOf(
   const monitor = monitorAddress(options.monitor, terminal.env);
   return nodes.map((node, index): ProcessPlan => {
     const set = [
-      ...defaultsOf(config, nodes.length, index),
+      ...(config.isExplicit("broker.rack") ? [] : [`broker.rack=rack-${(index % RACKS) + 1}`]),
       ...options.set,
       `process.roles=${node.isController ? "broker,controller" : "broker"}`,
       `node.id=${node.id}`,
@@ -214,8 +213,6 @@ function plansOf(
     const args = [
       ...(file === undefined ? [] : [file]),
       ...set.flatMap((setting) => ["--set", setting]),
-      // A cluster that has grown from one node has stored another value, which is no mistake of the user.
-      ...(nodes.length >= 3 ? [`${DEFAULT_FLAG}min.insync.replicas=2`] : []),
       ...(options.tier === undefined ? [] : [`--tier=${options.tier}`]),
       ...(secureFolder === undefined ? [] : [`--secure-folder=${secureFolder}`]),
       ...(options.unprotected ? ["--unprotected"] : []),
@@ -237,15 +234,6 @@ function plansOf(
       env: { ...env, ...NO_DECLARATION },
     };
   });
-}
-
-/** Settings with which topics survive the loss of a node, if the user has not set others. */
-function defaultsOf(config: BrokerConfig, brokers: number, index: number): string[] {
-  const defaults: [BrokerSettingName, string | number][] = [
-    ["broker.rack", `rack-${(index % RACKS) + 1}`],
-    ["default.replication.factor", Math.min(brokers, 3)],
-  ];
-  return defaults.flatMap(([name, value]) => (config.isExplicit(name) ? [] : [`${name}=${value}`]));
 }
 
 /** Prints the lines of all nodes, each with the id of its node. */
