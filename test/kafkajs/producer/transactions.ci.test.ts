@@ -62,63 +62,7 @@ for (const version of [1, 2]) {
       assert.equal((await admin.groupOffsets("billing"))[0]?.offset, 1);
     });
 
-    test("a transaction can be committed without its refused calls, which is logged", async () => {
-      await using scene = await sceneOf(version);
-      const producer = await scene.connect(config);
-      const mistakes: ((transaction: Transaction) => Promise<unknown>)[] = [
-        (transaction) => transaction.send(orders("x".repeat(1_100_000))),
-        (transaction) => transaction.send({ ...orders("a"), topic: "no name" }),
-        (transaction) => transaction.send({ ...orders("a"), acks: 1 }),
-        (transaction) => transaction.sendOffsets(offsetsAt("next")),
-      ];
-      for (const mistake of mistakes) {
-        const empty = await producer.transaction();
-        await failureOf(mistake(empty));
-        await empty.commit();
-        const transaction = await producer.transaction();
-        await transaction.send(orders("a"));
-        scene.broker.faults.loseAnswer("Produce");
-        // Calls with different codecs do not share a batch, so these wait behind the mistake.
-        await Promise.all([
-          failureOf(mistake(transaction)),
-          ...["b", "c", "d"].map((value, at) =>
-            transaction.send({ ...orders(value), compression: at % 2 }),
-          ),
-          transaction.commit(),
-        ]);
-        assert.match(scene.logged.splice(0).at(-1)!, /^ERROR A transaction was committed although/);
-      }
-      assert.equal((await scene.values()).join(""), "abcd".repeat(mistakes.length));
-    });
-
-    test("a failed call that may be written costs no later record, and stays in its transaction", async () => {
-      await using scene = await sceneOf(version);
-      const { faults } = scene.broker;
-      const producer = await scene.connect({ ...config, transactionTimeout: 900_000 });
-      let expected = "";
-      for (const isWritten of [true, false]) {
-        for (const next of ["commit", "abort", "repeat", "send", "reconnect", "fail"]) {
-          const transaction = await producer.transaction();
-          await transaction.send(orders("a"));
-          if (isWritten) faults.loseAnswer("Produce", { times: Infinity });
-          else faults.answer("Produce", "UNKNOWN_SERVER_ERROR", { times: Infinity });
-          await failureOf(transaction.send(orders("?")));
-          if (next === "fail") await failureOf(transaction.send(orders("lost")));
-          faults.heal();
-          if (next === "reconnect") await producer.disconnect().then(() => producer.connect());
-          if (next === "repeat") await transaction.send(orders("?"));
-          if (next === "commit") expected += isWritten ? "a?" : "a";
-          else if (next !== "abort") {
-            await transaction.send(orders("b"));
-            expected += "a?b";
-          }
-          await (next === "abort" ? transaction.abort() : transaction.commit());
-        }
-      }
-      assert.equal((await scene.values()).join(""), expected);
-    });
-
-    test("a transaction continues after a coordinator's refusal, but not after a lost sequence", async () => {
+    test("a transaction with a failed call can only be aborted, and its repetition is written once", async () => {
       await using scene = await sceneOf(version);
       const { faults } = scene.broker;
       const producer = await scene.connect({
@@ -127,27 +71,49 @@ for (const version of [1, 2]) {
         allowAutoTopicCreation: false,
       });
       await scene.broker.topic("gone").create();
-      const { admin } = await scene.broker.connect();
       const toGone = { ...orders("lost"), topic: "gone" };
       await producer.send(toGone);
+      const { admin } = await scene.broker.connect();
       await admin.deleteTopics(["gone"]);
-      const transaction = await producer.transaction();
-      await failureOf(transaction.send(toGone));
-      if (version === 1) {
-        faults.loseAnswer("AddPartitionsToTxn", { times: Infinity });
-        await failureOf(transaction.send(orders("lost")));
-        faults.heal();
+      type Call = (transaction: Transaction) => Promise<unknown>;
+      const send: Call = (transaction) => transaction.send(orders("lost"));
+      const always = { times: Infinity };
+      const failures: [call: Call, fault?: () => unknown][] = [
+        [(transaction) => transaction.send(toGone)],
+        [(transaction) => transaction.send(orders("x".repeat(1_100_000)))],
+        [(transaction) => transaction.sendBatch({ topicMessages: [{ ...toGone, topic: "a b" }] })],
+        [(transaction) => transaction.send({ ...orders("lost"), acks: 1 })],
+        [(transaction) => transaction.sendOffsets(offsetsAt("next"))],
+        [
+          (transaction) => transaction.sendOffsets(offsetsAt("1")),
+          () => faults.answer("TxnOffsetCommit", "GROUP_AUTHORIZATION_FAILED"),
+        ],
+        [send, () => faults.loseAnswer("Produce", always)],
+        [send, () => faults.answer("Produce", "UNKNOWN_SERVER_ERROR", always)],
+        [send, () => faults.answer("Produce", "OUT_OF_ORDER_SEQUENCE_NUMBER")],
+      ];
+      const isRefused = { name: REFUSED, message: /can only be aborted.*Call abort\(\)/s };
+      let expected = "";
+      for (const [call, fault] of failures) {
+        for (const way of ["alone", "after a record", "during the commit", "before a reconnect"]) {
+          const transaction = await producer.transaction();
+          if (way !== "alone") await send(transaction);
+          fault?.();
+          const failing = failureOf(call(transaction));
+          if (way === "during the commit") await assert.rejects(transaction.commit(), isRefused);
+          await failing;
+          faults.heal();
+          if (way === "before a reconnect")
+            await producer.disconnect().then(() => producer.connect());
+          await assert.rejects(send(transaction), isRefused);
+          await assert.rejects(transaction.commit(), isRefused);
+          await transaction.abort();
+          await commit(producer, "a");
+          expected += "a";
+        }
       }
-      faults.answer("TxnOffsetCommit", "GROUP_AUTHORIZATION_FAILED");
-      await failureOf(transaction.sendOffsets(offsetsAt("1")));
-      await transaction.send(orders("a"));
-      await transaction.commit();
-      assert.match(scene.logged.at(-1)!, /^ERROR A transaction was committed although/);
-      const broken = await producer.transaction();
-      faults.answer("Produce", "OUT_OF_ORDER_SEQUENCE_NUMBER");
-      await failureOf(broken.send(orders("lost")));
-      await assert.rejects(broken.commit(), /can only be aborted/);
-      assert.deepEqual(await scene.values(), ["a"]);
+      assert.equal((await scene.values()).join(""), expected);
+      assert.deepEqual(await admin.groupOffsets("billing"), []);
     });
 
     test("a fenced producer stays fenced, also after it has reconnected", async () => {

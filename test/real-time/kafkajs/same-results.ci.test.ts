@@ -48,16 +48,15 @@ const programs: Record<string, (scene: Scene) => Promise<unknown>> = {
       await client.disconnect();
     }
   },
-  async "a transaction is committed after failed calls"({ broker, producer, topic }) {
+  async "a transaction is aborted and repeated after a failed call"({ broker, producer, topic }) {
     const transaction = await producer.transaction();
     await transaction.send(record(topic, "a"));
     broker.faults.answer("Produce", "UNKNOWN_SERVER_ERROR");
     await assert.rejects(transaction.send(record(topic, "b")));
-    await transaction.send(record(topic, "b"));
-    broker.faults.answer("TxnOffsetCommit", "GROUP_AUTHORIZATION_FAILED");
-    const topics = [{ topic, partitions: [{ partition: 0, offset: "1" }] }];
-    await assert.rejects(transaction.sendOffsets({ consumerGroupId: topic, topics }));
-    await transaction.commit();
+    await transaction.abort();
+    const repeated = await producer.transaction();
+    await repeated.send(record(topic, "b"));
+    await repeated.commit();
   },
   async "a registered codec handles records, and fails only its own call"(scene) {
     const { codecs, producer, topic } = scene;

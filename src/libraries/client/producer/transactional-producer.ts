@@ -72,7 +72,7 @@ export let engineOf: (
 /** For `src/libraries/kafkajs`, which writes sets of records, and continues with the same identity after a reconnect. */
 export let partsOf: (producer: TransactionalProducer) => {
   readonly engine: Pick<ProducerEngine, "addSets" | "drain">;
-  readonly manager: Pick<TransactionManager, "current" | "state" | "mayLackRecords">;
+  readonly manager: Pick<TransactionManager, "current" | "state">;
   /** Keeps `close` from aborting. Returns whether a transaction is open. */
   leaveOpen(): boolean;
   /** Continues the transaction that a closed producer has left open. This producer must be unused. */

@@ -40,7 +40,6 @@ export function createProducer(context: ClientContext, given: ProducerConfig = {
   const transactions = new Transactions({
     transactionalId,
     sentOffsets: context.sentOffsets,
-    logger: owner.logger,
     withSession: (use) => lifecycle.withSession(use),
     readCall: (batch) => read(batch, true),
   });

@@ -120,7 +120,6 @@ export class Session {
       ...options,
       transactionTimeoutMs,
     });
-    partsOf(this.#transactional).manager.mayLackRecords = true;
     return this.#transactional;
   }
 

@@ -8,7 +8,6 @@ import type { Transaction as ClientTransaction } from "../../client/producer/tra
 import { countingFailure, failedTransactions } from "../../client/reading/failed-transactions.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
-import type { Logger } from "../logger.ts";
 import type { SentOffsets } from "../sent-offsets.ts";
 import { PendingCalls } from "./pending-calls.ts";
 import { batchOf, type Batch, type SendCall } from "./send-call.ts";
@@ -20,7 +19,6 @@ const ENDED = "Cannot continue to use transaction once ended";
 /** What transactions need of their producer. */
 export interface TransactionHost {
   readonly transactionalId: string | undefined;
-  readonly logger: Logger;
   readonly sentOffsets: SentOffsets;
   /** Connects if necessary. */
   withSession<T>(use: (session: Session) => Promise<T>): Promise<T>;
@@ -106,8 +104,6 @@ class OpenTransaction {
   /** The move to a new session after a `disconnect`. */
   #moving: Promise<void> | undefined;
   readonly #pending = new PendingCalls();
-  /** The producer's count of written records, less those of this transaction. */
-  #recordsBefore: number;
   /** One function for each `sendOffsets`, which tells the consumers of the commit. */
   readonly #offsetListeners: (() => void)[] = [];
   #hasCalls = false;
@@ -125,7 +121,6 @@ class OpenTransaction {
     this.#session = session;
     this.#producer = producer;
     this.#transaction = transaction;
-    this.#recordsBefore = producer.metrics.recordsSent;
   }
 
   /** Whether the transaction keeps the producer from beginning another one. */
@@ -182,7 +177,6 @@ class OpenTransaction {
         const former = this.#producer;
         this.#producer = this.#host.producerOf(session);
         this.#transaction = partsOf(this.#producer).takeOver(former);
-        this.#recordsBefore -= former.metrics.recordsSent;
         this.#session = session;
         return Promise.resolve();
       }),
@@ -191,6 +185,7 @@ class OpenTransaction {
 
   async #add<T>(call: () => Promise<T>): Promise<T> {
     this.#checkActive();
+    this.#checkComplete();
     this.#hasCalls = true;
     return await this.#pending.during(async () => {
       try {
@@ -242,21 +237,16 @@ class OpenTransaction {
     }
   }
 
-  async #commit(): Promise<void> {
-    if (this.#loss === undefined) return this.#transaction.commit();
-    const reason = messageOf(this.#loss.cause);
-    if (partsOf(this.#producer).manager.state !== "open") {
-      const message = `The transaction can only be aborted, because one of its calls failed: ${reason}`;
-      throw new KafkaJSNonRetriableError(message, this.#loss);
-    }
-    // The coordinator may not know a transaction whose records were all refused, and would then refuse its commit.
-    const isEmpty =
-      this.#offsetListeners.length === 0 &&
-      this.#producer.metrics.recordsSent === this.#recordsBefore;
-    await (isEmpty ? this.#transaction.abort() : this.#transaction.commit());
-    this.#host.logger.error(
-      `A transaction was committed although one of its calls failed: ${reason}`,
-    );
+  /** Unlike kafkajs, which would commit the other calls, and so a debit without its credit. */
+  #checkComplete(): void {
+    if (this.#loss === undefined) return;
+    const message = `The transaction can only be aborted, because one of its calls failed: ${messageOf(this.#loss.cause)}. Call abort(), and repeat the whole transaction`;
+    throw new KafkaJSNonRetriableError(message, this.#loss);
+  }
+
+  #commit(): Promise<void> {
+    this.#checkComplete();
+    return this.#transaction.commit();
   }
 }
 

@@ -1,4 +1,3 @@
-import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { Clock, Timer } from "../../../../common/platform/clock.ts";
 import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
@@ -44,11 +43,6 @@ export interface IdentitySource {
   readonly transactionalId: string | null;
   /** Whether writing to a partition adds it to the transaction (KIP-890). */
   readonly addsImplicitly: boolean;
-  /**
-   * Whether {@link continuesAfter} can be true. A partition then has one batch in flight, because a later batch could not
-   * safely change its sequence after it was sent.
-   */
-  readonly mayLackRecords?: boolean;
   /** Requests an identity if there is none. */
   want(): void;
   /** Replaces an identity after lost sequences. This may take a while. */
@@ -61,12 +55,6 @@ export interface IdentitySource {
   refused(error: Error): void;
   /** Gives up idempotence after a broker has refused it, if the options allow that. Returns whether they do. */
   doWithout?(refusal: KafkaError): boolean;
-  /** Whether a transaction may be committed without the records that have failed with this error. */
-  continuesAfter?(error: Error): boolean;
-  /** Call this when a transaction continues after a failed batch that may be written. */
-  leftInDoubt?(): void;
-  /** Partitions that could not be added to a transaction that continues. The sender removes them and fails their batches. */
-  readonly refusals?: (TopicPartition & { readonly error: Error })[];
   /** Called before sets of records for a topic are put into batches. */
   beforeSets?(topic: TopicMetadata): void;
 }

@@ -10,7 +10,6 @@ import type { RecordView } from "../../../../common/records/record-cursor.ts";
 import type { BufferPool } from "./buffer-pool.ts";
 import type { Delivery } from "../records/delivery.ts";
 import { errorOf } from "../records/producer-error.ts";
-import { haveSameRecords, type DoubtfulBatch } from "./doubtful-batch.ts";
 import type { ProducerIdentity } from "./identity.ts";
 import type { RecordSet, SetDelivery } from "./record-set.ts";
 
@@ -75,8 +74,6 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
   /** Whether it waits for the bytes of {@link encodeSet}. */
   isEncoding = false;
   #encodingError: Error | undefined;
-  /** Whether it is a {@link DoubtfulBatch} that is sent again. */
-  isRestored = false;
   /** The last error. */
   lastError: unknown;
   identity: ProducerIdentity | undefined;
@@ -187,28 +184,6 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
       this.#encodingError = errorOf(thrown);
     }
     this.isEncoding = false;
-  }
-
-  /** Fills an empty batch with the records and the sequence of a failed one. No caller waits for them. */
-  restore({ bytes, count, identity, baseSequence }: DoubtfulBatch): void {
-    this.#takeBuilder();
-    this.#bytes = bytes;
-    this.#count = count;
-    this.#sets = [];
-    this.identity = identity;
-    this.baseSequence = baseSequence;
-    this.mayBeWritten = true;
-    this.isRestored = true;
-  }
-
-  /** Takes the sequence of a failed batch if it has the same records. Returns whether it has. */
-  repeat({ bytes, count, identity, baseSequence }: DoubtfulBatch, pool: BufferPool): boolean {
-    if (count !== this.#count || this.#encodingError !== undefined) return false;
-    this.#bytes ??= this.#takeBuilder().finish();
-    if (!haveSameRecords(bytes, this.#bytes)) return false;
-    this.seal(identity, baseSequence, pool);
-    this.mayBeWritten = true;
-    return true;
   }
 
   /**

@@ -3,7 +3,6 @@ import { assert } from "../../../../common/core/assert.ts";
 import type { Random } from "../../../../common/platform/random.ts";
 import type { TopicMetadata } from "../../cluster/cluster.ts";
 import type { AnyTopic } from "../../topics/topic.ts";
-import type { DoubtfulBatch } from "./doubtful-batch.ts";
 import { Fifo } from "./fifo.ts";
 import type { ProducerIdentity } from "./identity.ts";
 import type { ParkedBarrier, ParkedRecord } from "./parked-record.ts";
@@ -59,7 +58,6 @@ export class PartitionQueue implements PartitionLoad {
   failures = 0;
   /** Bytes of the last batch, as a guess for the next one. */
   expectedBytes = 0;
-  doubtful: DoubtfulBatch | undefined;
   #identity: ProducerIdentity | undefined;
   /** Whether a part of the sequence will never be written, so that the next batch needs another identity. */
   #hasGap = false;
@@ -103,7 +101,7 @@ export class PartitionQueue implements PartitionLoad {
   }
 
   isIdleSince(sinceMs: number): boolean {
-    return this.isEmpty && this.doubtful === undefined && this.#launchedMs < sinceMs;
+    return this.isEmpty && this.#launchedMs < sinceMs;
   }
 
   /** Whether the partition has used sequences of the producer's identity, or that is not known. */
@@ -222,37 +220,11 @@ export class PartitionQueue implements PartitionLoad {
     this.isCareful = true;
   }
 
-  /**
-   * Lets the later batches move up to the place of a removed one, under the same identity. Returns false if that is not
-   * safe: a broker that got one of them with its former sequence would take another batch for a duplicate. A batch
-   * that may be written keeps its place, and becomes {@link doubtful}.
-   */
-  leaveOut(batch: QueuedBatch): boolean {
-    if (batch.identity === undefined) return true;
-    const later = this.pending.filter(({ order }) => order > batch.order);
-    const wasSent = this.inFlight.length > 0 || later.some(({ attempts }) => attempts > 0);
-    const isDoubted = this.doubtful !== undefined || later.some((one) => one.mayBeWritten);
-    if (this.#hasGap || wasSent || isDoubted) return false;
-    const { identity, baseSequence, count, mayBeWritten } = batch;
-    if (mayBeWritten) {
-      // The part of a split batch has no bytes before its first attempt.
-      if (!batch.isSealed) return false;
-      this.doubtful = { identity, baseSequence, count, bytes: Buffer.from(batch.bytes) };
-    }
-    this.#nextSequence = mayBeWritten ? batch.nextSequence : baseSequence;
-    for (const one of later) {
-      one.identity = undefined;
-      one.baseSequence = -1;
-    }
-    return true;
-  }
-
   /** Continues the sequence of the same partition in a closed producer. */
   takeOver(former: PartitionQueue): void {
     this.#identity = former.#identity;
     this.#nextSequence = former.#nextSequence;
     this.#hasGap = former.#hasGap;
-    this.doubtful = former.doubtful;
   }
 
   /** A removed batch will not be sent again, so its place in the sequence stays empty. */

@@ -7,7 +7,6 @@ import { brokerError } from "../../errors.ts";
 import { BufferPool } from "./buffer-pool.ts";
 import type { Delivery } from "../records/delivery.ts";
 import { bytesOf, FailedParkedRecord, type FailedRecords } from "./failed-records.ts";
-import type { ProducerIdentity } from "./identity.ts";
 import type { ResolvedOptions } from "../producer-options.ts";
 import { partitionOfKey } from "./partitioner.ts";
 import { ProducerBatch, type BatchFormat } from "./producer-batch.ts";
@@ -196,20 +195,6 @@ export class RecordAccumulator {
     const { memoryBytes } = batch;
     batch.appendSet(set);
     this.#metrics.bufferedBytes += batch.memoryBytes - memoryBytes;
-  }
-
-  /** Puts the partition's doubtful batch in front of its next one. A batch of an earlier transaction is forgotten. */
-  restoreDoubtful(queue: PartitionQueue, current: ProducerIdentity | undefined): void {
-    const { doubtful } = queue;
-    const next = queue.pending[0];
-    if (doubtful === undefined || next === undefined || next.isEncoding) return;
-    queue.doubtful = undefined;
-    if (doubtful.identity !== current || next.repeat(doubtful, this.pool)) return;
-    const place = { order: next.order - 1, createdMs: next.createdMs };
-    const batch = new ProducerBatch(queue, next.format, this.pool.take(BATCH_HEADER_BYTES), place);
-    batch.restore(doubtful);
-    queue.putBack(batch);
-    this.#metrics.bufferedBytes += batch.memoryBytes;
   }
 
   /** Continues the sequences of a closed producer. Call it before the first record. */

@@ -125,7 +125,6 @@ export class Sender {
     const { accumulator, identities } = this.#parts;
     const nowMs = this.#clock.monotonicMs();
     if (nowMs >= this.#expireAtMs) this.#expire(nowMs);
-    if (identities.mayLackRecords === true) this.#failRefused();
     if (!accumulator.isEmpty) {
       identities.want();
       if (identities.unwritableReason !== undefined) this.failAll(identities.unwritableReason);
@@ -134,19 +133,10 @@ export class Sender {
     this.#watchTime(nowMs);
   }
 
-  #failRefused(): void {
-    const { accumulator, identities } = this.#parts;
-    for (const { topic, partition, error } of identities.refusals?.splice(0) ?? []) {
-      const queue = accumulator.topicOf(topic).queues[partition];
-      if (queue !== undefined) this.#failPending(queue, error);
-    }
-  }
-
   /** Chooses batches for one more request to each broker that can take one. */
   #choose(nowMs: number): boolean {
-    const { accumulator, identities, options } = this.#parts;
+    const { accumulator, options } = this.#parts;
     for (const queue of accumulator.busy) {
-      accumulator.restoreDoubtful(queue, identities.current);
       const batch = queue.pending[0];
       if (batch === undefined || batch.isEncoding || !this.#maySend(queue, batch, nowMs)) continue;
       if (queue.isGone) {
@@ -179,7 +169,6 @@ export class Sender {
     if (inFlight.length > 0) {
       if (queue.isCareful || !identities.isIdempotent) return false;
       if (inFlight.length >= options.inFlightRequestsMax) return false;
-      if (identities.mayLackRecords === true) return false;
     }
     if (queue.notBeforeMs > nowMs) {
       this.#wakeAt(queue.notBeforeMs);
@@ -489,12 +478,6 @@ export class Sender {
       this.#retry(batch, error, isFirst);
       return;
     }
-    // Later batches can take the place of this one only if the earlier attempt was refused too.
-    const isFinal = !error.retriable && !perhapsWritten.has(code);
-    if (isFinal && batch.mayBeWritten && identities.continuesAfter?.(error) === true) {
-      this.#lookFor(batch, error);
-      return;
-    }
     // Sets belong to different callers, who must not fail together.
     const mayBeSplit =
       batch.canSplit && !batch.isAbandoned && (batch.hasSets || !batch.mayBeWritten);
@@ -643,18 +626,13 @@ export class Sender {
   /** Fails a batch that was removed from its queue. */
   #giveUp(batch: QueuedBatch, error: Error): void {
     const { accumulator, identities, metrics, onGivenUp } = this.#parts;
-    const isLeftOut = identities.continuesAfter?.(error) === true && batch.queue.leaveOut(batch);
-    if (!isLeftOut) batch.queue.giveUp(batch);
+    batch.queue.giveUp(batch);
     if (!batch.isAbandoned) {
       metrics.recordsFailed += batch.count;
       onGivenUp(batch, error);
     }
-    if (!isLeftOut) identities.gaveUp(error);
+    identities.gaveUp(error);
     accumulator.complete(batch);
-    if (!isLeftOut || !batch.mayBeWritten) return;
-    identities.leftInDoubt?.();
-    // The later batches would restore it again and again.
-    if (batch.isRestored) this.#failPending(batch.queue, error);
   }
 
   /** Fails batches that were not acknowledged in time. */

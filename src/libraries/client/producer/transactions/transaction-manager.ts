@@ -54,17 +54,6 @@ const fatalCodes: ReadonlySet<string> = new Set([
   "CLOSED",
 ]);
 
-/** Codes that say that the broker has ended the transaction, or may have lost its acknowledged records. */
-const breakingCodes: ReadonlySet<string> = new Set([
-  "PRODUCER_FENCED",
-  "INVALID_PRODUCER_EPOCH",
-  "INVALID_PRODUCER_ID_MAPPING",
-  "INVALID_TXN_STATE",
-  "TRANSACTION_ABORTABLE",
-  "OUT_OF_ORDER_SEQUENCE_NUMBER",
-  "UNKNOWN_PRODUCER_ID",
-]);
-
 export interface TransactionManagerOptions {
   readonly transactionalId: string;
   readonly timeoutMs: number;
@@ -85,9 +74,6 @@ export class TransactionManager implements IdentitySource {
   readonly transactionalId: string;
   current: ProducerIdentity | undefined;
   fatal: Error | undefined;
-  /** Whether a program may commit after records or offsets have failed, as with kafkajs. */
-  mayLackRecords = false;
-  readonly refusals: NonNullable<IdentitySource["refusals"]> = [];
   readonly #coordinator: TransactionCoordinator;
   readonly #cluster: Cluster;
   readonly #options: TransactionManagerOptions;
@@ -278,7 +264,7 @@ export class TransactionManager implements IdentitySource {
       const version = this.#version;
       await this.#coordinator.commitOffsets(current, version, metadata, offsets, deadline);
     } catch (thrown) {
-      if (!this.continuesAfter(errorOf(thrown))) this.#failed(thrown);
+      this.#failed(thrown);
       throw thrown;
     }
   }
@@ -317,36 +303,13 @@ export class TransactionManager implements IdentitySource {
         this.#isKnown = true;
         for (const [name] of wanted) this.#added.add(name);
       } catch (thrown) {
-        this.#notAdded(partitions, errorOf(thrown));
+        this.#failed(thrown);
+        this.#wanted.clear();
       }
       for (const [name] of wanted) this.#wanted.delete(name);
     }
     this.#adding = undefined;
     this.#onChange();
-  }
-
-  #notAdded(partitions: readonly TopicPartition[], error: Error): void {
-    if (!this.continuesAfter(error)) {
-      this.#failed(error);
-      this.#wanted.clear();
-      return;
-    }
-    // If the error names a topic, the sender asks for the others again.
-    const named = error instanceof KafkaError ? error.context.topic : undefined;
-    for (const one of partitions) {
-      if (one.topic === (named ?? one.topic)) this.refusals.push({ ...one, error });
-    }
-  }
-
-  continuesAfter(error: Error): boolean {
-    const ends =
-      error instanceof KafkaError && (fatalCodes.has(error.code) || breakingCodes.has(error.code));
-    return this.mayLackRecords && this.#isTakingRecords && !ends;
-  }
-
-  /** A new epoch keeps the batch out of the next transaction. */
-  leftInDoubt(): void {
-    this.#needsEpoch = true;
   }
 
   gaveUp(error: Error): void {
