@@ -6,6 +6,7 @@ import { SMALL_RESULT_BYTES } from "../../src/libraries/postgres/relay/batch.ts"
 import { numbers, sorted } from "../client/kit-scene.fixture.ts";
 import {
   commit,
+  countRows,
   database,
   openDatabase,
   orders,
@@ -106,24 +107,29 @@ test("there is no warning if another instance relays, also after a handover, or 
   assert.deepEqual([await scene.delivered(), scene.warnings], [["1"], []]);
 });
 
-test("a relay warns once of a topic that differs from its declaration, and sends its events", async () => {
+test("a relay holds a topic that expires records against its declaration, also a re-created one, and loses no event", async () => {
   await using scene = await OutboxScene.open();
-  await scene.kit.broker.topic("positions").create({ partitions: 1 });
-  const config = { "cleanup.policy": "compact" };
-  const topics = [orders, topic("positions", { partitions: 3, config })];
-  const { kafka, outbox } = await scene.relaying({ topics });
-  await commit(outbox, ["1"], "positions");
-  await scene.delivered("positions");
-  await kafka.admin.fenceProducers(["shop.outbox"]);
-  await commit(outbox, ["2"], "positions");
-  assert.deepEqual(await scene.delivered("positions"), ["1", "2"]);
-  assert.equal(scene.warnings.filter((line) => line.includes("declaration")).length, 1);
-  scene.assertWarned(
-    /positions.*partitions 1 instead of 3; cleanup.policy delete instead of compact/,
-  );
+  const positions = topic("positions", { config: { "cleanup.policy": "compact" } });
+  await scene.kit.broker.topic("positions").create();
+  const { kafka, outbox } = await scene.relaying({ topics: [orders, positions] });
+  for (const other of ["a", "b"]) {
+    await commit(outbox, ["1", "2"], "positions");
+    await commit(outbox, [other]);
+    const error = await scene.until("an error", async () => (await outbox.status()).lastError);
+    assert.match(error, /Run: moldau topic alter positions -c cleanup.policy=compact$/);
+    await scene.kit.pause(30_000);
+    assert.deepEqual(await scene.kit.broker.topic("positions").records(), []);
+    assert.equal(await countRows("events"), 2);
+    await kafka.admin.ensure(positions, { alter: true });
+    assert.deepEqual(await scene.delivered("positions"), ["1", "2"]);
+    await scene.until("no error", async () => (await outbox.status()).lastError === undefined);
+    await kafka.admin.deleteTopics(["positions"]);
+    await scene.kit.broker.topic("positions").create();
+  }
+  assert.deepEqual(await scene.delivered(), ["a", "b"]);
 });
 
-test("a scheduled event that replaces one of another topic warns once, and no other one does", async () => {
+test("a scheduled event replaces one of another topic only after a cancel", async () => {
   await using scene = await OutboxScene.open();
   const { outbox } = await scene.relaying();
   await database.transaction(async (tx) => {
@@ -132,17 +138,16 @@ test("a scheduled event that replaces one of another topic warns once, and no ot
     for (const name of ["7", "8"]) {
       await schedule("reminders", name);
       await schedule("reminders", name);
-      await schedule("reviews", name);
+      await assert.rejects(schedule("reviews", name), { remedy: /cancel it first/ });
     }
-    await schedule("mails", "9");
-    await schedule("mails", "9");
-    await outbox.cancel(tx, "9");
-    await schedule("reviews", "9");
+    await outbox.cancel(tx, "8");
+    await schedule("reviews", "8");
   });
-  assert.equal(scene.warnings.length, 1);
-  scene.assertWarned(/another topic.*"name":"7","topic":"reviews","replacedTopic":"reminders"/);
-  const stored = await query(database, "SELECT DISTINCT topic FROM moldau_outbox.scheduled", []);
-  assert.deepEqual(stored, [{ topic: "reviews" }]);
+  const stored = "SELECT topic FROM moldau_outbox.scheduled ORDER BY name";
+  assert.deepEqual(await query(database, stored, []), [
+    { topic: "reminders" },
+    { topic: "reviews" },
+  ]);
 });
 
 test("the class Outbox is a token for injection, and says how to create one", async () => {

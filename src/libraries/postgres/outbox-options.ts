@@ -62,7 +62,7 @@ export const outboxOptions = declareOptions({
   connections: whole({ min: 1 }).or(5),
   /** The most connections that the pool opens. Workers warn if they would leave too few of them. An adapter sets it. */
   poolSize: count(),
-  /** Topics that the relay creates if they are missing, so that the start of the service needs no broker. */
+  /** Topics that the relay creates if they are missing, so that the start of the service needs no broker. It holds the events of one that expires records against its declaration. */
   topics: listOf(typedTopic),
   /** The PostgreSQL schema of the tables. Services that share a database each choose one. Default `moldau_outbox`. */
   schema: schemaName.or(DEFAULT_SCHEMA),
@@ -112,7 +112,7 @@ export const relayOptions = declareOptions({
 export interface RelayOptions extends TypeOf<typeof relayOptions>, Named {}
 
 export const scheduleOptions = declareOptions({
-  /** The name for `cancel`. The event replaces a waiting one with this name. Default: the event's id. */
+  /** The name for `cancel`. The event replaces a waiting one with this name, and is refused if that has another topic. Default: the event's id. */
   name: storedName,
   /** The time at which the event is due, by the database's clock. */
   at: date(),

@@ -90,7 +90,6 @@ export class Outbox<Tx = unknown> {
   readonly #watch: RelayWatch;
   readonly #relay = new SharedRelay((signal) => this.#runRelay(signal));
   readonly #workers: OutboxWorkers;
-  readonly #warnedReplacements = new Set<string>();
   #hasWarnedOfIds = false;
 
   /** Use {@link postgresOutbox}. The class is exported as a token for dependency injection. */
@@ -208,25 +207,14 @@ export class Outbox<Tx = unknown> {
     this.#gauges.register();
     const { clock } = this.#kafka.cluster.platform;
     const id = await this.#encoder.store(topic, record, async (event) => {
-      const replaced = await this.#writer.schedule(transaction, event, dueBy(clock, due));
-      if (replaced !== undefined) this.#warnOfReplacement(due.name, replaced, (await event).topic);
+      if (await this.#writer.schedule(transaction, event, dueBy(clock, due))) return;
+      throw invalidOption(
+        `an event for another topic than ${(await event).topic} is already scheduled as "${due.name}"`,
+        "All topics share the names of scheduled events, so give each kind a prefix, as in reminder:42. To replace the event, cancel it first.",
+      );
     });
     this.#watch.stored({ isScheduled: true });
     return id;
-  }
-
-  /** Warns once for each pair of topics. */
-  #warnOfReplacement(name: string | undefined, replacedTopic: string, topic: string): void {
-    const pair = `${replacedTopic} ${topic}`;
-    if (this.#warnedReplacements.has(pair)) return;
-    this.#warnedReplacements.add(pair);
-    this.#kafka.cluster.logger.warn("a scheduled event has replaced one of another topic", {
-      name,
-      topic,
-      replacedTopic,
-      remedy:
-        "All topics share the names of scheduled events, so give each kind a prefix, as in reminder:42. If you mean to replace the event, cancel it first.",
-    });
   }
 
   /**

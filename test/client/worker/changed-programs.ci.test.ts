@@ -4,7 +4,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { isKafkaError, topic } from "../../../src/index.ts";
+import { isKafkaError, topic, TopicMismatch } from "../../../src/index.ts";
+import { streams } from "../../../src/libraries/streams/index.ts";
 import { runCommand } from "./command.fixture.ts";
 import { group, openShop, orders, refunds } from "./shop.fixture.ts";
 
@@ -34,8 +35,6 @@ test("each remedy for a missing topic creates it as it is declared", async () =>
   assert.deepEqual([remedies.length, new Set(remedies).size], [6, 1]);
   await runCommand(shop, String(remedies[0]).replace("Create it with: ", ""));
   assert.equal((await kafka.admin.ensure(positions)).result, "unchanged");
-  await shop.scene.pause(30_000);
-  assert.deepEqual(shop.warned(/differs/), []);
 });
 
 test("the remedy keeps a declaration's text from the shell and from the flags", async () => {
@@ -46,19 +45,69 @@ test("the remedy keeps a declaration's text from the shell and from the flags", 
   });
 });
 
-test("a topic that differs causes one warning, also if it is created later, and the remedy corrects it", async () => {
+const COMPACTED = { "cleanup.policy": "compact" };
+const ENDLESS = { "retention.ms": -1 };
+const SMALL = { "retention.bytes": 1_000_000 };
+
+test("a worker refuses a topic that expires records against its declaration, and the remedy corrects it", async () => {
   await using shop = await openShop("");
-  await using _worker = shop.kafka.worker([positions, orders, topic("refunds")], { group }, ignore);
+  const { kafka } = shop;
+  const both = { "cleanup.policy": "compact,delete" };
+  const actual = {
+    plain: {},
+    both,
+    compacted: COMPACTED,
+    endless: ENDLESS,
+    small: { ...ENDLESS, ...SMALL },
+  };
+  const refusals = [
+    [COMPACTED, "plain both small"],
+    [ENDLESS, "plain both"],
+    [{ ...both, ...ENDLESS }, "plain both"],
+    [{ ...ENDLESS, "retention.bytes": -1 }, "plain both small"],
+    [both, ""],
+    [{ "retention.ms": 1e12, "retention.bytes": -1 }, ""],
+  ] as const;
+  for (const [row, [config, expected]] of refusals.entries()) {
+    const refused: string[] = [];
+    for (const [kind, found] of Object.entries(actual)) {
+      const name = `${kind}-${row}`;
+      await kafka.admin.createTopic({ name, config: found });
+      await kafka.producer().send(name, { key: "a", value: "1" });
+      let calls = 0;
+      const run = (): Promise<void> =>
+        kafka.worker(topic(name, { config }), { group, until: "end" }, () => calls++).done;
+      await run().catch(async (thrown: unknown) => {
+        assert.ok(thrown instanceof TopicMismatch && calls === 0);
+        refused.push(kind);
+        await runCommand(shop, `${thrown.remedy!.split("Run: ")[1]} --yes`);
+        await run();
+      });
+      assert.equal(calls, 1);
+    }
+    assert.equal(refused.join(" "), expected);
+  }
+});
+
+test("a worker stops if such a topic is created later", async () => {
+  await using shop = await openShop("");
+  const worker = shop.kafka.worker(topic("late", { config: COMPACTED }), { group }, ignore);
   await shop.scene.pause(15_000);
-  await shop.kafka.admin.createTopic({ name: "positions", config: { "retention.ms": 1_000_000 } });
-  await shop.scene.pause(60_000);
-  const warnings = shop.warned(/differs/);
-  assert.deepEqual(
-    warnings.map((line) => line["differences"]),
-    ["partitions 1 instead of 3; cleanup.policy delete instead of compact,delete"],
-  );
-  for (const command of commandsIn(warnings[0]?.["remedy"])) await runCommand(shop, command);
-  assert.equal((await shop.kafka.admin.ensure(positions)).result, "unchanged");
+  const stopped = assert.rejects(worker.done, TopicMismatch);
+  await shop.kafka.admin.createTopic({ name: "late" });
+  await shop.scene.pause(15_000);
+  await stopped;
+});
+
+test("a stream program refuses to write to such a topic", async () => {
+  await using shop = await openShop("");
+  const copies = topic("copies", { key: "string", value: "string", config: ENDLESS });
+  await shop.kafka.admin.createTopic({ name: "copies" });
+  const app = streams("copier");
+  app.stream(topic("orders", { key: "string", value: "string" })).to(copies);
+  await assert.rejects(app.start(shop.kafka), TopicMismatch);
+  await shop.kafka.admin.ensure(copies, { alter: true });
+  await (await app.start(shop.kafka)).close();
 });
 
 test("a worker is silent about what it may not describe", async () => {

@@ -265,12 +265,12 @@ function remedyFor(differences: readonly TopicDifference[]): string {
     return "Reassign its partitions, or declare the replication factor that it has.";
   }
   const partitions = differences.find(({ what }) => what === "partitions");
-  if (partitions !== undefined) {
-    return Number(partitions.wanted) > Number(partitions.found)
-      ? "Pass { grow: true } to add partitions; keys then go to other partitions than before."
-      : "A topic cannot lose partitions: declare as many as it has, or make a new topic.";
-  }
-  return "Pass { alter: true } to set these settings, or declare the values that it has.";
+  if (partitions === undefined)
+    return "Pass { alter: true } to set these settings, or declare the values that it has.";
+  const options = differences.length > 1 ? "grow: true, alter: true" : "grow: true";
+  return Number(partitions.wanted) > Number(partitions.found)
+    ? `Pass { ${options} } to add partitions; keys then go to other partitions than before.`
+    : "A topic cannot lose partitions: declare as many as it has, or make a new topic.";
 }
 
 /** The argument and the result of `ensure`. */

@@ -1,6 +1,7 @@
 import { sleep } from "../../../common/platform/waiting.ts";
 import { backoffMs } from "../../../common/wire/backoff.ts";
-import { warnIfNotAsDeclared } from "../admin/declaration-warnings.ts";
+import { checkRetention } from "../admin/declared-retention.ts";
+import { TopicMismatch } from "../admin/ensure.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { Consumer, insideOf, type ConsumerParts } from "../consumer/consumer.ts";
 import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
@@ -11,6 +12,7 @@ import { loggable } from "../failures/record-retries.ts";
 import { InstanceLock } from "../group/epoch/instance-lock.ts";
 import { consumerCloseOptions, type ConsumerCloseOptions } from "../reading/consumer-arguments.ts";
 import type { TopicsToRead } from "../reading/topic-selection.ts";
+import type { AnyTopic } from "../topics/topic.ts";
 import { CodecWatch } from "./codec-watch.ts";
 import { createDeadLetterTopic } from "./create-dead-letter-topic.ts";
 import { checkWorkerFunction, guardedWork } from "./guarded-work.ts";
@@ -53,6 +55,8 @@ export class Worker implements AsyncDisposable {
   readonly #stopped = Promise.withResolvers<void>();
   readonly #onSignal = (): void => this.#beginStop(DRAIN_MS);
   readonly #extension: WorkerExtension | undefined;
+  /** The declared topics whose retention is unknown, because they are missing or the brokers have not answered. */
+  readonly #unchecked: Set<AnyTopic>;
   #loop: ForEach | undefined;
   /** Never rejects. */
   #partsClosed: Promise<void> | undefined;
@@ -84,6 +88,7 @@ export class Worker implements AsyncDisposable {
     decoding.warnsOfRerun = false;
     core.history.expectsCommits = true;
     this.#core = core;
+    this.#unchecked = new Set(core.selection.declared);
     this.#transactions = settings.transactional
       ? new WorkerTransactions(this.#consumer, core, settings, (error) => this.#fail(error))
       : undefined;
@@ -176,10 +181,10 @@ export class Worker implements AsyncDisposable {
 
   async #consume(): Promise<void> {
     const { order, concurrency, maxAtWork, batches, timeoutMs, consume } = this.#settings;
-    if (this.#extension !== undefined) {
-      await this.#extension.prepare(this.#stopRequest.signal);
-      if (this.#stopRequest.signal.aborted) return;
-    }
+    await this.#checkTopics();
+    if (this.#stopRequest.signal.aborted) return;
+    await this.#extension?.prepare(this.#stopRequest.signal);
+    if (this.#stopRequest.signal.aborted) return;
     if (consume.deadLetter !== undefined)
       await createDeadLetterTopic(this.#core, consume.deadLetter);
     if (this.#loop === undefined && !this.#settings.hasChosenStart)
@@ -213,18 +218,30 @@ export class Worker implements AsyncDisposable {
     const { signal } = this.#stopRequest;
     const attributes = { "messaging.consumer.group.name": this.#settings.group };
     const gauges = new Gauges(workerGauges(clock), attributes, () => this.status());
-    let toCompare = this.#core.selection.declared;
     for (let round = 0; !signal.aborted; round++) {
       gauges.register();
       if (this.#loop !== undefined) this.#codecs.check(this.#loop.decodings);
       // By then, a topic that is created at the same time exists.
       if (round === 1) await warnIfNothingMatches(this.#core);
       await this.#backlog.refreshEnds();
-      toCompare = await warnIfNotAsDeclared(this.#core.cluster, toCompare, signal);
+      if (round > 0) await this.#checkTopics();
       await sleep(clock, REFRESH_MS, signal);
     }
     await this.#stopped.promise;
     gauges.close();
+  }
+
+  async #checkTopics(): Promise<void> {
+    const { signal } = this.#stopRequest;
+    const checks = [...this.#unchecked].map(async (topic) => {
+      try {
+        await checkRetention(this.#core.cluster, topic, { signal });
+        this.#unchecked.delete(topic);
+      } catch (thrown) {
+        if (thrown instanceof TopicMismatch) this.#fail(thrown);
+      }
+    });
+    await Promise.all(checks);
   }
 
   #failIfLasting(thrown: unknown): void {

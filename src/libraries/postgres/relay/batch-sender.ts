@@ -1,3 +1,4 @@
+import { checkRetention } from "../../client/admin/declared-retention.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { isKafkaError } from "../../client/errors.ts";
 import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
@@ -7,6 +8,7 @@ import {
   TransactionalProducer,
 } from "../../client/producer/transactional-producer.ts";
 import type { Transaction } from "../../client/producer/transactions/transaction.ts";
+import type { AnyTopic } from "../../client/topics/topic.ts";
 import { assert } from "../../../common/core/assert.ts";
 import { untilAborted } from "../../../common/platform/waiting.ts";
 import type { OutboxSettings } from "../outbox-options.ts";
@@ -29,12 +31,16 @@ export class BatchSender {
   readonly #cluster: Cluster;
   readonly #note: BatchNote;
   readonly #producer: TransactionalProducer;
+  readonly #declared: ReadonlyMap<string, AnyTopic>;
+  /** The id of each declared topic whose retention is checked. A re-created topic is checked again. */
+  readonly #checkedIds = new Map<string, string>();
   /** Each transaction begins before its batch is stored, so that a relay cannot get a new epoch for a batch of a lost lease. */
   #transaction: Transaction | undefined;
 
-  constructor(cluster: Cluster, { name, compression }: OutboxSettings, note: BatchNote) {
+  constructor(cluster: Cluster, { name, compression, topics }: OutboxSettings, note: BatchNote) {
     this.#cluster = cluster;
     this.#note = note;
+    this.#declared = new Map(topics?.map((topic) => [topic.name, topic]));
     this.#producer = new TransactionalProducer(cluster, name, {
       ...WRITE_LARGE_RECORDS,
       compression,
@@ -62,9 +68,7 @@ export class BatchSender {
     const topics = new Set(events.map((event) => event.topic));
     let topic: string | undefined;
     try {
-      // The producer would write the other events, and then wait for a missing topic.
-      for (topic of topics)
-        await this.#cluster.topic(topic, { signal, timeoutMs: STEP_TIMEOUT_MS });
+      for (topic of topics) await this.#checkTopic(topic, signal);
       for (const event of events) transaction.post((topic = event.topic), recordOf(event));
       topic = undefined;
       await untilAborted(engineOf(this.#producer).drain(), signal);
@@ -80,6 +84,16 @@ export class BatchSender {
         throw error;
       return { topic, error };
     }
+  }
+
+  /** The producer would write the other events, and then wait for a missing topic. */
+  async #checkTopic(name: string, signal: AbortSignal): Promise<void> {
+    const call = { signal, timeoutMs: STEP_TIMEOUT_MS };
+    const { topicId } = await this.#cluster.topic(name, call);
+    const declared = this.#declared.get(name);
+    if (declared === undefined || this.#checkedIds.get(name) === topicId) return;
+    await checkRetention(this.#cluster, declared, call);
+    this.#checkedIds.set(name, topicId);
   }
 
   async #commit(transaction: Transaction, batchId: string, signal: AbortSignal): Promise<void> {

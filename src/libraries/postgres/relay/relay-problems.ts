@@ -63,9 +63,9 @@ export class RelayProblems {
 
   held({ id, topic }: EventRow, error: unknown): void {
     const removal = `To give up this event, run: DELETE FROM ${this.#settings.schema}.events WHERE id = '${id}'`;
-    const remedy = [remedyOf(error), isRetriableError(error) ? undefined : removal]
-      .filter(Boolean)
-      .join("\n");
+    const isOfEvent =
+      !isRetriableError(error) && !(isKafkaError(error) && error.code === "TOPIC_MISMATCH");
+    const remedy = [remedyOf(error), isOfEvent ? removal : undefined].filter(Boolean).join("\n");
     this.#report(
       topic,
       `the outbox holds the events of the topic ${topic}, because it cannot send the event ${id}`,

@@ -1,7 +1,5 @@
-import { warnIfNotAsDeclared } from "../../client/admin/declaration-warnings.ts";
 import { isKafkaError } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
-import type { AnyTopic } from "../../client/topics/topic.ts";
 import type { Clock, Timer } from "../../../common/platform/clock.ts";
 import { sleep, yieldToEventLoop } from "../../../common/platform/waiting.ts";
 import { OutboxError } from "../outbox-error.ts";
@@ -36,8 +34,6 @@ export class Relay {
   readonly #held: HeldTopics;
   readonly #problems: RelayProblems;
   readonly #pause: PollPause;
-  /** The topics that have not been compared with their declarations. */
-  #uncompared: Promise<readonly AnyTopic[]>;
   #deleteIdsAtMs = -Infinity;
 
   constructor(kafka: Kafka, share: PoolShare, settings: OutboxSettings, stop: AbortSignal) {
@@ -45,7 +41,6 @@ export class Relay {
     this.#clock = kafka.cluster.platform.clock;
     this.#settings = settings;
     this.#stop = stop;
-    this.#uncompared = Promise.resolve(settings.topics ?? []);
     this.#lease = new Lease(kafka.cluster, share, settings, this.#abandon.signal);
     this.#held = new HeldTopics(this.#clock);
     this.#problems = new RelayProblems(kafka.cluster, settings);
@@ -124,10 +119,6 @@ export class Relay {
 
   async #recoverAndSend(taken: TakenLease, over: AbortSignal): Promise<void> {
     await createMissingTopics(this.#kafka, this.#settings, over);
-    // The events do not wait for this comparison.
-    this.#uncompared = this.#uncompared.then((topics) =>
-      warnIfNotAsDeclared(this.#kafka.cluster, topics, over),
-    );
     const note = new BatchNote(this.#kafka, this.#settings.name, taken);
     const sender = new BatchSender(this.#kafka.cluster, this.#settings, note);
     try {

@@ -7,9 +7,9 @@ import type { SharedConnectionCheck } from "./shared-connection.ts";
 
 const IS_SAME_TRANSACTION = "pg_current_xact_id()::text = $1::text";
 
-/** The statement returns a row only within the transaction `$1`. That has the text `report`, or null if nothing was changed. */
-function reporting(change: string, report = "''"): string {
-  return `WITH changed AS (${change} RETURNING ${report}::text AS report)
+/** The statement returns a row only within the transaction `$1`. Its `report` is null if nothing was changed. */
+function reporting(change: string): string {
+  return `WITH changed AS (${change} RETURNING ''::text AS report)
     SELECT (SELECT report FROM changed) AS report WHERE ${IS_SAME_TRANSACTION}`;
 }
 
@@ -21,22 +21,14 @@ const SEND = reporting(`
   INSERT INTO moldau_outbox.events (${EVENT_COLUMNS}, timestamp_ms)
   SELECT ${EVENT_VALUES}, $8::text::bigint WHERE ${IS_SAME_TRANSACTION}`);
 
-/**
- * Reports the topic of a replaced event if it is another one. A setting carries that topic, behind the new event's id, because
- * `RETURNING` has no old values and a read of the table would cause conflicts under `SERIALIZABLE`.
- */
-const SCHEDULE = reporting(
-  `
+const SCHEDULE = reporting(`
   INSERT INTO moldau_outbox.scheduled (${EVENT_COLUMNS}, name, due_at)
   SELECT ${EVENT_VALUES}, $8::text,
     coalesce(to_timestamp($9::text::float8 / 1000), clock_timestamp() + $10::text::float8 * interval '1 millisecond')
   WHERE ${IS_SAME_TRANSACTION}
   ON CONFLICT (name) DO UPDATE SET number = DEFAULT, (due_at, ${EVENT_COLUMNS}) =
     (excluded.due_at, excluded.id, excluded.topic, excluded.partition, excluded.key, excluded.value, excluded.headers)
-  WHERE CASE WHEN scheduled.topic = excluded.topic THEN true
-    ELSE set_config('moldau.replaced_topic', excluded.id::text || scheduled.topic, true) IS NOT NULL END`,
-  "split_part(coalesce(current_setting('moldau.replaced_topic', true), ''), id::text, 2)",
-);
+  WHERE scheduled.topic = excluded.topic`);
 
 const CANCEL = reporting(
   `DELETE FROM moldau_outbox.scheduled WHERE name = $2::text AND ${IS_SAME_TRANSACTION}`,
@@ -49,7 +41,7 @@ const ADD_ID = reporting(`
 /**
  * Writes in the application's transaction. Each call first asks for the transaction's id, and its change has an effect only under that
  * id. So no event outlives a rollback, whether the program passes a pool or ends the transaction while a call is still running.
- * Unless it says otherwise, each method resolves with whether a row was changed.
+ * Each method resolves with whether a row was changed.
  */
 export class TransactionWriter {
   readonly #database: Database;
@@ -67,15 +59,15 @@ export class TransactionWriter {
     return this.#change(transaction, SEND, values);
   }
 
-  /** Resolves with the topic of the replaced event, if that had another one. */
-  async schedule(
+  /** Changes nothing if an event of another topic has the name. */
+  schedule(
     transaction: object,
     encoding: Promise<EncodedEvent>,
     { name, at, inMs }: ScheduleOptions,
-  ): Promise<string | undefined> {
+  ): Promise<boolean> {
     const due = [decimalOf(at?.getTime()), decimalOf(inMs)];
     const values = encoding.then((event) => [...eventValues(event), name ?? event.id, ...due]);
-    return (await this.#report(transaction, SCHEDULE, values)) || undefined;
+    return this.#change(transaction, SCHEDULE, values);
   }
 
   cancel(transaction: object, name: string): Promise<boolean> {
@@ -114,23 +106,15 @@ export class TransactionWriter {
     });
   }
 
-  async #change(
+  #change(
     transaction: object,
     statement: string,
     values: Values | Promise<Values>,
   ): Promise<boolean> {
-    return (await this.#report(transaction, statement, values)) !== null;
-  }
-
-  #report(
-    transaction: object,
-    statement: string,
-    values: Values | Promise<Values>,
-  ): Promise<string | null> {
     const asking =
       OpenTransaction.of(transaction)?.id() ??
       this.#database.runIn<IdRows[number]>(transaction, TRANSACTION_ID);
-    const change = async (): Promise<string | null> => {
+    const change = async (): Promise<boolean> => {
       // Even a call that fails leaves no statement running.
       await Promise.allSettled([asking, values, this.#lastCalls.get(transaction)]);
       const [current] = await asking;
@@ -140,7 +124,7 @@ export class TransactionWriter {
         statement,
         [current?.id ?? null, ...(await values)],
       );
-      if (result !== undefined) return result.report;
+      if (result !== undefined) return result.report !== null;
       throw new OutboxError(
         "NO_TRANSACTION",
         "the outbox was called outside a transaction, and has stored nothing",

@@ -1,4 +1,6 @@
+import { checkRetention } from "../../client/admin/declared-retention.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
+import { callOptions } from "../../client/admin/requests/routes.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { assert } from "../../../common/core/assert.ts";
 import { largest } from "../../../common/core/lists.ts";
@@ -114,6 +116,8 @@ export async function prepareProgram(
   const first = begin(declared, options.signal);
   const prepared = first.deadline.retry(async () => {
     const topics = await findNamedTopics(first);
+    for (const sink of declared.sinks)
+      await checkRetention(kafka.cluster, sink, callOptions(first.deadline));
     const { moves } = decideMoves(declared, {
       partitionsOf: (topic) => topics.get(topic)!.partitions,
     });
