@@ -37,6 +37,7 @@ test("a deletion counts from the first offset of each partition to the chosen of
     assert.equal(plan.question, `Delete up to ${lost} records?`);
     assert.deepEqual(warningsOf(plan), [
       `The topic orders loses up to ${lost} records. The group billing has not processed ${unprocessed} of them.`,
+      "This stops the group billing, because Moldau's consumers do not skip lost records by default. To continue, run: moldau group reset billing --shift 0",
     ]);
   }
 });

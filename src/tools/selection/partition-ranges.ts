@@ -6,8 +6,10 @@ import {
   type LogPosition,
 } from "../../libraries/client/admin/log-positions.ts";
 import { valueOf, valuesOf } from "../../libraries/client/admin/outcome.ts";
+import { PartitionIndex } from "../../libraries/client/admin/requests/partition-index.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import type { OffsetRange } from "../../libraries/client/consumer/read-ranges.ts";
+import type { ReadingRules } from "../../libraries/client/consumer/state/consumer-context.ts";
 import { AuthorizationError } from "../../libraries/client/errors.ts";
 import type { ConsumerRecord } from "../../libraries/client/reading/consumer-record.ts";
 import { countText } from "../../common/core/quantity-text.ts";
@@ -142,6 +144,20 @@ function timeFilterOf({ from, until }: RangeRequest): SelectedRanges["accepts"] 
     if (timestamp >= fromMs || offset < range.from || offset >= range.end) return isBeforeEnd;
     if (timestamp < fromMs - DISORDER_MS_MAX) range.earlyRecords++;
     return false;
+  };
+}
+
+/**
+ * Where a consumer begins in each partition. It finds the first record of a log itself, because retention may move that meanwhile.
+ * A partition that is shorter than the offset in `from` is read from its end.
+ */
+export function offsetsOf({
+  ranges,
+}: SelectedRanges): NonNullable<ReadingRules["offsetWithoutCommit"]> {
+  const later = new PartitionIndex(ranges.filter(({ next, first }) => next !== first));
+  return (topic, partition) => {
+    const range = later.get(topic, partition);
+    return range && Math.min(range.next, range.end);
   };
 }
 

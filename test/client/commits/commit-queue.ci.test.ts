@@ -178,14 +178,6 @@ test("a running member that began at the end reads a later topic from its beginn
   );
 });
 
-test("a program that never commits begins at the end each time", async () => {
-  await using scene = await startScene();
-  for (let run = 0; run < 2; run++) {
-    await scene.produce(1);
-    assert.deepEqual(await scene.rest({ from: "latest", commit: "manual" }), []);
-  }
-});
-
 for (const from of ["latest", { durationMs: 1_000 }] as const) {
   test(`a manual commit saves the start from ${JSON.stringify(from)} only of partitions that have no commit`, async () => {
     await using scene = await startScene();
@@ -284,7 +276,12 @@ for (const repeats of [false, true]) {
   });
 }
 
-const manualFromEnd = { from: "latest", commit: "manual", groupProtocol: "classic" } as const;
+const manualFromEnd = {
+  from: "latest",
+  onOutOfRange: "latest",
+  commit: "manual",
+  groupProtocol: "classic",
+} as const;
 
 for (const event of ["is re-created", "loses the committed offset", "grows before a transaction"]) {
   test(`manual commits from the end save a new start at once after the topic ${event}`, async () => {

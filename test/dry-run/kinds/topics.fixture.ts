@@ -26,9 +26,9 @@ async function createSales(
     await kafka.admin.alterGroupOffsets(group, [{ topic: "sales", partition: 0, offset }]);
 }
 
-function loses(records: number): RegExp {
+function loses(records: number, more = ""): RegExp {
   return new RegExp(
-    `The topic sales loses up to ${records} records. The group billing has not processed ${records - 4} of them. The group audit has passed all of them.$`,
+    `The topic sales loses up to ${records} records. The group billing has not processed ${records - 4} of them. The group audit has passed all of them.${more}$`,
   );
 }
 
@@ -42,7 +42,7 @@ function deletion(name: string, offset: number, frontEnds: Kind["frontEnds"]): K
       return createSales(project);
     },
     frontEnds,
-    warns: loses(offset),
+    warns: loses(offset, "\nThis stops the group billing, .* --shift 0"),
     isRepeatable: true,
     hasUndo: true,
   };

@@ -121,8 +121,8 @@ export const consumeOptions = declareOptions({
   /** Where to begin in a partition without a committed offset. Default `earliest`. */
   from: startPlace.or("earliest"),
   /**
-   * Where to continue if an offset is not in the log. Default: the same as `from` for `earliest`, `latest` and a
-   * duration; `fail` for offsets and `none`; else `earliest`.
+   * Where to continue if an offset is not in the log. By default the loop ends with `OFFSET_OUT_OF_RANGE` if unread records were
+   * deleted, and continues in a truncated or re-created log. If `from` is `none` or has offsets, the default is `fail`.
    */
   onOutOfRange: outOfRangePolicy,
   /** When offsets are committed. Default `processed`. */
@@ -206,7 +206,7 @@ const COMMIT_INTERVAL_MS = 1_000;
 
 /** {@link ConsumeOptions} with defaults and derived values. */
 export interface ResolvedOptions extends GivenOptions {
-  readonly onOutOfRange: OutOfRangePolicy;
+  readonly onOutOfRange: OutOfRangePolicy | undefined;
   /** `undefined` for manual commits. */
   readonly commitEveryMs: number | undefined;
   readonly untilEnd: boolean;
@@ -230,7 +230,7 @@ export function resolveOptions(options: ConsumeOptions, rack: string | undefined
     ...given,
     retryPolicy,
     onDecodeError: withTopicName(onDecodeError),
-    onOutOfRange: given.onOutOfRange ?? policyOf(given.from),
+    onOutOfRange: given.onOutOfRange ?? (isExact(given.from) ? "fail" : undefined),
     commitEveryMs: given.group === undefined ? undefined : commitInterval(given.commit),
     untilEnd: given.until === "end",
     readCommitted: given.isolation === "read_committed",
@@ -243,11 +243,9 @@ function commitInterval(mode: CommitMode): number | undefined {
   return mode === "processed" ? COMMIT_INTERVAL_MS : mode.everyMs;
 }
 
-function policyOf(from: StartPlace): OutOfRangePolicy {
-  if (from === "earliest" || from === "latest") return from;
-  if (from === "none") return "fail";
-  if ("durationMs" in from) return from;
-  return "offset" in from || "offsets" in from ? "fail" : "earliest";
+/** Whether the program allows no offset that the consumer has chosen. */
+function isExact(from: StartPlace): boolean {
+  return typeof from === "string" ? from === "none" : "offset" in from || "offsets" in from;
 }
 
 /** Checks options that exclude or need each other. */

@@ -286,12 +286,15 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
 
   // Positions and partitions
 
-  /** Joins the group, or finds the partitions. Resolves when the position in each partition is known. */
+  /** Joins the group, or finds the partitions. Resolves when the position in each partition is known, and the group has its start. */
   async ready(): Promise<void> {
     this.#checkOpen();
     this.#idle.stop();
     await this.#start();
     await this.#core.positioned();
+    const partitions = [...this.#core.partitions.values()];
+    if (partitions.some(({ progress }) => progress.start !== undefined))
+      await this.#committer.queue.settled();
   }
 
   /** The partitions that this consumer reads. */

@@ -1,6 +1,7 @@
 /** Says how many records a change removes, and how many of them each group has not processed. */
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
+import { commandFor } from "../../../common/core/shell-word.ts";
 import { type TopicRanges, knownCount } from "./offset-ranges.ts";
 import { type Reader, type Readers, findReaders } from "./readers.ts";
 import { nameList } from "../risks/name-list.ts";
@@ -26,6 +27,8 @@ export interface RecordLoss extends TopicRanges {
 
 export interface LossCounts {
   readonly warnings: string[];
+  /** Names the groups that stop at the new starts of the logs, if the topics remain. */
+  readonly stopWarnings: string[];
   /** The records that a topic loses, or `undefined` if their number is unknown. */
   readonly recordsOf: (topic: string) => number | undefined;
   /** Whether a figure may include offsets that hold no record. */
@@ -55,7 +58,8 @@ export async function countLosses(
   const real = losses
     .filter((loss) => knownCount(loss) !== 0)
     .sort((a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic));
-  if (real.length === 0) return { warnings: [], recordsOf: () => 0, isUpperBound: false };
+  if (real.length === 0)
+    return { warnings: [], stopWarnings: [], recordsOf: () => 0, isUpperBound: false };
   const [readers, logOf] = await Promise.all([
     knownReaders ??
       findReaders(
@@ -82,6 +86,7 @@ export async function countLosses(
   const byTopic = new Map(counted.map((loss) => [loss.topic, loss]));
   return {
     warnings,
+    stopWarnings: describeStops(counted),
     recordsOf(topic) {
       const { isComplete = true, records = 0 } = byTopic.get(topic) ?? {};
       return isComplete ? records : undefined;
@@ -154,6 +159,25 @@ function describeLoss(loss: CountedLoss): string {
       `The ${groupsHave(owners)} dead letters in this topic, and a lost letter cannot be run again.`,
     );
   return sentences.join(" ");
+}
+
+function describeStops(losses: readonly CountedLoss[]): string[] {
+  const stopped = losses.flatMap(({ ranges, unprocessed }) =>
+    unprocessed.filter(
+      ({ isShareGroup, ownsDeadLetters, offsets }) =>
+        isShareGroup !== true &&
+        !ownsDeadLetters &&
+        ranges.some(
+          ({ partition, first, end }) => Math.max(first, offsets.get(partition) ?? end) < end,
+        ),
+    ),
+  );
+  const groups = [...new Set(stopped.map(({ group }) => group))];
+  if (groups.length === 0) return [];
+  const [subject, name] = groups.length === 1 ? ["group", groups[0]!] : ["groups", "GROUP"];
+  return [
+    `This stops the ${subject} ${nameList(groups)}, because Moldau's consumers do not skip lost records by default. To continue, run: ${commandFor("group reset", name, ["--shift 0"])}`,
+  ];
 }
 
 function groupsHave(groups: readonly Reader[]): string {

@@ -18,7 +18,7 @@ import {
   openChanges,
 } from "../plan.ts";
 import { listTopicRanges, countOffsets, type OffsetRange } from "../records/offset-ranges.ts";
-import { recordLossWarnings } from "../records/record-loss.ts";
+import { countLosses } from "../records/record-loss.ts";
 import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
@@ -88,9 +88,10 @@ export async function planRecordDeletion(
     ...log,
     ranges: byTopic.get(log.topic) ?? [],
   }));
+  const { warnings, stopWarnings } = await countLosses(cluster, losses);
   return {
     changes,
-    warnings: await recordLossWarnings(cluster, losses),
+    warnings: [...warnings, ...stopWarnings],
     question: losses.every(({ isComplete }) => isComplete)
       ? `Delete up to ${countText(countOffsets(ranges), "record")}?`
       : "Delete an unknown number of records?",

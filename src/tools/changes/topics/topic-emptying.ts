@@ -88,7 +88,7 @@ export async function planTopicEmptying(
     : "all records";
   return {
     changes,
-    warnings: lost.warnings,
+    warnings: [...lost.warnings, ...lost.stopWarnings],
     countsOffsets: lost.isUpperBound,
     question: `Delete ${records} of ${topics.map(({ name }) => name).join(", ")}?`,
     subjectsOf: ownSubject,

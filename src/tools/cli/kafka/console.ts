@@ -290,7 +290,7 @@ export const kafkaConsoleConsumer = kafkaCommand({
     const printed = await consume(
       terminal,
       connection,
-      { ...reading, commits },
+      { ...reading, commits, skipsLosses: true },
       printerOf(options),
     );
     await write(terminal.stderr, `Processed a total of ${printed} messages\n`);

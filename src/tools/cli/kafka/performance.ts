@@ -256,13 +256,20 @@ export const kafkaConsumerPerfTest = kafkaCommand({
     }
     return withStop((stop) =>
       withCluster(terminal, connectionOf(options, args), async (cluster, properties) => {
-        const consumer = new Consumer(cluster, topic === options.topic ? topic : wholeName(topic), {
-          ...fetchingOf(properties, true),
-          group: options.group ?? `perf-consumer-${random.bytes(4).readUInt32BE()}`,
-          from: options["from-latest"] ? "latest" : "earliest",
-          commit: commitsOffsets(properties) ? "processed" : "manual",
-          signal: stop,
-        });
+        const from = options["from-latest"] ? "latest" : "earliest";
+        const consumer = new Consumer(
+          cluster,
+          topic === options.topic ? topic : wholeName(topic),
+          {
+            ...fetchingOf(properties, true),
+            group: options.group ?? `perf-consumer-${random.bytes(4).readUInt32BE()}`,
+            from,
+            commit: commitsOffsets(properties) ? "processed" : "manual",
+            signal: stop,
+            onOutOfRange: from,
+          },
+          { rules: { mayNeverCommit: !commitsOffsets(properties) } },
+        );
         const startedMs = clock.monotonicMs();
         const startedAt = clock.nowMs();
         await consumer.ready();

@@ -8,14 +8,15 @@ import { Consumer, insideOf } from "../../../libraries/client/consumer/consumer.
 import {
   FETCH_WAIT_NEAR_END_MS,
   pollRanges,
-  startsOf,
 } from "../../../libraries/client/consumer/read-ranges.ts";
+import type { ReadingRules } from "../../../libraries/client/consumer/state/consumer-context.ts";
 import { KafkaError } from "../../../libraries/client/errors.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import {
   earlyRecordNotes,
   heldRanges,
   openTransactionNotes,
+  offsetsOf,
   rangeNotes,
   type RangeRequest,
   type SelectedRanges,
@@ -89,8 +90,9 @@ export async function read(from: ReadingFrom, sink: RecordSink): Promise<string[
       {
         ...(!isEndless(reading) && { until: "end", fetchWaitMs: FETCH_WAIT_NEAR_END_MS }),
         ...fetching,
-        ...consumeOptions(reading, selected),
+        ...consumeOptions(reading),
       },
+      { rules: rulesOf(reading, selected) },
     );
     if (unavailable.length === 0) await begun(consumer, signal);
     else if (reading.group === undefined)
@@ -101,7 +103,7 @@ export async function read(from: ReadingFrom, sink: RecordSink): Promise<string[
   } catch (thrown) {
     if (isStop(thrown, signal)) return [];
     const isOutOfRange = thrown instanceof KafkaError && thrown.code === "OFFSET_OUT_OF_RANGE";
-    throw isOutOfRange ? outOfRange(thrown.message) : thrown;
+    throw isOutOfRange && reading.group === undefined ? outOfRange(thrown.message) : thrown;
   } finally {
     await consumer?.close();
   }
@@ -223,17 +225,24 @@ async function begun(consumer: Consumer, signal: AbortSignal): Promise<void> {
   }
 }
 
-function consumeOptions(
-  { group, partitions, from, uncommitted }: Reading,
-  selected: SelectedRanges,
-): ConsumeOptions {
+function consumeOptions({
+  group,
+  partitions,
+  from,
+  uncommitted,
+  skipsLosses,
+}: Reading): ConsumeOptions {
   const isolation = uncommitted ? "read_uncommitted" : "read_committed";
-  if (group !== undefined) return { group, commit: "manual", from: startOf(from), isolation };
-  const onOutOfRange =
-    from.kind === "offset" ? "fail" : from.kind === "latest" ? "latest" : "earliest";
-  // A partition that is shorter than the offset in `from` is read from its end.
-  const starts = selected.ranges.map((one) => ({ ...one, next: Math.min(one.next, one.end) }));
-  return { partitions, from: startsOf(starts), onOutOfRange, isolation };
+  const reset = from.kind === "latest" ? "latest" : "earliest";
+  const onOutOfRange = from.kind === "offset" ? "fail" : skipsLosses === true ? reset : undefined;
+  return group === undefined
+    ? { partitions, onOutOfRange, isolation }
+    : { group, commit: "manual", from: startOf(from), onOutOfRange, isolation };
+}
+
+function rulesOf({ group, commits }: Reading, selected: SelectedRanges): ReadingRules {
+  if (group !== undefined) return { mayNeverCommit: commits === "none" };
+  return { offsetWithoutCommit: offsetsOf(selected) };
 }
 
 function startOf(position: LogPosition): NonNullable<ConsumeOptions["from"]> {

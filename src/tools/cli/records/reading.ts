@@ -34,6 +34,8 @@ export interface Reading {
   readonly previewedGroup: string | undefined;
   /** The partitions in which a member commits: those of which it has `read` records (default), `all` that it has, or `none`. */
   readonly commits?: "read" | "all" | "none";
+  /** Continues after records that were deleted before they were read, as Kafka's command does. */
+  readonly skipsLosses?: boolean;
   readonly partitions: readonly number[] | undefined;
   readonly from: LogPosition;
   readonly until: LogPosition | undefined;

@@ -12,7 +12,8 @@ export async function seekToTime(
   const found = await find(core, partitions, timestamp);
   const younger = found.filter(({ offset }) => offset < 0);
   const ends = younger.length === 0 ? [] : await find(core, younger, OffsetSpec.latest);
-  return moveTo(core, [...found.filter(({ offset }) => offset >= 0), ...ends]);
+  const starts = found.filter(({ offset }) => offset >= 0);
+  return [...moveTo(core, starts, true), ...moveTo(core, ends, false)];
 }
 
 /** Moves partitions to their beginning or end. */
@@ -21,7 +22,7 @@ export async function seekToEnds(
   partitions: readonly AssignedPartition[],
   end: "earliest" | "latest",
 ): Promise<readonly Position[]> {
-  return moveTo(core, await find(core, partitions, OffsetSpec[end]));
+  return moveTo(core, await find(core, partitions, OffsetSpec[end]), end === "earliest");
 }
 
 function find(
@@ -35,12 +36,17 @@ function find(
 }
 
 /** Leaves out partitions that were revoked meanwhile. */
-function moveTo(core: ConsumerCore, found: readonly Position[]): readonly Position[] {
+function moveTo(
+  core: ConsumerCore,
+  found: readonly Position[],
+  isFirstWanted: boolean,
+): readonly Position[] {
   const moved: Position[] = [];
   for (const { topic, partition, offset } of found) {
     const assigned = core.find(topic, partition);
     if (assigned === undefined) continue;
     core.seek(assigned, offset);
+    if (isFirstWanted) assigned.foundStart = offset;
     moved.push({ topic, partition, offset });
   }
   return moved;

@@ -50,9 +50,10 @@ export function takePartition(
     partition.preferredReplica = data.preferredReadReplica;
     partition.preferredUntilMs = nowMs + PREFERRED_REPLICA_MS;
   }
-  if (data.records !== null && data.records.length > 0) {
-    takeRecords(context, partition, data.records, data);
-  }
+  const { records } = data;
+  const hasRecords = records !== null && records.length > 0;
+  if (hasRecords || data.highWatermark <= fetchOffset) partition.foundStart = -1;
+  if (hasRecords) takeRecords(context, partition, records, data);
 }
 
 function takeRecords(

@@ -135,8 +135,9 @@ test("a partition without a commit and without a start costs a renewal only one 
     assert.deepEqual(await scene.requestsAfter(), ["fetch 0"]);
   }));
 
-test("a start is kept until some member of the group has committed", () =>
+test("the start of a program that may never commit is kept until some member of the group has committed", () =>
   QueueScene.run({}, async (scene) => {
+    Object.assign(scene.core.rules, { mayNeverCommit: true });
     scene.ownWithStart(0);
     await scene.handOver();
     assert.deepEqual(await scene.requestsAfter(), ["fetch 0", "list"]);

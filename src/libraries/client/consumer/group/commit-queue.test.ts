@@ -61,15 +61,15 @@ test("a manual commit saves starts only after a fetch, and an empty one saves no
     scene.ownWithStart(1);
     scene.ownWithStart(2);
     scene.stored.set(2, at(22, 2));
-    scene.core.history.expectsCommits = true;
     await scene.commit();
     assert.deepEqual(await scene.requestsAfter(), []);
     await scene.commit(at(15));
     assert.deepEqual(await scene.requestsAfter(), ["commit 0@15", "fetch 1,2", "commit 2@22,1@20"]);
   }));
 
-test("starts are saved after the first transaction, and not before", () =>
+test("the starts of a program that may never commit are saved after its first transaction", () =>
   QueueScene.run({}, async (scene) => {
+    Object.assign(scene.core.rules, { mayNeverCommit: true });
     scene.own(0);
     scene.ownWithStart(1);
     scene.queue.saveStarts();

@@ -111,10 +111,13 @@ export class CommitQueue {
 
   /** Saves the starts for a program that commits by itself. It may have committed them in another way, which a renewal finds out. */
   saveStarts(): void {
-    const { partitions, history, cluster } = this.#core;
+    const { partitions, cluster } = this.#core;
     const unsaved = [...partitions.values()].filter(lacksStart);
-    if (unsaved.length > 0 && history.hasCommits)
-      void this.#renew(unsaved, () => cluster.deadline());
+    if (this.#savesStarts) void this.#renew(unsaved, () => cluster.deadline());
+  }
+
+  get #savesStarts(): boolean {
+    return this.#core.rules.mayNeverCommit !== true || this.#core.history.hasCommits;
   }
 
   /** Renews offsets from now on, and keeps their notes up to date. */
@@ -222,7 +225,10 @@ export class CommitQueue {
   handOver(partitions: readonly AssignedPartition[], deadlineOf: () => Deadline): Promise<void> {
     const expires = this.#core.membership?.protocol === "consumer";
     const due = partitions.filter(
-      (one) => lacksStart(one) || (expires && this.#isOlder(one, HANDOVER_AGE_MS)),
+      (one) =>
+        lacksStart(one) ||
+        endsBeforeMarkers(one, one.progress.committed.offset) ||
+        (expires && this.#isOlder(one, HANDOVER_AGE_MS)),
     );
     return this.#renew(due, deadlineOf);
   }
@@ -383,16 +389,19 @@ export class CommitQueue {
     const unsaved = partitions.filter(
       ({ name, progress }) => progress.start !== undefined && !byName.has(name),
     );
-    // A program that never commits wants to begin at the end each time.
-    const hasCommits =
+    const savesStarts =
       unsaved.length > 0 &&
-      (this.#core.history.hasCommits || (await membership.listCommitted(deadline)).length > 0);
+      (this.#savesStarts || (await membership.listCommitted(deadline)).length > 0);
     const unchanged = partitions.flatMap((partition) => {
       const { name, topicId, isGone } = partition;
-      const offset = byName.get(name) ?? lostCommitOf(partition);
-      return offset === undefined || isGone ? [] : (this.#withTopicId(offset, topicId) ?? []);
+      const stored = byName.get(name) ?? lostCommitOf(partition);
+      if (stored === undefined || isGone) return [];
+      const moved = endsBeforeMarkers(partition, stored.offset)
+        ? partition.offsetToCommit(partition.position)
+        : undefined;
+      return this.#withTopicId({ ...stored, ...moved }, topicId) ?? [];
     });
-    return hasCommits ? [...unchanged, ...this.#startsOf(unsaved)] : unchanged;
+    return savesStarts ? [...unchanged, ...this.#startsOf(unsaved)] : unchanged;
   }
 
   /** Whether the program has no uncommitted record, or got its last one longer ago than a transaction can last. */
@@ -424,6 +433,11 @@ export function isTransient(thrown: unknown): boolean {
 
 function lacksStart({ progress }: AssignedPartition): boolean {
   return progress.startReplaces(progress.committed.offset);
+}
+
+/** Renewals move such an offset to the position. Once retention has deleted the markers, they would look like lost records. */
+function endsBeforeMarkers({ progress, resetsTo }: AssignedPartition, offset: number): boolean {
+  return resetsTo === undefined && progress.hasNoRecordFrom(offset);
 }
 
 /** The last known commit of a partition for which the coordinator has none, as after a power failure. */

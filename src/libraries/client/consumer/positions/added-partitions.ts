@@ -38,13 +38,13 @@ export async function findAdded(
   membership: Membership | undefined,
   partitions: readonly AssignedPartition[],
 ): Promise<AssignedPartition[]> {
-  const { cluster, closing, options } = context;
+  const { cluster, closing, rules } = context;
   const asked = partitions.filter(({ topic }) => firstPartitionsOf(context, topic) < Infinity);
   if (asked.length === 0 || membership === undefined) return [];
   const offsets = await membership.listCommitted(cluster.deadline({ signal: closing }));
   readStartNotes(context, offsets);
   // A program that never commits wants only new records, so it does not read a partition again after each rebalance.
-  const commits = offsets.length > 0 || options.commit !== "manual";
+  const commits = offsets.length > 0 || rules?.mayNeverCommit !== true;
   const reset = new Set(
     offsets
       .filter(({ offset }) => offset < 0)

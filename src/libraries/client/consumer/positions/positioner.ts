@@ -1,8 +1,7 @@
 import { messageOf } from "../../../../common/core/errors.ts";
 import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
 import { ZERO_UUID } from "../../../../common/core/uuid.ts";
-import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { isRetriableError, kafkaError, KafkaError } from "../../errors.ts";
+import { isRetriableError, KafkaError } from "../../errors.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { StartPlace } from "../consumer-options.ts";
@@ -12,6 +11,7 @@ import { findAdded, readStartNotes } from "./added-partitions.ts";
 import { findCommonEnd, lacksEpoch, type AskedLeader } from "./common-end.ts";
 import { askEpochEnds, type EpochEnd } from "./epoch-ends.ts";
 import { learnNewerLeaders, withFormerLeaders } from "./former-leaders.ts";
+import { noOffset, outOfRange, recordsLost, truncated } from "./position-errors.ts";
 import { retryPauseMs } from "../../reading/partition-retry.ts";
 import type { ReadingContext } from "../state/consumer-context.ts";
 
@@ -202,6 +202,8 @@ export class Positioner {
         const isToSave = this.#needsSavedStart(partition);
         this.#begin(partition, offset, isToSave && place === "latest" ? leaderEpoch : NO_EPOCH);
         if (isToSave) partition.progress.keepStart(partition.offsetToCommit(offset));
+        if (typeof place === "string" ? place === "earliest" : movesWithTime(place))
+          partition.foundStart = offset;
         if (partition.isRecreated) context.rules?.onReset?.(partition);
       }
     }
@@ -362,9 +364,13 @@ export class Positioner {
     return isProgress;
   }
 
-  async #resetTo(partitions: readonly AssignedPartition[], place: StartPlace): Promise<boolean> {
-    const found = await this.#find(partitions, place);
-    const { cluster, closing } = this.#context;
+  /** Without a place it continues at the start of the log, unless that would skip records. */
+  async #resetTo(
+    partitions: readonly AssignedPartition[],
+    place: StartPlace | undefined,
+  ): Promise<boolean> {
+    const found = await this.#find(partitions, place ?? "earliest");
+    const { cluster, closing, buffer, options } = this.#context;
     const pastEnd = [...found].flatMap(([one, { offset }]) =>
       offset < one.fetchOffset && lacksLeaderCheck(one) ? [one] : [],
     );
@@ -380,11 +386,20 @@ export class Positioner {
         continue;
       }
       const { topic, partition: index, fetchOffset } = partition;
+      const isNewStart = place === undefined && fetchOffset === partition.foundStart;
+      if (place === undefined && offset > fetchOffset && !isNewStart) {
+        buffer.fail(partition, recordsLost(partition, offset, options.group));
+        continue;
+      }
       const details = { topic, partition: index, offset: fetchOffset, goesOnAt: offset };
-      cluster.logger.warn("offset is not in the log", details);
+      if (!isNewStart) cluster.logger.warn("offset is not in the log", details);
       this.#begin(partition, offset, NO_EPOCH);
+      if (place === undefined) partition.foundStart = offset;
       this.#context.rules?.onReset?.(partition);
-      if (!movesWithTime(place) || partition.progress.committed.offset !== fetchOffset) continue;
+      const isToSave = isNewStart
+        ? this.#needsSavedStart(partition)
+        : movesWithTime(place ?? "earliest") && partition.progress.committed.offset === fetchOffset;
+      if (!isToSave) continue;
       partition.progress.keepStart(partition.offsetToCommit(offset), fetchOffset);
       this.#context.onStartToSave?.();
     }
@@ -593,40 +608,4 @@ function isStill(partition: AssignedPartition, kind: "start" | "reset" | "valida
 /** Includes the errors of a member whose partitions are about to be revoked. */
 function isPassing(thrown: unknown): boolean {
   return isRetriableError(thrown) || (thrown instanceof KafkaError && thrown.needsRejoin);
-}
-
-function noOffset({ topic, partition, name }: AssignedPartition): KafkaError {
-  return kafkaError(
-    `partition ${name}: the group has no committed offset for it, and the options choose none`,
-    {
-      code: "NO_OFFSET",
-      context: { topic, partition },
-      remedy: 'Commit one for the group, or consume with another `from` than "none".',
-    },
-  );
-}
-
-function outOfRange({
-  topic,
-  partition,
-  name,
-  fetchOffset: offset,
-}: AssignedPartition): KafkaError {
-  return kafkaError(`partition ${name}: offset ${offset} is not in the log`, {
-    code: "OFFSET_OUT_OF_RANGE",
-    errorCode: ErrorCode.OFFSET_OUT_OF_RANGE,
-    context: { topic, partition, offset },
-    remedy: "Seek to an offset in the log, or consume with `onOutOfRange`.",
-  });
-}
-
-function truncated(partition: AssignedPartition, divergesAt: number | undefined): KafkaError {
-  const { topic, name, position: offset } = partition;
-  const since = divergesAt === undefined ? "" : ` from offset ${divergesAt} on`;
-  const what = `records before offset ${offset} that were read are no longer in the log${since}`;
-  return kafkaError(`partition ${name}: ${what}`, {
-    code: "LOG_TRUNCATED",
-    context: { topic, partition: partition.partition, offset: divergesAt ?? offset },
-    remedy: "Seek to another offset, or consume with `onOutOfRange`.",
-  });
 }

@@ -52,6 +52,8 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   startsWithoutCommit: StartPlace | undefined;
   /** Where to continue if the position is not in the log, instead of the place that the options name. */
   resetsTo: "earliest" | "latest" | undefined;
+  /** The offset that a search for the first wanted record has found, until a Fetch has reached it. Records that expire before were never owed. */
+  foundStart = -1;
   /** The state before the member left its group because no loop was running. */
   before: AssignedPartition | undefined;
   /** `ZERO_UUID` if the id is not known, or topics have none. */

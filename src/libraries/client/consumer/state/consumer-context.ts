@@ -17,6 +17,8 @@ export interface ReadingRules {
    * does not wait for this.
    */
   readonly fetchesInRounds?: boolean;
+  /** As in Kafka's other clients, a group begins at the end each time until the program has made its first commit. */
+  readonly mayNeverCommit?: boolean;
   /** What earlier runs of the same consumer have read. */
   readonly history?: ReadHistory;
   /** The position was moved because the log does not have it: it was out of range, truncated, or of a deleted topic. */

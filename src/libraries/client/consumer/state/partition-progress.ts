@@ -39,6 +39,8 @@ export class PartitionProgress {
   #named: Set<number> | undefined;
   #handledEnd = -1;
   #passedEnd = -1;
+  /** The log has no record for the program between this offset and the position. */
+  #emptyFrom = Infinity;
 
   #committed = NO_COMMIT;
   #committedAtMs = -Infinity;
@@ -99,10 +101,16 @@ export class PartitionProgress {
     return this.#handledEnd <= Math.max(storedOffset, this.#askedEnd);
   }
 
+  /** Whether the position is after this offset, and only markers, aborted records and gaps lie between them. */
+  hasNoRecordFrom(offset: number): boolean {
+    return this.#emptyFrom <= offset && offset < this.#reader.position;
+  }
+
   // The life of a record
 
   /** The record has left the buffer. */
   taken(offset: number): void {
+    this.#emptyFrom = offset + 1;
     if (this.#uncommittedFrom < 0) this.#uncommittedFrom = offset;
     if (this.#pending === undefined) this.#pending = new PendingRecords(offset);
     else this.#pending.add(offset);
@@ -201,6 +209,7 @@ export class PartitionProgress {
   }
 
   movedTo(offset: number): void {
+    this.#emptyFrom = offset;
     if (offset <= this.#uncommittedFrom) this.#uncommittedFrom = -1;
     if (offset <= (this.#pending?.fromOffset ?? -1)) this.#pending = undefined;
     this.#askedEnd = Math.min(this.#askedEnd, offset);

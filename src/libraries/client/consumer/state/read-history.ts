@@ -12,7 +12,7 @@ const MISSING: FirstSeen = { topicId: ZERO_UUID, partitions: 0 };
 
 /** What a consumer remembers through all its assignments and memberships. */
 export class ReadHistory {
-  /** Set for a worker. A consumer with manual commits may never commit, and then wants to begin at its start each time. */
+  /** Set for a worker. A consumer with manual commits may never commit. */
   expectsCommits = false;
   /** The ids of topics that were deleted and created again while the consumer read them. */
   readonly pastIds = new Set<Uuid>();

@@ -134,6 +134,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
     return new ConsumerCore(cluster, selection, options, cluster.metrics.addConsumer(group), {
       startOf: (topic) => (topics.get(topic) === true ? "earliest" : "latest"),
       fetchesInRounds: true,
+      mayNeverCommit: !settings.autoCommit,
       history,
       onReset: (partition) => this.dispatcher.onReset(partition),
       onFetch: (nodeId) => this.#fetchEvents.begin(nodeId),
