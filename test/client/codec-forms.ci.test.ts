@@ -57,20 +57,19 @@ test("top-level Avro bytes have the form of the option, and without it that of 0
   assert.deepEqual((await read(broker, "raw", avro({ registry }))).slice(0, 2), values.slice(0, 2));
 });
 
-test("jsonSchema() with bigint reads a bigint back as a bigint, and still adds defaults", async () => {
+test("jsonSchema() reads a bigint back as a bigint, and still adds defaults", async () => {
   await using broker = await testBroker({ clock: "virtual", schemaRegistry: true });
   const properties = { id: { type: "integer" }, note: { default: "" } };
   const codec = jsonSchema({
-    bigint: true,
     registry,
     schema: { anyOf: [{ type: "null" }, { type: "object", properties }] },
   });
   const id = 2n ** 53n + 1n;
   await send(broker, "ids", codec, [{ id }]);
   assert.deepEqual(await read(broker, "ids", codec), [{ id, note: "" }]);
-  assert.deepEqual(await read(broker, "ids", jsonSchema({ registry, bigint: true })), [{ id }]);
+  assert.deepEqual(await read(broker, "ids", jsonSchema({ registry })), [{ id }]);
   assert.equal(
-    JSON.stringify(await read(broker, "ids", jsonSchema({ registry }))),
+    JSON.stringify(await read(broker, "ids", jsonSchema({ registry, bigint: false }))),
     `[{"id":${id}}]`,
   );
 });

@@ -16,23 +16,30 @@ const EXPONENT = /[eE][+-]?\d+/y;
 const LARGE_EXPONENT = /[eE][+-]?\d\d\d+\s*(?:[,}\]]|$)/;
 /** JavaScript writes 12.50 and 1E3 in another way. */
 const OTHER_SPELLING = /(?:\.\d*0|\d[eE][+-]?\d+)\s*(?:[,}\]]|$)/;
-const [QUOTE, POINT, ZERO, NINE] = [0x22, 0x2e, 0x30, 0x39];
+const [QUOTE, POINT, ZERO, NINE, LETTER_E] = [0x22, 0x2e, 0x30, 0x39, 0x65];
 
 /**
  * Whether JSON may have a number of 16 or more characters that passes a test. It reads about every 16th character, so digits
  * within a string can pass too.
  */
 export function hasLongNumber(text: string, test = exceedsDouble): boolean {
-  for (let at = LONG_NUMBER_LENGTH - 1; at < text.length; at += LONG_NUMBER_LENGTH) {
+  return longNumberAt(text, 0, test) >= 0;
+}
+
+/** The position of the first digit of the next such number that begins at `from` or later, or -1. */
+export function longNumberAt(text: string, from: number, test = exceedsDouble): number {
+  for (let at = from + LONG_NUMBER_LENGTH - 1; at < text.length; at += LONG_NUMBER_LENGTH) {
     if (!isNumeric(text.charCodeAt(at))) continue;
     let first = at;
     while (first > 0 && isNumeric(text.charCodeAt(first - 1))) first--;
     while (at < text.length && isNumeric(text.charCodeAt(at))) at++;
-    if (at - first < LONG_NUMBER_LENGTH || text.charCodeAt(first - 1) === QUOTE) continue;
+    if (at - first < LONG_NUMBER_LENGTH || first < from || text.charCodeAt(first - 1) === QUOTE)
+      continue;
     EXPONENT.lastIndex = at;
-    if (test(text.slice(first, EXPONENT.test(text) ? EXPONENT.lastIndex : at))) return true;
+    const hasExponent = (text.charCodeAt(at) | 0x20) === LETTER_E && EXPONENT.test(text);
+    if (test(text.slice(first, hasExponent ? EXPONENT.lastIndex : at))) return first;
   }
-  return false;
+  return -1;
 }
 
 function isNumeric(code: number): boolean {
@@ -41,7 +48,11 @@ function isNumeric(code: number): boolean {
 
 /** A computed number such as 0.30000000000000004 is long, but a double gives back its digits. */
 function exceedsDouble(number: string): boolean {
-  if (isInteger(number)) return !Number.isSafeInteger(Number(number));
+  if (isInteger(number))
+    return (
+      (number.length > LONG_NUMBER_LENGTH && number.charCodeAt(0) !== ZERO) ||
+      !Number.isSafeInteger(Number(number))
+    );
   const printed = String(Number(number));
   if (printed === number) return false;
   // Java and Python write exponents in their own ways.

@@ -2,14 +2,13 @@
  * JSON numbers that a double cannot hold. The parser remembers their digits beside the object or
  * array that contains them, so that a number which nobody changes is written as it was read.
  */
-import { hasLongNumber, isInteger, significantDigits } from "../core/exact-json.ts";
 import { sharedByCopies } from "../core/package-copies.ts";
 
 /** Programs print a double with up to this many digits. */
-const DOUBLE_DIGITS_MAX = 17;
+export const DOUBLE_DIGITS_MAX = 17;
 
 const digitsByHolder = sharedByCopies("json-digits", new WeakMap<object, Map<string, string>>());
-const seen = sharedByCopies("json-numbers", { hasKeptDigits: false, roundedIntegers: 0 });
+const seen = sharedByCopies("json-numbers", { hasKeptDigits: false });
 
 const exact = sharedByCopies<{ reading?: { numbers: string[]; isExact: boolean } | undefined }>(
   "json-exact",
@@ -17,7 +16,7 @@ const exact = sharedByCopies<{ reading?: { numbers: string[]; isExact: boolean }
 );
 
 /**
- * Until `read` returns, long numbers are parsed as with `bigint`, and `numbers` gets the texts of the numbers around them too.
+ * Until `read` returns, large integers are parsed as `bigint`, and `numbers` gets all numbers of a text that has a long one.
  * `isExact` says whether such a text was parsed in that time.
  */
 export function readExactly<T>(numbers: string[], read: () => T): { result: T; isExact: boolean } {
@@ -29,9 +28,10 @@ export function readExactly<T>(numbers: string[], read: () => T): { result: T; i
   }
 }
 
-/** Counts the integers that were rounded. A caller compares the counts before and after decoding. */
-export function roundedIntegerCount(): number {
-  return seen.roundedIntegers;
+/** The list for the numbers of a text that is parsed now, if `readExactly` is running. */
+export function exactReading(): string[] | undefined {
+  if (exact.reading !== undefined) exact.reading.isExact = true;
+  return exact.reading?.numbers;
 }
 
 /** Until this is true, no encoder needs to look for original digits. */
@@ -87,51 +87,4 @@ export function shareDigitsDeeply(parsed: unknown, result: unknown): void {
 
 function isHolder(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null;
-}
-
-/** Parses JSON. A large integer becomes a `bigint` if `bigint` is set, and is otherwise rounded. */
-export function parseLongNumbers(text: string, bigint: boolean): unknown {
-  const { reading } = exact;
-  if (reading !== undefined) reading.isExact = true;
-  function revive(
-    this: object,
-    name: string,
-    value: unknown,
-    context?: { source?: string },
-  ): unknown {
-    const digits = context?.source;
-    if (typeof value !== "number" || digits === undefined) return value;
-    reading?.numbers.push(digits);
-    if (!hasLongNumber(digits)) return value;
-    if (isInteger(digits)) {
-      if (bigint || reading !== undefined) return BigInt(digits);
-      if (String(value) === digits) return value;
-      seen.roundedIntegers++;
-    }
-    keepDigits(this, name, digits);
-    return value;
-  }
-  return JSON.parse(text, revive);
-}
-
-/**
- * Parses JSON in which a number that a double would change is a `JSON.rawJSON`. With `bigint` it is a `bigint` or a rounded
- * decimal, whose digits are kept so that `json()` can forward the value.
- */
-export function parseExactIntegers(bytes: Buffer, bigint: boolean): unknown {
-  const text = bytes.toString("utf8");
-  if (exact.reading !== undefined) return parseLongNumbers(text, true);
-  if (!hasLongNumber(text)) return JSON.parse(text);
-  return JSON.parse(
-    text,
-    function (this: object, name, value: unknown, context?: { source?: string }) {
-      const digits = context?.source ?? "";
-      if (typeof value !== "number" || !hasLongNumber(digits) || String(value) === digits)
-        return value;
-      const isExact = isInteger(digits) || significantDigits(digits).length > DOUBLE_DIGITS_MAX;
-      if (!bigint && isExact) return JSON.rawJSON(digits);
-      keepDigits(this, name, digits);
-      return isInteger(digits) ? BigInt(digits) : value;
-    },
-  );
 }

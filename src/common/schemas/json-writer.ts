@@ -17,17 +17,13 @@ type BigintForm = (value: bigint) => unknown;
 
 export const bigintAsNumber: BigintForm = (value) => JSON.rawJSON(String(value));
 
-const refuseBigint: BigintForm = () => {
-  throw new UnfitValue("a BigInt needs the codec json({ bigint: true })");
-};
-
 /**
  * As `JSON.stringify`, but without its silent losses: an unchanged number keeps the digits that were read, and objects follow
  * the rule of `plain-value.ts`.
  *
  * @throws UnfitValue for a value that JSON cannot hold, such as `NaN`
  */
-export function stringifyJson(value: unknown, bigintForm = refuseBigint): string | undefined {
+export function stringifyJson(value: unknown, bigintForm = bigintAsNumber): string | undefined {
   const isPlain = !hasOriginalDigits() && isPlainData(value, 0);
   return JSON.stringify(isPlain ? value : new JsonConverter(bigintForm).convert(value, "", 0));
 }
@@ -36,13 +32,9 @@ export function stringifyJson(value: unknown, bigintForm = refuseBigint): string
  * The second form of a value whose JSON is `text`, for a schema that rejects the first: an `Error` that has own properties gets
  * no `message`. Returns `undefined` if the value has no such error.
  */
-export function withoutErrorMessages(
-  value: unknown,
-  text: string,
-  bigintForm = refuseBigint,
-): string | undefined {
+export function withoutErrorMessages(value: unknown, text: string): string | undefined {
   if (!text.includes('"message":') || isPlainData(value, 0)) return undefined;
-  const other = JSON.stringify(new JsonConverter(bigintForm, false).convert(value, "", 0));
+  const other = JSON.stringify(new JsonConverter(bigintAsNumber, false).convert(value, "", 0));
   return other === text ? undefined : other;
 }
 

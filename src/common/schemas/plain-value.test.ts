@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
-import { bigintAsNumber, stringifyJson } from "./json-writer.ts";
+import { stringifyJson } from "./json-writer.ts";
 import { parseSchema } from "./parse-schema.ts";
 
 type RoundTrip = (value: unknown) => unknown;
@@ -31,7 +31,7 @@ function protobufWith(type: string): Promise<RoundTrip> {
 
 async function jsonFormats(): Promise<RoundTrip[]> {
   return [
-    (value) => JSON.parse(stringifyJson(value, bigintAsNumber)!),
+    (value) => JSON.parse(stringifyJson(value)!),
     await through("JSON", "{}"),
     await protobufWith("google.protobuf.Value"),
   ];
@@ -121,17 +121,16 @@ test("JSON refuses what it would write as null, and a circular value", async () 
     assertRefused(format, [NaN, -Infinity, { toJSON: () => NaN }, circular]);
     assertRead(format, [{ toJSON: () => ({ a: new Set(), toJSON: () => 1 }) }], { a: [] });
   }
-  assert.throws(() => stringifyJson({ a: [{ b: 1n }] }), { message: /^a\[0\]\.b: .*bigint: true/ });
 });
 
-test("with bigint, JSON Schema reads long numbers as numbers and bigints, which can be forwarded with all digits", async () => {
+test("JSON Schema reads long numbers as numbers and bigints, which can be forwarded with all digits", async () => {
   const schema = await parseSchema("JSON", "{}");
   const long = "9007199254740993,1234567890.1234567891,100000000000000000000";
   const value = schema.decode(Buffer.from(`[1.0,${long}]`), undefined, {
     plainNumbers: true,
     bigint: true,
   });
-  assert.deepEqual(value, [1, 2n ** 53n + 1n, 1234567890.1234567, 1e20]);
+  assert.deepEqual(value, [1, 2n ** 53n + 1n, 1234567890.1234567, 10n ** 20n]);
   for (const text of [schema.encode(value).toString(), stringifyJson(value)])
     assert.equal(text, `[1,${long}]`);
 });
@@ -142,6 +141,7 @@ test("the binary formats refuse a lone surrogate, and a bigint that a double wou
     assertRefused(format, ["a\ud83d"]);
   for (const format of [await avroWith("double"), await protobufWith("double"), value]) {
     assertRead(format, [2n ** 53n], 2 ** 53);
+    assertRead(format, [1790000000123000000n], 1790000000123e6);
     assertRefused(format, [2n ** 53n + 1n]);
   }
 });
@@ -258,10 +258,10 @@ test("an Avro decimal may have an exponent, as small numbers and Decimal librari
   assertRefused(format, [1e-9, "1e22", "1e999999999", "1e"]);
 });
 
-test("by default, JSON.stringify prints all digits of what JSON Schema has read, and doubles are numbers", async () => {
+test("without bigint, JSON.stringify prints all digits of what JSON Schema has read, and doubles are numbers", async () => {
   const schema = await parseSchema("JSON", "{}");
   const read = (text: string): unknown =>
-    schema.decode(Buffer.from(text), undefined, { plainNumbers: true });
+    schema.decode(Buffer.from(text), undefined, { plainNumbers: true, bigint: false });
   const long = "[9007199254740993,-9223372036854775807,1234567890.1234567891]";
   assert.equal(JSON.stringify(read(long)), long);
   assert.equal(stringifyJson(read(long)), long);

@@ -67,10 +67,11 @@ export function wellFormed(text: string): string {
   throw new UnfitValue("the string has half of a surrogate pair; toWellFormed() replaces it");
 }
 
-/** A `bigint` for a floating-point type, which must hold it exactly. */
+/** A `bigint` for a floating-point type, which must hold it exactly, or print its digits as JSON had them. */
 export function exactFloating(value: bigint, type: "float" | "double"): number {
   const number = type === "float" ? Math.fround(Number(value)) : Number(value);
-  if (Number.isFinite(number) && BigInt(number) === value) return number;
+  if (Number.isFinite(number) && (BigInt(number) === value || `${number}` === `${value}`))
+    return number;
   throw new UnfitValue(`a ${type} cannot hold ${value} exactly`);
 }
 

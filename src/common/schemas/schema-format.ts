@@ -43,7 +43,7 @@ export interface Reading {
   readonly dates?: boolean | undefined;
   /** Whether JSON numbers that a double holds, such as `1.0`, are always read as `number`, and never as `JSON.rawJSON`. */
   readonly plainNumbers?: boolean | undefined;
-  /** With `plainNumbers`: whether the other numbers are read as `bigint` or `number`. */
+  /** With `plainNumbers`: whether the other numbers are read as `bigint` or `number`. Default true. */
   readonly bigint?: boolean | undefined;
   /** Called for a message whose whole Avro schema is `bytes`. Without a result, the form is guessed. */
   readonly topLevelBytes?: (() => TopLevelBytes | undefined) | undefined;

@@ -6,14 +6,12 @@ import {
   parseWithNumbers,
   significantDigits,
 } from "../../common/core/exact-json.ts";
-import { readExactly } from "../../common/schemas/json-numbers.ts";
+import { DOUBLE_DIGITS_MAX, readExactly } from "../../common/schemas/json-numbers.ts";
 import { bigintAsNumber, stringifyJson } from "../../common/schemas/json-writer.ts";
 
-/** Programs print a double with up to this many digits. */
-const DOUBLE_DIGITS_MAX = 17;
 const LONG_INTEGER = /(?<![\d.])\d{16}/;
 
-/** Lets a JSON codec read as with `bigint: true`. If a text has a long number, `numbers` gets all its numbers as they are written. */
+/** Lets a JSON codec read large integers as `bigint`, whatever its options. If a text has a long number, `numbers` gets all its numbers as they are written. */
 export function exactCodec(codec: Codec<never, unknown>, numbers: string[]): Codec<never, unknown> {
   if (!codec.name.startsWith("json")) return codec;
   const decode = (bytes: Buffer, header?: Buffer | null, isLast = false): unknown => {

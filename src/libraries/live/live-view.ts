@@ -102,8 +102,7 @@ export function liveView<const T extends AnyTopic | string>(
 }
 
 function declarationOf(topic: AnyTopic | string, { show }: Callbacks): AnyTopic {
-  if (typeof topic === "string")
-    return declare(topic, { key: "string", value: json({ bigint: true }) });
+  if (typeof topic === "string") return declare(topic, { key: "string", value: json() });
   const remedy = 'Pass a name, or a topic such as topic("sales", { value: json() }).';
   if (!isTypedTopic(topic)) throw invalidArgument({ message: "a view needs one topic", remedy });
   if (topic.value.name === "bytes" && show === undefined)

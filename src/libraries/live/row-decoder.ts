@@ -5,7 +5,7 @@ import { codecAt } from "../client/topics/codec.ts";
 import { outageIn, RegistryWait } from "../client/topics/registry-wait.ts";
 import type { AnyTopic, Topic } from "../client/topics/topic.ts";
 import { messageOf } from "../../common/core/errors.ts";
-import { bigintAsNumber, stringifyJson } from "../../common/schemas/json-writer.ts";
+import { stringifyJson } from "../../common/schemas/json-writer.ts";
 import { UnusableSchema } from "../../common/schemas/schema-problem.ts";
 import { exactCodec, exactJson, unrounded } from "./exact-numbers.ts";
 import { Row } from "./rows.ts";
@@ -87,9 +87,7 @@ export class RowDecoder {
     this.#callbacks = callbacks;
     const key = exactCodec(codecAt(topic.key, cluster.platform), this.#keyNumbers);
     const value = exactCodec(codecAt(topic.value, cluster.platform), this.#valueNumbers);
-    this.#decoder = new TopicDecoder({ ...topic, key, value }, undefined, (message, facts) =>
-      cluster.logger.warn(message, facts),
-    );
+    this.#decoder = new TopicDecoder({ ...topic, key, value });
   }
 
   /** The result is `undefined` for a record without a usable key. It waits while the schema registry is unavailable. */
@@ -168,7 +166,7 @@ export class RowDecoder {
     try {
       if (key === null) throw new TypeError("the record has no key");
       const choose = this.#callbacks.key;
-      const recordKey = choose && stringifyJson(key, bigintAsNumber);
+      const recordKey = choose && stringifyJson(key);
       const chosen = choose === undefined ? key : settled(choose({ key }));
       const row = new Row(keyId(unrounded(chosen, this.#keyNumbers)), record);
       row.recordKey = recordKey;

@@ -22,7 +22,7 @@ export function keyId(key: unknown, what = "key"): string {
   // A larger number may have been rounded, so the ids of two users could be equal.
   if (typeof key === "number" && Math.abs(key) <= Number.MAX_SAFE_INTEGER) return String(key);
   const message = Number.isFinite(key)
-    ? `a ${what} beyond 2^53 may have been rounded; use a bigint, as json({ bigint: true }) gives`
+    ? `a ${what} beyond 2^53 may have been rounded; use a bigint, as json() gives`
     : `a ${what} must be a string or a number, not ${kindOf(key)}`;
   const remedy = "Check the value first. Only all() selects all rows.";
   // With these fields Express, Fastify and Hono answer with status 400, after which a page drops its rows.

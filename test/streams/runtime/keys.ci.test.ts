@@ -237,20 +237,6 @@ test("a lookup across two partitioners finds every row", async () => {
   );
 });
 
-test("a consumer warns once if json() rounds integers", async () => {
-  await using scene = await Scene.open(1);
-  await scene.kafka.producer().sendAll(
-    input.name,
-    IDS.map((id) => ({ value: `179000000000000000${id}` })),
-  );
-  const warnings: string[] = [];
-  const warn = (message: string): void => void warnings.push(message);
-  const kafka = await scene.kit.connect({ logger: { debug() {}, info() {}, warn, error: warn } });
-  for await (const { value } of kafka.consume(input, { until: "end" }))
-    assert.equal(value, 1.79e18);
-  assert.deepEqual(warnings, ["json() has rounded an integer beyond 2^53"]);
-});
-
 function withProtobufKey<K = object>(name: string, messages?: string) {
   const schema = messages && `syntax = "proto3"; ${messages}`;
   return topic(name, { key: protobuf<K>({ registry, schema }), value: json<number>() });

@@ -1,5 +1,6 @@
 import { define } from "../json-text.ts";
-import { SchemaProblem } from "../schema-problem.ts";
+import { mismatch, SchemaProblem } from "../schema-problem.ts";
+import { utf8Text } from "../utf8.ts";
 import { exactNumber } from "./avro-json.ts";
 import { decimalText, inUnits, logicalOf } from "./avro-logical.ts";
 import {
@@ -210,7 +211,9 @@ export class AvroReader {
 
   #text(): string {
     const start = this.#skip(this.#length());
-    return this.#bytes.toString("utf8", start, this.#at);
+    const text = utf8Text(this.#bytes, start, this.#at);
+    if (text === undefined) throw mismatch("", "a string is not UTF-8");
+    return text;
   }
 
   #raw(size: number): Buffer {

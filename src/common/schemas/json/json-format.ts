@@ -1,7 +1,7 @@
 import type { ValidateFunction } from "ajv";
 import { parseExactJson } from "../../core/exact-json.ts";
-import { parseExactIntegers } from "../json-numbers.ts";
-import { bigintAsNumber, stringifyJson, withoutErrorMessages } from "../json-writer.ts";
+import { parseJson, withBigint, withRawJson } from "../json-parse.ts";
+import { stringifyJson, withoutErrorMessages } from "../json-writer.ts";
 import { UnfitValue } from "../plain-value.ts";
 import {
   readerIn,
@@ -10,6 +10,7 @@ import {
   type ReferencedSchema,
 } from "../schema-format.ts";
 import { mismatch, SchemaProblem } from "../schema-problem.ts";
+import { utf8Text } from "../utf8.ts";
 import { JsonDefaults } from "./json-defaults.ts";
 import { jsonOutline } from "./json-outline.ts";
 import { jsonDocument } from "./json-parser.ts";
@@ -43,7 +44,7 @@ export function parseJsonSchema(
       validate ??= compileValidator(document);
       if (!validate(JSON.parse(json))) {
         const [error] = validate.errors ?? [];
-        const other = withoutErrorMessages(value, json, bigintAsNumber);
+        const other = withoutErrorMessages(value, json);
         if (other !== undefined && validate(JSON.parse(other))) return Buffer.from(other);
         const path = (error?.instancePath ?? "").slice(1).replaceAll("/", ".");
         const { additionalProperty } = (error?.params ?? {}) as { additionalProperty?: string };
@@ -60,17 +61,17 @@ export function parseJsonSchema(
 
 function messageText(value: unknown): string | undefined {
   try {
-    return stringifyJson(value, bigintAsNumber);
+    return stringifyJson(value);
   } catch (thrown) {
     throw thrown instanceof UnfitValue ? mismatch("", thrown.message) : thrown;
   }
 }
 
-function parseMessage(bytes: Buffer, { plainNumbers, bigint = false }: Reading = {}): unknown {
+function parseMessage(bytes: Buffer, { plainNumbers, bigint = true }: Reading = {}): unknown {
+  const text = utf8Text(bytes);
+  if (text === undefined) throw mismatch("", "it is not UTF-8");
   try {
-    return plainNumbers
-      ? parseExactIntegers(bytes, bigint)
-      : parseExactJson(bytes.toString("utf8"));
+    return plainNumbers ? parseJson(text, bigint ? withBigint : withRawJson) : parseExactJson(text);
   } catch (thrown) {
     throw new SchemaProblem("SCHEMA_MISMATCH", "it is not JSON", { cause: thrown });
   }

@@ -1,8 +1,8 @@
 import { messageOf, MoldauError } from "../../../common/core/errors.ts";
+import { utf8Text } from "../../../common/schemas/utf8.ts";
 import type { ClientPlatform } from "../cluster/cluster-options.ts";
 import { RecordError } from "../errors.ts";
 import { codecAt, decodeAtOf, type Codec } from "../topics/codec.ts";
-import { roundedIntegerCount } from "../../../common/schemas/json-numbers.ts";
 import { asRegistryRequest, isRegistryRequest } from "../topics/registry-wait.ts";
 import type { AnyTopic, HeaderShape } from "../topics/topic.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
@@ -64,11 +64,8 @@ export class TopicDecoder {
   readonly #value: (record: ConsumerRecord) => unknown;
   readonly #headers: readonly (readonly [name: string, kind: HeaderShape[string]])[];
   readonly #allowsNull: boolean;
-  /** Unset after the first warning. */
-  #warn: Warn | undefined;
 
-  constructor(topic: AnyTopic, platform?: ClientPlatform, warn?: Warn) {
-    this.#warn = warn;
+  constructor(topic: AnyTopic, platform?: ClientPlatform) {
     this.#key = keyDecoder(codecAt(topic.key, platform));
     this.#value = valueDecoder(codecAt(topic.value, platform));
     this.#headers = Object.entries(topic.headers);
@@ -84,12 +81,10 @@ export class TopicDecoder {
     let part: RecordDecodeError["part"] = "key";
     let key: unknown = null;
     let value: unknown = null;
-    const roundedBefore = roundedIntegerCount();
     try {
       key = this.#key(record);
       part = "value";
       value = record.isTombstone ? this.#nullValue() : this.#value(record);
-      if (roundedIntegerCount() !== roundedBefore) this.#warnOfRounding(record);
       part = "headers";
       const header = this.#headers.length === 0 ? undefined : this.#declaredHeaders(record);
       if (key instanceof Promise || value instanceof Promise) {
@@ -112,12 +107,6 @@ export class TopicDecoder {
     return this.#key(record);
   }
 
-  #warnOfRounding({ topic, partition, offset }: ConsumerRecord): void {
-    const remedy = "Declare the topic with json({ bigint: true }) to read such integers exactly.";
-    this.#warn?.("json() has rounded an integer beyond 2^53", { topic, partition, offset, remedy });
-    this.#warn = undefined;
-  }
-
   #nullValue(): null {
     if (this.#allowsNull) return null;
     throw new UndeclaredTombstone();
@@ -126,8 +115,10 @@ export class TopicDecoder {
   #declaredHeaders({ headers }: ConsumerRecord): Record<string, string> {
     const declared: Record<string, string> = {};
     for (const [name, kind] of this.#headers) {
-      const text = headers.text(name);
-      if (text !== undefined) declared[name] = text;
+      const bytes = headers.get(name);
+      const text = bytes && utf8Text(bytes);
+      if (typeof text === "string") declared[name] = text;
+      else if (bytes) throw refused(`the header "${name}" is not UTF-8`);
       else if (kind === "string") throw refused(`there is no header "${name}"`);
     }
     return declared;

@@ -5,7 +5,7 @@ import type { Subscription } from "../group/membership.ts";
 import { missingTopicRemedy } from "../topics/create-command.ts";
 import { checkTopicName, type AnyTopic, type Topic } from "../topics/topic.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
-import { TopicDecoder, type Warn } from "./topic-decoder.ts";
+import { TopicDecoder } from "./topic-decoder.ts";
 
 /** A declared topic, or the name of a topic, whose keys and values are bytes. */
 export type TopicLike = AnyTopic | string;
@@ -31,18 +31,13 @@ export class TopicSelection {
   readonly #pattern: RegExp | undefined;
   readonly #decoders = new Map<string, TopicDecoder>();
 
-  /** The selection of a consumer, whose codecs use the platform and the logger of its cluster. */
-  static forConsumer(
-    topics: TopicsToRead,
-    cluster: Pick<Cluster, "platform" | "logger">,
-  ): TopicSelection {
-    return new TopicSelection(topics, cluster.platform, (message, facts) =>
-      cluster.logger.warn(message, facts),
-    );
+  /** The selection of a consumer, whose codecs use the platform of its cluster. */
+  static forConsumer(topics: TopicsToRead, cluster: Pick<Cluster, "platform">): TopicSelection {
+    return new TopicSelection(topics, cluster.platform);
   }
 
   /** Throws a `KafkaError` `INVALID_ARGUMENT` without a topic, or if one is repeated. */
-  constructor(topics: TopicsToRead, platform?: ClientPlatform, warn?: Warn) {
+  constructor(topics: TopicsToRead, platform?: ClientPlatform) {
     if (topics instanceof RegExp) {
       // The flags g and y would make the result depend on earlier calls.
       this.#pattern = new RegExp(topics.source, topics.flags.replace(/[gy]/g, ""));
@@ -54,7 +49,7 @@ export class TopicSelection {
     for (const topic of list) {
       const name = typeof topic === "string" ? topic : topic.name;
       if (typeof topic === "string") checkTopicName(name);
-      else this.#decoders.set(name, new TopicDecoder(topic, platform, warn));
+      else this.#decoders.set(name, new TopicDecoder(topic, platform));
       if (typeof topic !== "string") this.declared.push(topic);
       if (names.includes(name)) throw invalid(`topic ${name} is listed twice`);
       names.push(name);

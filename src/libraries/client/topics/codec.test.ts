@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { type } from "arktype";
+import * as v from "valibot";
 import { z } from "zod";
 import { codecOf, decodeAtOf, json, type Codec } from "./codec.ts";
 
@@ -48,10 +49,41 @@ test("json(schema) reads back the Date, bigint, Set and Map that its schema asks
     [z.union([z.date(), z.string()]), text],
     [type({ at: "Date | null", id: "bigint | null" }), { at, id: 5n }],
     [type({ at: "Date", id: "bigint" }), { at, id: 5n }],
+    [z.object({ at: z.date().catch(new Date(0)), text: z.string().catch("") }), { at, text }],
+    [
+      z.array(z.object({ at: z.date(), count: z.number() }).nullable().catch(null)),
+      [{ at, count: 1 }],
+    ],
+    [
+      z.lazy(() => z.tuple([z.bigint().catch(0n), z.set(z.number()).catch(new Set())])),
+      [5n, new Set([1])],
+    ],
+    [v.object({ at: v.fallback(v.optional(v.date()), undefined), id: v.bigint() }), { at, id: 5n }],
   ];
   for (const [schema, value] of cases) {
-    const codec = json(schema, { bigint: true });
+    const codec = json(schema);
     assert.deepEqual(await codec.decode(Buffer.from(await codec.encode(value))), value);
+  }
+});
+
+test("beside a fallback, a string with a date stays what the schema makes of it", () => {
+  const at = new Date(5);
+  const year = z.string().transform((text) => text.slice(0, 4));
+  const schema = z.object({
+    a: year,
+    b: year.catch(""),
+    c: z.date().catch(new Date(0)),
+    d: z.date().catch(at),
+  });
+  const bytes = Buffer.from(JSON.stringify({ a: at, b: at, c: at, d: "soon", ignored: at }));
+  assert.deepEqual(json(schema).decode(bytes), { a: "1970", b: "1970", c: at, d: at });
+});
+
+test("json() refuses bytes that are not UTF-8, and reads a replacement character that was written", () => {
+  for (const codec of [json(), json(z.string())]) {
+    for (const text of ['"M\xfcller"', '"\xed\xa0\xbd"', '"\xef\xbf\xbd\xc3"'])
+      assert.throws(() => codec.decode(Buffer.from(text, "latin1")), /it is not UTF-8/);
+    assert.equal(codec.decode(Buffer.from('"\ufffd"')), "\ufffd");
   }
 });
 
@@ -72,7 +104,7 @@ test("json(schema) warns once if its schema would refuse what it has written", a
   assert.match(String(mock.calls[0]?.arguments[0]), /link: /);
 });
 
-test("json(schema) writes the message of an Error unless consumers with the schema would reject it", async () => {
+test("json(schema) writes the message of an Error unless consumers with the schema would reject or ignore it", async () => {
   const error = Object.assign(new Error("full"), { code: "X" });
   const code = z.string();
   const late = code.refine(async () => true);
@@ -80,7 +112,8 @@ test("json(schema) writes the message of an Error unless consumers with the sche
     [z.strictObject({ code }), '{"code":"X"}'],
     [z.strictObject({ code: late }), '{"code":"X"}'],
     [z.object({ code }).catchall(z.number()), '{"code":"X"}'],
-    [z.object({ code }), '{"code":"X","message":"full"}'],
+    [z.object({ code }), '{"code":"X"}'],
+    [z.looseObject({ code }), '{"code":"X","message":"full"}'],
     [z.strictObject({ code: late, message: code }), '{"code":"X","message":"full"}'],
   ] as const) {
     const codec: Codec<unknown> = json(z.array(schema));

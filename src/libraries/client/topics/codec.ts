@@ -1,4 +1,3 @@
-import { hasLongNumber } from "../../../common/core/exact-json.ts";
 import { isDeepStrictEqual } from "node:util";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { messageOf, MoldauError } from "../../../common/core/errors.ts";
@@ -7,14 +6,12 @@ import { emitWarning } from "../../../common/core/standard-error.ts";
 import type { ClientPlatform } from "../cluster/cluster-options.ts";
 import { flag } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
-import { parseLongNumbers, shareDigitsDeeply } from "../../../common/schemas/json-numbers.ts";
-import {
-  bigintAsNumber,
-  stringifyJson,
-  withoutErrorMessages,
-} from "../../../common/schemas/json-writer.ts";
-import { wellFormed } from "../../../common/schemas/plain-value.ts";
-import { validateJson } from "./json-revival.ts";
+import { parseJson, rounded, withBigint } from "../../../common/schemas/json-parse.ts";
+import { stringifyJson, withoutErrorMessages } from "../../../common/schemas/json-writer.ts";
+import { exactFloating, wellFormed } from "../../../common/schemas/plain-value.ts";
+import { utf8Text } from "../../../common/schemas/utf8.ts";
+import { fieldGuard, losesField, unlessThrown } from "./ignored-fields.ts";
+import { afterward, readValidator, validateToWrite } from "./json-validation.ts";
 
 /**
  * Converts keys or values to bytes and back. Both methods may throw any error that describes the problem: producer and
@@ -146,8 +143,6 @@ const SHORT_CODES = Array.from({ length: SHORT_TEXT_BYTES + 1 }, (_, length) =>
   Array.from({ length }, () => 0),
 );
 
-const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-
 const stringCodec: Codec<string> = inPlaceCodec(
   "string",
   (value) => {
@@ -155,7 +150,7 @@ const stringCodec: Codec<string> = inPlaceCodec(
     if (Array.isArray(value)) throw new MalformedError("expected a string, not an array");
     return Buffer.from(typeof value === "string" ? wellFormed(value) : value, "utf8");
   },
-  decodeUtf8,
+  (bytes, start, end) => shortAscii(bytes, start, end) ?? textOf(bytes, start, end),
 );
 
 const bytesCodec: Codec<Uint8Array | string, Buffer> = {
@@ -194,7 +189,8 @@ const int64Codec: Codec<bigint> = {
 
 const float64Codec: Codec<number> = {
   name: "float64",
-  encode(value) {
+  encode(given) {
+    const value = typeof given === "bigint" ? exactFloating(given, "double") : given;
     if (typeof value !== "number") throw new MalformedError(`${String(value)} is not a number`);
     const bytes = Buffer.allocUnsafe(8);
     bytes.writeDoubleBE(value);
@@ -214,18 +210,16 @@ const uuidCodec: Codec<string> = {
 
 /** The options of {@link json}. */
 export interface JsonOptions {
-  /**
-   * Reads integers beyond 2^53 as `bigint`, and writes a `bigint` as a number. By default such an
-   * integer is rounded to a `number`, and the client's logger gets a warning.
-   */
+  /** Whether integers beyond 2^53 are read as `bigint`. Otherwise they are rounded to a `number`. Default true. */
   readonly bigint?: boolean | undefined;
 }
 
-const jsonOptions = declareOptions({ bigint: flag().or(false) });
+const jsonOptions = declareOptions({ bigint: flag().or(true) });
 
 /**
  * JSON in UTF-8. With a schema (any Standard Schema: zod, valibot, arktype …) producer and consumer validate values.
  * The producer sends the value before the schema's transformations, the consumer returns it after them.
+ * The producer refuses a field that the schema ignores.
  */
 export function json<T = unknown>(
   options?: JsonOptions & { readonly "~standard"?: never },
@@ -237,32 +231,34 @@ export function json<S extends StandardSchemaV1>(
 export function json(first?: StandardSchemaV1 | JsonOptions, second?: JsonOptions): Codec<unknown> {
   const hasSchema = first !== undefined && "~standard" in first;
   const { bigint } = jsonOptions.read(hasSchema ? second : (first ?? second));
-  const encode = bigint ? encodeJsonWithBigints : encodeJson;
-  const decode: DecodeAt = (bytes, start, end) => decodeJson(bytes, start, end, bigint);
-  if (!hasSchema) return inPlaceCodec("json", encode, decode);
-  const { validate } = first["~standard"];
-  const encodeValid = encoderWithReadBack(first, bigint);
+  const longNumber = bigint ? withBigint : rounded;
+  const decode: DecodeAt = (bytes, start, end) => {
+    const text = textOf(bytes, start, end);
+    try {
+      return parseJson(text, longNumber);
+    } catch (thrown) {
+      throw new MalformedError("it is not JSON", thrown);
+    }
+  };
+  if (!hasSchema) return inPlaceCodec("json", (value) => Buffer.from(jsonText(value)), decode);
+  const validate = readValidator(first);
+  const check = writeCheck(first);
+  const encode = encoderWithReadBack(validate, (text) => parseJson(text, longNumber));
   return inPlaceCodec(
     "json",
-    (value: unknown) => {
-      const result = validate(value);
-      if (!(result instanceof Promise)) {
-        accepted(result);
-        return encodeValid(value);
-      }
-      return result.then((late) => {
-        accepted(late);
-        return encodeValid(value);
-      });
-    },
-    (bytes, start, end) => {
-      const parsed = decode(bytes, start, end);
-      const result = validateJson(validate, parsed);
-      return result instanceof Promise
-        ? result.then((late) => acceptedJson(parsed, late))
-        : acceptedJson(parsed, result);
-    },
+    (value: unknown) => afterward(check(value), () => encode(value)),
+    (bytes, start, end) => afterward(validate(decode(bytes, start, end)), accepted),
   );
+}
+
+/** Returns a function that throws or rejects if a value may not be sent with this schema. */
+export function writeCheck(schema: StandardSchemaV1): (value: unknown) => void | Promise<void> {
+  const { validate } = schema["~standard"];
+  const guard = fieldGuard(schema);
+  return (value) =>
+    afterward(validateToWrite(validate, value), (result) =>
+      guard(result.input ?? value, accepted(result)),
+    );
 }
 
 /** Only the first values of a codec are read back, because that doubles the work. */
@@ -273,34 +269,26 @@ const READ_BACK_MAX = 100;
  * The schema does not see the message of an `Error` in the value, so such a value is always read back, in both of its forms.
  */
 function encoderWithReadBack(
-  schema: StandardSchemaV1,
-  bigint: boolean,
+  validate: StandardSchemaV1.Props["validate"],
+  parse: (text: string) => unknown,
 ): (value: unknown) => Buffer | Promise<Buffer> {
-  let checks = 0;
-  let hasWarned = false;
-  const parse = (text: string): unknown =>
-    bigint ? parseLongNumbers(text, true) : JSON.parse(text);
-  const isReadable = (text: string): boolean | Promise<boolean> => {
+  let checksLeft = READ_BACK_MAX;
+  /** 0 if the schema refuses the text, 1 if it leaves out a field, and otherwise 2. */
+  const fitOf = (text: string): number | Promise<number> => {
+    const parsed = parse(text);
     // A transformation that expects an `Error` may throw, and the value has already been accepted.
-    try {
-      const result = validateJson(schema["~standard"].validate, parse(text));
-      if (!(result instanceof Promise)) return result.issues === undefined;
-      return result.then(
-        ({ issues }) => issues === undefined,
-        () => false,
-      );
-    } catch {
-      return false;
-    }
+    return afterward(
+      unlessThrown(() => validate(parsed)),
+      (result) => (!result || result.issues ? 0 : losesField(parsed, result.value) ? 1 : 2),
+    );
   };
   const check = async (value: unknown, text: string): Promise<void> => {
     const parsed = parse(text);
-    if (!isDeepStrictEqual(parsed, value))
-      accepted(await validateJson(schema["~standard"].validate, parsed));
+    if (!isDeepStrictEqual(parsed, value)) accepted(await validate(parsed));
   };
   const warn = (thrown: unknown): void => {
-    if (hasWarned) return;
-    hasWarned = true;
+    if (checksLeft < 0) return;
+    checksLeft = -1;
     emitWarning(
       `json(schema) has written a value that consumers with this schema cannot read (${messageOf(thrown)}). ` +
         "Let the schema accept the JSON form of the value, and convert it with a transformation.",
@@ -308,26 +296,20 @@ function encoderWithReadBack(
     );
   };
   const written = (value: unknown, text: string): Buffer => {
-    if (checks++ < READ_BACK_MAX) check(value, text).catch(warn);
+    if (checksLeft > 0) {
+      checksLeft--;
+      check(value, text).catch(warn);
+    }
     return Buffer.from(text);
   };
-  const bigintForm = bigint ? bigintAsNumber : undefined;
   return (value) => {
-    const text = jsonText(value, stringifyJson(value, bigintForm));
-    const other = withoutErrorMessages(value, text, bigintForm);
+    const text = jsonText(value);
+    const other = withoutErrorMessages(value, text);
     if (other === undefined) return written(value, text);
-    return afterward(isReadable(text), (fits) =>
-      afterward(!fits && isReadable(other), (isBetter) => written(value, isBetter ? other : text)),
+    return afterward(fitOf(text), (fit) =>
+      afterward(fitOf(other), (otherFit) => written(value, otherFit > fit ? other : text)),
     );
   };
-}
-
-/** Waits only if the schema is asynchronous. */
-function afterward<T, U>(
-  result: T | Promise<T>,
-  use: (value: T) => U | Promise<U>,
-): U | Promise<U> {
-  return result instanceof Promise ? result.then(use) : use(result);
 }
 
 /** Producers and stream programs recognize these codecs by their identity. */
@@ -375,45 +357,16 @@ export function accepted<T>(result: StandardSchemaV1.Result<T>): T {
   return result.value;
 }
 
-function acceptedJson(parsed: unknown, result: StandardSchemaV1.Result<unknown>): unknown {
-  const value = accepted(result);
-  shareDigitsDeeply(parsed, value);
-  return value;
-}
-
-function encodeJson(value: unknown): Buffer {
-  return Buffer.from(jsonText(value, stringifyJson(value)));
-}
-
-function encodeJsonWithBigints(value: unknown): Buffer {
-  return Buffer.from(jsonText(value, stringifyJson(value, bigintAsNumber)));
-}
-
-function jsonText(value: unknown, text: string | undefined): string {
+function jsonText(value: unknown): string {
+  const text = stringifyJson(value);
   if (text === undefined) throw new MalformedError(`${typeof value} has no JSON form`);
   return text;
 }
 
-function decodeJson(bytes: Buffer, start: number, end: number, bigint: boolean): unknown {
-  try {
-    const text = bytes.toString("utf8", start, end);
-    return hasLongNumber(text) ? parseLongNumbers(text, bigint) : JSON.parse(text);
-  } catch (thrown) {
-    throw new MalformedError("it is not JSON", thrown);
-  }
-}
-
-function decodeUtf8(bytes: Buffer, start: number, end: number): string {
-  const short = shortAscii(bytes, start, end);
-  if (short !== undefined) return short;
-  const text = bytes.toString("utf8", start, end);
-  // A replacement character is rare in text, so only text with one is checked for malformed bytes.
-  if (!text.includes("\uFFFD")) return text;
-  try {
-    return utf8.decode(bytes.subarray(start, end));
-  } catch (thrown) {
-    throw new MalformedError("it is not UTF-8", thrown);
-  }
+function textOf(bytes: Buffer, start: number, end: number): string {
+  const text = utf8Text(bytes, start, end);
+  if (text === undefined) throw new MalformedError("it is not UTF-8");
+  return text;
 }
 
 function shortAscii(bytes: Buffer, start: number, end: number): string | undefined {

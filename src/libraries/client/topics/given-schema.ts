@@ -7,7 +7,7 @@ import { clientError, type KafkaError } from "../errors.ts";
 export interface GivenSchema {
   readonly text: string;
   /** Set if the text was converted from a Standard Schema, which also checks and transforms values. */
-  readonly validate?: StandardSchemaV1.Props["validate"] | undefined;
+  readonly standard?: StandardSchemaV1 | undefined;
 }
 
 type StandardProps = Partial<StandardSchemaV1.Props & StandardJSONSchemaV1.Props>;
@@ -36,7 +36,8 @@ const CONVERSIONS: Readonly<Record<string, string>> = {
 export function givenSchema(schemaType: SchemaType, schema: unknown): GivenSchema {
   if (typeof schema === "string") return { text: schema };
   const standard = standardOf(schema);
-  if (standard !== undefined) return converted(schemaType, standard);
+  if (standard !== undefined)
+    return { text: converted(schemaType, standard), standard: schema as StandardSchemaV1 };
   if (schemaType === "PROTOBUF") {
     throw refused("the schema of protobuf() is not a string", "Give the text of the .proto file.");
   }
@@ -90,8 +91,8 @@ function standardOf(schema: unknown): StandardProps | undefined {
   return schema["~standard"] as StandardProps;
 }
 
-function converted(schemaType: SchemaType, standard: StandardProps): GivenSchema {
-  const { vendor = "its library", jsonSchema, validate } = standard;
+function converted(schemaType: SchemaType, standard: StandardProps): string {
+  const { vendor = "its library", jsonSchema } = standard;
   if (schemaType !== "JSON") {
     const format = schemaType === "AVRO" ? "Avro" : "Protobuf";
     throw refused(
@@ -107,7 +108,7 @@ function converted(schemaType: SchemaType, standard: StandardProps): GivenSchema
   }
   try {
     // Records have the value before the transformations of the schema.
-    return { text: JSON.stringify(jsonSchema.input({ target: DRAFT })), validate };
+    return JSON.stringify(jsonSchema.input({ target: DRAFT }));
   } catch (cause) {
     throw refused(
       `this schema of ${vendor} cannot be converted to JSON Schema: ${messageOf(cause)}`,

@@ -1,3 +1,7 @@
+import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { hasLongNumber, parseExactJson } from "../../../common/core/exact-json.ts";
+import { parseJson, withBigint } from "../../../common/schemas/json-parse.ts";
+import { stringifyJson } from "../../../common/schemas/json-writer.ts";
 import { recordNameOf } from "../../../common/schemas/record-names.ts";
 import { RegistryRefusal } from "../../../common/schemas/registry-client.ts";
 import type {
@@ -13,8 +17,9 @@ import type { Decoding, SchemaSerde, WritingSchema } from "../../../common/schem
 import { subjectName, type SubjectStrategy } from "../../../common/schemas/subject-names.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { murmur2OfText } from "../../../common/core/murmur2.ts";
-import { accepted } from "./codec.ts";
+import { accepted, writeCheck } from "./codec.ts";
 import type { GivenSchema } from "./given-schema.ts";
+import { afterward, readValidator } from "./json-validation.ts";
 import { asRegistryRequest, outageIn } from "./registry-wait.ts";
 
 /** What a codec with a registry is for. */
@@ -41,6 +46,8 @@ export class RegistryCodec {
   readonly #settings: RegistryCodecSettings;
   readonly #text: SchemaText | undefined;
   readonly #reading: Reading;
+  readonly #check: ((value: unknown) => void | Promise<void>) | undefined;
+  readonly #validate: StandardSchemaV1.Props["validate"] | undefined;
   #writing: WritingSchema | undefined;
   #loadingWriting: Promise<WritingSchema> | undefined;
   /** The schema of `encodeWithoutRegistering`. */
@@ -55,17 +62,17 @@ export class RegistryCodec {
     this.#settings = settings;
     this.#reading = { dates, bigint, plainNumbers: true, topLevelBytes: settings.bytesForm };
     this.#text = given === undefined ? undefined : { schemaType, references, schema: given.text };
+    this.#check = given?.standard && writeCheck(given.standard);
+    this.#validate = given?.standard && readValidator(given.standard);
     // A Standard Schema adds its own defaults.
-    if (given === undefined || given.validate !== undefined) {
+    if (given === undefined || given.standard !== undefined) {
       this.#decoding = { subject: this.#subjectToRead(), reading: this.#reading };
     }
   }
 
   encode(value: unknown): Buffer | Promise<Buffer> {
-    const result = this.#settings.given?.validate?.(value);
-    if (result instanceof Promise) return result.then(accepted).then(() => this.#encode(value));
-    if (result !== undefined) accepted(result);
-    return this.#encode(value);
+    const checking = this.#check?.(value);
+    return checking ? checking.then(() => this.#encode(value)) : this.#encode(value);
   }
 
   #encode(value: unknown): Buffer | Promise<Buffer> {
@@ -89,8 +96,7 @@ export class RegistryCodec {
   /** Differs for codecs that read the same bytes as different values. */
   get fingerprint(): string {
     const form = this.#settings.topLevelBytes === "raw" ? " raw" : "";
-    const numbers = this.#settings.bigint ? " bigint" : "";
-    return `${murmur2OfText(`${this.#settings.dates} ${this.#text?.schema}${form}${numbers}`)}`;
+    return `${murmur2OfText(`${this.#settings.dates} ${this.#text?.schema}${form}`)}`;
   }
 
   /**
@@ -109,7 +115,7 @@ export class RegistryCodec {
   /** The value as it is read after the codec's own schema has written it, with its defaults. */
   normalize(value: unknown): unknown {
     const { message, dates } = this.#settings;
-    if (this.#text === undefined) return value;
+    if (this.#text === undefined) return this.#withIntegers(value, parseExactJson);
     if (this.#parsed === undefined) {
       return this.#serde
         .parse({ ...this.#text, subject: this.#subjectToRead() ?? "" })
@@ -156,15 +162,25 @@ export class RegistryCodec {
     if (this.#decoding === undefined)
       return asRegistryRequest(this.#loadDecoding().then(() => this.decode(bytes, header)));
     const value = this.#serde.decode(bytes, header, this.#decoding);
-    if (!(value instanceof Promise)) return this.validated(value);
-    return asRegistryRequest(value.then((late) => this.validated(late)));
+    if (!(value instanceof Promise)) return this.#validated(value);
+    return asRegistryRequest(value.then((late) => this.#validated(late)));
+  }
+
+  /** The key that a program gets for a result of `decodeAnySchema`. */
+  keyOf(fields: unknown): unknown {
+    return this.#validated(this.#withIntegers(fields, (text) => parseJson(text, withBigint)));
+  }
+
+  /** Stores have the identities of keys in the form of `parseExactJson`, whereas programs get a `bigint`. */
+  #withIntegers(key: unknown, parse: (text: string) => unknown): unknown {
+    const { schemaType, bigint } = this.#settings;
+    const text = schemaType === "JSON" && bigint ? stringifyJson(key) : undefined;
+    return text !== undefined && hasLongNumber(text) ? parse(text) : key;
   }
 
   /** Applies the Standard Schema of the codec, if it has one. */
-  validated(value: unknown): unknown {
-    const result = this.#settings.given?.validate?.(value);
-    if (result === undefined) return value;
-    return result instanceof Promise ? result.then(accepted) : accepted(result);
+  #validated(value: unknown): unknown {
+    return this.#validate === undefined ? value : afterward(this.#validate(value), accepted);
   }
 
   /** The other strategies name the subject after the writer's record, which is not known before its schema. */

@@ -62,8 +62,8 @@ export const schemaCodecOptions = declareOptions({
   message: text(),
   /** Whether timestamps of Avro and Protobuf are read as `Date`. Default false. */
   dates: flag().or(false),
-  /** For JSON Schema: whether an integer that a `number` would change is read as `bigint`, instead of `JSON.rawJSON`. Default false. */
-  bigint: flag().or(false),
+  /** For JSON Schema: whether integers beyond 2^53 are read as `bigint`, instead of `JSON.rawJSON`. Default true. */
+  bigint: flag().or(true),
   /**
    * For Avro, if the whole schema is `bytes`: `raw` is the form of Confluent's serializers, and `length-prefixed` that of
    * Moldau up to 0.4.0. Default: the codec warns, writes the length, and guesses the form of each record that it reads.

@@ -22,6 +22,6 @@ function formatPart(part: unknown): string {
   throw new MoldauError(`the number ${part} is not an exact key`, {
     code: "MALFORMED",
     remedy:
-      "Return null for a missing key. For ids beyond 2^53, declare the topic with json({ bigint: true }).",
+      "Return null for a missing key. For an id beyond 2^53, return the bigint that json() reads.",
   });
 }

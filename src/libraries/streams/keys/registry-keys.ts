@@ -40,7 +40,7 @@ export class RegistryKeys extends ByteKeys {
   }
 
   override decode(bytes: ByteString): unknown {
-    return andThen(this.#fields(bytes), (fields) => this.#registry.validated(fields));
+    return andThen(this.#fields(bytes), (fields) => this.#registry.keyOf(fields));
   }
 
   override encode(key: unknown): Awaitable<ByteString> {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { topic } from "../../client/index.ts";
-import { parseLongNumbers } from "../../../common/schemas/json-numbers.ts";
+import { parseJson, rounded } from "../../../common/schemas/json-parse.ts";
 import { stringifyJson } from "../../../common/schemas/json-writer.ts";
 import { streams, testStreams } from "../index.ts";
 import { a, text } from "../task/task.fixture.ts";
@@ -31,7 +31,7 @@ test("the result of a window, and any value that resembles one, has the JSON of 
     Object.assign([], plain),
     Object.defineProperty({ start, end }, "value", { value: 1 }),
     Object.defineProperty({ ...plain }, "toJSON", { value: () => 1 }),
-    parseLongNumbers(`{"start":${start},"end":${end},"value":1.00000000000000000001}`, false),
+    parseJson(`{"start":${start},"end":${end},"value":1.00000000000000000001}`, rounded),
   ];
   const json = new WindowJson();
   for (const value of values.flatMap((other) => [other, other, plain]))

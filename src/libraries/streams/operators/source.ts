@@ -97,11 +97,7 @@ export class Source extends Input {
     this.#settings = settings;
     this.#idSuffixAt = place.task.idSuffixesOf(settings.topic.name);
     this.#hasStringKeys = settings.topic.key === codecOf("string");
-    this.#decoder = new TopicDecoder(
-      { ...settings.topic, tombstones: true },
-      place.task.platform,
-      place.task.warn,
-    );
+    this.#decoder = new TopicDecoder({ ...settings.topic, tombstones: true }, place.task.platform);
   }
 
   override connect(edge: Edge): void {

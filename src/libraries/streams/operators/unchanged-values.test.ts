@@ -69,6 +69,11 @@ test("a value that is a bare number keeps its digits unless a step changes it", 
 test("a spread keeps the digits of its fields, and no other field gets them", async () => {
   const app = streams("app");
   const extend = (value: object): object => ({ ...value, paid: true });
+  const input = topic("a", {
+    key: json<object>(),
+    value: json<object>({ bigint: false }),
+    tombstones: true,
+  });
   app.stream(input).map(extend).to(output);
   app.table(input).map(extend).to(output);
   app
@@ -91,17 +96,6 @@ test("a raw JSON number, as jsonSchema() reads it, survives branches and stores"
   stream.repartition("moved").to(output);
   const result = { key: "1", value: `[${IDS[0]}]` };
   assert.deepEqual(await run(app, [{ key: "1", value: "1" }]), [result, result]);
-});
-
-test("a source warns of the first record in which it rounds an integer", () => {
-  const app = streams("app");
-  app.stream(input).to(output);
-  const warnings: string[] = [];
-  const task = new Task(app, {
-    warn: (message, { offset }) => void warnings.push(`${offset}: ${message}`),
-  });
-  for (const value of ["1", ...IDS]) task.send("a", "1", value);
-  assert.deepEqual(warnings, ["1: json() has rounded an integer beyond 2^53"]);
 });
 
 test("a Set and a Map reach a JSON sink with their contents", async () => {
@@ -169,7 +163,9 @@ test("branches and windows warn once of a shared instance, unless it is frozen",
 test("a large number reaches a sink of another codec as a number, not as its digits", async () => {
   const floats = topic("out", { key: json<object>(), value: "float64" });
   const app = streams("app");
-  app.stream(declare<number>("a")).to(floats);
+  app
+    .stream(topic("a", { key: json<object>(), value: json<number>({ bigint: false }) }))
+    .to(floats);
   const driver = testStreams(app);
   await driver.send("a", { value: IDS[0]! });
   assert.equal((await driver.read(floats))[0]?.value, Number(IDS[0]));
