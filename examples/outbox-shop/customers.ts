@@ -58,7 +58,7 @@ async function followOrders({ kafka }: Shop): Promise<void> {
 }
 
 async function isBillingBehind({ admin }: Shop["kafka"]): Promise<boolean> {
-  const { partitions } = await admin.groupLag(BILLING, { withMembers: true });
+  const { partitions } = await admin.groupLag(BILLING);
   return partitions.some(({ committed, end }) => (committed ?? 0) < (end ?? 0));
 }
 

@@ -183,7 +183,7 @@ test("a classic group has its members, their assignments and their lag", async (
     ]),
     [
       [0, 1, 3, 2, only.memberId],
-      [1, null, 0, null, only.memberId],
+      [1, null, 0, 0, only.memberId],
     ],
   );
   await assert.rejects(admin.deleteGroup(group), { code: "NON_EMPTY_GROUP" });
@@ -235,7 +235,7 @@ for (const protocol of ["classic", "consumer"] as const) {
   });
 }
 
-test("the lag of several groups is returned together, and is empty for a missing group", async (t) => {
+test("the lag of several groups is returned together, and a missing group has an error", async (t) => {
   const { admin } = scene;
   const topic = await scene.topic(t, 2);
   await produce(topic, 4);
@@ -248,11 +248,11 @@ test("the lag of several groups is returned together, and is empty for a missing
   }
   const lags = await admin.groupLagOf([...groups, uniqueName("nobody")]);
   assert.deepEqual(
-    lags.map(({ value }) => [value?.lag, value?.partitions.length]),
+    lags.map(({ value, error }) => [value?.lag, value?.partitions.length ?? error?.code]),
     [
       [4, 2],
       [3, 2],
-      [0, 0],
+      [undefined, "GROUP_ID_NOT_FOUND"],
     ],
   );
   await admin.deleteGroups(groups);

@@ -74,11 +74,11 @@ export class KitScene implements AsyncDisposable {
     return eventually(this.clock, what, ask, { withinMs: 3_600_000, everyMs: 250 });
   }
 
-  /** The records that a share group has not acknowledged; `undefined` while a partition has not acknowledged any. */
+  /** The records that a share group has not acknowledged; `undefined` while that is unknown. */
   async lagOf(kafka: Kafka, group: string): Promise<number | undefined> {
     const [outcome] = await kafka.admin.groupLagOf([{ group, type: "Share" }]);
     const { lag, partitions = [] } = outcome?.value ?? {};
-    return partitions.length > 0 && partitions.every((one) => one.lag !== null) ? lag : undefined;
+    return partitions.length > 0 ? (lag ?? undefined) : undefined;
   }
 
   /** Waits until a share group has acknowledged all records. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { countLogs } from "../../src/tools/admin/counting/count-logs.ts";
 import { RecordCounter } from "../../src/tools/admin/counting/record-counter.ts";
-import { countRecords, UNCOUNTED } from "../../src/tools/admin/counting/record-counts.ts";
+import { countRecords, UNCOUNTED } from "../../src/common/core/counts/record-counts.ts";
 import { sleep } from "../../src/common/platform/waiting.ts";
 import { Features, jobs } from "../console/pairs/features.fixture.ts";
 

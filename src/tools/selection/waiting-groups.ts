@@ -26,7 +26,7 @@ export class WaitingGroups {
     const call = { timeoutMs: CALL_MAX_MS };
     try {
       const listed = await listGroups(cluster, call);
-      const lags = await groupLagOf(cluster, listed, { ...call, withMembers: true });
+      const lags = await groupLagOf(cluster, listed, call);
       for (const { name: group, value } of lags) {
         if (value?.description?.members.length === 0) this.#empty.add(group);
         // A group skips most of its dead letter topic.

@@ -139,7 +139,10 @@ test("logins × share groups: a user sees the lag of their group, and that of ot
   const other = await groupRow(eve, "other");
   assert.deepEqual([other?.lag, other?.members, other?.isNotAllowed], [undefined, undefined, true]);
   assert.doesNotMatch(await eve.text("/metrics"), /group="other"/);
-  assert.deepEqual([(await overview(eve)).totalLag, (await overview(eve)).unknownLags], [7, 1]);
+  assert.deepEqual(
+    [(await overview(eve)).totalLag, (await overview(eve)).unknownLags],
+    [undefined, 1],
+  );
   const reset = { to: "earliest", dryRun: false };
   assert.equal((await eve.ask("POST", "/api/groups/other/offsets", reset)).status, 403);
   assert.equal((await eve.ask("POST", "/api/groups/mail/offsets", reset)).status, 200);

@@ -153,7 +153,7 @@ export class Scene implements AsyncDisposable {
 
   async untilRead(): Promise<void> {
     await this.until("the group has no lag", async () => {
-      const [outcome] = await this.kafka.admin.groupLagOf([{ group: "app", type: "Classic" }]);
+      const [outcome] = await this.kafka.admin.groupLagOf(["app"], { withMembers: false });
       const partitions = outcome?.value?.partitions ?? [];
       return partitions.length > 0 && partitions.every(({ lag }) => lag === 0);
     });

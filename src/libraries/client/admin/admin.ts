@@ -427,12 +427,12 @@ export class Admin implements AsyncDisposable {
   /** Returns the lag of a group of any type, with the member that reads each partition. */
   async groupLag(group: GroupInfo.GroupSelector, options: GroupLagOptions = {}): Promise<GroupLag> {
     check({ group, options }, GroupInfo.groupSelector, groupLagOptions);
-    return only(await groupLagOf(this.#cluster, [group], { withMembers: true, ...options }));
+    return only(await groupLagOf(this.#cluster, [group], options));
   }
 
   /**
-   * Measures the lag of several groups in batched requests; returns one outcome for each. Share
-   * groups need their `type`, which a listing has, unless `withMembers` is set.
+   * Measures the lag of several groups in batched requests; returns one outcome for each. With
+   * `withMembers: false`, share groups need their `type`, which a listing has.
    */
   async groupLagOf(
     groups: readonly GroupInfo.GroupSelector[],

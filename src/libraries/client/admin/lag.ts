@@ -1,7 +1,8 @@
+import { partitionLag, totalOf, type LagFacts } from "../../../common/core/counts/lag.ts";
+import type { Count, CountedLog } from "../../../common/core/counts/record-counts.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { yieldToEventLoop } from "../../../common/platform/waiting.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import type { Deadline } from "../cluster/deadline.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
 import { flag } from "../options/kinds.ts";
@@ -15,10 +16,12 @@ import {
 import { deadLetterTopicsOf } from "./dead-letters/letter-offsets.ts";
 import type { GroupMember } from "./group-descriptions.ts";
 import { listGroupOffsets, type CommitReport, type GroupOffset } from "./group-offsets.ts";
-import { listOffsets, type OffsetQuery } from "./offsets.ts";
+import { listLogBounds } from "./log-positions.ts";
+import type { ListOffsetsOptions } from "./offsets.ts";
 import type { Outcome, Settled } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
 import { callOptions } from "./requests/routes.ts";
+import { beginningAtEarliest } from "./share-beginning.ts";
 import { listShareGroupOffsets, type ShareGroupOffset } from "./share-offsets.ts";
 
 /** Partitions to process before the event loop runs. */
@@ -28,9 +31,12 @@ const PARTITIONS_PER_TURN = 5_000;
 export interface GroupPartitionLag extends TopicPartition, CommitReport {
   /** The committed offset; null without one. */
   readonly committed: number | null;
-  /** The offset of the next record to be written; null if the partition no longer exists. */
+  /** The offset of the next record to be written; null if no leader has answered. */
   readonly end: number | null;
-  /** The number of offsets from `committed` to `end`, including transaction markers; null if either is unknown. */
+  /**
+   * The offsets that wait, including transaction markers. Deleted records do not wait, and without a committed offset all
+   * others do. It is null if it is unknown.
+   */
   readonly lag: number | null;
   /** The member that reads the partition, if members were requested. */
   readonly member: GroupMember | null;
@@ -39,8 +45,11 @@ export interface GroupPartitionLag extends TopicPartition, CommitReport {
 /** The lag of a group. */
 export interface GroupLag {
   readonly group: string;
-  /** The sum over all partitions with a known lag. The group's dead letter topic does not count, because the group skips most of it. */
-  readonly lag: number;
+  /**
+   * The sum over all partitions; null if the lag of one is unknown. The group's dead letter topic does not count, because
+   * the group skips most of it.
+   */
+  readonly lag: number | null;
   /** The lag of each partition, sorted by topic and partition. */
   readonly partitions: readonly GroupPartitionLag[];
   /** The description of the group, if members were requested. */
@@ -51,9 +60,9 @@ export const groupLagOptions = declareOptions({
   ...callFields,
   /**
    * Describes the groups as well: adds the member of each partition, and partitions that are read but have no offset
-   * yet. Default false.
+   * yet. Default true.
    */
-  withMembers: flag().or(false),
+  withMembers: flag().or(true),
   /** Measures up to the last stable offset, before open transactions. Default false. */
   readCommitted: flag().or(false),
 });
@@ -61,44 +70,111 @@ export const groupLagOptions = declareOptions({
 /** Options for measuring lag. */
 export interface GroupLagOptions extends TypeOf<typeof groupLagOptions>, Named {}
 
+/** A partition of a group with all that its lag follows from. */
+export interface PartitionFacts extends TopicPartition, CommitReport, LagFacts {
+  readonly member: GroupMember | null;
+}
+
+/** A group before its lag is computed. */
+export interface GroupFacts extends Pick<GroupLag, "group" | "description"> {
+  readonly partitions: readonly PartitionFacts[];
+}
+
+type Position = Omit<PartitionFacts, "log">;
+
 /**
- * The lag of groups; one outcome for each. Takes one request for a hundred groups of a coordinator and one for two
- * thousand partitions of a leader. Share groups need their `type`, which a listing has, unless `withMembers` is set.
+ * The lag of groups; one outcome for each. Takes a few requests for a hundred groups of a coordinator, and two for two
+ * thousand partitions of a leader.
  */
 export async function groupLagOf(
   cluster: Cluster,
   groups: readonly GroupSelector[],
   options: GroupLagOptions = {},
 ): Promise<readonly Outcome<GroupLag>[]> {
-  const deadline = cluster.deadline(options);
-  const descriptions = new Map<string, Settled<AnyGroupDescription>>();
-  if (options.withMembers === true) {
-    for (const outcome of await describeGroups(cluster, groups, callOptions(deadline))) {
-      descriptions.set(outcome.name, outcome);
-    }
+  const pace = new Pace(cluster);
+  const lags: Outcome<GroupLag>[] = [];
+  for (const found of await groupFactsOf(cluster, groups, options)) {
+    lags.push(found.error === undefined ? { ...found, value: lagFrom(found.value) } : found);
+    await pace.after(found.value?.partitions.length ?? 0);
   }
-  const names = [...new Set(groups.map(groupName))];
+  return lags;
+}
+
+function lagFrom({ group, description, partitions: all }: GroupFacts): GroupLag {
+  const lags = all.map(partitionLag);
+  const total = totalOf(lags.filter((_lag, index) => !all[index]?.isDeadLetterTopic));
+  const partitions = all.map((facts, index) => lagRow(facts, lags[index]));
+  return { group, lag: total?.records ?? null, partitions, description };
+}
+
+export function lagRow(
+  { topic, partition, committed, log, member, failure, isDeadLetterTopic }: PartitionFacts,
+  lag: Count | undefined,
+): GroupPartitionLag {
+  return {
+    topic,
+    partition,
+    committed: committed ?? null,
+    end: log?.endOffset ?? null,
+    lag: lag?.records ?? null,
+    member,
+    ...(failure && { failure }),
+    ...(isDeadLetterTopic && { isDeadLetterTopic }),
+  };
+}
+
+/** Fetches the offsets of groups, and the bounds of their partitions. */
+export async function groupFactsOf(
+  cluster: Cluster,
+  groups: readonly GroupSelector[],
+  { withMembers = true, readCommitted, ...call }: GroupLagOptions = {},
+): Promise<readonly Outcome<GroupFacts>[]> {
+  const deadline = cluster.deadline(call);
+  const described = withMembers ? await describeGroups(cluster, groups, callOptions(deadline)) : [];
+  const descriptions = new Map(described.map((outcome) => [outcome.name, outcome]));
   const shares = new Set(groups.filter((group) => isShare(group, descriptions)).map(groupName));
+  const others = [...new Set(groups.map(groupName))].filter((name) => !shares.has(name));
   const [committed, shared] = await Promise.all([
-    listGroupOffsets(
-      cluster,
-      names.filter((name) => !shares.has(name)),
-      callOptions(deadline),
-    ),
+    listGroupOffsets(cluster, others, callOptions(deadline)),
     listShareGroupOffsets(cluster, [...shares], callOptions(deadline)),
   ]);
-  const ends = await endsOf({ cluster, deadline, options }, committed, descriptions);
-  const lags = new Map<string, Settled<GroupLag>>();
-  const reckoning = new Reckoning(cluster, ends);
-  for (const outcome of committed) {
-    const description = descriptions.get(outcome.name);
-    lags.set(outcome.name, await reckoning.lagOf(outcome, description));
+  const early = await beginningAtEarliest(
+    cluster,
+    shared
+      .filter(({ value }) => value?.some((one) => one.startOffset === null))
+      .map(({ name }) => name),
+    callOptions(deadline),
+  );
+  const pace = new Pace(cluster);
+  const positions = new Map<string, Position[]>();
+  for (const { name, value = [] } of committed) {
+    positions.set(name, positionsOf(value, descriptions.get(name)?.value));
+    await pace.after(value.length);
   }
-  for (const outcome of shared) lags.set(outcome.name, shareLagOf(outcome, descriptions));
-  return groups.flatMap((group) => {
-    const name = groupName(group);
-    const lag = lags.get(name);
-    return lag === undefined ? [] : [{ name, ...lag }];
+  for (const { name, value = [] } of shared)
+    positions.set(
+      name,
+      value.map((one) => sharePositionOf(one, !early.has(name))),
+    );
+  const logs = await logsOf(cluster, positions.values(), {
+    ...callOptions(deadline),
+    readCommitted,
+  });
+  const facts = new Map<string, Settled<GroupFacts>>();
+  for (const { name: group, error: refused } of [...committed, ...shared]) {
+    const error = refused ?? descriptions.get(group)?.error;
+    const partitions = (positions.get(group) ?? [])
+      .map((one) => ({ ...one, log: logs.get(one.topic, one.partition) }))
+      .sort((a, b) =>
+        a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
+      );
+    const value = { group, partitions, description: descriptions.get(group)?.value ?? null };
+    facts.set(group, error === undefined ? { value, error } : { value: undefined, error });
+    await pace.after(partitions.length);
+  }
+  return groups.map(groupName).flatMap((name) => {
+    const found = facts.get(name);
+    return found === undefined ? [] : [{ name, ...found }];
   });
 }
 
@@ -110,45 +186,57 @@ function isShare(
   return descriptions.get(group)?.value?.type === "Share";
 }
 
-interface Asking {
-  readonly cluster: Cluster;
-  readonly deadline: Deadline;
-  readonly options: GroupLagOptions;
+/** The partitions in which a group has an offset or a member. */
+function positionsOf(
+  offsets: readonly GroupOffset[],
+  description: AnyGroupDescription | undefined,
+): Position[] {
+  const read = new PartitionIndex<Position>();
+  for (const member of description?.members ?? []) {
+    for (const { topic, partition } of member.assignment)
+      read.add({ topic, partition, committed: undefined, member });
+  }
+  const committed = new PartitionIndex(offsets);
+  const deadLetterTopics = deadLetterTopicsOf(offsets);
+  return [
+    ...offsets.map(({ topic, partition, offset, failure }): Position => ({
+      topic,
+      partition,
+      committed: offset,
+      member: read.get(topic, partition)?.member ?? null,
+      ...(failure && { failure }),
+    })),
+    ...[...read].filter(({ topic, partition }) => committed.get(topic, partition) === undefined),
+  ].map((one) =>
+    deadLetterTopics.includes(one.topic) ? { ...one, isDeadLetterTopic: true } : one,
+  );
 }
 
-interface PartitionEnd extends TopicPartition {
-  readonly end: number | null;
+/** Several members of a share group read a partition, so there is no single one. */
+function sharePositionOf(
+  { topic, partition, startOffset, lag }: ShareGroupOffset,
+  mayHaveBegun: boolean,
+): Position {
+  const [committed, shareLag] = [startOffset ?? undefined, lag ?? undefined];
+  return { topic, partition, committed, shareLag, mayHaveBegun, member: null };
 }
 
-/** The ends of all partitions that a group reads or has an offset in. */
-async function endsOf(
-  { cluster, deadline, options }: Asking,
-  committed: readonly Outcome<readonly GroupOffset[]>[],
-  descriptions: ReadonlyMap<string, Settled<AnyGroupDescription>>,
-): Promise<PartitionIndex<PartitionEnd>> {
+/** The bounds of those partitions whose leader answers. */
+async function logsOf(
+  cluster: Cluster,
+  groups: Iterable<readonly TopicPartition[]>,
+  options: ListOffsetsOptions,
+): Promise<PartitionIndex<TopicPartition & CountedLog>> {
   const pace = new Pace(cluster);
-  const wanted = new PartitionIndex<OffsetQuery>();
-  const want = ({ topic, partition }: TopicPartition): void => {
-    if (wanted.get(topic, partition) !== undefined) return;
-    wanted.add({ topic, partition, at: "latest" });
-  };
-  for (const { value: offsets = [] } of committed) {
-    for (const offset of offsets) want(offset);
-    await pace.after(offsets.length);
+  const wanted = new PartitionIndex<TopicPartition>();
+  for (const partitions of groups) {
+    for (const one of partitions) if (!wanted.get(one.topic, one.partition)) wanted.add(one);
+    await pace.after(partitions.length);
   }
-  for (const { value: description } of descriptions.values()) {
-    if (description === undefined || description.type === "Share") continue;
-    for (const { assignment } of description.members) for (const one of assignment) want(one);
-  }
-  const found = await listOffsets(cluster, [...wanted], {
-    ...callOptions(deadline),
-    readCommitted: options.readCommitted,
-  });
-  const ends = new PartitionIndex<PartitionEnd>();
-  for (const { topic, partition, value } of found) {
-    ends.add({ topic, partition, end: value?.offset ?? null });
-  }
-  return ends;
+  const logs = new PartitionIndex<TopicPartition & CountedLog>();
+  for (const { topic, partition, value } of await listLogBounds(cluster, [...wanted], options))
+    if (value) logs.add({ topic, partition, startOffset: value.first, endOffset: value.end });
+  return logs;
 }
 
 /** Lets the event loop run now and then. */
@@ -166,97 +254,4 @@ class Pace {
     this.#sinceTurn = 0;
     await yieldToEventLoop(this.#cluster.platform.clock);
   }
-}
-
-/** Computes the lag of groups. */
-class Reckoning {
-  readonly #pace: Pace;
-  readonly #ends: PartitionIndex<PartitionEnd>;
-
-  constructor(cluster: Cluster, ends: PartitionIndex<PartitionEnd>) {
-    this.#pace = new Pace(cluster);
-    this.#ends = ends;
-  }
-
-  async lagOf(
-    { name: group, ...committed }: Outcome<readonly GroupOffset[]>,
-    described: Settled<AnyGroupDescription> | undefined,
-  ): Promise<Settled<GroupLag>> {
-    if (committed.error !== undefined) return committed;
-    if (described?.error !== undefined) return described;
-    const offsets = new PartitionIndex(committed.value);
-    const description = described?.value ?? null;
-    const readers = readersOf(description);
-    const partitions: GroupPartitionLag[] = [];
-    for (const { topic, partition, offset, failure } of offsets) {
-      const member = readers.get(topic, partition)?.member ?? null;
-      const lag = this.#partitionLag({ topic, partition }, offset, member);
-      partitions.push(failure === undefined ? lag : { ...lag, failure });
-    }
-    for (const { topic, partition, member } of readers) {
-      if (offsets.get(topic, partition) !== undefined) continue;
-      partitions.push(this.#partitionLag({ topic, partition }, null, member));
-    }
-    await this.#pace.after(partitions.length);
-    const deadLetterTopics = deadLetterTopicsOf(committed.value);
-    const marked = partitions.map((one): GroupPartitionLag =>
-      deadLetterTopics.includes(one.topic) ? { ...one, isDeadLetterTopic: true } : one,
-    );
-    return { value: lagFrom(group, marked, description), error: undefined };
-  }
-
-  #partitionLag(
-    { topic, partition }: TopicPartition,
-    committed: number | null,
-    member: GroupMember | null,
-  ): GroupPartitionLag {
-    const end = this.#ends.get(topic, partition)?.end ?? null;
-    const lag = committed === null || end === null ? null : Math.max(0, end - committed);
-    return { topic, partition, committed, end, lag, member };
-  }
-}
-
-interface Reader extends TopicPartition {
-  readonly member: GroupMember;
-}
-
-function readersOf(description: AnyGroupDescription | null): PartitionIndex<Reader> {
-  const readers = new PartitionIndex<Reader>();
-  for (const member of description?.members ?? []) {
-    for (const { topic, partition } of member.assignment) readers.add({ topic, partition, member });
-  }
-  return readers;
-}
-
-/** Several members of a share group read a partition, so there is no single one. */
-function shareLagOf(
-  { name: group, ...shared }: Outcome<readonly ShareGroupOffset[]>,
-  descriptions: ReadonlyMap<string, Settled<AnyGroupDescription>>,
-): Settled<GroupLag> {
-  if (shared.error !== undefined) return shared;
-  const partitions = shared.value.map(({ topic, partition, startOffset, lag }) => ({
-    topic,
-    partition,
-    committed: startOffset,
-    end: null,
-    lag,
-    member: null,
-  }));
-  const description = descriptions.get(group)?.value ?? null;
-  return { value: lagFrom(group, partitions, description), error: undefined };
-}
-
-function lagFrom(
-  group: string,
-  partitions: GroupPartitionLag[],
-  description: AnyGroupDescription | null,
-): GroupLag {
-  partitions.sort((a, b) =>
-    a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
-  );
-  const lag = partitions.reduce(
-    (sum, one) => sum + (one.isDeadLetterTopic ? 0 : (one.lag ?? 0)),
-    0,
-  );
-  return { group, lag, partitions, description };
 }

@@ -4,7 +4,7 @@ import { describeTopics } from "../../../libraries/client/admin/describe-topics.
 import { listLogBounds } from "../../../libraries/client/admin/log-positions.ts";
 import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
 import type { RecordCounter } from "./record-counter.ts";
-import type { CountedLog } from "./record-counts.ts";
+import type { CountedLog } from "../../../common/core/counts/record-counts.ts";
 
 /** A partition that a group reads. Records before `from` need not be counted. */
 export interface ReadPartition extends TopicPartition {

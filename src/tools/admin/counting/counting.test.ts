@@ -5,7 +5,11 @@ import type { FetchedBatches } from "../../../libraries/client/admin/requests/fe
 import { markBatches } from "./mark-batches.ts";
 import { OffsetKind, OffsetMap } from "./offset-map.ts";
 import { PartitionCounter, type LogToCount } from "./partition-counter.ts";
-import { countRecords, ONLY_RECORDS, UNCOUNTED } from "./record-counts.ts";
+import {
+  countRecords,
+  ONLY_RECORDS,
+  UNCOUNTED,
+} from "../../../common/core/counts/record-counts.ts";
 import type { TopicTraits } from "./topic-traits.ts";
 
 /** `r` is a plain record, `a` one of the producer 10, `A` its marker, and `.` was compacted. */

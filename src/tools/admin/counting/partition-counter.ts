@@ -3,7 +3,11 @@ import type { ProducerState } from "../../../libraries/client/admin/transactions
 import type { FetchedBatches } from "../../../libraries/client/admin/requests/fetch-batches.ts";
 import { markBatches } from "./mark-batches.ts";
 import { OffsetKind, OffsetMap } from "./offset-map.ts";
-import { ONLY_RECORDS, UNCOUNTED, type RecordCounts } from "./record-counts.ts";
+import {
+  ONLY_RECORDS,
+  UNCOUNTED,
+  type RecordCounts,
+} from "../../../common/core/counts/record-counts.ts";
 import type { TopicTraits } from "./topic-traits.ts";
 
 /** Reading goes backwards from the end, where most groups are, in growing steps. */

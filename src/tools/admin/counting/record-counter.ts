@@ -6,7 +6,7 @@ import { expectedError } from "../../../libraries/client/admin/requests/settle.t
 import { describeProducers } from "../../../libraries/client/admin/transactions.ts";
 import { fetchBatches } from "../../../libraries/client/admin/requests/fetch-batches.ts";
 import { PartitionCounter, type LogToCount } from "./partition-counter.ts";
-import { UNCOUNTED, type RecordCounts } from "./record-counts.ts";
+import { UNCOUNTED, type RecordCounts } from "../../../common/core/counts/record-counts.ts";
 import { describeTraits, type TopicTraits } from "./topic-traits.ts";
 
 /** Limits of the load on the brokers. */

@@ -1,6 +1,6 @@
 /** Says which records a group skips or processes again if its offsets are moved or deleted. */
 import type { ReadPartition } from "../../admin/counting/count-logs.ts";
-import { UNCOUNTED } from "../../admin/counting/record-counts.ts";
+import { UNCOUNTED } from "../../../common/core/counts/record-counts.ts";
 import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
 import { possiblePrograms } from "../../../libraries/client/admin/stream-programs/program-names.ts";

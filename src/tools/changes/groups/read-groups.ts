@@ -19,7 +19,7 @@ import type { KafkaError } from "../../../libraries/client/errors.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { Change } from "../plan.ts";
 import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
-import { beginningAtEarliest } from "./share-start.ts";
+import { beginningAtEarliest } from "../../../libraries/client/admin/share-beginning.ts";
 
 /** How far a group is in a partition: its committed offset, or the start offset of a share group. */
 export interface GroupPosition extends PartitionOffset, CommitReport {

@@ -1,7 +1,11 @@
 /** Counts the records on both sides of a group's position, and sums them up for a warning. */
 import { countLogs, type ReadPartition } from "../../admin/counting/count-logs.ts";
 import { RecordCounter } from "../../admin/counting/record-counter.ts";
-import { countRecords, type Count, type CountedLog } from "../../admin/counting/record-counts.ts";
+import {
+  countRecords,
+  type Count,
+  type CountedLog,
+} from "../../../common/core/counts/record-counts.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";

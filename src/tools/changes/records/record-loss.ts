@@ -6,7 +6,7 @@ import { type TopicRanges, knownCount } from "./offset-ranges.ts";
 import { type Reader, type Readers, findReaders } from "./readers.ts";
 import { nameList } from "../risks/name-list.ts";
 import { readLogs, recordsBetween, type LogLookup } from "../groups/record-tally.ts";
-import { UNCOUNTED, type Count } from "../../admin/counting/record-counts.ts";
+import { UNCOUNTED, type Count } from "../../../common/core/counts/record-counts.ts";
 
 /** If more topics than this have no waiting group, they share one sentence. */
 const SINGLE_TOPICS_MAX = 10;

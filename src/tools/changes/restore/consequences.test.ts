@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { METADATA_PREFIX } from "../../../libraries/client/admin/stream-programs/rebuild-offsets.ts";
 import { encodeCommitNote } from "../../../libraries/client/failures/commit-note.ts";
-import { ONLY_RECORDS } from "../../admin/counting/record-counts.ts";
+import { ONLY_RECORDS } from "../../../common/core/counts/record-counts.ts";
 import {
   consequencesOf,
   holdsState,

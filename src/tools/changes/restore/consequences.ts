@@ -12,7 +12,7 @@ import {
   type RestoreDifference,
 } from "../../../common/protocol/restore-difference.ts";
 import type { GroupProgress, SavedTopic } from "../../../common/protocol/saved-topic.ts";
-import { UNCOUNTED, type RecordCounts } from "../../admin/counting/record-counts.ts";
+import { UNCOUNTED, type RecordCounts } from "../../../common/core/counts/record-counts.ts";
 import { countOffsets, type OffsetRange } from "../records/offset-ranges.ts";
 import {
   correctingGroup,

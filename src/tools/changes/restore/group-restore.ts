@@ -10,7 +10,7 @@ import { logBounds, type PartitionOffset } from "../../../libraries/client/admin
 import { valuesOf } from "../../../libraries/client/admin/outcome.ts";
 import { deleteShareGroupOffsets } from "../../../libraries/client/admin/share-offsets.ts";
 import { METADATA_PREFIX } from "../../../libraries/client/admin/stream-programs/rebuild-offsets.ts";
-import { UNCOUNTED } from "../../admin/counting/record-counts.ts";
+import { UNCOUNTED } from "../../../common/core/counts/record-counts.ts";
 import { deletionWarnings, memberWarnings, moveWarnings } from "../groups/offset-warnings.ts";
 import { isShareGroup as isShare, readGroup, type FoundGroup } from "../groups/read-groups.ts";
 import { readLogs, type LogLookup } from "../groups/record-tally.ts";

@@ -6,6 +6,7 @@ import type {
 import { listGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
 import { listGroups, type GroupListing } from "../../../libraries/client/admin/groups.ts";
 import { groupLagOf, type GroupLag } from "../../../libraries/client/admin/lag.ts";
+import { offsetsToEnd } from "../resources/group-lag.ts";
 import { assignmentText } from "../../admin/names/assignment-text.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { messageOf } from "../../../common/core/errors.ts";
@@ -181,7 +182,7 @@ async function describe(
   options: Options<typeof kafkaConsumerGroups>,
 ): Promise<void> {
   const verbose = options.verbose;
-  const lags = await groupLagOf(cluster, groups, { withMembers: true });
+  const lags = await groupLagOf(cluster, groups);
   for (const { name, value, error } of lags) {
     if (error?.code === "GROUP_ID_NOT_FOUND") throw missing(name);
     if (error !== undefined) throw error;
@@ -236,7 +237,7 @@ async function offsetsTable(
     ...(verbose ? [cellText(epochOf(row))] : []),
     cellText(row.committed),
     cellText(row.end),
-    cellText(row.lag),
+    cellText(offsetsToEnd(row)),
     cellText(row.member?.memberId),
     row.member === null ? "-" : `/${row.member.host}`,
     cellText(row.member?.clientId),

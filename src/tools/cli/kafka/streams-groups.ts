@@ -3,7 +3,7 @@ import { describeGroups } from "../../../libraries/client/admin/describe-groups.
 import { listGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
 import { listGroups } from "../../../libraries/client/admin/groups.ts";
 import { groupLagOf } from "../../../libraries/client/admin/lag.ts";
-import { listLogBounds } from "../../../libraries/client/admin/log-positions.ts";
+import { offsetsToEnd } from "../resources/group-lag.ts";
 import type {
   StreamsGroupDescription,
   StreamsTask,
@@ -230,7 +230,7 @@ function tasksText({ active, standby, warmup }: StreamsTasks, prefix: string): s
 }
 
 async function offsetsTable(cluster: Cluster, group: string, isVerbose: boolean): Promise<string> {
-  const [lag] = await groupLagOf(cluster, [group], { withMembers: true });
+  const [lag] = await groupLagOf(cluster, [group]);
   if (lag?.error !== undefined) throw lag.error;
   const [offsets] = isVerbose ? await listGroupOffsets(cluster, [group]) : [];
   const text = (value: number | null | undefined): string => String(value ?? "-");
@@ -244,15 +244,10 @@ async function offsetsTable(cluster: Cluster, group: string, isVerbose: boolean)
     column("OFFSET-LAG", isVerbose ? 15 : 0),
   ];
   const partitions = lag?.value.partitions ?? [];
-  const unread = partitions.filter(({ committed }) => committed === null);
-  const bounds = new Map(
-    (await listLogBounds(cluster, unread)).map((found, i) => [unread[i], found.value]),
-  );
   const rows = partitions.map((row) => {
     const { topic, partition, committed, end } = row;
-    const bound = bounds.get(row);
     // All records of a partition without an offset are ahead.
-    const behind = bound === undefined ? row.lag : bound.end - bound.first;
+    const behind = committed === null ? row.lag : offsetsToEnd(row);
     const known = offsets?.value?.find((one) => one.topic === topic && one.partition === partition);
     const details = [text(committed), text(known?.leaderEpoch), text(end)];
     return [group, topic, String(partition), ...(isVerbose ? details : []), text(behind)];

@@ -1,15 +1,17 @@
 import { countLogs, type ReadPartition } from "../../admin/counting/count-logs.ts";
 import { RecordCounter } from "../../admin/counting/record-counter.ts";
-import { countRecords } from "../../admin/counting/record-counts.ts";
+import { partitionLag, totalOf } from "../../../common/core/counts/lag.ts";
+import { UNCOUNTED } from "../../../common/core/counts/record-counts.ts";
 import type { GroupSelector } from "../../../libraries/client/admin/describe-groups.ts";
 import {
-  groupLagOf,
+  groupFactsOf,
+  lagRow,
+  type PartitionFacts,
   type GroupLag,
   type GroupPartitionLag,
 } from "../../../libraries/client/admin/lag.ts";
 import type { Outcome } from "../../../libraries/client/admin/outcome.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { beginningAtEarliest } from "../../changes/groups/share-start.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 
 /** Marks a lag that counts offsets, some of which may hold no record. */
@@ -29,41 +31,27 @@ export async function lagsOf(
   groups: readonly GroupSelector[],
   counter = new RecordCounter(cluster),
 ): Promise<readonly Outcome<CountedLag>[]> {
-  const found = await groupLagOf(cluster, groups, { withMembers: true });
-  const unstarted = found.filter(
-    ({ value }) =>
-      value?.description?.type === "Share" &&
-      value.partitions.some(({ committed }) => committed === null),
-  );
-  const early = await beginningAtEarliest(
-    cluster,
-    unstarted.map(({ name }) => name),
-  );
-  const isBehind = (group: string, { committed, lag }: GroupPartitionLag): boolean =>
-    committed === null ? early.has(group) : (lag ?? 0) > 0;
-  const behind = found.flatMap(
-    ({ name, value }) => value?.partitions.filter((row) => isBehind(name, row)) ?? [],
-  );
+  const found = await groupFactsOf(cluster, groups);
+  const behind = found.flatMap(({ value }) => value?.partitions.filter(isBehind) ?? []);
   const logs = await countLogs(cluster, counter, lowestPositions(behind));
   return found.map((outcome) => {
     if (outcome.error !== undefined) return outcome;
-    const { group, description } = outcome.value;
-    const partitions = outcome.value.partitions.map((row): CountedPartitionLag => {
-      if (!isBehind(group, row)) return row;
-      const log = logs.get(topicPartitionName(row.topic, row.partition));
-      if (log === undefined) return { ...row, lagIsUpperBound: true };
-      const { records, isUpperBound } = countRecords(
-        { ...log, endOffset: row.end ?? log.endOffset },
-        row.committed ?? undefined,
-        row.lag ?? undefined,
-      );
-      return { ...row, lag: records, lagIsUpperBound: isUpperBound };
+    const partitions = outcome.value.partitions.map((facts): CountedPartitionLag => {
+      if (!isBehind(facts)) return lagRow(facts, partitionLag(facts));
+      const counts =
+        logs.get(topicPartitionName(facts.topic, facts.partition))?.counts ?? UNCOUNTED;
+      const lag = partitionLag({ ...facts, log: facts.log && { ...facts.log, counts } });
+      return { ...lagRow(facts, lag), lagIsUpperBound: lag?.isUpperBound };
     });
-    return { ...outcome, value: { group, description, partitions } };
+    return { ...outcome, value: { ...outcome.value, partitions } };
   });
 }
 
-function lowestPositions(rows: readonly GroupPartitionLag[]): ReadPartition[] {
+function isBehind(facts: PartitionFacts): boolean {
+  return (partitionLag(facts)?.records ?? 0) > 0;
+}
+
+function lowestPositions(rows: readonly PartitionFacts[]): ReadPartition[] {
   const lowest = new Map<string, ReadPartition>();
   for (const { topic, partition, committed } of rows) {
     const name = topicPartitionName(topic, partition);
@@ -73,16 +61,31 @@ function lowestPositions(rows: readonly GroupPartitionLag[]): ReadPartition[] {
   return [...lowest.values()];
 }
 
-/** The mark for the sum of these lags. An exact sum has none. */
-export function lagBound(rows: readonly LagBound[]): { readonly lagIsUpperBound?: true } {
-  return rows.some(({ lagIsUpperBound }) => lagIsUpperBound === true)
-    ? { lagIsUpperBound: true }
-    : {};
+type LagFigure = Pick<CountedPartitionLag, "lag" | "lagIsUpperBound" | "isDeadLetterTopic">;
+
+/** The sum of these lags without the group's dead letter topic. An exact sum has no mark. */
+export function totalLag(rows: readonly LagFigure[]): {
+  lag: number | null;
+  lagIsUpperBound?: true;
+} {
+  const total = totalOf(
+    rows
+      .filter(({ isDeadLetterTopic }) => !isDeadLetterTopic)
+      .map(({ lag, lagIsUpperBound = false }) =>
+        lag === null ? undefined : { records: lag, isUpperBound: lagIsUpperBound },
+      ),
+  );
+  return { lag: total?.records ?? null, ...(total?.isUpperBound && { lagIsUpperBound: true }) };
+}
+
+/** The column of Kafka's tools, which also counts markers and deleted records. */
+export function offsetsToEnd({ committed, end }: GroupPartitionLag): number | null {
+  return committed === null || end === null ? null : Math.max(0, end - committed);
 }
 
 /** The line below a table with these lags. It is empty if all are exact. */
 export function lagNote(rows: readonly LagBound[]): string {
-  return lagBound(rows).lagIsUpperBound
+  return rows.some(({ lagIsUpperBound }) => lagIsUpperBound)
     ? "Some lag counts offsets, so fewer records may wait.\n"
     : "";
 }

@@ -1,7 +1,6 @@
 import type { AnyGroupDescription } from "../../../libraries/client/admin/describe-groups.ts";
 import { listGroups } from "../../../libraries/client/admin/groups.ts";
 import type { GroupType } from "../../../libraries/client/admin/names/group-types.ts";
-import type { GroupPartitionLag } from "../../../libraries/client/admin/lag.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { isKafkaError } from "../../../libraries/client/errors.ts";
 import { namesMatching, notFound } from "../parsing/name-patterns.ts";
@@ -65,23 +64,6 @@ export async function groupsWithLag(
     groups.push({ description, lag: value });
   }
   return groups;
-}
-
-/** The sum of the lags without the group's dead letter topic; null if the end of a partition is unknown, or if the group has no offset in any of them. */
-export function totalLag(
-  all: readonly (Pick<GroupPartitionLag, "committed" | "lag"> & {
-    readonly isDeadLetterTopic?: boolean | undefined;
-  })[],
-): number | null {
-  const partitions = all.filter(({ isDeadLetterTopic }) => !isDeadLetterTopic);
-  const counted = partitions.filter(({ committed, lag }) => committed !== null || lag !== null);
-  if (counted.length === 0) return partitions.length === 0 ? 0 : null;
-  let sum = 0;
-  for (const { lag } of counted) {
-    if (lag === null) return null;
-    sum += lag;
-  }
-  return sum;
 }
 
 /** Refuses groups of other types than a command is for. */

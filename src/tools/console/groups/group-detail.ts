@@ -28,14 +28,15 @@ import {
 import { groupType } from "../sampling/group-sampler.ts";
 import { decodedRow } from "../messages/decoded-rows.ts";
 import { HIDDEN_ERROR } from "../messages/masks.ts";
-import { sumOfLags } from "../state/group-lag.ts";
+import { partitionLag, totalOf } from "../../../common/core/counts/lag.ts";
+import { only } from "../../../libraries/client/admin/outcome.ts";
 import { ifAllowed } from "../sessions/if-allowed.ts";
-import { groupOffsets } from "./group-positions.ts";
+import { groupOffsetsOf } from "./group-positions.ts";
 import { shareVerdictOf, SILENT_MS, verdictOf, type FetchFacts } from "./verdict.ts";
 import { shareLettersVersion } from "./dead-letters.ts";
-import { countRecords, type CountedLog } from "../../admin/counting/record-counts.ts";
+import type { CountedLog } from "../../../common/core/counts/record-counts.ts";
 import { countLogs } from "../../admin/counting/count-logs.ts";
-import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
+import { countOf, lagFields } from "../state/group-lag.ts";
 import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
 import type { GroupPosition } from "../../changes/groups/read-groups.ts";
 
@@ -54,7 +55,8 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   const bounds = { timeoutMs: CALL_MAX_MS };
   await state.firstSample();
   const description = await admin.describeGroup(name, { ...bounds, includeTopology: true });
-  const offsets = await groupOffsets(state.kafka, description, bounds);
+  const found = await groupOffsetsOf(state.kafka, [description], bounds);
+  const { positions: offsets, unstarted } = only(found);
   const positions = new Map(offsets.map((offset) => [keyOf(offset), offset]));
   const readers = new Map<string, MemberRow>();
   const known = await state.insight?.group(name, description.members);
@@ -63,10 +65,8 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   );
   for (const member of memberRows)
     for (const one of member.assignment) readers.set(keyOf(one), member);
-  const sorted = inOrderOfNames([
-    ...offsets,
-    ...memberRows.flatMap(({ assignment }) => assignment),
-  ]);
+  const assigned = memberRows.flatMap(({ assignment }) => assignment);
+  const sorted = inOrderOfNames([...offsets, ...unstarted, ...assigned]);
   const ends = await endsOf(state, sorted);
   const waitingFor = waitedFor(description, known?.waitedFor);
   const commits = sorted.map(({ topic, partition }) => known?.commitOf(topic, partition));
@@ -108,7 +108,7 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
     state: description.state,
     members: memberRows.length,
     topics: [...new Set(sorted.map(({ topic }) => topic))],
-    ...totalLag(partitionRows),
+    ...lagFields(totalOf(rows.filter((row) => !row.isDeadLetterTopic).map(countOf))),
     ...progressOf(state.view.groupRow(name)),
     protocol: description.protocolType,
     assignor: description.assignor ?? "",
@@ -143,15 +143,6 @@ function withRemedies(
     const remedy = remedyFor(group, { ...row, ...failure }, deadLetterTopics);
     return { ...row, verdict: { ...row.verdict, remedy } };
   });
-}
-
-function totalLag(all: readonly GroupPartition[]): Pick<GroupRow, "lag" | "upperBounds"> {
-  const rows = all.filter(({ isDeadLetterTopic }) => !isDeadLetterTopic);
-  // A share group has no lag where it has not begun.
-  const counted = rows.filter((row) => row.lag !== undefined || row.endOffset === undefined);
-  const lag = sumOfLags(counted.map((row) => row.lag));
-  if (lag === undefined) return {};
-  return { lag, ...upperBounds({ lag: rows.some((row) => isUpperBound(row, "lag")) }) };
 }
 
 /** Since when a group has made no progress in a partition. Time without lag does not count. */
@@ -199,7 +190,12 @@ function sharedPartitionOf(
     assignment.some(({ topic, partition }) => partition === of.partition && topic === of.topic),
   );
   const [reader] = readers;
-  const count = position && countRecords(ends, position.offset, position.shareLag);
+  const count = partitionLag({
+    log: ends,
+    committed: position?.offset,
+    shareLag: position?.shareLag,
+    mayHaveBegun: true,
+  });
   const lag = count?.records;
   const verdict = shareVerdictOf({
     ...ends,
@@ -213,8 +209,8 @@ function sharedPartitionOf(
     ...of,
     startOffset: ends.startOffset,
     endOffset: ends.endOffset,
-    ...upperBounds({ lag: count?.isUpperBound }),
-    ...(position === undefined || lag === undefined ? {} : { committed: position.offset, lag }),
+    ...(position && { committed: position.offset }),
+    ...lagFields(count),
     readers: readers.length,
     ...(reader === undefined ? {} : { memberId: reader.memberId, clientId: reader.clientId }),
     ...(nextRecordMs === undefined ? {} : { nextRecordMs }),
@@ -351,7 +347,6 @@ function partitionOf(
   const { sinceMs } = state;
   const nowMs = state.kafka.cluster.platform.clock.nowMs();
   const next = committed ?? ends.startOffset;
-  const lag = countRecords(ends, committed);
   const fetch = fetchOf(fetched?.place, next, nowMs);
   const verdict = verdictOf({
     nowMs,
@@ -373,8 +368,7 @@ function partitionOf(
     ...(committed === undefined ? {} : { committed }),
     startOffset: ends.startOffset,
     endOffset: ends.endOffset,
-    lag: lag.records,
-    ...upperBounds({ lag: lag.isUpperBound }),
+    ...lagFields(partitionLag({ log: ends, committed })),
     ...(reader === undefined ? {} : { memberId: reader.memberId, clientId: reader.clientId }),
     ...(reader === undefined || fetch === undefined || fetch === null
       ? {}

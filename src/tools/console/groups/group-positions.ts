@@ -1,7 +1,8 @@
-import { only, type Outcome } from "../../../libraries/client/admin/outcome.ts";
+import type { TopicPartition } from "../../../common/core/topic-partition.ts";
+import type { Outcome } from "../../../libraries/client/admin/outcome.ts";
 import type { CallOptions } from "../../../libraries/client/cluster/cluster.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
-import { beginningAtEarliest } from "../../changes/groups/share-start.ts";
+import { beginningAtEarliest } from "../../../libraries/client/admin/share-beginning.ts";
 import { sharePositions, type GroupPosition } from "../../changes/groups/read-groups.ts";
 
 interface TypedGroup {
@@ -10,12 +11,18 @@ interface TypedGroup {
   readonly type: string;
 }
 
+export interface GroupOffsets {
+  readonly positions: readonly GroupPosition[];
+  /** The partitions of a share group without a known position. */
+  readonly unstarted: readonly TopicPartition[];
+}
+
 /** The positions of groups of any type; one outcome for each. */
 export async function groupOffsetsOf(
   { admin, cluster }: Kafka,
   groups: readonly TypedGroup[],
   options: CallOptions,
-): Promise<readonly Outcome<readonly GroupPosition[]>[]> {
+): Promise<readonly Outcome<GroupOffsets>[]> {
   const names = (isShare: boolean): string[] =>
     groups.filter(({ type }) => (type === "Share") === isShare).map(({ group }) => group);
   const [others, shares] = [names(false), names(true)];
@@ -32,19 +39,17 @@ export async function groupOffsetsOf(
     options,
   );
   return [
-    ...committed,
-    ...started.map((outcome): Outcome<readonly GroupPosition[]> => {
+    ...committed.map((outcome): Outcome<GroupOffsets> =>
+      outcome.error === undefined
+        ? { ...outcome, value: { positions: outcome.value, unstarted: [] } }
+        : outcome,
+    ),
+    ...started.map((outcome): Outcome<GroupOffsets> => {
       if (outcome.error !== undefined) return outcome;
-      return { ...outcome, value: sharePositions(outcome.value, early.has(outcome.name)) };
+      const isEarly = early.has(outcome.name);
+      const positions = sharePositions(outcome.value, isEarly);
+      const rest = outcome.value.filter(({ startOffset }) => startOffset === null && !isEarly);
+      return { ...outcome, value: { positions, unstarted: rest } };
     }),
   ];
-}
-
-/** The positions of one group. */
-export async function groupOffsets(
-  kafka: Kafka,
-  group: TypedGroup,
-  options: CallOptions,
-): Promise<readonly GroupPosition[]> {
-  return only(await groupOffsetsOf(kafka, [group], options));
 }

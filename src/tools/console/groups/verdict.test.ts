@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { UNCOUNTED } from "../../admin/counting/record-counts.ts";
+import { UNCOUNTED } from "../../../common/core/counts/record-counts.ts";
 import { test } from "node:test";
 import {
   COMMITLESS_MS,

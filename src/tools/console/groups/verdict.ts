@@ -3,7 +3,7 @@ import { failureText } from "../../../libraries/client/failures/failure-text.ts"
 import type { FetchPlace, Reader } from "../sampling/broker-insight.ts";
 import type { Verdict } from "../shared/group-api.ts";
 import { mayBeLastMarker } from "../state/group-lag.ts";
-import { countRecords, type RecordCounts } from "../../admin/counting/record-counts.ts";
+import { countRecords, type RecordCounts } from "../../../common/core/counts/record-counts.ts";
 
 /** How a member fetches from a partition. */
 export type FetchFacts = Reader & Pick<FetchPlace, "begunAt" | "begins">;

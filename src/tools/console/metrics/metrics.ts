@@ -9,7 +9,7 @@ import type {
 import type { PartitionSample } from "../sampling/cluster-sample.ts";
 import type { BrokerInfo } from "../shared/cluster-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import { partitionLags, topicsOf } from "../state/group-lag.ts";
+import { logsOf, partitionLags, topicsOf } from "../state/group-lag.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { RECENT_MS } from "../state/record-times.ts";
 import { clientMetricLines } from "./client-metric-lines.ts";
@@ -394,8 +394,8 @@ function* groupLines({ view }: ConsoleState): Generator<string, void, undefined>
   yield groupLag.head;
   for (const group of groups) {
     for (const topic of topicsOf(group)) {
-      for (const { log, lag } of partitionLags(group, byName.get(topic))) {
-        if (lag !== undefined) yield groupLag.line([group.name, topic, log.partition], lag.records);
+      for (const { partition, lag } of partitionLags(group, topic, logsOf(byName.get(topic)))) {
+        if (lag !== undefined) yield groupLag.line([group.name, topic, partition], lag.records);
       }
     }
   }
@@ -403,15 +403,15 @@ function* groupLines({ view }: ConsoleState): Generator<string, void, undefined>
   for (const group of groups) {
     const times = view.nextRecordTimes(group.name);
     for (const topic of topicsOf(group)) {
-      for (const { log, lag } of partitionLags(group, byName.get(topic))) {
+      for (const { partition, lag } of partitionLags(group, topic, logsOf(byName.get(topic)))) {
         if (lag === undefined) continue;
         const ms =
-          lag.records > 0 ? times.get(topicPartitionName(topic, log.partition)) : view.sample.atMs;
+          lag.records > 0 ? times.get(topicPartitionName(topic, partition)) : view.sample.atMs;
         // Unknown for the first seconds.
         if (ms === undefined) continue;
         const ageMs = view.sample.atMs - ms;
         const seconds = ageMs > RECENT_MS ? Math.round(ageMs / 1000) : 0;
-        yield lagSeconds.line([group.name, topic, log.partition], seconds);
+        yield lagSeconds.line([group.name, topic, partition], seconds);
       }
     }
   }

@@ -15,7 +15,8 @@ import {
   type PartitionRow,
   type TopicDetail,
 } from "../shared/topic-api.ts";
-import { lagAt, offsetsOf, sumOfCounts, sumOfLags, topicsOf } from "../state/group-lag.ts";
+import { totalOf } from "../../../common/core/counts/lag.ts";
+import { lagFields, partitionLags, skips, topicsOf, unread } from "../state/group-lag.ts";
 import { AuthorizationError } from "../../../libraries/client/errors.ts";
 import type { GroupSample } from "../sampling/cluster-sample.ts";
 import { resolveRanges, unavailableNotes } from "../../selection/partition-ranges.ts";
@@ -25,7 +26,11 @@ import type { ConsoleState } from "../state/console-state.ts";
 import { topicRowOf } from "../state/topic-row.ts";
 import { readBody, wholeNumber } from "../http/request.ts";
 import { topicOwners } from "../../admin/stream-programs/topic-owners.ts";
-import { countRecords, type CountedLog } from "../../admin/counting/record-counts.ts";
+import {
+  countRecords,
+  type Count,
+  type CountedLog,
+} from "../../../common/core/counts/record-counts.ts";
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
 import type { Bounds } from "../messages/topic-bounds.ts";
@@ -150,10 +155,7 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
       ...knownTiering(tiering.get(one.partition)),
     };
   });
-  const groupRows = state.view.sample.groups
-    .filter((group) => topicsOf(group).has(name))
-    .map((group) => groupRowOf(group, name, logs))
-    .sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1) || (a.name < b.name ? -1 : 1));
+  const { groupRows, lag } = readersOf(state, name, logs, sizes !== "not allowed");
   const [targeted] = await withTargets(cluster, [described]);
   const row = topicRowOf({
     name,
@@ -168,14 +170,13 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
     })),
     damaged: damage.countIn(described),
     isRateUpperBound,
-    isLagUpperBound: groupRows.some((group) => isUpperBound(group, "lag")),
-    sizeBytes: sizes === "not allowed" ? sizes : totalOf(sizes),
+    sizeBytes: sizes === "not allowed" ? sizes : sumOf(sizes),
     inRecords: live?.inRecords,
     inBytes: live?.inBytes,
     retention,
     note: state.view.noteOf(name),
     groups: groupRows.length,
-    lag: state.view.sample.atMs > 0 ? sumOfLags(groupRows.map(({ lag }) => lag)) : undefined,
+    lag,
   });
   return { ...row, partitionRows, groupRows, damage: damage.problemsOf(name) };
 }
@@ -228,7 +229,7 @@ async function sizesOf(
   return sizes;
 }
 
-function totalOf(sizes: ReadonlyMap<number, number>): number | undefined {
+function sumOf(sizes: ReadonlyMap<number, number>): number | undefined {
   return sizes.size === 0 ? undefined : [...sizes.values()].reduce((sum, one) => sum + one, 0);
 }
 
@@ -273,17 +274,33 @@ function logFigures(
   };
 }
 
-function groupRowOf(
+/** The groups that read a topic, and their total lag in it. Brokers list all groups only for a user who may describe the cluster. */
+function readersOf(
+  { view }: ConsoleState,
+  topic: string,
+  logs: ReadonlyMap<number, CountedLog>,
+  mayDescribeCluster: boolean,
+): { groupRows: TopicDetail["groupRows"]; lag: Count | undefined } {
+  const readers = view.sample.groups.filter((group) => topicsOf(group).has(topic));
+  const groupRows = readers
+    .map((group) => ({
+      name: group.name,
+      state: group.state,
+      ...lagFields(lagIn(group, topic, logs)),
+    }))
+    .sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1) || (a.name < b.name ? -1 : 1));
+  const lags = readers
+    .filter((group) => !skips(group, topic))
+    .map((group) => lagIn(group, topic, logs));
+  const none = unread(mayDescribeCluster && view.knowsListedGroups);
+  return { groupRows, lag: lags.length === 0 ? none.lag : totalOf(lags) };
+}
+
+function lagIn(
   group: GroupSample,
   topic: string,
   logs: ReadonlyMap<number, CountedLog>,
-): TopicDetail["groupRows"][number] {
-  const lag = sumOfCounts(
-    [...offsetsOf(group, topic)].map(([partition, committed]) => {
-      const log = logs.get(partition);
-      return log && lagAt(group, topic, { ...log, partition }, committed);
-    }),
-  );
-  const figures = lag && { lag: lag.records, ...upperBounds({ lag: lag.isUpperBound }) };
-  return { name: group.name, state: group.state, ...figures };
+): Count | undefined {
+  const lags = partitionLags(group, topic, (partition) => logs.get(partition));
+  return totalOf(Array.from(lags, ({ lag }) => lag));
 }

@@ -1,4 +1,5 @@
-import type { RecordCounts } from "../../admin/counting/record-counts.ts";
+import type { RecordCounts } from "../../../common/core/counts/record-counts.ts";
+import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { GroupFailure, GroupRow } from "../shared/group-api.ts";
 import type { StreamHealth } from "../../../libraries/client/admin/stream-programs/program-types.ts";
 import type { ClientAddress } from "./broker-insight.ts";
@@ -47,6 +48,8 @@ export interface GroupSample {
   readonly committed: ReadonlyMap<string, ReadonlyMap<number, number>>;
   /** For a share group: the records that are not acknowledged, as the broker counts them (KIP-1226). */
   readonly shareLags?: ReadonlyMap<string, ReadonlyMap<number, number>>;
+  /** For a share group: its partitions without a known position. */
+  readonly unstarted?: readonly TopicPartition[];
   /** The group's dead letter topics. It skips most of their records, so they add nothing to its lag. */
   readonly deadLetterTopics?: readonly string[];
   readonly failure?: GroupFailure;

@@ -3,7 +3,7 @@ import type { Kafka } from "../../../libraries/client/kafka.ts";
 import { deadLetterTopicsOf } from "../../../libraries/client/admin/dead-letters/letter-offsets.ts";
 import type { AnyGroupDescription } from "../../../libraries/client/admin/describe-groups.ts";
 import { AuthorizationError } from "../../../libraries/client/errors.ts";
-import { groupOffsetsOf } from "../groups/group-positions.ts";
+import { groupOffsetsOf, type GroupOffsets } from "../groups/group-positions.ts";
 import type { GroupListing } from "../../../libraries/client/admin/groups.ts";
 import type { GroupFailure } from "../shared/group-api.ts";
 import type { GroupSample } from "./cluster-sample.ts";
@@ -29,6 +29,7 @@ interface Known {
   membership: Membership;
   committed: GroupSample["committed"];
   shareLags: GroupSample["committed"];
+  unstarted: GroupOffsets["unstarted"];
   deadLetterTopics: readonly string[];
   failure: GroupFailure | undefined;
   missing: GroupSample["missing"];
@@ -77,6 +78,7 @@ export class GroupSampler {
           membership: NO_MEMBERS,
           committed: NO_OFFSETS,
           shareLags: NO_OFFSETS,
+          unstarted: [],
           deadLetterTopics: [],
           failure: undefined,
           missing: "unknown",
@@ -127,7 +129,8 @@ export class GroupSampler {
         const known = this.#groups.get(name);
         if (known === undefined) continue;
         if (value !== undefined) learnPositions(known, value, undefined);
-        else if (error instanceof AuthorizationError) learnPositions(known, [], "not allowed");
+        else if (error instanceof AuthorizationError)
+          learnPositions(known, { positions: [], unstarted: [] }, "not allowed");
       }
     }
   }
@@ -211,7 +214,7 @@ function membersOf({ members }: AnyGroupDescription): Membership {
 
 function learnPositions(
   known: Known,
-  positions: readonly GroupPosition[],
+  { positions, unstarted }: GroupOffsets,
   missing: GroupSample["missing"],
 ): void {
   const lags = positions.flatMap(({ topic, partition, shareLag }) =>
@@ -221,12 +224,14 @@ function learnPositions(
   const failure = oldestFailureOf(positions);
   const isKnown =
     JSON.stringify(known.failure) === JSON.stringify(failure) &&
+    JSON.stringify(known.unstarted) === JSON.stringify(unstarted) &&
     isSame(known.committed, positions) &&
     isSame(known.shareLags, lags) &&
     known.deadLetterTopics.join() === deadLetterTopics.join();
   if (isKnown && known.missing === missing) return;
   known.committed = byTopic(positions);
   known.shareLags = byTopic(lags);
+  known.unstarted = unstarted;
   known.deadLetterTopics = deadLetterTopics;
   known.failure = failure;
   known.missing = missing;
@@ -273,6 +278,7 @@ function sampleOf(name: string, known: Known): GroupSample {
     committed,
     starts,
     ...(shareLags.size === 0 ? {} : { shareLags }),
+    ...(known.unstarted.length === 0 ? {} : { unstarted: known.unstarted }),
     ...(deadLetterTopics.length === 0 ? {} : { deadLetterTopics }),
     ...(known.failure && { failure: known.failure }),
     ...(missing === undefined ? {} : { missing }),

@@ -39,7 +39,7 @@ export interface OverviewPoint {
   readonly inRecords?: number;
   /** Known only for Moldau. */
   readonly outBytes?: number;
-  /** Without the groups whose lag is unknown. It is missing if all are such groups. */
+  /** Of the groups that the user sees. It is missing if the lag of one is unknown, or if all may be hidden. */
   readonly totalLag?: number;
 }
 
@@ -50,7 +50,7 @@ export interface OverviewSample extends OverviewPoint, Counted {
   readonly clients?: number;
   readonly inBytes?: number;
   readonly diskBytes?: number;
-  /** The numbers of topics and groups that `inRecords` and `totalLag` leave out. */
+  /** The numbers of topics that `inRecords` leaves out, and of groups whose lag is unknown. */
   readonly unknownRates: number;
   readonly unknownLags: number;
   readonly underReplicated: number;

@@ -9,6 +9,8 @@ import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import { brokerRowsOf } from "./broker-rows.ts";
 import type { ClusterView, ProducedBytes, ViewChanges } from "./cluster-view.ts";
 import { Flow } from "./flow.ts";
+import { totalOf } from "../../../common/core/counts/lag.ts";
+import { countOf, unread } from "./group-lag.ts";
 import { LagHistory } from "./lag-history.ts";
 import { ProcessFigures } from "./process-figures.ts";
 import { groupWarnings, healthInfoOf, programWarnings } from "./warnings.ts";
@@ -92,8 +94,9 @@ export class ClusterFigures {
     const { brokers, health } = this.#nodes;
     const inRecords = sum(own.map((row) => row.inRecords));
     const unknownRates = own.filter((row) => row.inRecords === undefined).length;
-    const unknownLags = groups.filter(({ lag }) => lag === undefined).length;
-    const hasLag = unknownLags === 0 || unknownLags < groups.length;
+    const unknownLags = groups.filter((row) => row.lag === undefined).length;
+    const lag =
+      groups.length === 0 ? unread(this.view.seesAllGroups).lag : totalOf(groups.map(countOf));
     const sizes = rows.map(({ sizeBytes }) => sizeBytes);
     const measured = own.filter(({ name }) => !this.view.awaitsFirstRate(name));
     const lacksRate = measured.some((row) => row.inRecords === undefined);
@@ -107,10 +110,10 @@ export class ClusterFigures {
       ...(inRecords === 0 && lacksRate ? {} : { inRecords }),
       ...(rates.includes(undefined) ? {} : { inBytes: sum(rates) }),
       ...(this.view.hasSizes ? { diskBytes: sum(sizes) } : {}),
-      ...(hasLag ? { totalLag: sum(groups.map(({ lag }) => lag)) } : {}),
+      ...(lag && { totalLag: lag.records }),
       ...upperBounds({
         inRecords: own.some((row) => isUpperBound(row, "inRecords")),
-        lag: groups.some((row) => isUpperBound(row, "lag")),
+        lag: lag?.isUpperBound,
       }),
       unknownRates,
       unknownLags,

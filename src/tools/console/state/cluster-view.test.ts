@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { UNCOUNTED } from "../../admin/counting/record-counts.ts";
+import { UNCOUNTED } from "../../../common/core/counts/record-counts.ts";
 import { test } from "node:test";
 import type { ClusterSample, GroupSample } from "../sampling/cluster-sample.ts";
 import type { GroupRow } from "../shared/group-api.ts";

@@ -12,22 +12,22 @@ import type { GroupRow } from "../shared/group-api.ts";
 import type { TopicRow } from "../shared/topic-api.ts";
 import { CounterRate } from "./counter-rate.ts";
 import { averageRecordBytes, roundedRate, topicRowOf, type TopicFacts } from "./topic-row.ts";
+import { totalOf } from "../../../common/core/counts/lag.ts";
 import { LagLimits } from "./lag-limits.ts";
 import { oldestOf, type NextRecord } from "./record-times.ts";
 import {
   LagTable,
   partitionIn,
   sumOfCommitted,
-  sumOfCounts,
   topicsOf,
-  UNREAD,
+  unread,
   type Lags,
   type WaitingRecord,
   type TopicReading,
 } from "./group-lag.ts";
 import type { TopicOwners } from "../../admin/stream-programs/topic-owners.ts";
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
-import type { Count } from "../../admin/counting/record-counts.ts";
+import type { Count } from "../../../common/core/counts/record-counts.ts";
 import { LagGrowth } from "./lag-growth.ts";
 import { TopicDamage } from "../../admin/health/topic-damage.ts";
 
@@ -213,6 +213,17 @@ export class ClusterView {
     return sizes !== NO_FACTS.sizes && sizes !== "not allowed";
   }
 
+  /** Whether the offsets of all listed groups are known, and so the topics that they read. */
+  get knowsListedGroups(): boolean {
+    const { atMs, groups } = this.#sample;
+    return atMs > 0 && groups.every(({ missing }) => missing === undefined);
+  }
+
+  /** Brokers list all groups only for a user who may describe the cluster, which the sizes need too. */
+  get seesAllGroups(): boolean {
+    return this.hasSizes && this.knowsListedGroups;
+  }
+
   learnSizes(sizes: SlowFacts["sizes"]): void {
     this.#facts = { ...this.#facts, sizes };
   }
@@ -254,12 +265,13 @@ export class ClusterView {
   #applyTopics(sample: ClusterSample, inputs: TopicInputs): ViewChanges["topics"] {
     const changed: TopicRow[] = [];
     const states = new Map<string, TopicState>();
+    const none = unread(this.seesAllGroups);
     for (const topic of sample.topics) {
       const before = this.#topics.get(topic.name);
       // A topic that was deleted and created again has a new id and starts with new rates.
       const state =
         before?.row.topicId === topic.topicId && !sample.isAfterGap ? before : undefined;
-      const reading = inputs.lags.byTopic.get(topic.name) ?? UNREAD;
+      const reading = inputs.lags.byTopic.get(topic.name) ?? none;
       if (
         state !== undefined &&
         !inputs.hasNewFacts &&
@@ -303,7 +315,7 @@ export class ClusterView {
       }
       rates.push(rateOf(partition, movement));
     }
-    const rate = sumOfCounts(rates);
+    const rate = totalOf(rates);
     const { sizes } = this.#facts;
     // Sizes are some seconds old, so they may lack a new topic.
     const isEmpty = ends === 0 && !topic.partitions.some(({ isUnknown }) => isUnknown);
@@ -414,8 +426,8 @@ function isUnchanged(
 ): boolean {
   return (
     state.sample === topic &&
-    state.reading.lag === reading.lag &&
-    state.reading.isLagUpperBound === reading.isLagUpperBound &&
+    state.reading.lag?.records === reading.lag?.records &&
+    state.reading.lag?.isUpperBound === reading.lag?.isUpperBound &&
     state.reading.groups === reading.groups &&
     state.row.inRecords !== undefined &&
     state.isCounted === isCountedIn(producedBytes, topic) &&

@@ -1,4 +1,4 @@
-import { ONLY_RECORDS, type Count } from "../../admin/counting/record-counts.ts";
+import { ONLY_RECORDS, type Count } from "../../../common/core/counts/record-counts.ts";
 
 interface Mark {
   readonly atMs: number;

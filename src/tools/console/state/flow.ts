@@ -4,10 +4,10 @@ import { upperBounds as markUpperBounds } from "../shared/upper-bounds.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import { RATE_WINDOW_MS, type ClusterView } from "./cluster-view.ts";
 import { CounterRate } from "./counter-rate.ts";
-import { sumOfCounts } from "./group-lag.ts";
+import { totalOf } from "../../../common/core/counts/lag.ts";
 import { ProducerGroups } from "./producer-groups.ts";
 import type { BrokerInsight, Observations } from "../sampling/broker-insight.ts";
-import type { Count, RecordCounts } from "../../admin/counting/record-counts.ts";
+import type { Count, RecordCounts } from "../../../common/core/counts/record-counts.ts";
 import { averageRecordBytes } from "./topic-row.ts";
 
 /** Producers, topics and groups in a sample: the busiest of each. */
@@ -190,7 +190,7 @@ export class Flow {
           seen.add(key);
           return this.#rates.next(key, view, offset, 0, view.partition(topic, partition)?.counts);
         });
-        const read = sumOfCounts(rates);
+        const read = totalOf(rates);
         // Groups commit offsets, not bytes, so the average record size of the topic has to do.
         const row = view.topicRow(topic);
         const recordBytes = row && averageRecordBytes(row, view.retentionOf(topic));

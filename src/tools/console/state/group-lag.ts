@@ -4,16 +4,21 @@ import type {
   PartitionSample,
   TopicSample,
 } from "../sampling/cluster-sample.ts";
-
+import type { GroupRow } from "../shared/group-api.ts";
+import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import { RecordTimes, type NextRecord } from "./record-times.ts";
-import { countRecords, type Count, type CountedLog } from "../../admin/counting/record-counts.ts";
+import { partitionLag, totalOf } from "../../../common/core/counts/lag.ts";
+import {
+  countRecords,
+  type Count,
+  type CountedLog,
+} from "../../../common/core/counts/record-counts.ts";
 
 /** Groups that read a topic, and their lag in it. */
 export interface TopicReading {
   readonly groups: number;
   /** `undefined` if it is unknown. */
-  readonly lag: number | undefined;
-  readonly isLagUpperBound: boolean;
+  readonly lag: Count | undefined;
 }
 
 /** The next record of a group in a partition. */
@@ -23,7 +28,10 @@ export interface WaitingRecord extends NextRecord {
   readonly mayBeMarker: boolean;
 }
 
-export const UNREAD: TopicReading = { groups: 0, lag: 0, isLagUpperBound: false };
+/** No visible group reads a topic. Its lag is unknown if groups that do may be hidden from the user. */
+export function unread(seesAllGroups: boolean): TopicReading {
+  return { groups: 0, lag: seesAllGroups ? totalOf([]) : undefined };
+}
 
 export interface Lags {
   readonly byGroup: ReadonlyMap<string, Count | undefined>;
@@ -62,12 +70,8 @@ export class LagTable {
       byGroup.set(group.name, now.total);
       next.set(group.name, now.next);
       for (const [topic, lag] of now.byTopic) {
-        const reading = byTopic.get(topic) ?? UNREAD;
-        byTopic.set(topic, {
-          groups: reading.groups + 1,
-          lag: sumOfLags([reading.lag, lag?.records]),
-          isLagUpperBound: reading.isLagUpperBound || lag?.isUpperBound === true,
-        });
+        const reading = byTopic.get(topic) ?? unread(true);
+        byTopic.set(topic, { groups: reading.groups + 1, lag: totalOf([reading.lag, lag]) });
       }
     }
     this.#groups = known;
@@ -96,13 +100,13 @@ function lagOf(
   const topics: (TopicSample | undefined)[] = [];
   const byTopic: (readonly [topic: string, lag: Count | undefined])[] = [];
   for (const name of topicsOf(group)) {
-    if (group.deadLetterTopics?.includes(name) === true) continue;
+    if (skips(group, name)) continue;
     const topic = samples.get(name);
     const lags: (Count | undefined)[] = [];
-    for (const { topicId, log, committed, lag } of partitionLags(group, topic)) {
+    for (const { partition, log, committed, lag } of partitionLags(group, name, logsOf(topic))) {
       lags.push(lag);
-      if (lag === undefined || lag.records === 0) continue;
-      const { partition } = log;
+      if (topic === undefined || log === undefined || !lag?.records) continue;
+      const { topicId } = topic;
       const position = Math.max(committed ?? 0, log.startOffset);
       // A marker at the group's position can be much older than the record after it.
       const offset = log.counts?.nextRecord(position) ?? position;
@@ -127,32 +131,65 @@ function lagOf(
       });
     }
     topics.push(topic);
-    byTopic.push([name, sumOfCounts(lags)]);
+    byTopic.push([name, totalOf(lags)]);
   }
-  const total =
-    group.missing === undefined ? sumOfCounts(byTopic.map(([, lag]) => lag)) : undefined;
+  const total = group.missing === undefined ? totalOf(byTopic.map(([, lag]) => lag)) : undefined;
   return { group, topics, byTopic, total, next };
 }
 
 interface PartitionLag {
-  readonly topicId: string;
-  readonly log: PartitionSample;
+  readonly partition: number;
+  readonly log: CountedLog | undefined;
   readonly committed: number | undefined;
   readonly lag: Count | undefined;
 }
 
+/** The bounds of each partition of a topic, as far as they are known. */
+type Logs = (partition: number) => CountedLog | undefined;
+
 /** The lag of a group in each partition of a topic that it reads. */
 export function* partitionLags(
   group: GroupSample,
-  topic: TopicSample | undefined,
+  topic: string,
+  logs: Logs,
 ): Generator<PartitionLag> {
-  if (topic === undefined) return;
-  const { name, topicId } = topic;
-  for (const [partition, committed] of offsetsOf(group, name)) {
-    const log = partitionIn(topic, partition);
-    if (log !== undefined)
-      yield { topicId, log, committed, lag: lagAt(group, name, log, committed) };
+  const mayHaveBegun = group.type === "share";
+  for (const [partition, committed] of offsetsOf(group, topic)) {
+    const log = group.missing === undefined ? logs(partition) : undefined;
+    const shareLag = group.shareLags?.get(topic)?.get(partition);
+    yield {
+      partition,
+      log,
+      committed,
+      lag: partitionLag({ log, committed, shareLag, mayHaveBegun }),
+    };
   }
+}
+
+/** The bounds that leaders have confirmed in the last sample. */
+export function logsOf(topic: TopicSample | undefined): Logs {
+  return (partition) => {
+    const log = partitionIn(topic, partition);
+    return log === undefined || log.isUnknown || log.isStale || log.leader < 0 ? undefined : log;
+  };
+}
+
+/** A group skips most records of its dead letter topic, so they add nothing to a total. */
+export function skips({ deadLetterTopics }: GroupSample, topic: string): boolean {
+  return deadLetterTopics?.includes(topic) === true;
+}
+
+type LagFields = Pick<GroupRow, "lag" | "upperBounds">;
+
+/** A lag as the API has it. An unknown one is left out. */
+export function lagFields(lag: Count | undefined): LagFields {
+  return lag === undefined ? {} : { lag: lag.records, ...upperBounds({ lag: lag.isUpperBound }) };
+}
+
+export function countOf(row: LagFields): Count | undefined {
+  return row.lag === undefined
+    ? undefined
+    : { records: row.lag, isUpperBound: isUpperBound(row, "lag") };
 }
 
 export function sumOfCommitted({ committed }: GroupSample): number {
@@ -162,52 +199,21 @@ export function sumOfCommitted({ committed }: GroupSample): number {
 }
 
 /** Topics in which a group has a committed offset or an assigned partition. */
-export function topicsOf({ committed, reads }: GroupSample): ReadonlySet<string> {
-  return new Set([...committed.keys(), ...reads.keys()]);
+export function topicsOf({ committed, reads, unstarted = [] }: GroupSample): ReadonlySet<string> {
+  return new Set([...committed.keys(), ...reads.keys(), ...unstarted.map(({ topic }) => topic)]);
 }
 
-/**
- * The partitions of a topic that a group reads, with the committed offset. It is undefined where a member reads and
- * the group has never committed. A share group has only the partitions in which it has a start offset.
- */
-export function offsetsOf(
-  { type, committed, reads }: GroupSample,
+/** The partitions of a topic that a group reads, with the committed offset if there is one. */
+function offsetsOf(
+  { committed, reads, unstarted = [] }: GroupSample,
   topic: string,
 ): ReadonlyMap<number, number | undefined> {
   const offsets = new Map<number, number | undefined>(committed.get(topic));
-  if (type === "share") return offsets;
+  for (const one of unstarted) if (one.topic === topic) offsets.set(one.partition, undefined);
   for (const partition of reads.get(topic) ?? []) {
     if (!offsets.has(partition)) offsets.set(partition, undefined);
   }
   return offsets;
-}
-
-/** The lag of a group in a partition; `undefined` if it is unknown. */
-export function lagAt(
-  { shareLags, missing }: GroupSample,
-  topic: string,
-  log: CountedLog & Pick<PartitionSample, "partition" | "isUnknown">,
-  committed: number | undefined,
-): Count | undefined {
-  if (missing !== undefined || log.isUnknown === true) return undefined;
-  return countRecords(log, committed, shareLags?.get(topic)?.get(log.partition));
-}
-
-/** `undefined` if one of the counts is unknown. */
-export function sumOfCounts(counts: readonly (Count | undefined)[]): Count | undefined {
-  const records = sumOfLags(counts.map((count) => count?.records));
-  if (records === undefined) return undefined;
-  return { records, isUpperBound: counts.some((count) => count?.isUpperBound === true) };
-}
-
-/** `undefined` if one of the lags is unknown. */
-export function sumOfLags(lags: readonly (number | undefined)[]): number | undefined {
-  let sum = 0;
-  for (const lag of lags) {
-    if (lag === undefined) return undefined;
-    sum += lag;
-  }
-  return sum;
 }
 
 /** Partitions are numbered by their index, unless some were left out of the sample. */

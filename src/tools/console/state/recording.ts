@@ -93,11 +93,10 @@ export class Recording {
 
   /** The sum of the lags of the user's groups at each time. It is NaN if the user may not see the history of one of them. */
   #lagsFor(view: ClusterView, times: readonly number[]): number[] {
-    const known = view.groupRows.filter(({ lag }) => lag !== undefined);
     const sums = times.map(() =>
-      known.length === 0 && view.groupRows.length > 0 ? Number.NaN : 0,
+      view.groupRows.length > 0 || view.seesAllGroups ? 0 : Number.NaN,
     );
-    for (const { name } of known) {
+    for (const { name } of view.groupRows) {
       const sinceMs = this.#visibleSinceMs(view, name);
       const lags = this.#figures?.history.lagsAt(name, times) ?? [];
       for (const [at, lag] of lags.entries()) sums[at]! += times[at]! > sinceMs ? lag : Number.NaN;

@@ -1,7 +1,7 @@
 import type { PartitionSample, TopicRetention } from "../sampling/cluster-sample.ts";
 import type { ListedNote } from "../notes/topic-notes.ts";
 import { isInternalTopic } from "../../admin/names/internal-topics.ts";
-import { countRecords } from "../../admin/counting/record-counts.ts";
+import { countRecords, type Count } from "../../../common/core/counts/record-counts.ts";
 import type { TopicRow } from "../shared/topic-api.ts";
 import { upperBounds } from "../shared/upper-bounds.ts";
 
@@ -30,9 +30,8 @@ export interface TopicFacts {
   readonly retention: TopicRetention | "not allowed" | undefined;
   /** Groups that read the topic, and the sum of their lags. */
   readonly groups: number;
-  readonly lag: number | undefined;
+  readonly lag: Count | undefined;
   readonly isRateUpperBound: boolean;
-  readonly isLagUpperBound: boolean;
   readonly note: ListedNote | undefined;
 }
 
@@ -67,11 +66,11 @@ export function topicRowOf(facts: TopicFacts): TopicRow {
       ...(retention === "not allowed" ? (["settings"] as const) : []),
     ],
     groups: facts.groups,
-    ...(lag === undefined ? {} : { lag }),
+    ...(lag === undefined ? {} : { lag: lag.records }),
     ...upperBounds({
       records: counts.some(({ isUpperBound }) => isUpperBound),
       inRecords: facts.isRateUpperBound,
-      lag: facts.isLagUpperBound,
+      lag: lag?.isUpperBound,
     }),
     underReplicated,
     ...(facts.damaged === null ? {} : { damaged: facts.damaged }),

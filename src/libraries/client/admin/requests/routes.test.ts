@@ -297,14 +297,17 @@ test("offsets of a thousand groups take a few requests", async () => {
     }));
   }
   fake.leaders.set("orders", [1]);
-  offsetsAt(fake, 1);
-  const lags = await fake.run(admin.groupLagOf(groups));
+  fake.broker(1).serve(listOffsetsRequest, listOffsetsResponse, ({ topics }) => {
+    const offset = topics[0]?.partitions[0]?.timestamp === -1 ? 100 : 0;
+    return { topics: [{ name: "orders", partitions: [{ partitionIndex: 0, offset }] }] };
+  });
+  const lags = await fake.run(admin.groupLagOf(groups, { withMembers: false }));
   assert.equal(lags.length, 1_000);
   assert.equal(lags[99]?.value?.lag, 1);
   assert.equal(lags[100]?.value?.lag, 0);
   assert.deepEqual(fake.asked("FindCoordinator"), [1, 0]);
   assert.deepEqual(fake.asked("OffsetFetch"), [5, 5]);
-  assert.deepEqual(fake.asked("ListOffsets"), [1, 0]);
+  assert.deepEqual(fake.asked("ListOffsets"), [2, 0]);
 });
 
 test("brokers before KIP-709 get one OffsetFetch request for each group", async () => {

@@ -17,8 +17,8 @@ import { renderTable, type Column } from "../../output/table.ts";
 import { isCsvFormat } from "../../parsing/choices.ts";
 import { parsePartitions } from "../../parsing/name-patterns.ts";
 import { stateColor } from "../../resources/group-filter.ts";
-import { lagBound, lagNote } from "../../resources/group-lag.ts";
-import { groupNames, groupsWithLag, totalLag, type GroupWithLag } from "../../resources/groups.ts";
+import { lagNote, totalLag } from "../../resources/group-lag.ts";
+import { groupNames, groupsWithLag, type GroupWithLag } from "../../resources/groups.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { queryCommand } from "../query-command.ts";
@@ -121,8 +121,7 @@ export function itemOf(
     assignor,
     coordinator,
     coordinatorId,
-    lag: totalLag(partitions),
-    ...lagBound(lag.partitions.filter(isWanted)),
+    ...totalLag(lag.partitions.filter(isWanted)),
     members: members.map(memberOf),
     partitions,
     subtopologies: description.type === "Streams" ? tasksBySubtopology(description) : null,

@@ -9,8 +9,7 @@ import type { Column } from "../../output/table.ts";
 import { GROUP_STATES, GROUP_TYPES } from "../../parsing/choices.ts";
 import { matching, noMatch } from "../../parsing/name-patterns.ts";
 import { groupFilter, healthColor, stateColor } from "../../resources/group-filter.ts";
-import { lagBound, lagNote, lagsOf, type CountedLag } from "../../resources/group-lag.ts";
-import { totalLag } from "../../resources/groups.ts";
+import { lagNote, lagsOf, totalLag, type CountedLag } from "../../resources/group-lag.ts";
 import type { ListedGroup } from "../../resources/stream-programs.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { write } from "../../terminal/terminal.ts";
@@ -94,8 +93,7 @@ export async function printGroups(
       state,
       protocolType,
       members,
-      lag: found === undefined ? null : totalLag(found.partitions),
-      ...lagBound(found?.partitions ?? []),
+      ...(found === undefined ? { lag: null } : totalLag(found.partitions)),
       ...(health && { health }),
     };
   });

@@ -17,13 +17,13 @@ import { renderTable, type Column } from "../../output/table.ts";
 import { matching } from "../../parsing/name-patterns.ts";
 import { stateColor } from "../../resources/group-filter.ts";
 import {
-  lagBound,
   lagNote,
   lagsOf,
+  totalLag,
   type CountedLag,
   type CountedPartitionLag,
 } from "../../resources/group-lag.ts";
-import { missingGroup, totalLag } from "../../resources/groups.ts";
+import { missingGroup } from "../../resources/groups.ts";
 import { escapeMessage } from "../../terminal/control-characters.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
@@ -203,8 +203,7 @@ function rowsOf(
     members: readersOf(of, description),
     committed: null,
     end: null,
-    lag: totalLag(of),
-    ...lagBound(of),
+    ...totalLag(of),
     rate: null,
   });
   if (by === "group") {
@@ -283,14 +282,13 @@ const partitionColumns: readonly Column<LagRow>[] = [
 function frame(terminal: Terminal, rows: readonly LagRow[], by: By, everyMs: number): string {
   const { dim, bold } = paintFor(terminal, terminal.stdout);
   const rowsMax = Math.max(1, (terminal.stdout.rows ?? Infinity) - FOOTER_LINES - 1);
-  const byLag = [...rows].sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0));
+  const byLag = [...rows].sort((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE));
   const shown = rows.length <= rowsMax ? rows : byLag.slice(0, rowsMax);
   const table =
     rows.length === 0
       ? dim("No group has committed offsets yet.\n")
       : renderTable(terminal, { items: shown, columns: columnsFor(by) }, false);
-  const sum = rows.reduce((all, { lag }) => all + (lag ?? 0), 0);
-  const least = rows.some(({ lag }) => lag === null) ? "at least " : "";
+  const { lag: sum } = totalLag(rows);
   const rate = rows.reduce((all, row) => all + (row.rate ?? 0), 0);
   const hidden =
     rows.length > shown.length
@@ -298,7 +296,7 @@ function frame(terminal: Terminal, rows: readonly LagRow[], by: By, everyMs: num
       : "";
   const groups = new Set(rows.map(({ group }) => group)).size;
   const time = new Date(terminal.platform.clock.nowMs()).toTimeString().slice(0, 8);
-  const total = `${countText(groups, "group")}, lag ${least}${bold(String(sum))} (${rate > 0 ? "+" : ""}${rate} per second)`;
+  const total = `${countText(groups, "group")}, lag ${bold(String(sum ?? "unknown"))} (${rate > 0 ? "+" : ""}${rate} per second)`;
   return `${table}${lagNote(rows) || "\n"}${total}  ${dim(`${time}, every ${everyMs / 1000} s${hidden}; stop with Ctrl-C`)}\n`;
 }
 

@@ -18,7 +18,6 @@ import { GroupBadge, UnusualStateBadge } from "../parts/groups/state-badge.tsx";
 import {
   Figure,
   mayHideAll,
-  OfGroups,
   RecordFigure,
   TopicLag,
   Unknown,
@@ -142,18 +141,16 @@ function Trends({ now }: { now: OverviewSample }): JSX.Element {
       <Trend
         name="Lag"
         value={
-          totalLag === undefined ? (
-            <Unknown />
-          ) : (
-            <OfGroups groups={now.groups}>
-              <RecordFigure row={{ ...now, lag: totalLag }} name="lag" as={format.short} />
-            </OfGroups>
-          )
+          <RecordFigure
+            row={{ ...now, ...(totalLag !== undefined && { lag: totalLag }) }}
+            name="lag"
+            as={format.short}
+          />
         }
         note={
           seesNoGroup
             ? "no group that you may see"
-            : `over ${format.plural(now.groups - unknownLags, "group")}${lackingLags}`
+            : `over ${format.plural(now.groups, "group")}${lackingLags}`
         }
         about="Lag"
         of={seesNoGroup ? undefined : "totalLag"}

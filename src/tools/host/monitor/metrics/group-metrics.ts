@@ -1,7 +1,17 @@
 import type { Steps } from "../../../../server/broker/turns/turns.ts";
 import type { GroupCoordinator } from "../../../../server/coordinator/group/group-coordinator.ts";
 import type { GroupRequestContext } from "../../../../server/coordinator/group/group-request.ts";
-import { EndOffsets } from "./end-offsets.ts";
+import { MoldauError } from "../../../../common/core/errors.ts";
+import { partitionLag } from "../../../../common/core/counts/lag.ts";
+import {
+  topicPartitionName,
+  type TopicPartition,
+} from "../../../../common/core/topic-partition.ts";
+import {
+  CONSUMER_PROTOCOL_TYPE,
+  decodeAssignment,
+} from "../../../../libraries/client/group/classic/member-bytes.ts";
+import { LogBounds } from "./log-bounds.ts";
 import { gauge, type Exposition } from "./exposition.ts";
 import { GroupFailures, type Commit } from "./failure-metrics.ts";
 import type { WatchedNode } from "./watched-node.ts";
@@ -16,34 +26,70 @@ export const groupFamilies = {
     "Offset that the group has committed.",
     LABELS,
   ),
-  lag: gauge("kafka_consumergroup_lag", "High watermark minus the committed offset.", LABELS),
+  lag: gauge("kafka_consumergroup_lag", "Offsets that wait for the group.", LABELS),
 } as const;
 
 /** Each group is reported by its coordinator alone. */
 export function* addGroups(out: Exposition, node: WatchedNode): Steps<void> {
   const { broker } = node;
   const { groups = [] } = broker.groups.listGroups(CONTEXT, { statesFilter: [], typesFilter: [] });
-  const ends = new EndOffsets(broker);
+  const logs = new LogBounds(broker);
   const failures = new GroupFailures(out, node);
-  const commits: Commit[] = [];
-  for (const { groupId = "" } of groups) {
+  const positions: (TopicPartition & { group: string; offset?: number })[] = [];
+  for (const { groupId: group = "", groupType, protocolType } of groups) {
     yield;
-    const own = commitsOf(broker.groups, groupId);
-    yield* failures.addGroup(groupId, own);
-    for (const commit of own) {
-      commits.push(commit);
-      ends.want(commit);
+    const commits = commitsOf(broker.groups, group);
+    yield* failures.addGroup(group, commits);
+    const assigned =
+      protocolType === CONSUMER_PROTOCOL_TYPE ? assignedIn(broker.groups, group, groupType) : [];
+    const seen = new Set<string>();
+    for (const one of [...commits, ...assigned]) {
+      const name = topicPartitionName(one.topic, one.partition);
+      if (seen.has(name)) continue;
+      seen.add(name);
+      positions.push({ ...one, group });
+      logs.want(one);
       yield;
     }
   }
-  yield Promise.all([ends.askLeaders(), failures.readLetters()]);
+  yield Promise.all([logs.askLeaders(), failures.readLetters()]);
   yield* failures.addLetters();
-  for (const commit of commits) {
-    const labels = [commit.group, commit.topic, commit.partition];
-    out.add(groupFamilies.offset, commit.offset, labels);
-    const end = ends.of(commit);
-    if (end !== undefined) out.add(groupFamilies.lag, Math.max(0, end - commit.offset), labels);
+  for (const position of positions) {
+    const { group, topic, partition, offset: committed } = position;
+    const labels = [group, topic, partition];
+    if (committed !== undefined) out.add(groupFamilies.offset, committed, labels);
+    const lag = partitionLag({ log: logs.of(position), committed });
+    if (lag !== undefined) out.add(groupFamilies.lag, lag.records, labels);
     yield;
+  }
+}
+
+/** The partitions that the members of a group of consumers read. */
+function assignedIn(coordinator: GroupCoordinator, group: string, type = ""): TopicPartition[] {
+  const includeAuthorizedOperations = false;
+  if (type.toLowerCase() === "consumer") {
+    const { groups = [] } = coordinator.consumerGroupDescribe({
+      groupIds: [group],
+      includeAuthorizedOperations,
+    });
+    return (groups[0]?.members ?? [])
+      .flatMap(({ assignment }) => assignment?.topicPartitions ?? [])
+      .flatMap(({ topicName: topic = "", partitions = [] }) =>
+        Array.from(partitions, (partition) => ({ topic, partition })),
+      );
+  }
+  const { groups = [] } = coordinator.describeGroups(CONTEXT, {
+    groups: [group],
+    includeAuthorizedOperations,
+  });
+  try {
+    return (groups[0]?.members ?? []).flatMap(({ memberAssignment }) =>
+      memberAssignment ? decodeAssignment(Buffer.from(memberAssignment)) : [],
+    );
+  } catch (thrown) {
+    // The leader of a classic group can send any bytes as an assignment.
+    if (thrown instanceof MoldauError) return [];
+    throw thrown;
   }
 }
 

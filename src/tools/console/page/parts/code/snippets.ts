@@ -192,7 +192,7 @@ export function groupSnippets(group: string): Snippets {
   return {
     cli: `moldau group describe ${shellWord(group)}${addressFlag()}\nmoldau group describe ${shellWord(group)} --members${addressFlag()}`,
     typescript: program(`console.log(await kafka.admin.describeGroup(${literal(group)}));
-console.log(await kafka.admin.groupLag(${literal(group)}, { withMembers: true }));`),
+console.log(await kafka.admin.groupLag(${literal(group)}));`),
   };
 }
 

@@ -1,6 +1,6 @@
-import { ConfigResourceType } from "../../../libraries/client/admin/config-values.ts";
-import { describeConfigs } from "../../../libraries/client/admin/configs.ts";
-import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
+import { ConfigResourceType } from "./config-values.ts";
+import { describeConfigs } from "./configs.ts";
+import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 
 const SETTING = "share.auto.offset.reset";
 
