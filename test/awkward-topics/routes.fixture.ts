@@ -258,12 +258,10 @@ const ALL: readonly FrontEnd[] = [
     ask: download("oldest"),
   },
   {
-    name: "the download of the newest records",
+    name: "the download without a start",
     isVariant: true,
     covers: [`${MESSAGES}.ndjson`],
     takes: WITHOUT_START,
-    // Without a condition, this is the button "Download newest 500".
-    accepts: ({ topic, sql }) => topic !== "uneven" || sql !== undefined,
     meaning: "selects",
     ask: download("newest"),
   },

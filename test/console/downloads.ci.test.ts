@@ -40,7 +40,7 @@ test("a download has each message once, even if timestamps go back", async () =>
   );
 });
 
-test("the newest 500 messages are found between markers", async () => {
+test("a download without parameters has all records", async () => {
   await using features = await Features.start({ partitions: 2 });
   await features.kafka.producer().sendAll(
     "orders",
@@ -50,7 +50,7 @@ test("the newest 500 messages are found between markers", async () => {
   const lines = jsonLines(await (await features.console()).text(`${PATH}.ndjson`));
   assert.deepEqual(
     lines.map(({ offset }) => offset),
-    [...range(2, 251), ...range(252, 503)],
+    [...range(0, 20), ...range(0, 251), ...range(252, 503)],
   );
 });
 

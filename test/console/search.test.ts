@@ -109,7 +109,7 @@ test("a download of a selection has all of it, and a list does not leave its ran
   await using features = await Features.start();
   await features.write(Array.from({ length: 600 }, () => "x"));
   const client = await features.console();
-  assert.equal(jsonLines(await client.text(`${ORDERS}/messages.ndjson?first=newest`)).length, 600);
+  assert.equal(jsonLines(await client.text(`${ORDERS}/messages.ndjson`)).length, 600);
   for (const [first, offsets] of [
     ["newest", [8, 9]],
     ["oldest", [5, 6]],

@@ -1,4 +1,3 @@
-import { hasConditions } from "../../selection/selection.ts";
 import type { MessagePage, MessageRow } from "../shared/message-api.ts";
 import { readCursor, type Cursor } from "../shared/message-cursor.ts";
 import type { PageNotes } from "../shared/page-notes.ts";
@@ -9,8 +8,6 @@ import { inTimeOrder } from "./message-order.ts";
 import type { PageRequest } from "./message-reader.ts";
 import { Turns } from "../../../common/platform/turns.ts";
 
-/** Messages in a download of the newest ones without a search. */
-const NEWEST_MESSAGES = 500;
 const PAGE_MESSAGES = 5000;
 /** A page keeps so much of each key, value and header. Larger messages are read again in slices. */
 const KEPT_BYTES_MAX = 1024;
@@ -39,12 +36,8 @@ export async function* downloadMessages(
       return rows.map((row) => (isWhole(row) ? (small.next().value ?? row) : row));
     },
   };
-  const isNewest =
-    asked.beginning.kind === "newest" &&
-    (asked.first ?? asked.after) === undefined &&
-    !hasConditions(asked);
   const turns = new Turns(state.kafka.cluster.platform.clock);
-  for await (const page of isNewest ? newestPage(state, request) : allPages(state, request)) {
+  for await (const page of allPages(state, request)) {
     for (const slice of slicesOf(page)) {
       for (const message of await withWholeRecords(state, request, slice)) {
         yield message;
@@ -58,7 +51,7 @@ async function* allPages(
   state: ConsoleState,
   request: Download,
 ): AsyncGenerator<readonly MessageRow[]> {
-  // A search returns all matches, in the order of their time.
+  // A download has all records, in the order of their time.
   const beginning =
     request.beginning.kind === "newest" ? ({ kind: "oldest" } as const) : request.beginning;
   const until = request.before ?? request.until;
@@ -75,25 +68,6 @@ async function* allPages(
     yield inTimeOrder(page.messages);
     after = page.newer === undefined ? undefined : readCursor(page.newer);
   } while (after !== undefined);
-}
-
-/** Any partition may have all of the newest messages, so each is read that far. */
-async function* newestPage(
-  state: ConsoleState,
-  request: Download,
-): AsyncGenerator<readonly MessageRow[]> {
-  let newest: readonly MessageRow[] = [];
-  for (const partition of request.partitions) {
-    let { before } = request;
-    for (let limit = NEWEST_MESSAGES; limit > 0;) {
-      const page = await readPage(state, { ...request, partitions: [partition], before, limit });
-      newest = inTimeOrder([...page.messages, ...newest]).slice(-NEWEST_MESSAGES);
-      limit -= page.messages.length;
-      if (page.older === undefined) break;
-      before = readCursor(page.older);
-    }
-  }
-  yield newest;
 }
 
 async function readPage(state: ConsoleState, request: Download): Promise<MessagePage> {

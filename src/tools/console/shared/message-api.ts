@@ -55,8 +55,8 @@ export interface MessageRow {
  * - `span`: the `scanned` of a page that was `partial`. With it the search continues at full speed
  * - `columns`: fields such as `value.status`, separated by commas
  *
- * `GET /api/topics/:name/messages.ndjson` takes the same parameters and sends whole messages, one per line. Without a
- * search, without `first` and from `newest` these are the newest 500, otherwise all up to the end or up to the cursor `until`.
+ * `GET /api/topics/:name/messages.ndjson` takes the same parameters and sends whole messages, one per line.
+ * It has all of them, up to the end or up to the cursor `until`.
  * `messages.csv` is the same for spreadsheets. Their header `moldau-held-back` has the text of {@link MessagePage.heldBack}.
  */
 export interface MessagePage {

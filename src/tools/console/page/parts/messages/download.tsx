@@ -48,8 +48,8 @@ export function DownloadOrReplay({
   const isSearch = isNarrowed(wanted);
   const isPart = hasRange(wanted) || valuesOf(wanted, "partition").length > 0;
   const what = isSearch ? "all matches" : isPart ? "the selected records" : "all records";
-  const link = (file: DownloadFormat, from?: string) => ({
-    href: downloadPath(topic, wanted, file, { ...(from && { from }) }),
+  const link = (file: DownloadFormat) => ({
+    href: downloadPath(topic, wanted, file, {}),
     download: `${topic}.${file}`,
   });
   const download = (file: DownloadFormat): void => {
@@ -74,11 +74,6 @@ export function DownloadOrReplay({
             onClick={() => download(file)}
           >
             Download {what} as {name}
-          </MenuItem>
-        ))}
-        {(isSearch || hasRange(wanted) ? [] : FILES).map(([file, name]) => (
-          <MenuItem key={name} icon="download" file={link(file, "newest")}>
-            Download the newest 500 as {name}
           </MenuItem>
         ))}
         <div data-changes>
