@@ -14,6 +14,7 @@ import {
   userConnection,
 } from "../../src/tools/console/page/parts/code/connection-code.ts";
 import { SESSIONS_MAX } from "../../src/tools/console/sessions/session-limit.ts";
+import { hostRegistry } from "../../src/tools/host/registry-host.ts";
 import { makeAuthority } from "../../src/common/platform/node/certificates.fixture.ts";
 import { jsonRequest, type ConsoleClient } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
@@ -83,26 +84,49 @@ test("a user with many logins loses their own sessions, and locks nobody out", a
   assert.deepEqual(statuses, [200, 401, 200]);
 });
 
-test("a local console without logins serves a proxy, and warns once unless told to", async () => {
-  for (const [options, expected] of [
-    [{}, /^.*no logins.*--console-url.*--public-url.*--console-login off.*--login off.*$/],
-    [{ sharing: { login: "off" } }, /^$/],
-    [{ sharing: { publicUrl } }, /^$/],
-  ] as const) {
-    const warnings: string[] = [];
-    await using api = await cluster.startConsole({
-      connect: () => cluster.connect("console", AS_ADA),
-      logger: { ...cluster.logger, warn: (...entry) => void warnings.push(JSON.stringify(entry)) },
-      ...options,
-    });
-    const headers = { "x-forwarded-for": "192.0.2.1" };
-    assert.equal((await api.fetch("/api/cluster")).status, 200);
-    assert.equal((await api.fetch("/health", { headers })).status, 200);
-    assert.equal(warnings.length, 0, "direct requests and probes must not cause a warning");
-    for (const path of ["/", "/api/cluster"]) {
-      assert.equal((await api.fetch(path, { headers })).status, 200);
+const OF_PROXIES = ["forwarded", "via", "x-forwarded-for", "x-forwarded-proto", "x-real-ip"];
+
+test("a console without logins refuses a proxy, unless logins are switched off", async () => {
+  const connect = () => cluster.connect("console", AS_ADA);
+  const off = { sharing: { login: "off" } } as const;
+  await using local = await cluster.startConsole({ connect });
+  await using open = await cluster.startConsole({ connect, ...off });
+  const access = { ...cluster.access, connect };
+  await using several = await cluster.startConsoleOf([
+    { name: "prod", ...access },
+    { name: "test", ...access, ...off },
+  ]);
+  for (const header of OF_PROXIES) {
+    const headers = { [header]: "192.0.2.1" };
+    for (const path of ["/", "/api/cluster", "/metrics"]) {
+      assert.equal((await local.fetch(path)).status, 200);
+      const refused = await local.fetch(path, { headers });
+      assert.equal(refused.status, 403);
+      assert.match(await refused.text(), /--console-url.*--console-login off.*--login off/);
+      assert.equal((await open.fetch(path, { headers })).status, 200);
     }
-    assert.match(warnings.join("\n"), expected);
+    assert.equal((await local.fetch("/api/topics/any", { method: "DELETE", headers })).status, 403);
+    assert.equal((await local.fetch("/health", { headers })).status, 200);
+    assert.equal((await several.fetch("/clusters/prod/api/cluster", { headers })).status, 403);
+    assert.equal((await several.fetch("/clusters/test/api/cluster", { headers })).status, 200);
+  }
+});
+
+test("a local registry without logins refuses a proxy, and each remedy works", async () => {
+  const { platform, fetch } = cluster.serving;
+  const connect = () => cluster.connect("registry", AS_ADA);
+  for (const [options, status] of [
+    [{}, 403],
+    [{ servesProxies: true }, 200],
+    [{ host: "0.0.0.0" }, 200],
+  ] as const) {
+    const where = { platform, host: "127.0.0.1", port: 0, logger: cluster.logger };
+    const registry = await hostRegistry({ ...where, connect, ...options });
+    cluster.defer(() => registry.close());
+    const url = `${registry.url.replace("0.0.0.0", "127.0.0.1")}/subjects`;
+    assert.equal((await fetch(url)).status, 200);
+    for (const header of OF_PROXIES)
+      assert.equal((await fetch(url, { headers: { [header]: "192.0.2.1" } })).status, status);
   }
 });
 

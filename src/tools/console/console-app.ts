@@ -10,7 +10,7 @@ import { below } from "./clusters/cluster-address.ts";
 import type { RecordingConsole } from "./clusters/recording-console.ts";
 import { readDryRun } from "./http/dry-run.ts";
 import { exchangeOf } from "./http/exchange.ts";
-import { problem, refuseChanges, sameSite, warnOfProxy, withPolicy } from "./http/guard.ts";
+import { problem, refuseChanges, refuseProxies, sameSite, withPolicy } from "./http/guard.ts";
 import type { Sharing } from "./http/sharing.ts";
 import { healthResponse, whyDown } from "./metrics/health-route.ts";
 import { metricLines } from "./metrics/metrics.ts";
@@ -60,21 +60,17 @@ export interface ConsoleAppOptions {
   /** Host names that browsers may use for the console, besides IP addresses and `localhost`. */
   readonly hostNames: readonly string[];
   readonly sharing?: Sharing | undefined;
-  /** The console listens on this machine only. */
-  readonly isLocal?: boolean;
-  readonly logger: Logger;
 }
 
 /** The console's HTTP routes. */
 export function consoleApp(options: ConsoleAppOptions): Hono {
-  const { shared, sessions, clusters, isReadOnly, disk, pageFolder, hostNames, logger } = options;
-  const { sharing = {}, isLocal = false } = options;
+  const { shared, sessions, clusters, isReadOnly, disk, pageFolder, hostNames } = options;
+  const { sharing = {} } = options;
   const cluster = clusters?.current;
   const app = new Hono(below(cluster));
   app.use(withPolicy);
   app.use(sameSite(hostNames, sharing.publicUrl));
-  const isPublished = sharing.publicUrl !== undefined || sharing.login === "off";
-  if (sessions === undefined && isLocal && !isPublished) app.use(warnOfProxy(logger));
+  if (sessions === undefined && sharing.login !== "off") app.use(refuseProxies);
   app.use("/api/*", async (context, next) => {
     await next();
     if (!context.res.headers.has("cache-control")) context.header("cache-control", "no-store");

@@ -1,3 +1,7 @@
+import { isForwarded } from "../console/http/forwarding.ts";
+import { isLocalHost } from "../console/http/sharing.ts";
+import type { HttpHandler } from "../../common/platform/http-server.ts";
+import { refusal } from "../registry/registry-responses.ts";
 import { isWrongLogin } from "../console/sessions/wrong-login.ts";
 import type { HostPlatform } from "../../common/platform/host-platform.ts";
 import type { Disk } from "../../common/platform/disk.ts";
@@ -10,6 +14,9 @@ import { addressText } from "./console/node-addresses.ts";
 import type { OwnRegistry } from "./console/own-registry.ts";
 
 const ID_FILE = "schema-registry-ids.json";
+const FORWARDED =
+  "The registry has no logins, so it refuses requests that come through a proxy. To share it, start it with " +
+  "--schema-registry 0.0.0.0:8081. If the proxy authenticates its clients, pass --console-login off.";
 
 /** Where a schema registry listens, and how it reaches its cluster. With `logIn` each request needs a login. */
 export interface RegistryHostOptions extends Pick<ConsoleAccess, "connect" | "logIn" | "tls"> {
@@ -19,6 +26,8 @@ export interface RegistryHostOptions extends Pick<ConsoleAccess, "connect" | "lo
   readonly host: string;
   /** 0 for any free port. */
   readonly port: number;
+  /** The operator has switched logins off, so the clients of a proxy need none either. */
+  readonly servesProxies?: boolean;
   readonly logger: Logger;
 }
 
@@ -58,10 +67,14 @@ export async function hostRegistry(options: RegistryHostOptions): Promise<Regist
     },
     registryMeansOf(options),
   );
+  // On other interfaces, a registry has no logins only if other machines can use the brokers without one too.
+  const isPrivate = !needsLogin && isLocalHost(host) && options.servesProxies !== true;
+  const handle: HttpHandler = async (request, exchange) =>
+    isPrivate && isForwarded(request, exchange) ? refusal(403, FORWARDED) : registry.fetch(request);
   const listener = await platform.httpServer.listen({
     host,
     port,
-    open: () => Promise.resolve({ handle: registry.fetch, certificate }),
+    open: () => Promise.resolve({ handle, certificate }),
     onFailed: (error) => logger.error("the schema registry cannot be opened", { error }),
     onHandshakeFailed: handshakeLog("the schema registry", logger, clock),
   });

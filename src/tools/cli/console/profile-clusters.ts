@@ -98,6 +98,7 @@ export async function clustersOfProfiles(
     const sharing = { ...exposure.sharing, login };
     clusters.push({
       name,
+      sharing,
       ...clientAccess({ ...exposure, sharing, client, connect, provider, profile: name }),
       connection: describeConnection(client, settings),
       bootstrap: client.bootstrap.join(","),

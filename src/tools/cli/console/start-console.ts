@@ -62,7 +62,7 @@ export function checkConsoleOptions({ platform, env }: Terminal, options: StartO
   }
 }
 
-function readNodeSharing(options: StartOptions, env: Terminal["env"]): Sharing {
+export function readNodeSharing(options: StartOptions, env: Terminal["env"]): Sharing {
   const { "console-url": url, "console-login": login, "console-allow-http": allowsHttp } = options;
   return readSharing({ url, login, allowsHttp }, env);
 }

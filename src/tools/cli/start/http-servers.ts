@@ -4,7 +4,7 @@ import { moldauVersion } from "../../../common/core/version.ts";
 import type { Clock, Timer } from "../../../common/platform/clock.ts";
 import type { ConsoleNodes, ServersPlan } from "../console/process/console-plan.ts";
 import { HttpPorts } from "../console/process/http-ports.ts";
-import { startConsole, type NodeConsole } from "../console/start-console.ts";
+import { readNodeSharing, startConsole, type NodeConsole } from "../console/start-console.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { NodeFacts } from "./banner.ts";
 import { logSettings } from "./node-logger.ts";
@@ -52,7 +52,10 @@ export async function openHttpServers(
     const plan: ServersPlan = {
       version: moldauVersion,
       console: page,
-      registry,
+      registry: registry && {
+        ...registry,
+        servesProxies: readNodeSharing(options, env).login === "off",
+      },
       configAtStart,
       addresses: new Map(brokers.map(({ name }) => [name, source.addressesOf(name)])),
       nodes: {

@@ -1,5 +1,4 @@
 import type { Context, MiddlewareHandler } from "hono";
-import type { Logger } from "../../../common/logging/logger.ts";
 import type { Problem } from "../shared/api.ts";
 import { exchangeOf } from "./exchange.ts";
 import { isForwarded } from "./forwarding.ts";
@@ -79,28 +78,18 @@ export function sameSite(hostNames: readonly string[], publicUrl?: string): Midd
   };
 }
 
-/**
- * Warns once if a proxy passes the local user's permissions on to its visitors. The request is
- * served, because the proxy may have a login of its own.
- */
-export function warnOfProxy(logger: Logger): MiddlewareHandler {
-  let hasWarned = false;
-  return (context, next) => {
-    const { path, raw } = context.req;
-    if (!hasWarned && path !== "/health" && isForwarded(raw, exchangeOf(context))) {
-      hasWarned = true;
-      logger.warn(
-        "the console has no logins and seems to be behind a proxy, so every visitor has its permissions",
-        {
-          remedy:
-            `To require logins, ${NAME_PUBLIC_URL} If the proxy authenticates its visitors, ` +
-            "give --console-login off (moldau start) or --login off (moldau console).",
-        },
-      );
-    }
-    return next();
-  };
-}
+/** Without logins, a proxy would pass the console's own permissions on to all its visitors. */
+export const refuseProxies: MiddlewareHandler = async (context, next) => {
+  const { path, raw } = context.req;
+  if (path === "/health" || !isForwarded(raw, exchangeOf(context))) return next();
+  return problem(context, 403, {
+    code: "FORWARDED",
+    message: "The console has no logins, so it refuses requests that come through a proxy.",
+    remedy:
+      `To require logins, ${NAME_PUBLIC_URL} If the proxy authenticates its visitors, ` +
+      "pass --console-login off (moldau start) or --login off (moldau console).",
+  });
+};
 
 /** Refuses every change of a console that only reads; users still log in and out. */
 export const refuseChanges: MiddlewareHandler = async (context, next) => {

@@ -25,6 +25,8 @@ export interface ProviderAccess {
 
 /** How the console reaches a cluster. */
 export interface ClusterAccess {
+  /** Replaces that of the whole console. */
+  readonly sharing?: Sharing;
   /** Without logins: connects the console's client. */
   readonly connect?: () => Promise<Kafka>;
   /** With logins: connects as a user. */

@@ -2,7 +2,6 @@ import { AuditLog } from "../../console/audit/audit-log.ts";
 import { clustersApp } from "../../console/clusters/clusters-app.ts";
 import { RecordingConsole } from "../../console/clusters/recording-console.ts";
 import { consoleApp, stateRoutes } from "../../console/console-app.ts";
-import { isLocalHost } from "../../console/http/sharing.ts";
 import type { IdentityProvider } from "../../console/sessions/identity-provider.ts";
 import { Sessions, type Credentials, type LoggedIn } from "../../console/sessions/sessions.ts";
 import type { UserClient, UserConsole } from "../../console/sessions/session.ts";
@@ -59,7 +58,7 @@ async function consoleOf(
   cluster: ClusterAccess,
   clusters?: ClusterNames,
 ): Promise<OpenConsole> {
-  const { logger, host } = options;
+  const { host } = options;
   const { disk } = options.platform;
   const users = await usersOf(options, cluster, clusters?.current);
   const app = consoleApp({
@@ -70,9 +69,7 @@ async function consoleOf(
     disk,
     pageFolder: options.pageFolder ?? consolePageFolder(disk),
     hostNames: [host, ...(options.names ?? [])],
-    sharing: options.sharing,
-    isLocal: isLocalHost(host),
-    logger,
+    sharing: cluster.sharing ?? options.sharing,
   });
   return {
     handle: app.fetch,

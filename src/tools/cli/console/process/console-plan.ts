@@ -30,7 +30,7 @@ export interface ServersPlan {
   /** The version of the parent. An upgrade can replace the package's files while the parent runs. */
   readonly version: string;
   readonly console: ConsolePlan | undefined;
-  readonly registry: OpenPort | undefined;
+  readonly registry: (OpenPort & { readonly servesProxies: boolean }) | undefined;
   /** Decides about logins and HTTPS, so that a new process never asks for less than the one before it. */
   readonly configAtStart: ConfigSnapshot;
   /** The addresses of the brokers, by the name of the listener. */
