@@ -171,11 +171,12 @@ test("moldau console shares neither its login nor passwords by accident", () => 
   }
 });
 
-test("a node warns of passwords over HTTP, and has no such console at a public URL", async () => {
+test("a node refuses passwords over HTTP, and has no such console at a public URL", async () => {
   const { platform } = cluster.serving;
   for (const [flags, requiresHttps, warning] of [
-    [{}, false, /^$/],
-    [{ console: "0.0.0.0:1" }, false, /^the console accepts passwords/],
+    [{}, true, /^$/],
+    [{ console: "0.0.0.0:1" }, true, /^$/],
+    [{ console: "0.0.0.0:1", "console-allow-http": true }, false, /^$/],
     [{ "console-url": publicUrl }, true, /^$/],
     [{ "console-url": `http://${host}` }, undefined, /^starting without a console/],
     [{ "console-url": `http://${host}`, "console-allow-http": true }, false, /^$/],

@@ -110,18 +110,21 @@ export async function startConsole({
     return undefined;
   }
   const { logIn, tls } = decision.access;
-  // Without a public URL, the console has the same encryption as the listener of the node.
-  const requiresHttps = sharing.requiresHttps === true && sharing.publicUrl !== undefined;
-  const protectsPasswords = logIn !== undefined && sharing.requiresHttps === true;
-  if (protectsPasswords && exposesPasswords(sharing, address.host, tls !== undefined)) {
-    const outcome = requiresHttps
-      ? "starting without a console: it would accept"
-      : "the console accepts";
-    logger.warn(`${outcome} passwords from other machines without HTTPS`, {
-      remedy:
-        "Name a proxy with --console-url https://…, or accept the risk with --console-allow-http.",
-    });
-    if (requiresHttps) return undefined;
+  // Without a public URL, users of this machine can still log in, as through the port of a container.
+  const isPublished = logIn !== undefined && sharing.publicUrl !== undefined;
+  if (
+    isPublished &&
+    sharing.requiresHttps &&
+    exposesPasswords(sharing, address.host, tls !== undefined)
+  ) {
+    logger.warn(
+      "starting without a console: it would accept passwords from other machines without HTTPS",
+      {
+        remedy:
+          "Name a proxy with --console-url https://…, or accept the risk with --console-allow-http.",
+      },
+    );
+    return undefined;
   }
   const lagLimits = options["console-lag-limit"];
   try {
@@ -139,7 +142,7 @@ export async function startConsole({
       port: bound,
       url: urlOf({ host, names, tls }, bound),
       names,
-      sharing: { ...sharing, requiresHttps },
+      sharing,
       isReadOnly: options["console-read-only"],
       auditFile: `${folder}/${AUDIT_FILE}`,
       hidden,
