@@ -26,6 +26,7 @@ clusterId: ""
 clusterDomain: cluster.local
 
 # Settings of all nodes, by their names in Kafka, such as `num.partitions: 6`.
+# A new installation has auto.create.topics.enable=false.
 # Put numbers of 16 digits or more in quotes, because Helm rounds them.
 config: {}
 
@@ -151,7 +152,8 @@ terminationGracePeriodSeconds: 120
 dnsCacheSeconds: 30
 
 # With "required", no two nodes run on one machine. With "preferred", they do if there is no other machine.
-antiAffinity: preferred
+# By default a new installation gets "required", and an existing one stays as it is.
+antiAffinity: ""
 # Replaces antiAffinity.
 affinity: {}
 nodeSelector: {}

@@ -21,7 +21,7 @@ useCluster();
 step("a new cluster becomes ready with its topic, its schema and its ACLs", async () => {
   fs.writeFileSync(host.at("kafka.yaml"), markedBlock("helm-apply"));
   await shell(`helm install kafka ${CHART} -f kafka.yaml --wait \
-    --set 'image.repository=localhost/moldau,image.tag=latest,auth.users={shop}'`);
+    --set 'image.repository=localhost/moldau,image.tag=latest,auth.users={shop},antiAffinity=preferred'`);
   assert.deepEqual(await inSyncCounts("orders"), [3, 3, 3, 3, 3, 3]);
   assert.deepEqual(await inSyncCounts("_schemas"), [3]);
   await recipe("credentials");

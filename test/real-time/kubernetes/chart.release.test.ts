@@ -199,6 +199,62 @@ test("the values for pods reach the StatefulSet", async () => {
   );
 });
 
+/** The anti-affinity of a release, and whether its nodes create topics on first use. */
+async function defaultsOf(name: string): Promise<string> {
+  const pods = await host.output(["kubectl", "get", `statefulset/${name}`, "-oyaml"]);
+  return defaultsIn(
+    pods + (await plane.get("configmaps", `${name}-config`)).data["server.properties"],
+  );
+}
+
+function defaultsIn(objects: string): string {
+  const creates = !objects.includes("auto.create.topics.enable=false");
+  return `${objects.includes("requiredDuring") ? "required" : "preferred"}, creates: ${creates}`;
+}
+
+const [STRICT, LENIENT] = ["required, creates: false", "preferred, creates: true"];
+
+test("only a new installation gets the strict defaults, and each release keeps its own", async () => {
+  await helm("install strict");
+  await helm("install lenient");
+  const annotations = { "moldau/no-auto-create": null, "moldau/machine-per-node": null };
+  await plane.call("PATCH", "configmaps/lenient-identity", { metadata: { annotations } });
+  await helm("install shared", { antiAffinity: "preferred" });
+  const releases = { strict: STRICT, lenient: LENIENT, shared: "preferred, creates: false" };
+  for (const [name, expected] of Object.entries(releases)) {
+    for (const command of [
+      `upgrade ${name}`,
+      `upgrade ${name} --reuse-values`,
+      `install ${name}`,
+    ]) {
+      if (command.startsWith("install")) await host.output(["helm", "uninstall", name]);
+      await helm(command);
+      assert.equal(await defaultsOf(name), expected, command);
+    }
+  }
+  await plane.call("POST", "persistentvolumeclaims", {
+    metadata: { name: "data-volumes-0" },
+    spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+  });
+  await helm("install volumes");
+  assert.equal(await defaultsOf("volumes"), LENIENT);
+  assert.equal(defaultsIn(await helm("template unknown")), LENIENT);
+});
+
+test("nodes without enough machines are refused, and the remedies work", async (t) => {
+  const taints = [{ key: "node-role.kubernetes.io/control-plane", effect: "NoSchedule" }];
+  for (const [name, spec] of Object.entries({ a: {}, b: {}, c: { taints } })) {
+    await plane.call("POST", "/api/v1/nodes", { metadata: { name }, spec });
+    t.after(() => plane.call("DELETE", `/api/v1/nodes/${name}`));
+  }
+  await assert.rejects(helm("install few"), /3 nodes need 3 machines.*only 2.*=preferred/);
+  await helm("install few", { antiAffinity: "preferred" });
+  await helm("install autoscaled", { antiAffinity: "required" });
+  const tolerations = [{ operator: "Exists" }];
+  await helm("install enough", { tolerations });
+  await assert.rejects(helm("upgrade enough", { tolerations, replicas: 4 }), /4 nodes need/);
+});
+
 test("a list that was emptied with null does not stop the next upgrade", async () => {
   await helm("install emptied", {
     auth: { enabled: false, users: null },

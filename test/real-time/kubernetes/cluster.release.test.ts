@@ -19,7 +19,8 @@ import {
   useCluster,
 } from "./running-cluster.fixture.ts";
 
-useCluster({ zones: ["east", "west", "north"] });
+// The fourth machine is for the broker that is added.
+useCluster({ zones: ["east", "west", "north", "south"] });
 
 const RECORD_EVERY_MS = 50;
 

@@ -30,7 +30,7 @@ step("an application that needs its login to become ready is installed with --wa
     JSON.stringify({ moldau: parse(markedBlock("helm-console")) }),
   );
   await shell(`helm install shop parent -f shop.yaml -f console.yaml --wait \
-    --set global.imageRegistry=localhost,moldau.image.tag=latest,moldau.zones.enabled=true`);
+    --set global.imageRegistry=localhost,moldau.image.tag=latest,moldau.zones.enabled=true,moldau.antiAffinity=preferred`);
   assert.equal(await admin("consume orders -e -o raw"), "first");
 });
 

@@ -27,6 +27,7 @@ step("a release is restored from its bucket alone, and then replaces a lost volu
   });
   const values = {
     image: { repository: "localhost/moldau", tag: "latest" },
+    antiAffinity: "preferred",
     tier: { url: "/bucket/shop" },
     extraVolumes: [{ name: "bucket", persistentVolumeClaim: { claimName: "bucket" } }],
     extraVolumeMounts: [{ name: "bucket", mountPath: "/bucket" }],

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { test } from "node:test";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { until } from "../docker/container-host.fixture.ts";
 import { CHART } from "./control-plane.fixture.ts";
 import {
@@ -23,7 +24,9 @@ const upgrade = (flags = ""): Promise<string> =>
 
 step("after a rollback, the next upgrade deletes the users of the later revision", async () => {
   fs.writeFileSync(host.at("kafka.yaml"), manualValues());
-  await recipe("install");
+  await assert.rejects(recipe("install"), /can run on only 1.*antiAffinity=preferred/);
+  // The upgrades below do not repeat the remedy, and their pods must still share the machine.
+  await shell(markedBlock("helm-install").replace("--wait", "--wait --set antiAffinity=preferred"));
   await upgrade("--set 'auth.users={shop,later}'");
   await shell("helm rollback kafka --wait");
   await upgrade("--set 'auth.users={shop,former}'");

@@ -30,6 +30,35 @@ labels:
 {{ (lookup "v1" (index . 1) $root.Release.Namespace (print (include "moldau.name" $root) (last .))).data | default dict | toJson }}
 {{- end }}
 
+{{/*
+Is empty unless nothing of this cluster exists yet. Under `helm template`, lookup finds nothing at all, so an
+installation counts as new only if Helm gets an answer when it lists the Secrets.
+*/}}
+{{- define "moldau.isNew" -}}
+{{- $name := include "moldau.name" . }}
+{{- $namespace := .Release.Namespace }}
+{{- if not (or (lookup "v1" "ConfigMap" $namespace (print $name "-identity")) (lookup "v1" "PersistentVolumeClaim" $namespace (print "data-" $name "-0"))) }}
+{{- if lookup "v1" "Secret" $namespace "" }}true{{ end }}
+{{- end }}
+{{- end }}
+
+{{/*
+Takes the root and the name of a default. Is empty unless the cluster is new, or has had that default from its start,
+because any other cluster may depend on its absence. The ConfigMap that is kept with the volumes remembers this.
+*/}}
+{{- define "moldau.hasDefault" -}}
+{{- $root := first . }}
+{{- $identity := lookup "v1" "ConfigMap" $root.Release.Namespace (print (include "moldau.name" $root) "-identity") }}
+{{- dig "metadata" "annotations" (print "moldau/" (last .)) "" $identity | default (include "moldau.isNew" $root) }}
+{{- end }}
+
+{{/* Is empty unless each node gets a machine by default. Nodes that may have shared one could not be scheduled again. */}}
+{{- define "moldau.spreadsByDefault" -}}
+{{- if not (or .Values.affinity (eq (toString .Values.antiAffinity) "preferred")) }}
+{{- include "moldau.hasDefault" (list . "machine-per-node") }}
+{{- end }}
+{{- end }}
+
 {{- define "moldau.nodesDomain" -}}
 {{ include "moldau.name" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}

@@ -37,6 +37,7 @@ authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
   "min.insync.replicas" $inSync
   "transaction.state.log.min.isr" $inSync
   "share.coordinator.state.topic.min.isr" $inSync }}
+{{- if include "moldau.hasDefault" (list . "no-auto-create") }}{{ $_ := set $settings "auto.create.topics.enable" "false" }}{{ end }}
 {{- if .Values.auth.enabled }}{{ $_ := set $settings "sasl.enabled.mechanisms" "SCRAM-SHA-512" }}{{ end }}
 {{- with (.Values.tier).url }}
 {{- $_ := set $settings "rsm.config.tier" . }}

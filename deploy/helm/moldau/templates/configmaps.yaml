@@ -6,6 +6,12 @@ metadata:
   {{- include "moldau.metadata" (list . "-identity") | nindent 2 }}
   annotations:
     helm.sh/resource-policy: keep
+    {{- if include "moldau.hasDefault" (list . "no-auto-create") }}
+    moldau/no-auto-create: "true"
+    {{- end }}
+    {{- if include "moldau.spreadsByDefault" . }}
+    moldau/machine-per-node: "true"
+    {{- end }}
 immutable: true
 data:
   {{- include "moldau.identity" . | fromJson | toYaml | nindent 2 }}

@@ -36,7 +36,7 @@ spec:
       {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "moldau.nodeLabels" . | fromYaml)) }}
       affinity:
         podAntiAffinity:
-          {{- if eq .Values.antiAffinity "required" }}
+          {{- if or (eq (toString .Values.antiAffinity) "required") (include "moldau.spreadsByDefault" .) }}
           requiredDuringSchedulingIgnoredDuringExecution:
             - {{ toJson $term }}
           {{- else }}

@@ -48,6 +48,8 @@ listener.name.controller.ssl.client.auth=required
 # The first user and the nodes may do everything, others what "moldau acl" allows.
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:${ADMIN};User:CN=${NODE_NAME}
+# Otherwise the first client to use a name creates its topic, with default settings.
+auto.create.topics.enable=false
 `;
 }
 
