@@ -57,7 +57,7 @@ async function run(args: readonly string[]): Promise<void> {
   assert.equal(code, 0, stderr);
 }
 
-async function serveConsole(flags: readonly string[], warning?: RegExp): Promise<AsyncDisposable> {
+async function serveConsole(flags: readonly string[]): Promise<AsyncDisposable> {
   const args = [bin, "console", "--listen", `${ports.console}`, ...flags];
   const child = spawn(process.execPath, args, { env: environment(env), cwd: folder });
   const ended = outcomeOf(child);
@@ -66,8 +66,7 @@ async function serveConsole(flags: readonly string[], warning?: RegExp): Promise
   return {
     async [Symbol.asyncDispose]() {
       child.kill();
-      const { stderr } = await ended;
-      if (warning !== undefined) assert.match(stderr, warning);
+      await ended;
     },
   };
 }
@@ -120,15 +119,18 @@ async function startSecured(flags: readonly string[]): Promise<AsyncDisposable> 
   return startBroker(["start", ...port, ...flags], { folder, env });
 }
 
-test("moldau console warns of a proxy, and has logins behind nginx and with HTTPS", async () => {
+test("moldau console refuses a proxy, and has logins behind nginx and with HTTPS", async () => {
   await using _broker = await startSecured(["--console", "off"]);
   const admin = ["--command-config", "moldau-data-secure/admin.properties"];
   const bareServer = documentedServer().replaceAll(/proxy_(?!pass).*/g, "");
-  {
+  for (const [flags, expected] of [
+    [[], /no logins[^]*--public-url[^]*--login off/],
+    [["--login", "off"], /clusterId/],
+  ] as const) {
     await using _proxy = await startNginx(folder, bareServer);
-    await using _console = await serveConsole(admin, /no logins[^]*--public-url/);
+    await using _console = await serveConsole([...admin, ...flags]);
     const view = await visit(`${publicUrl}api/cluster`);
-    assert.match(await view.content(), /clusterId/);
+    assert.match(await view.content(), expected);
   }
   {
     await using _console = await serveConsole([...admin, "--public-url", publicUrl]);
