@@ -143,3 +143,20 @@ test("the command names the data that it protects, and says if no node has that 
   for (const folder of [parent, join(parent, "missing"), parent])
     assert.match(await say(folder), /no existing node is protected[^]*--data/);
 });
+
+test("only new settings turn the automatic creation of topics off", async () => {
+  const line = "auto.create.topics.enable=false\n";
+  for (const [name, first, later, files] of [
+    ["node", [], ["shop"], ["."]],
+    ["machines", ["--nodes", "one"], ["--nodes", "one,two"], ["one", "two"]],
+  ] as const) {
+    const own = join(scratch.path, name);
+    const settings = files.map((file) => join(`${own}-secure`, file, "server.properties"));
+    assert.equal((await moldauHere(["secure", "--data", own, ...first])).code, 0);
+    const text = fs.readFileSync(settings[0]!, "utf8");
+    assert.ok(text.includes(line));
+    fs.writeFileSync(settings[0]!, text.replace(line, ""));
+    assert.equal((await moldauHere(["secure", "--data", own, ...later])).code, 0);
+    for (const path of settings) assert.ok(!fs.readFileSync(path, "utf8").includes(line), path);
+  }
+});

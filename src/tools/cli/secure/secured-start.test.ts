@@ -167,7 +167,8 @@ test("an added broker warns about settings for controllers only if the user has 
     [text, []],
     [`${text}rsm.config.tier=${root}/bucket`, []],
     [`${text}num.partitions=6`, ["for-controllers"]],
-    [text.replace(/.*\n/, ""), ["for-controllers"]],
+    [`${text}min.insync.replicas=2`, []],
+    [`${text.replace(/.*\n/, "")}min.insync.replicas=2`, ["for-controllers"]],
   ] as const) {
     fs.writeFileSync(`${root}/broker`, file);
     const { notices } = await load("@/broker");

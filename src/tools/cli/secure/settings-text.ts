@@ -53,10 +53,8 @@ auto.create.topics.enable=false
 `;
 }
 
-/** The replicas of new topics, where there are enough nodes. */
-const REPLICAS = 3;
 const MACHINE_HEADING = '# Written by "moldau secure" for ';
-/** As a notice names them. The command writes the first two, and asks the user to give the bucket to all machines. */
+/** As a notice names them. Existing folders have the first two on all machines, and the command asks the user to give the bucket to all. */
 const SETTINGS_OF_ALL_MACHINES = [
   "default.replication.factor",
   "min.insync.replicas",
@@ -76,7 +74,6 @@ export function machineSettings({ hosts, port }: Machines, index: number): strin
   const [quorumPort, nodesPort] = [port + 1, port + 2];
   const host = hosts[index];
   const voters = hosts.map((voter, other) => `${other + 1}@${voter}:${quorumPort}`);
-  const replicas = Math.min(REPLICAS, hosts.length);
   return `${MACHINE_HEADING}${host}. Change what you like: later runs keep your edits.
 # Start the node in this folder: moldau start server.properties
 process.roles=broker,controller
@@ -88,7 +85,5 @@ listener.security.protocol.map=CLIENTS:SASL_SSL,NODES:SSL,CONTROLLER:SSL
 controller.listener.names=CONTROLLER
 inter.broker.listener.name=NODES
 log.dirs=data
-default.replication.factor=${replicas}
-min.insync.replicas=${Math.max(1, replicas - 1)}
 ${securityText("node.pem", "authority.pem")}`;
 }
