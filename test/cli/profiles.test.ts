@@ -36,17 +36,11 @@ test("every command uses the profile in use, unless it has an address", async ()
   assert.equal((await run(["topic", "list", "--profile", "nowhere"])).code, 1);
   assert.equal((await run(["topic", "list"], { MOLDAU_PROFILE: "nowhere" })).code, 1);
   assert.equal((await run(["topic", "list", "--profile", "nowhere", "-b", bootstrap])).code, 0);
-  const redirected = await run(["topic", "list", "--profile", "nowhere"], {
-    MOLDAU_BOOTSTRAP: bootstrap,
-  });
-  assert.match(
-    redirected.stderr,
-    /address of profile nowhere has no effect with \$MOLDAU_BOOTSTRAP/,
-  );
-  assert.equal(
-    (await run(["topic", "list", "--profile", "here"], { MOLDAU_BOOTSTRAP: bootstrap })).stderr,
-    "",
-  );
+  const variable = { MOLDAU_BOOTSTRAP: bootstrap };
+  assert.equal((await run(["topic", "list", "--profile", "nowhere"], variable)).code, 1);
+  const both = { ...variable, MOLDAU_PROFILE: "nowhere" };
+  const [, flags = ""] = /(-b \S+)\n$/.exec((await run(["topic", "list"], both)).stderr) ?? [];
+  assert.equal((await run(["topic", "list", ...flags.split(" ")], both)).code, 0);
   await run(["profile", "use", "nowhere"]);
   assert.equal((await run(["topic", "list"])).code, 1);
   assert.equal((await run(["topic", "list"], { MOLDAU_BOOTSTRAP: bootstrap })).code, 0);
@@ -98,6 +92,27 @@ test("profiles are private files, and secrets are never printed", async () => {
   }
   const [shown] = jsonLines(outputs[1]?.stdout ?? "");
   assert.deepEqual([shown?.["user"], shown?.["security"]], ["ada", "SASL_SSL"]);
+});
+
+test("no command prints the login of a URL", async () => {
+  const { run } = home();
+  const url = "http://ada:hush@one:8081,https://ada:hu/s@h@two";
+  const endpoint = "sasl.oauthbearer.token.endpoint.url=https://hush@idp/token";
+  for (const [line, shown] of [
+    [`profile create p -b x:1 --registry ${url} -X ${endpoint}`, /\*@one:8081,https:..\*+@two/],
+    ["profile show p -o table", /\*@idp\/token/],
+    ["profile list -o yaml", /\*@one/],
+    ["profile create p -b x:1 --replace --dry-run", /\*@one/],
+    ["profile delete p --yes", /\*@one/],
+    ["schema list --registry htp://ada:hush@one", /\*@one" is not the URL/],
+    ["schema list --registry ada:hush@one:8081 -o json", /\*@one:8081/],
+    ["schema list --registry http://ada:hu/sh@one", /\*@one/],
+    ["profile show p http://ada:hush@one", /\*@one/],
+  ] as const) {
+    const { stdout, stderr } = await run(line.split(" "));
+    assert.match(stdout + stderr, shown, line);
+    assert.doesNotMatch(stdout + stderr, /ada:|hu.?s/, line);
+  }
 });
 
 test("a password file can have a byte-order mark and any line ends", async () => {

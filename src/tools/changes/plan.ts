@@ -1,4 +1,5 @@
 import type { UndoObstacle, UndoSubject } from "./undo.ts";
+import { hideLogins } from "../../common/core/hide-logins.ts";
 
 export const CHANGE_ACTIONS = [
   "create",
@@ -97,14 +98,14 @@ export function failedBy(error: unknown): Pick<Change, "settled"> {
   return error === undefined ? {} : { settled: { result: "failed", error } };
 }
 
-/** A difference with its values as text. */
+/** A difference with its values as text for the output. */
 export function difference(
   field: string,
   before: string | number | boolean | null | undefined,
   after: string | number | boolean | null | undefined,
 ): Difference {
   const text = (value: typeof before): string | null =>
-    value === null || value === undefined ? null : String(value);
+    value === null || value === undefined ? null : hideLogins(String(value));
   return { field, before: text(before), after: text(after) };
 }
 

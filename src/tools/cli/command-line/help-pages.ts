@@ -21,8 +21,8 @@ const connection: Page = {
     {
       text:
         "If a property is given several times, this order counts: options of the command, -X, --command-config, " +
-        "environment variables, profile. A profile that is merely in use is ignored when you give an address, so " +
-        "that its password is not sent to another cluster.",
+        "--profile, environment variables, any other profile. With --profile, the variables for the address, the login " +
+        "and the registry are ignored. Any other profile is ignored if you give another address.",
     },
     {
       title: "Options",
@@ -34,7 +34,7 @@ const connection: Page = {
       title: "Environment",
       terms: [
         ["MOLDAU_BOOTSTRAP", "same as --bootstrap"],
-        ["MOLDAU_PROFILE", "same as --profile"],
+        ["MOLDAU_PROFILE", "the profile to use without --profile"],
         ["MOLDAU_USER", "same as --user"],
         ["MOLDAU_PASSWORD", "the password of the user"],
         ["MOLDAU_TIER", "same as --tier of moldau start"],

@@ -1,4 +1,5 @@
 import { COMPRESSIONS } from "../parsing/choices.ts";
+import { hideLogins } from "../../../common/core/hide-logins.ts";
 
 /**
  * A property of a Kafka client, under its name in Java's clients and librdkafka. `-X` sets one; profiles and the files of
@@ -150,5 +151,5 @@ export function isSecret(name: string): boolean {
 
 /** A value for the output; secrets are hidden. */
 export function shownValue(name: string, value: string): string {
-  return isSecret(name) ? "(hidden)" : value;
+  return isSecret(name) ? "(hidden)" : hideLogins(value);
 }

@@ -102,7 +102,7 @@ export async function neededRegistry(
   if (client !== undefined) return client;
   throw usageProblem(
     "there is no address of a schema registry",
-    "give --registry http://localhost:8081, set $MOLDAU_REGISTRY, or save it in a profile",
+    `give --registry http://localhost:8081, ${options.profile === undefined ? "set $MOLDAU_REGISTRY, " : ""}or save it in a profile`,
   );
 }
 

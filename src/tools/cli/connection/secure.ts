@@ -72,7 +72,9 @@ export async function completeLogin(
   if (asked === undefined) {
     throw usageProblem(
       `the password of ${login.username} is missing`,
-      "set $MOLDAU_PASSWORD, or use --password-file",
+      options.profile === undefined
+        ? "set $MOLDAU_PASSWORD, or use --password-file"
+        : "use --password-file",
     );
   }
   return { ...login, password: asked };

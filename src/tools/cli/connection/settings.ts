@@ -2,13 +2,17 @@ import type { ConnectionOptions } from "../command-line/common-options.ts";
 import { givenOf } from "../command-line/option.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { loginOfJaasFile, referredValues } from "./external-values.ts";
-import { ProfileStore } from "./profile-store.ts";
+import { ProfileStore, type Profile } from "./profile-store.ts";
 import { DEFAULT_BOOTSTRAP } from "../parsing/choices.ts";
 import { nearest } from "../../../common/core/nearest-name.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { canonicalName, flagFor, knownNames } from "./properties.ts";
 import { readClientProperties } from "./property-file.ts";
 import { KAFKA_PROPERTY, watchSettings } from "./unused-settings.ts";
+
+const BOOTSTRAP = "bootstrap.servers";
+const REGISTRY = "schema.registry.url";
+const REGISTRY_LOGIN = /(?:basic|bearer)\.auth\./;
 
 /** The properties of a connection and their sources. */
 export interface ConnectionSettings {
@@ -21,47 +25,42 @@ export interface ConnectionSettings {
 
 /**
  * Collects the properties of the connection. Precedence: options of the command line, `-X`, `--command-config`,
- * environment variables, profile. A profile that is merely in use is ignored when an address is given, so that its
- * password is not sent to another cluster.
+ * `--profile`, environment variables, any other profile. A login stays with its address unless flags combine the two.
  */
 export function connectionSettings(
   terminal: Terminal,
   options: ConnectionOptions,
 ): ConnectionSettings {
   const layers = new Layers();
-  const store = new ProfileStore(terminal);
-  const profile = profileOf(terminal, options, store);
-  layers.add("the default", [["bootstrap.servers", DEFAULT_BOOTSTRAP]]);
-  if (profile !== undefined) layers.add(`profile ${profile}`, store.read(profile).properties);
-  const addressOfProfile =
-    layers.sources.get("bootstrap.servers") === "the default"
-      ? undefined
-      : layers.properties.get("bootstrap.servers");
-  for (const [variable, name] of ENVIRONMENT) {
-    const value = terminal.env[variable];
-    if (value !== undefined && value !== "") layers.add(`$${variable}`, [[name, value]]);
-  }
   layers.addOptions(options);
   const { properties, sources } = layers;
-  const isRedirected =
-    sources.get("bootstrap.servers") === "$MOLDAU_BOOTSTRAP" &&
-    ![undefined, properties.get("bootstrap.servers")].includes(addressOfProfile);
-  if (isRedirected)
-    layers.overridden.push(
-      `the address of profile ${profile} has no effect with $MOLDAU_BOOTSTRAP`,
+  const profile = profileOf(terminal, options, properties.get(BOOTSTRAP));
+  for (const [variable, name] of variablesOf(terminal, options, properties))
+    layers.fill(`$${variable}`, [[name, terminal.env[variable]!]]);
+  if (profile !== undefined) {
+    const registry = properties.get(REGISTRY);
+    const isOfOther =
+      options.profile === undefined &&
+      registry !== undefined &&
+      registry !== (profile.properties.get(REGISTRY) ?? registry);
+    layers.fill(
+      `profile ${profile.name}`,
+      [...profile.properties].filter(([name]) => !isOfOther || !REGISTRY_LOGIN.test(name)),
     );
+  }
+  layers.fill("the default", [[BOOTSTRAP, DEFAULT_BOOTSTRAP]]);
   for (const [name, value] of referredValues(terminal, properties, sources))
     properties.set(name, value);
   layers.addSwitches(options);
   const login = loginOfJaasFile(terminal, properties);
   if (login !== undefined) layers.add("$KAFKA_OPTS", [["sasl.jaas.config", login]]);
   const watched = watchSettings(terminal, options, layers, layers.overridden);
-  return { properties: watched, sources, profile };
+  return { properties: watched, sources, profile: profile?.name };
 }
 
 /** Whether options, environment or profile name a schema registry. */
 export function hasRegistry(terminal: Terminal, options: ConnectionOptions): boolean {
-  return (connectionSettings(terminal, options).properties.get("schema.registry.url") ?? "") !== "";
+  return (connectionSettings(terminal, options).properties.get(REGISTRY) ?? "") !== "";
 }
 
 /** The properties from options alone, for a new profile. References stay, so that the profile has no copy of a secret. */
@@ -108,6 +107,14 @@ class Layers {
     }
   }
 
+  /** Adds only the properties that have no value yet. */
+  fill(source: string, entries: readonly (readonly [string, string])[]): void {
+    this.add(
+      source,
+      entries.filter(([name]) => !this.properties.has(canonicalName(name))),
+    );
+  }
+
   addOptions(options: ConnectionOptions): void {
     if (options.bootstrap !== undefined && options["bootstrap-controller"] !== undefined) {
       throw usageProblem("give the addresses of brokers or --bootstrap-controller, not both");
@@ -145,20 +152,46 @@ class Layers {
   }
 }
 
+/** Only `--profile` sends the login of a profile to an address that the profile does not have. */
 function profileOf(
   terminal: Terminal,
   options: ConnectionOptions,
-  store: ProfileStore,
-): string | undefined {
-  const asked = options.profile;
-  if (asked !== undefined) return asked;
-  const fromEnvironment = terminal.env["MOLDAU_PROFILE"];
-  if (fromEnvironment !== undefined && fromEnvironment !== "") return fromEnvironment;
-  const given =
-    givenOf(options, ["bootstrap", "bootstrap-controller", "command-config"]).length > 0 ||
-    (terminal.env["MOLDAU_BOOTSTRAP"] ?? "") !== "" ||
-    overridesOf(options).has("bootstrap.servers");
-  return given ? undefined : store.inUse();
+  ofFlags: string | undefined,
+): Profile | undefined {
+  const store = new ProfileStore(terminal);
+  if (options.profile !== undefined) return store.read(options.profile);
+  const { MOLDAU_PROFILE: name = "", MOLDAU_BOOTSTRAP: ofVariable = "" } = terminal.env;
+  const addresses = ofFlags ?? ofVariable;
+  if (name === "") {
+    const isGiven = addresses !== "" || givenOf(options, ["command-config"]).length > 0;
+    const inUse = isGiven ? undefined : store.inUse();
+    return inUse === undefined ? undefined : store.read(inUse);
+  }
+  const profile = store.read(name);
+  const split = (text = ""): string[] => text.match(/[^\s,]+/g) ?? [];
+  const own = split(profile.properties.get(BOOTSTRAP));
+  if (split(addresses).every((address) => own.includes(address))) return profile;
+  if (ofFlags !== undefined) return undefined;
+  throw usageProblem(
+    `$MOLDAU_BOOTSTRAP has an address that the profile ${name} of $MOLDAU_PROFILE does not have`,
+    `unset one of them, or choose with --profile ${name} or -b ${ofVariable}`,
+  );
+}
+
+/** The variables that apply. They may be meant for another cluster than that of `--profile`, or of a file with a login. */
+function variablesOf(
+  { env }: Terminal,
+  options: ConnectionOptions,
+  ofFlags: ReadonlyMap<string, string>,
+): typeof ENVIRONMENT {
+  const isSet = (variable: string): boolean => (env[variable] ?? "") !== "";
+  return ENVIRONMENT.filter(([variable, name]) => {
+    if (!isSet(variable)) return false;
+    const isOfGivenUser = name === "sasl.password" && options.user !== undefined;
+    if (options.profile !== undefined)
+      return isOfGivenUser && !isSet("MOLDAU_BOOTSTRAP") && !isSet("MOLDAU_USER");
+    return isOfGivenUser || !name.startsWith("sasl.") || !ofFlags.has("sasl.jaas.config");
+  });
 }
 
 /** The properties of `-X`; throws a usage problem for unknown names. */

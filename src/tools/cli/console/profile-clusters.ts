@@ -76,10 +76,6 @@ export async function clustersOfProfiles(
       `save it in the profile: moldau profile edit ${names[0]}`,
     );
   }
-  // Environment variables are for one connection, too.
-  const env = Object.fromEntries(
-    Object.entries(terminal.env).filter(([name]) => !name.startsWith("MOLDAU_")),
-  );
   const connectUrls = byProfile("connect", options.connect, names, "http://host:8083");
   const providerFiles = byProfile("oidc", options.oidc, names, "oidc.json");
   const logins = byProfile("login", options.login.filter(namesProfile), names, "off");
@@ -87,7 +83,7 @@ export async function clustersOfProfiles(
   // One after the other, since each may ask for a password.
   for (const name of names) {
     const connection = { ...options, profile: name };
-    const settings = connectionSettings({ ...terminal, env }, connection);
+    const settings = connectionSettings(terminal, connection);
     const client = await clusterOptions(terminal, connection, settings);
     const registry = await registryAccessOf(terminal, connection, settings.properties);
     const connect = (): Promise<Kafka> =>

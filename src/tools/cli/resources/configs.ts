@@ -13,6 +13,7 @@ import { nearest } from "../../../common/core/nearest-name.ts";
 import { valueWithout } from "../../changes/settings/present-settings.ts";
 import type { Change, Plan } from "../../changes/plan.ts";
 import { shape, field, nullable, type ItemOf } from "../output/shape.ts";
+import { hideLogins } from "../../../common/core/hide-logins.ts";
 
 const sources: Readonly<Partial<Record<ConfigSource, string>>> = {
   brokerDefault: "all brokers",
@@ -93,12 +94,13 @@ export async function configRows(
 }
 
 function rowOf(type: ConfigTypeWord, resource: ConfigResource, entry: ConfigEntry): ConfigRow {
-  const fallback = valueWithout(entry, resource);
+  const inherited = valueWithout(entry, resource);
+  const fallback = inherited && hideLogins(inherited);
   return {
     type,
     name: resource.name,
     setting: entry.name,
-    value: entry.value,
+    value: entry.value && hideLogins(entry.value),
     source: sourceText(entry.source),
     default: fallback ?? null,
     kind: entry.type === "unknown" ? "" : entry.type,
@@ -106,7 +108,7 @@ function rowOf(type: ConfigTypeWord, resource: ConfigResource, entry: ConfigEntr
     sensitive: entry.isSensitive,
     synonyms: entry.synonyms.map(({ name, value, source }) => ({
       setting: name,
-      value,
+      value: value && hideLogins(value),
       source: sourceText(source),
     })),
     documentation: entry.documentation,

@@ -4,6 +4,7 @@ import { paintFor, type Terminal } from "./terminal.ts";
 import { escapeMessage } from "./control-characters.ts";
 import { remedyForUser } from "../../../libraries/client/missing-permission.ts";
 import { loggedInUser } from "./logged-in-user.ts";
+import { hideLogins } from "../../../common/core/hide-logins.ts";
 
 /**
  * Why a command failed: a sentence with the cause, a remedy, and a code to search for.
@@ -26,9 +27,9 @@ export class Problem extends Error {
       readonly others?: Problem["others"];
     } = {},
   ) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    super(hideLogins(message), options.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;
-    this.remedy = options.remedy;
+    this.remedy = options.remedy && hideLogins(options.remedy);
     this.exitCode = options.exitCode ?? ExitCode.failed;
     this.others = options.others ?? [];
   }
@@ -91,6 +92,7 @@ const known: Readonly<Record<string, Known>> = {
   BACKUP_NOT_WHOLE: { code: "MLD1040" },
   BACKUP_COPY_REFUSED: { code: "MLD1041" },
   BACKUP_OVERTAKEN: { code: "MLD1042" },
+  RETENTION_TOO_SHORT: { code: "MLD3022" },
   APPLY_FAILED: { code: "MLD1043" },
   DAMAGE_UNKNOWN: { code: "MLD1045" },
   LOSS_REFUSED: { code: "MLD1046" },
