@@ -45,7 +45,7 @@ test("cluster health shows every check, also for scripts", async () => {
       "directories ok",
       "quorum ok",
       onKafka ? "damage unknown" : "damage ok",
-      ...(onKafka ? [] : ["background ok"]),
+      onKafka ? "strays unknown" : "background ok",
     ],
   );
   assert.match(

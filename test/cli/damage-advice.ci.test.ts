@@ -82,7 +82,7 @@ test("a deleted folder is listed as damage, and every client names the deletion 
   assert.doesNotMatch((await machines.run("cluster health")).stdout, /Correct the producer/);
   await machines.ok("topic delete orders --yes");
   await fill(machines);
-  await machines.ok("cluster health");
+  await machines.ok("cluster health --no-strict");
 });
 
 test("no client is advised to give records up while the bucket may have them", async () => {

@@ -101,8 +101,7 @@ test("a broker that ignores the tagged fields is unknown, and never sound", asyn
   const listed = await machines.run("topic list -o table");
   assert.match(listed.stdout, / ok\n$/);
   assert.match(listed.stderr, /Damage to files is unknown for 1 topic/);
-  assert.doesNotMatch(await machines.ok("cluster health -o csv"), /strays/);
-  assert.match((await machines.run("cluster health --strict -o csv")).stdout, /strays,unknown/);
+  assert.match(await machines.ok("cluster health -o csv"), /strays,unknown/);
   assert.match(await machines.ok("cluster health -o table"), /\? strays +not reported by broker 1/);
   const { code, stdout } = await machines.run("cluster scrub");
   assert.equal(code, 1);
@@ -149,7 +148,10 @@ test("a partition whose compaction has stopped without damage is named until it 
   log.roll();
   await machines.ok("produce prices a:1 -K :");
   await machines.pause(60_000);
-  assert.match(await machines.ok("cluster health"), /broker 1 has stopped compacting prices-0/);
+  assert.match(
+    await machines.ok("cluster health --no-strict"),
+    /broker 1 has stopped compacting prices-0/,
+  );
   await machines.ok("topic delete prices --yes");
   assert.doesNotMatch(await machines.ok("cluster health"), /compact/);
 });

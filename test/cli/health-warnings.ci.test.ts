@@ -1,4 +1,4 @@
-/** The findings of `moldau cluster health` that leave its default exit code at 0. */
+/** The findings of `moldau cluster health` that are only warnings. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ALONE, fill } from "./damage.fixture.ts";
@@ -12,7 +12,7 @@ const WITH_BUCKET = [
   "rlmm.config.remote.log.metadata.topic.num.partitions=1",
 ];
 
-test("a failing bucket warns although no upload is due, and fails --strict", async () => {
+test("a failing bucket warns although no upload is due, and fails the command", async () => {
   using machines = new Machines();
   await machines.start(1, ...WITH_BUCKET);
   await fill(machines);
@@ -21,15 +21,18 @@ test("a failing bucket warns although no upload is due, and fails --strict", asy
     await machines.ok(`${HEALTH} --strict --wait 5m`);
     machines.bucket.plan({ ...fault, times: Infinity });
     await machines.pause(40_000);
-    assert.match(await machines.ok(HEALTH), /! bucket .* the bucket fail on broker 1/);
-    const { code, stdout } = await machines.run(`${HEALTH} --strict`);
+    assert.match(
+      await machines.ok(`${HEALTH} --no-strict`),
+      /! bucket .* the bucket fail on broker 1/,
+    );
+    const { code, stdout } = await machines.run(HEALTH);
     assert.equal(code, 1);
     assert.match(stdout, /these checks fail: bucket, backup\.\n$/);
     machines.bucket.heal();
   }
 });
 
-test("--strict fails for a user who may not see the backup", async () => {
+test("the command fails for a user who may not see the backup", async () => {
   using machines = new Machines();
   await machines.start(
     1,
@@ -41,8 +44,8 @@ test("--strict fails for a user who may not see the backup", async () => {
   await machines.run(
     "kafka-acls --add --cluster --allow-principal User:ANONYMOUS --operation ClusterAction",
   );
-  await machines.ok(HEALTH);
-  assert.equal((await machines.run(`${HEALTH} --strict`)).code, 1);
+  await machines.ok(`${HEALTH} --no-strict`);
+  assert.equal((await machines.run(HEALTH)).code, 1);
   assert.partialDeepStrictEqual(await machines.lines("topic list"), [{ damagedPartitions: null }]);
 });
 

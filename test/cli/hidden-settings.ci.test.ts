@@ -131,7 +131,6 @@ test("a user who may not describe settings is not refused, and sees the check as
     "kafka-acls --add --cluster --allow-principal User:ANONYMOUS --operation ClusterAction --operation Describe",
   );
   assert.deepEqual(await check(machines), { ...PASSES, status: "unknown" });
-  assert.deepEqual(await check(machines, "cluster health -o ndjson --wait 1m"), PASSES);
 });
 
 test("other addresses of standby controllers in a static quorum are shown, and pass --strict", async () => {

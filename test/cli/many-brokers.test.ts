@@ -38,7 +38,7 @@ async function run(line: string, code = 0): Promise<string> {
 }
 
 const statuses = async (code: number): Promise<Record<string, unknown>> => {
-  const items = jsonLines(await run("cluster health", code));
+  const items = jsonLines(await run("cluster health --no-strict", code));
   return Object.fromEntries(items.map(({ check, status }) => [check, status]));
 };
 

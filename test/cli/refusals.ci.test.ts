@@ -101,10 +101,10 @@ test("the printed remedies let a user without permissions run each command", asy
 test("health says what it has left out, and the command on a line of its own completes it", async (t) => {
   const { follow, bob } = await start(t);
   const grants = await follow(async () => {
-    const printed = await bob.ok("cluster health -o table");
+    const printed = await bob.ok("cluster health -o table --no-strict");
     if (printed.includes("✓ directories") && !printed.includes("left out")) return undefined;
     assert.match(printed, /lacks the permission "describe" on the cluster.*left out[^\n]*\n$/s);
-    const strict = await bob.run("cluster health -o table --strict");
+    const strict = await bob.run("cluster health -o table");
     assert.equal(strict.code, 1);
     return /^ +moldau .*/m.exec(strict.stdout)?.[0] ?? strict.stdout;
   });

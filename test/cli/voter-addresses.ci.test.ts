@@ -41,7 +41,7 @@ test("wrong addresses are refused and reported, so the right files heal the clus
     assert.match(machines.warnings.join("\n"), new RegExp(warning));
   }
   assert.equal(stored(machines), "one:9093 two:9093 three:9093");
-  assert.match(await machines.ok(HEALTH), /! quorum/);
+  assert.match(await machines.ok(`${HEALTH} --no-strict`), /! quorum/);
   assert.match((await machines.run(`${HEALTH} --strict`)).stdout, /checks fail: quorum\.\n$/);
   const direct = await machines.run(`${HEALTH} --strict --bootstrap-controller one:9093`);
   assert.match(direct.stdout, /address of controller 2 is not accepted/);

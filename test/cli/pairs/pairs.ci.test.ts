@@ -105,13 +105,13 @@ test("logins × three brokers: what a user may not see is called unknown", async
   assert.deepEqual(await field("topic list", "sizeBytes"), [null]);
   assert.deepEqual(await field("broker list", "sizeBytes"), [null, null, null]);
   assert.match(
-    await ok("cluster health -o table"),
+    await ok("cluster health -o table --no-strict"),
     /\? directories +not reported by brokers 1, 2, 3/,
   );
   for (const line of [
     "log-dirs",
     "config describe topic orders",
-    "topic alter orders --unset retention.ms",
+    "topic alter orders --unset retention.ms -y",
   ]) {
     assert.equal((await run(line)).code, 4, line);
   }

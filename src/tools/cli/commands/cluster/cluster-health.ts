@@ -30,6 +30,7 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { loggedInUser } from "../../terminal/logged-in-user.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import { queryCommand } from "../query-command.ts";
+import { refuseWith } from "../../command-line/flag-rules.ts";
 
 /** Time between two checks with `--wait`. */
 const CHECK_EVERY_MS = 500;
@@ -60,8 +61,12 @@ export const clusterHealth = queryCommand({
   about: "Check leaders, replicas, directories, controllers and damage",
   options: {
     wait: duration({ takes: "duration", about: "wait this long for the cluster to be healthy" }),
-    strict: flag({ about: "fail on warnings too, such as an outdated backup" }),
+    strict: flag({
+      about: "fail on warnings too, such as an outdated backup (default, except with --wait)",
+    }),
+    "no-strict": flag({ about: "do not fail on warnings" }),
   },
+  rules: [refuseWith("--no-strict", "--strict")],
   examples: [
     ["moldau cluster health", "exit code 0 if healthy, 1 if not"],
     ["moldau cluster health --wait 2m", "for scripts that restart brokers"],
@@ -70,6 +75,7 @@ export const clusterHealth = queryCommand({
   shape: healthShape,
   run({ terminal, options }): Promise<ExitCode> {
     const waitMs = options.wait ?? 0;
+    const isStrict = options.strict || (options.wait === undefined && !options["no-strict"]);
     const { clock } = terminal.platform;
     const untilMs = clock.monotonicMs() + waitMs;
     // The broker at the bootstrap address may be the one that restarts.
@@ -78,8 +84,10 @@ export const clusterHealth = queryCommand({
         ? { timeoutMs: Math.max(waitMs, timeoutMsOf(options)), patienceMs: waitMs }
         : connectCall(options);
     const report = async (cluster: Cluster): Promise<ExitCode> => {
-      const fails = ({ items }: Findings): boolean =>
-        isBroken(items) || (options.strict && items.some(failsIfStrict));
+      const doubted = (found: Findings): string[] =>
+        isStrict ? strictFailures(found, waitMs > 0) : [];
+      const fails = (found: Findings): boolean =>
+        isBroken(found.items) || doubted(found).length > 0;
       const user = loggedInUser(terminal);
       let findings = await examine(cluster, user, waitMs > 0);
       while ((fails(findings) || findings.pending.length > 0) && clock.monotonicMs() < untilMs) {
@@ -91,11 +99,7 @@ export const clusterHealth = queryCommand({
         ...(await strayHealth(cluster, findings.nodes)).map(itemOf),
       ];
       const listing = {
-        // A script that expects only "ok" must keep passing with a broker that does not report these.
-        items: items.filter(
-          ({ check, status }) =>
-            options.strict || (check !== "strays" && check !== "settings") || status !== "unknown",
-        ),
+        items,
         id: ({ check }: HealthItem) => check,
         empty: "",
         columns: [
@@ -110,7 +114,7 @@ export const clusterHealth = queryCommand({
         options,
         listing,
         (wide) =>
-          `${inWords(terminal, items, wide)}${verdict(terminal, findings, options.strict)}\n`,
+          `${inWords(terminal, items, wide)}${verdict(terminal, findings, doubted(findings))}\n`,
       );
       return fails(findings) ? ExitCode.failed : ExitCode.ok;
     };
@@ -128,12 +132,18 @@ function isBroken(items: readonly HealthItem[]): boolean {
   return items.some(({ status }) => status === "failed");
 }
 
-/** A broker reports its backup together with its directories. If either is unknown, the backup may be out of date. */
-function failsIfStrict({ check, status }: HealthItem): boolean {
-  return (
-    status === "warning" ||
-    (status === "unknown" && (check === "backup" || check === "directories"))
-  );
+/**
+ * A broker reports its backup together with its directories. If either is unknown, the backup may be out of date. A new
+ * cluster's first recovery point counts only after a wait, because a backup that fails causes a warning.
+ */
+function strictFailures({ items, pending }: Findings, hasWaited: boolean): string[] {
+  const isNeeded = (check: string): boolean =>
+    check === "directories" || (check === "backup" && (hasWaited || !pending.includes(check)));
+  return items
+    .filter(
+      ({ check, status }) => status === "warning" || (status === "unknown" && isNeeded(check)),
+    )
+    .map(({ check }) => check);
 }
 
 function itemOf(check: HealthCheck): HealthItem {
@@ -225,12 +235,15 @@ function paragraphLines(text: string, width: number): string[] {
   return [...wrap(text.slice(0, -command.length).trimEnd(), width), `  ${command}`];
 }
 
-function verdict(terminal: Terminal, { items, pending }: Findings, isStrict: boolean): string {
+function verdict(
+  terminal: Terminal,
+  { items, pending }: Findings,
+  failing: readonly string[],
+): string {
   const paint = paintFor(terminal, terminal.stdout);
   if (isBroken(items)) return paint.red("The cluster is not healthy.");
-  const failing = isStrict ? items.filter(failsIfStrict).map(({ check }) => check) : [];
   if (failing.length > 0)
-    return paint.red(`With --strict, these checks fail: ${failing.join(", ")}.`);
+    return paint.red(`Unless you pass --no-strict, these checks fail: ${failing.join(", ")}.`);
   if (items.some(({ check }) => check === PERMISSION_CHECK))
     return paint.yellow("No check has failed, but some were left out for lack of a permission.");
   if (pending.length > 0)
