@@ -29,7 +29,7 @@ const WARNING = /^warning: .* no effect.*\n/gm;
 const RESULTS = ["code", "stdout", "stderr", "state"];
 
 /** `test/dry-run` shows their effects in every command. Where nothing would change or be asked, they hold anyway. */
-const SAFEGUARDS: readonly string[] = ["--dry-run", "--yes", "--force"];
+const SAFEGUARDS: readonly string[] = ["--dry-run", "--yes", "--force", "--allow-no-undo"];
 
 /** Without the servers, and without the commands that are another name of a command. */
 export const commands = (await allCommands()).filter(

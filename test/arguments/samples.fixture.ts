@@ -49,7 +49,7 @@ export const SAMPLES: Readonly<Record<keyof typeof WORLDS, string>> = {
     group delete-offsets billing orders --yes
     config describe topic orders --output table
     config describe topic orders
-    config set topic orders retention.ms=8888888
+    config set topic orders retention.ms=8888888 --yes
     broker configs 1 --output table
     doctor
     kafka-topics --list
@@ -302,7 +302,7 @@ export const NOT_SHOWN: ReadonlySet<string> = new Set(
   `backup claim --reset-protection, backup claim --output, backup claim --template, backup copy --repair,
   backup copy --skip-damaged, backup verify --mark, restore --skip-damaged, restore --standalone,
   broker add --no-wait, node add --no-wait, node replace --no-wait, node replace --throttle, node replace --template,
-  cluster balance --no-wait, cluster health --strict, group reset --clear-failures, lag --once, streams reset --step, topic keep-newer --late,
+  cluster balance --no-wait, cluster health --strict, cluster health --no-strict, group reset --clear-failures, lag --once, streams reset --step, topic keep-newer --late,
   group discard --topic, group rerun --topic,
   txn hanging --template, kafka-console-producer --line-reader, kafka-console-producer --sync,
   kafka-console-producer --timeout, kafka-log-dirs --describe`.split(/,\s*/),

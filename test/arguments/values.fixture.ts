@@ -247,7 +247,7 @@ const EXCUSED: Readonly<Record<string, string>> = {
   "JSON has all fields": "describe --members, describe --state, describe --doc",
   "It depends on the state of the cluster or of the files": `--if-exists, --if-not-exists, --replace,
     --ignore-formatted, --skip-damaged, --clear-failures, --behind, --import-path, --dates, --no-wait, replace --throttle,
-    --additional, --disable-rack-aware, --mark, --repair, --regex, --wait, --strict, --late, --verify --preserve-throttles,
+    --additional, --disable-rack-aware, --mark, --repair, --regex, --wait, --strict, --no-strict, --late, --verify --preserve-throttles,
     --no-initial-controllers, --prune-acls, --without-bucket`,
 };
 

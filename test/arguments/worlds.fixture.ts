@@ -150,7 +150,7 @@ const resources: StartWorld = async (folder) => {
   await ok("acl create eve write topic:* group:billing --deny --host 10.0.0.1");
   await ok("quota set user=joe producer_byte_rate=1MiB consumer_byte_rate=1MiB");
   await ok("user set joe --iterations 4096 --new-password-file -", "secret");
-  await ok("config set topic copy retention.ms=99999999");
+  await ok("config set topic copy retention.ms=99999999 --yes");
   const open = await features.begin(["open"], "open");
   // A command may have aborted it.
   features.cluster.defer(() => open.abort().catch(() => undefined));

@@ -11,7 +11,7 @@ after(() => moldau.close());
 
 test("config describe shows value, source, default and documentation", async () => {
   const topic = await moldau.topic();
-  await moldau.ok(["config", "set", "topic", topic, "cleanup.policy=compact"]);
+  await moldau.ok(["config", "set", "topic", topic, "cleanup.policy=compact", "-y"]);
   const [row] = await moldau.lines(["config", "describe", "topic", topic, "cleanup.policy"]);
   const { synonyms, documentation, ...rest } = row ?? {};
   assert.deepEqual(rest, {
@@ -68,7 +68,7 @@ test("config describe shows value, source, default and documentation", async () 
 
 test("config set and unset have dry runs, and change lists", async () => {
   const topic = await moldau.topic();
-  const set = (...args: string[]) => moldau.lines(["config", "set", "topic", topic, ...args]);
+  const set = (...args: string[]) => moldau.lines(["config", "set", "topic", topic, "-y", ...args]);
   const [plan] = await set("retention.ms=60000", "cleanup.policy+=compact", "--dry-run");
   assert.deepEqual(differencesIn(plan), [
     "retention.ms 604800000>60000",
@@ -89,6 +89,7 @@ test("config set and unset have dry runs, and change lists", async () => {
     topic,
     "cleanup.policy",
     "retention.ms",
+    "-y",
   ]);
   assert.deepEqual(differencesIn(back), [
     "cleanup.policy compact>delete",

@@ -16,6 +16,13 @@ after(async () => {
   scratch.remove();
 });
 
+/** A topic that keeps records with old timestamps. */
+async function endlessTopic(partitions = 1): Promise<string> {
+  const topic = await moldau.topic(partitions);
+  await moldau.ok(["topic", "alter", topic, "-c", "retention.ms=-1"]);
+  return topic;
+}
+
 /** Writes a file for a test. */
 function file(name: string, text: string): string {
   const path = join(scratch.path, name);
@@ -52,7 +59,7 @@ test("produced lines are consumed, with keys, headers and every codec", async ()
 });
 
 test("produce reads the ndjson of consume: bytes, nulls, times and headers survive", async () => {
-  const [from, to] = [await moldau.topic(), await moldau.topic()];
+  const [from, to] = [await endlessTopic(), await endlessTopic()];
   const input = [
     { key: "k", value: null, timestamp: 1_700_000_000_000 },
     { keyBase64: "/wA=", value: "ä\n\u0000", headers: [{ key: "h", valueBase64: "/w==" }] },
@@ -82,7 +89,7 @@ test("produce reads the ndjson of consume: bytes, nulls, times and headers survi
 });
 
 test("produce sends arguments and files with fixed parts, and prints offsets", async () => {
-  const topic = await moldau.topic(3);
+  const topic = await endlessTopic(3);
   const sent = await moldau.lines([
     "produce",
     topic,
@@ -133,8 +140,7 @@ test("produce sends tombstones and null markers, and can create the topic", asyn
   await moldau.fails(["produce", topic, "--tombstone"], 2);
   await moldau.fails(["produce", topic, "-k", "gone", "--tombstone", "value"], 2);
   await moldau.ok(["produce", topic, "-k", "gone", "--tombstone", ""]);
-  const { code, stderr } = await moldau.run(["replay", topic, "missing", "--dry-run"]);
-  assert.deepEqual([code, /no topic missing.*--create/.test(stderr)], [0, true]);
+  await moldau.fails(["replay", topic, "missing", "--dry-run"], 3);
 });
 
 test("numbers are encoded and decoded", async () => {
@@ -163,7 +169,7 @@ test("numbers are encoded and decoded", async () => {
 });
 
 test("--from and --until select a range", async () => {
-  const topic = await moldau.topic();
+  const topic = await endlessTopic();
   const lines = [1000, 2000, 3000, 4000].map((timestamp) =>
     JSON.stringify({ value: `at ${timestamp}`, timestamp }),
   );
@@ -222,7 +228,7 @@ test("records can be printed in every format", async () => {
 });
 
 test("tail prints the newest records of all partitions in the order of their timestamps", async () => {
-  const topic = await moldau.topic(3);
+  const topic = await endlessTopic(3);
   const lines = Array.from({ length: 12 }, (_, index) => ({
     value: String(index),
     timestamp: 1000 + index,
@@ -241,7 +247,7 @@ test("tail prints the newest records of all partitions in the order of their tim
 });
 
 test("replay copies records with their timestamps to topics and files, and back", async () => {
-  const source = await moldau.topic(2);
+  const source = await endlessTopic(2);
   const lines = [1, 2, 3].map((number) =>
     JSON.stringify({
       key: `k${number}`,
@@ -265,7 +271,7 @@ test("replay copies records with their timestamps to topics and files, and back"
   const printed = await moldau.run(["replay", source, "--to-file", path, "-n", "2"]);
   assert.equal(printed.stderr, `wrote 2 records of ${source} to ${path}\n`);
   assert.equal(fs.readFileSync(path, "utf8").split("\n").length, 3);
-  const back = await moldau.topic();
+  const back = await endlessTopic();
   await moldau.ok(["replay", "--from-file", path, back]);
   assert.equal((await moldau.lines(["consume", back, "-e"])).length, 2);
   const ownEnd = await moldau.lines(["replay", back, back]);
@@ -426,7 +432,7 @@ test("replay reads files like produce, and does not overwrite files without --ye
 });
 
 test("tail -n prints the last records of all partitions, and stops", async () => {
-  const topic = await moldau.topic(3);
+  const topic = await endlessTopic(3);
   for (const value of ["1", "2", "3", "4", "5"]) {
     const place = ["-p", String(Number(value) % 3), "--timestamp", `2026-01-31T12:0${value}Z`];
     await moldau.ok(["produce", topic, value, ...place]);

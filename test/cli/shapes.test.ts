@@ -27,7 +27,7 @@ test("the output of commands matches --schema, and CSV has a column for each fie
     ["topic list", []],
     ["topic describe", [topic]],
     ["topic create", [`${topic}-x`, "--dry-run"]],
-    ["topic alter", [topic, "-c", "retention.ms=5"]],
+    ["topic alter", [topic, "-c", "retention.ms=5", "-y"]],
     ["topic alter", [topic, "-p", "1"], 1],
     ["topic delete", [topic, "--dry-run"]],
     ["group list", []],

@@ -163,6 +163,7 @@ test("topic alter changes partitions and settings, and has a dry run", async () 
     "retention.ms=60000",
     "-c",
     "cleanup.policy=delete",
+    "-y",
   ];
   const [plan] = await moldau.lines([...alter, "--dry-run"]);
   assert.deepEqual(differencesIn(plan), [
@@ -181,6 +182,7 @@ test("topic alter changes partitions and settings, and has a dry run", async () 
     `${name}$`,
     "--unset",
     "retention.ms",
+    "-y",
   ]);
   assert.deepEqual(differencesIn(back), ["retention.ms 60000>(default)"]);
   assert.match(

@@ -32,7 +32,7 @@ before(async () => {
   await admin.createTopic({
     name: "orders",
     partitions: 3,
-    configs: { "max.message.bytes": "2000000" },
+    configs: { "max.message.bytes": "2000000", "retention.ms": "-1" },
   });
   const producer = cluster.kafka.producer();
   for (let index = 0; index < 120; index++) {
@@ -228,14 +228,7 @@ test("a replay copies a range with timestamps and headers to a topic like the so
     from: { timeMs: 1_700_000_100_000 },
     to: "end",
   });
-  assert.deepEqual(progress.at(-1), {
-    copied: 20,
-    total: 20,
-    done: true,
-    warnings: [
-      "The topic orders-again keeps records for 7 days, so it can delete 20 of 20 records at once: those up to 2023-11-14T22:15:19.000Z. To keep them, raise its retention.ms before you copy, or give them new timestamps.",
-    ],
-  });
+  assert.deepEqual(progress.at(-1), { copied: 20, total: 20, done: true });
   const { value } = await ask<MessagePage>("GET", "/api/topics/orders-again/messages?from=oldest");
   assert.equal(value.messages.length, 20);
   assert.equal(value.messages[0]?.timestamp, 1_700_000_100_000);

@@ -9,6 +9,8 @@ import { describeTopics } from "../../libraries/client/admin/describe-topics.ts"
 import type { TopicPartition } from "../../common/core/topic-partition.ts";
 import { SCHEMAS_TOPIC } from "../../common/core/registered-schemas.ts";
 import { damageMessage, requestUndoPoint } from "../admin/restore/undo-point.ts";
+import { describeBackup } from "../admin/backup.ts";
+import { BRIEFLY, orUnknown } from "./risks/optional-reads.ts";
 
 /** A bucket that hangs must not keep an operator from deleting a topic that fills the disks. */
 const WAIT_MS_MAX = 20_000;
@@ -19,7 +21,8 @@ export type UndoSubject =
   | { readonly kind: "group"; readonly name: string; readonly topics?: readonly string[] };
 
 export interface UndoObstacle {
-  readonly kind: "no-backup" | "not-allowed" | "failed";
+  /** A change is refused if the cluster may have a backup, but the point has `failed`. */
+  readonly kind: "no-backup" | "not-saved" | "failed";
   readonly message: string;
 }
 
@@ -59,7 +62,7 @@ export async function registrySubjects(
 }
 
 export const UNSAVED_REGISTRY: UndoObstacle = {
-  kind: "failed",
+  kind: "not-saved",
   message: `No recovery point is made first, because the registry's topic ${SCHEMAS_TOPIC} is not found on the brokers of this connection.`,
 };
 
@@ -86,7 +89,7 @@ export async function prepareUndo(
     return { point, unsaved, damaged, obstacle: { kind: "failed", message: messages.join(" ") } };
   } catch (error) {
     if (!(error instanceof MoldauError)) throw error;
-    return { unsaved: [], obstacle: obstacleOf(error, signal.aborted) };
+    return { unsaved: [], obstacle: await obstacleOf(cluster, error, signal.aborted) };
   } finally {
     timer.cancel();
   }
@@ -170,7 +173,11 @@ async function findUnsaved(
     .map(({ name }) => name);
 }
 
-function obstacleOf(error: MoldauError, isLate: boolean): UndoObstacle {
+async function obstacleOf(
+  cluster: Cluster,
+  error: MoldauError,
+  isLate: boolean,
+): Promise<UndoObstacle> {
   if (error.code === "BACKUP_UNAVAILABLE")
     return {
       kind: "no-backup",
@@ -180,7 +187,8 @@ function obstacleOf(error: MoldauError, isLate: boolean): UndoObstacle {
     "No recovery point can be made first, so at best an earlier one can undo this change";
   if (error instanceof AuthorizationError)
     return {
-      kind: "not-allowed",
+      // A user who may not even see a backup cannot count on one.
+      kind: (await orUnknown(describeBackup(cluster, BRIEFLY))) ? "failed" : "not-saved",
       message: `${start}: making a point needs the permission Alter on the cluster.`,
     };
   const reason = isLate

@@ -23,7 +23,8 @@ test("a lost segment is announced before a deletion, and costs neither other rec
       "topic restore other --as orders --replace",
     ])
       assert.match(await operator.ok(`${line} --dry-run`), /cannot be undone in full/, line);
-    const printed = await operator.ok("topic delete orders -y");
+    await operator.fails("topic delete orders -y", /cannot be undone in full.*--allow-no-undo/s);
+    const printed = await operator.ok("topic delete orders -y --allow-no-undo");
     assert.match(printed, /cannot be undone in full.*only the intact records of orders/s);
     await operator.fails("topic restore orders -y", /--repair.*--skip-damaged/s);
     const [, undo] = /Z: moldau (.*)/.exec(printed)!;

@@ -94,10 +94,19 @@ test("a stream program continues with its restored input and changelog", () =>
     await app.count(false);
   }));
 
-test("a command says that it cannot make a point, and then advises no undo", () =>
+test("without a point, a command needs --allow-no-undo, and then advises no undo", () =>
   withApplication(async (_, operator, tiered) => {
+    await operator.ok("produce jobs last");
     const heal = tiered.bucket.plan({ operation: "put", times: Infinity });
-    const printed = await operator.ok("topic delete jobs -y");
+    for (const line of [
+      "topic delete jobs",
+      "topic empty jobs",
+      "record delete jobs --before latest",
+      "topic alter jobs -c retention.ms=500000",
+      "config set broker default log.retention.bytes=300000",
+    ])
+      await operator.fails(`${line} -y`, /Nothing was changed.*pass --allow-no-undo/s);
+    const printed = await operator.ok("topic delete jobs -y --allow-no-undo");
     heal();
     assert.match(printed, /warning: No recovery point can be made first/);
     assert.doesNotMatch(printed, /you can bring/);
@@ -106,10 +115,10 @@ test("a command says that it cannot make a point, and then advises no undo", () 
 test("a change of settings makes a point first if it can delete records", () =>
   withApplication(async (_, operator) => {
     for (const line of [
-      "config set broker default log.retention.bytes=300000",
+      "config set broker default log.retention.bytes=300000 -y",
       "kafka-configs --alter --broker 1 --add-config log.retention.bytes=200000",
-      "topic alter jobs -c retention.ms=500000",
-      "config set topic jobs retention.bytes=100000",
+      "topic alter jobs -c retention.ms=500000 -y",
+      "config set topic jobs retention.bytes=100000 -y",
       "kafka-configs --alter --topic jobs --add-config retention.ms=400000",
     ])
       assert.match(await operator.ok(line), /moldau topic restore jobs --point/, line);

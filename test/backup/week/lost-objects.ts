@@ -69,7 +69,7 @@ export async function deleteAfterDamage(scene: Scene): Promise<void> {
   const objects = random.pick([...SHARED_OBJECTS, ".log"]);
   const repair = await damageAfterCopy(scene, [objects]);
   const topic = random.pick(objects === ".log" ? [ORDERS] : TOPICS);
-  const { command, wish, text } = await destroy(scene, `topic delete ${topic}`);
+  const { command, wish, text } = await destroy(scene, `topic delete ${topic} --allow-no-undo`);
   model.records(topic).end(() => since(wish.time.toMs + 1));
   if (text.includes("cannot be undone in full")) site.note("warnings of partial undos");
   else await shell.ok(`${command} --dry-run`);

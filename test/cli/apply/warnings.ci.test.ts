@@ -20,6 +20,10 @@ async function warningsOf(project: Project, line: string, input?: string): Promi
   return (outcome.stderr.match(/(?<=^warning: ).*/gm) ?? []).join("\n");
 }
 
+function confirmed(line: string): string {
+  return /^(?:config|topic alter)/.test(line) ? `${line} --yes` : line;
+}
+
 /** Compares the dry runs of all ways, and then makes the change with the last command. */
 async function assertSame(
   project: Project,
@@ -36,7 +40,7 @@ async function assertSame(
   const warnings = value.warnings?.join("\n") ?? "";
   assert.match(warnings, expected);
   for (const line of [...lines.map((one) => `${one} --dry-run`), ...lines.slice(-1)])
-    assert.equal(await warningsOf(project, line), warnings, line);
+    assert.equal(await warningsOf(project, confirmed(line)), warnings, line);
 }
 
 test("a setting of a topic has the same warning in every way", async () => {
@@ -73,7 +77,7 @@ test("a setting of a topic has the same warning in every way", async () => {
     );
   }
   assert.match(
-    await warningsOf(project, "config set topic orders cleanup.policy+=delete"),
+    await warningsOf(project, "config set topic orders cleanup.policy+=delete --yes"),
     /to "compact,delete"/,
   );
 });
@@ -97,7 +101,7 @@ test("a default of the brokers has a warning with the topics that inherit it", a
       /inherit it: orders, own\.$/,
     ],
   ] as const)
-    assert.match(await warningsOf(project, line), expected);
+    assert.match(await warningsOf(project, confirmed(line)), expected);
   await assertSame(
     project,
     await project.features.console(),
@@ -271,7 +275,7 @@ test("a replaced or deleted password has the same warning in every way", async (
   assert.match(await warningsOf(project, "user delete ada --dry-run"), /your own login/);
 });
 
-test("a copy to another cluster names the records that expire and the offsets that do not fit", async () => {
+test("a copy to another cluster refuses the records that expire, and names the offsets that do not fit", async () => {
   await using old = await Project.start({
     settings: { "log.retention.hours": -1, "message.max.bytes": 5000 },
   });
@@ -296,20 +300,22 @@ test("a copy to another cluster names the records that expire and the offsets th
 
   await using copy = await Project.start();
   await copy.moldau.ok("topic create other");
-  const expiry = /keeps records for 7 days, so it can delete 10 of 10 records/;
-  for (const line of [`replay ${records} orders --from-file`, "replay orders other"]) {
-    assert.equal(await warningsOf(copy, `${line} --new-timestamps --dry-run`), "");
-    assert.match(await warningsOf(copy, `${line} --dry-run`), expiry);
-    assert.match(await warningsOf(copy, line), expiry);
-  }
+  const expiry = /keeps records for 7 days, so it would delete a record of/;
+  const line = `replay ${records} orders --from-file`;
+  assert.equal(await warningsOf(copy, `${line} --new-timestamps --dry-run`), "");
+  assertExit(await copy.moldau.run(`${line} --dry-run`), 1, expiry);
+  await copy.moldau.ok("topic alter orders -c retention.ms=-1");
+  await copy.moldau.ok(line);
+  assertExit(await copy.moldau.run("replay orders other --dry-run"), 1, expiry);
   const page = await copy.features.console();
-  const replayed = await page.fetch(
-    "/api/topics/orders/replay",
-    jsonRequest("POST", { target: "other", from: "earliest", to: "end" }),
-  );
-  assert.match(await replayed.text(), expiry);
-  await copy.moldau.ok("topic alter other -c retention.ms=-1 -c retention.bytes=5");
-  assert.match(await warningsOf(copy, "replay orders other"), /^The records have 10 B/);
+  const request = jsonRequest("POST", { target: "other", from: "earliest", to: "end" });
+  const replay = async (): Promise<string> =>
+    (await page.fetch("/api/topics/orders/replay", request)).text();
+  const refusal = await replay();
+  assert.match(refusal, expiry);
+  assert.deepEqual(await copy.features.records("other"), []);
+  await copy.moldau.ok(/: moldau ([^"]*)/.exec(refusal)![1]!);
+  assert.match(await replay(), /"copied":10,"total":10,"done":true/);
   await assertSame(
     copy,
     page,

@@ -318,9 +318,9 @@ for (const [name, code] of [
 test("a program continues once the setting of its changelog is restored", async () => {
   await using site = await Deployment.open();
   await site.run(counting());
-  await site.moldau("topic alter app-counts-changelog -c cleanup.policy=delete");
+  await site.moldau("topic alter app-counts-changelog -c cleanup.policy=delete --yes");
   await site.refused(counting(), "INTERNAL_TOPIC_UNUSABLE", /Set cleanup.policy=compact /);
-  await site.moldau("topic alter app-counts-changelog -c cleanup.policy=compact");
+  await site.moldau("topic alter app-counts-changelog -c cleanup.policy=compact --yes");
   await site.expect(counting(), 1);
 });
 

@@ -39,12 +39,12 @@ test("the plan, the question and the output of a reset name a state that cannot 
   assert.match(await plan("earliest"), /^rebuild state counts$/m);
   assert.match(await plan("latest"), /counts, which cannot .* skips 6 offsets of clicks/);
   await deployment.moldau("topic empty clicks");
-  await deployment.moldau("config set topic clicks cleanup.policy=compact");
+  await deployment.moldau("config set topic clicks cleanup.policy=compact --yes");
   const loss = /counts.*cannot be rebuilt .* records of 6 offsets; clicks is compacted/;
   assert.match(await plan("earliest"), loss);
   assert.match((await run("streams reset app --to earliest")).stderr, /cannot rebuild counts\?/);
   assert.match(await ok("streams reset app --to earliest --yes"), loss);
   await deployment.run(counting());
-  await deployment.moldau("config set topic clicks cleanup.policy=delete");
+  await deployment.moldau("config set topic clicks cleanup.policy=delete --yes");
   assert.match(await plan("earliest"), /counts.*clicks was compacted/);
 });

@@ -21,7 +21,7 @@ import { lossOf } from "../../admin/names/internal-topics.ts";
 import { overrideRisks } from "../risks/address-limits.ts";
 import { connectionRisks } from "../risks/client-limits.ts";
 import { brokerDefaultRisks } from "../risks/broker-defaults.ts";
-import { topicRisks, newValue, valuesOfTopic } from "../risks/setting-risks.ts";
+import { topicRisks, newValue, valuesOfTopic, type SettingRisk } from "../risks/setting-risks.ts";
 import { raiseOf, type MinInsyncRaise, blockedWriteWarnings } from "../risks/blocked-writes.ts";
 import { CLEANUP_SETTINGS, cleanupWarnings, type NewValues } from "./cleanup-loss.ts";
 
@@ -127,12 +127,26 @@ function assessTopic(change: SettingChange, { cleanups, raises }: Effects): Sett
   const risks = topicRisks(name, present, values);
   const raise = raiseOf(valuesOfTopic(present, values));
   if (raise !== undefined) raises.set(name, raise);
-  const deletes = risks.some(({ setting }) => CLEANUP_SETTINGS.includes(setting));
-  if (deletes) cleanups.set(name, values);
+  if (risks.some(deletesRecords)) cleanups.set(name, values);
+  return withRisks(change, risks);
+}
+
+function deletesRecords({ setting }: SettingRisk): boolean {
+  return CLEANUP_SETTINGS.includes(setting);
+}
+
+/** A risk that deletes records needs a confirmation and a recovery point. */
+function withRisks(
+  change: SettingChange,
+  risks: readonly SettingRisk[],
+  warnings: readonly string[] = [],
+): SettingChange {
+  const deleting = risks.filter(deletesRecords);
   return {
     ...change,
-    warnings: risks.map(({ message }) => message),
-    subjects: subjectsOf("topic", deletes ? [name] : []),
+    loss: [change.loss ?? [], deleting.map(({ message }) => message)].flat(),
+    warnings: [...risks.map(({ message }) => message), ...warnings],
+    subjects: subjectsOf("topic", [...new Set(deleting.flatMap(({ topics }) => topics))]),
   };
 }
 
@@ -143,21 +157,14 @@ async function assessBroker(
 ): Promise<SettingChange> {
   const { resource, configs } = change;
   const risks = await brokerDefaultRisks(cluster, resource, configs);
-  const deleting = risks.filter(({ setting }) => CLEANUP_SETTINGS.includes(setting));
-  for (const { setting, topics, inherited } of deleting) {
+  for (const { setting, topics, inherited } of risks.filter(deletesRecords)) {
     // The warning of the setting says if its new value is unknown.
     if (inherited === undefined) continue;
     for (const topic of topics)
       cleanups.set(topic, new Map(cleanups.get(topic)).set(setting, inherited));
   }
-  const warnings = [
-    ...risks.map(({ message }) => message),
+  return withRisks(change, risks, [
     ...(await connectionRisks(cluster, resource, configs)),
     ...(await overrideRisks(cluster, resource, configs)),
-  ];
-  return {
-    ...change,
-    warnings,
-    subjects: subjectsOf("topic", [...new Set(deleting.flatMap(({ topics }) => topics))]),
-  };
+  ]);
 }

@@ -69,7 +69,9 @@ export async function planTopicAlteration(
       ],
       growth: grows ? { topic: name, count, assignments } : undefined,
       settings,
-      loss: grows ? lossOf(name, owners.get(name)) : settings?.loss,
+      loss: [grows ? lossOf(name, owners.get(name)) : [], settings?.loss].flatMap(
+        (loss) => loss ?? [],
+      ),
       warnings: [
         ...(settings?.warnings ?? []),
         ...(grows && count > before ? [morePartitionsRisk(name)] : []),

@@ -143,6 +143,14 @@ export const changeOptions = {
   yes: flag({ short: "y", about: "do not ask for confirmation" }),
 };
 
+/** Option of the commands that make a recovery point before their change. */
+export const undoOption = {
+  "allow-no-undo": flag({
+    about: "continue if the cluster has a backup, but no recovery point can be made first",
+    rare: true,
+  }),
+};
+
 /** `-r` of every command that takes names. */
 export function regexOption(noun: string) {
   const about = `names are regular expressions that match the whole name of a ${noun}`;
@@ -170,3 +178,6 @@ export type OutputOptions = Partial<Values<typeof outputOptions>>;
 
 /** How to carry out a change and print its result. */
 export type ChangeOptions = Values<typeof changeOptions> & OutputOptions;
+
+/** How to carry out a change that destroys records or offsets. */
+export type UndoOptions = ChangeOptions & Values<typeof undoOption>;

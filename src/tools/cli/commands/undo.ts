@@ -8,20 +8,21 @@ import {
 } from "../../changes/undo.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { readByPeople } from "../output/listing.ts";
-import type { ChangeOptions } from "../command-line/common-options.ts";
+import type { UndoOptions } from "../command-line/common-options.ts";
 import { escapeMessage } from "../terminal/control-characters.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
 import { canAsk, confirm } from "../terminal/prompt.ts";
 import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
 import { carryOut, type CommandPlan } from "./change-plan.ts";
 import { applyPlan, openChanges, type Plan, type Result, type Change } from "../../changes/plan.ts";
+import { Problem } from "../terminal/problem.ts";
 
 const CENTURY_MS = 100 * 365 * 86_400_000;
 
 /** Like {@link carryOut}. The point is made after the question, so that it has all records up to the change. */
 export async function carryOutWithUndo<C extends Change>(
   terminal: Terminal,
-  options: ChangeOptions,
+  options: UndoOptions,
   cluster: Cluster,
   plan: CommandPlan<C>,
 ): Promise<ExitCode> {
@@ -43,9 +44,18 @@ export async function carryOutWithUndo<C extends Change>(
       async prepare() {
         const known = undo.obstacle;
         undo = await prepareUndo(cluster, subjects);
-        if (undo.obstacle === undefined || undo.obstacle.message === known?.message) return true;
-        await tellObstacle(terminal, undo.obstacle, forPeople);
-        return !isAsked || confirm(terminal, "Continue anyway?");
+        const { obstacle } = undo;
+        if (obstacle === undefined) return true;
+        const needsConsent = obstacle.kind === "failed" && !options["allow-no-undo"];
+        if (needsConsent && !isAsked) {
+          throw new Problem("MLD1031", `${obstacle.message} Nothing was changed.`, {
+            remedy: "pass --allow-no-undo to make the change anyway",
+          });
+        }
+        const isKnown = obstacle.message === known?.message;
+        if (!isKnown) await tellObstacle(terminal, obstacle, forPeople);
+        const isConfirmed = isKnown && plan.question !== undefined;
+        return !needsConsent || isConfirmed || confirm(terminal, "Continue anyway?");
       },
       async apply(open) {
         // If the change throws, a part of it may be done.

@@ -7,7 +7,7 @@ import type { Clock } from "../../../common/platform/clock.ts";
 /** Time between two commits of a group. */
 const COMMIT_INTERVAL_MS = 1_000;
 
-/** Commits the records that a command has passed on or skipped. */
+/** Commits the records that a command has passed on. */
 export class GroupCommits {
   readonly #consumer: Consumer;
   readonly #clock: Clock;

@@ -8,12 +8,18 @@ import { finalCommand } from "../../../common/core/shell-word.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
-import type { InputPosition, RecordCheck, RecordRuns } from "./input.ts";
+import {
+  CHECKED_BYTES_MAX,
+  type InputPosition,
+  type RecordCheck,
+  type RecordRuns,
+} from "./input.ts";
 import { untilStopped } from "./stoppable.ts";
 import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { refusalOf } from "../../../libraries/client/errors.ts";
 import { producerNeeds } from "../../../libraries/client/missing-permission.ts";
+import { CopyRetention, type Copy } from "../../changes/risks/copy-retention.ts";
 
 /** Failures that are reported one by one; the others are only counted. */
 const REPORTED_FAILURES_MAX = 5;
@@ -229,4 +235,37 @@ export async function prepareTopic(
       Promise.reject(refusalOf({ needs: producerNeeds(create) }, thrown)),
     );
   return partitionCheck(topic, partitions.length);
+}
+
+/** As {@link prepareTopic}, for records that have timestamps of their own. */
+export async function prepareImport(
+  cluster: Cluster,
+  copy: Copy,
+  options: Parameters<typeof prepareTopic>[2],
+): Promise<{ readonly check: RecordCheck; readonly retention: CopyRetention }> {
+  const checkPartition = await prepareTopic(cluster, copy.target, options);
+  const retention = await CopyRetention.of(cluster, copy);
+  const check: RecordCheck = (record, position) => {
+    checkPartition(record, position);
+    retention.check(record);
+  };
+  return { check, retention };
+}
+
+/** Reads the start of a file, and as much more as the retention needs, before the first record is written. */
+export async function checkAhead(
+  records: AsyncIterable<RawRecord>,
+  retention: CopyRetention,
+): Promise<void> {
+  let bytes = 0;
+  try {
+    for await (const record of records) {
+      retention.preview(record);
+      bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
+      if (bytes >= CHECKED_BYTES_MAX && !retention.needsPreview) break;
+    }
+    retention.endPreview();
+  } catch (thrown) {
+    throw nothingWritten(thrown);
+  }
 }

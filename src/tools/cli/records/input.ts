@@ -53,6 +53,26 @@ export async function* recordsIn(
   for await (const run of recordRunsIn(...args)) yield* run;
 }
 
+/** A script may leave a pipe open without ever writing to it. */
+const INPUT_WAIT_MS = 250;
+
+/** Whether a file or a pipe on stdin has more than blanks. This uses stdin up. */
+export async function hasInput({ stdin, platform }: Terminal): Promise<boolean> {
+  if (stdin.isTTY === true) return false;
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  const timer = platform.clock.setTimer(INPUT_WAIT_MS, () => resolve(false));
+  // A file always ends, however slow its disk is.
+  if (stdin instanceof fs.ReadStream) timer.cancel();
+  for (const event of ["end", "error"]) stdin.on(event, () => resolve(false));
+  stdin.on("data", (chunk: unknown) => isBlank(asBuffer(chunk)) || resolve(true));
+  try {
+    return await promise;
+  } finally {
+    timer.cancel();
+    stdin.destroy();
+  }
+}
+
 async function* runsOf(
   bytes: AsyncIterable<unknown>,
   name: string,
@@ -149,7 +169,7 @@ function withoutMark(line: Buffer): Buffer {
 }
 
 /** At most this much of the input is checked before the first record is written: more would take too long. */
-const CHECKED_BYTES_MAX = 256 * 1024 * 1024;
+export const CHECKED_BYTES_MAX = 256 * 1024 * 1024;
 
 /**
  * Checks files before an import: reads them as {@link recordsIn} does and throws the same problems. Pipes are skipped,
@@ -189,7 +209,7 @@ function canFail({ format, keySeparator, headers, encodeValue }: InputOptions): 
 /** Throws for a record that cannot be written. */
 export type RecordCheck = (record: RawRecord, position: InputPosition) => void;
 
-function isPlainFile(file: string): boolean {
+export function isPlainFile(file: string): boolean {
   try {
     return fs.statSync(file).isFile();
   } catch (thrown) {

@@ -136,11 +136,11 @@ async function passRecords(
       const wanted: PrintableRecord[] = [];
       for (const record of records) {
         if (wanted.length === left) break;
-        commits?.pass(record);
         const match = choice?.matches(record) ?? true;
         if (typeof match === "boolean" ? match : await match) wanted.push(record);
       }
       if (wanted.length > 0) await sink.take(wanted);
+      if (commits !== undefined) for (const record of wanted) commits.pass(record);
       left -= wanted.length;
       const atEnd =
         reading.group === undefined

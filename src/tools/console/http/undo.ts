@@ -12,7 +12,7 @@ import { BadRequest } from "../shared/checks.ts";
 
 /**
  * Makes a recovery point before a route destroys records or offsets. If that fails in a cluster with a
- * backup, `?undo=required` refuses the request, so that the page can ask its user.
+ * backup, it refuses the request unless that has `?undo=optional`. With `?undo=required`, it refuses for any obstacle.
  * @returns a function that gives the advice for the subjects that were changed
  */
 export async function prepareRouteUndo(
@@ -24,10 +24,12 @@ export async function prepareRouteUndo(
   const undo = await prepareUndo(cluster, subjects, { isDryRun: isDryRun(context) });
   const obstacle =
     undo.obstacle?.kind === "no-backup" ? undefined : (undo.obstacle ?? known)?.message;
-  if (obstacle !== undefined && context.req.query("undo") === "required")
+  const hasFailed = undo.obstacle?.kind === "failed" && !isDryRun(context);
+  const mode = context.req.query("undo");
+  if (obstacle !== undefined && (mode === "required" || (hasFailed && mode !== "optional")))
     throw new BadRequest(
       obstacle,
-      "To make the change anyway, leave out undo=required.",
+      "To make the change anyway, add ?undo=optional.",
       "BACKUP_REFUSED",
     );
   return (changed = subjects) => {

@@ -7,8 +7,12 @@ import { readDeadLetter } from "../../../libraries/client/failures/letter-format
 import {
   isActionFor,
   returnDeadLetter,
+  type ReplayTarget,
 } from "../../../libraries/client/producer/copying/dead-letter-return.ts";
-import { copyOfRecord } from "../../../libraries/client/producer/copying/record-copy.ts";
+import {
+  copyOfRecord,
+  type SourceRecord,
+} from "../../../libraries/client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../../libraries/client/producer/copying/topic-writer.ts";
 import {
   earlyRecordNotes,
@@ -26,10 +30,11 @@ import type { ConsoleState } from "../state/console-state.ts";
 import { readConditions } from "./selection-query.ts";
 import { afterChanges } from "../audit/change-outcome.ts";
 import type { ReplayProgress, ReplayRequest } from "../shared/message-api.ts";
-import { ExpiringRecords } from "../../changes/risks/copy-risks.ts";
+import { CopyRetention } from "../../changes/risks/copy-retention.ts";
 import { warned } from "../shared/warned.ts";
 import { copyReaderWarnings } from "../../changes/risks/copy-readers.ts";
 import { rangesOf } from "./topic-bounds.ts";
+import type { RawRecord } from "../../../libraries/client/producer/records/producer-record.ts";
 
 const CALL_MAX_MS = 15_000;
 const PROGRESS_EVERY_MS = 250;
@@ -56,7 +61,12 @@ export async function replay(
   const selected = await rangesOf(kafka, range, true);
   const total = countOffsets(selected);
   const partitions = await prepareTarget(kafka, topic, target);
-  const expiring = await ExpiringRecords.of(kafka.cluster, target);
+  const copyOf = copierTo({ topic: target, partitions });
+  const retention = await CopyRetention.of(kafka.cluster, { source: topic, target });
+  // A scan advances its ranges, and a filter counts its records.
+  const ranges = selected.ranges.map((one) => ({ ...one }));
+  const ahead = { ...selected, ranges, filter: new RecordFilter(range, reader.decoder()), signal };
+  await preview(retention, scanRanges(kafka.cluster, topic, ahead), copyOf);
   const writer = new TopicWriter({
     producer: kafka.producer(WRITE_LARGE_RECORDS),
     topic: target,
@@ -74,11 +84,9 @@ export async function replay(
   try {
     for await (const batch of batches) {
       for (const record of batch) {
-        if (isActionFor(readDeadLetter(record), target)) continue;
-        const keepPartition = record.partition < partitions;
-        const copy = copyOfRecord(record, { keepPartition });
-        if (!(await writer.write(returnDeadLetter(copy, { topic: target, partitions })))) return;
-        expiring.add(copy);
+        const copy = copyOf(record);
+        if (copy === undefined) continue;
+        if (!(await writer.write(copy))) return;
         const nowMs = clock.monotonicMs();
         if (nowMs - progressMs < PROGRESS_EVERY_MS) continue;
         progressMs = nowMs;
@@ -97,8 +105,33 @@ export async function replay(
   }
   if (writer.error !== undefined) throw afterChanges(writer.written, writer.error);
   if (signal.aborted) return;
-  const warnings = warned([...notesOf(range, selected), ...filter.notes(), ...expiring.warnings()]);
+  const warnings = warned([...notesOf(range, selected), ...filter.notes(), ...retention.warnings]);
   await onProgress({ copied: writer.written, total: writer.written, done: true, ...warnings });
+}
+
+/** Returns `undefined` for a record that is not copied. */
+type Copier = (record: SourceRecord) => RawRecord | undefined;
+
+function copierTo(target: ReplayTarget): Copier {
+  return (record) => {
+    if (isActionFor(readDeadLetter(record), target.topic)) return undefined;
+    const keepPartition = record.partition < target.partitions;
+    return returnDeadLetter(copyOfRecord(record, { keepPartition }), target);
+  };
+}
+
+/** Reads the records until it is clear that the target keeps them. */
+async function preview(
+  retention: CopyRetention,
+  batches: AsyncIterable<readonly SourceRecord[]>,
+  copyOf: Copier,
+): Promise<void> {
+  if (!retention.needsPreview) return;
+  for await (const batch of batches) {
+    for (const copy of batch.flatMap((record) => copyOf(record) ?? [])) retention.preview(copy);
+    if (!retention.needsPreview) break;
+  }
+  retention.endPreview();
 }
 
 /** The dry run of {@link replay}: counts the records in the range, and names the groups that get the copies. */

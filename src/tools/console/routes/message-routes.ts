@@ -215,12 +215,9 @@ function streamReplay(
       const copying = replay(state, name, request, onProgress, out.signal);
       await continuing(context, out.signal, copying);
     } catch (thrown) {
-      await onProgress({
-        copied: 0,
-        total: 0,
-        done: true,
-        error: problemOf(thrown).body.message,
-      });
+      const { message, remedy } = problemOf(thrown).body;
+      const error = remedy === undefined ? message : `${message.replace(/\.$/, "")}. ${remedy}`;
+      await onProgress({ copied: 0, total: 0, done: true, error });
     }
   });
 }

@@ -15,6 +15,7 @@ import {
   connectionOptions,
   outputOptions,
   shownRegistry,
+  undoOption,
 } from "../../command-line/common-options.ts";
 import { flag } from "../../command-line/option.ts";
 import { refuseWith } from "../../command-line/flag-rules.ts";
@@ -44,6 +45,7 @@ export const apply = command({
     "prune-acls": flag({ about: "remove the other ACLs of the principals that the file names" }),
     export: flag({ about: "write the file and its schema files from the cluster instead" }),
     ...changeOptions,
+    ...undoOption,
     ...outputOptions,
     ...connectionOptions,
     ...shownRegistry,
@@ -56,7 +58,7 @@ export const apply = command({
   ],
   changes: true,
   shape: changeShape,
-  rules: [refuseWith("--export", "--check --prune-acls")],
+  rules: [refuseWith("--export", "--check --prune-acls --allow-no-undo")],
   async run({ terminal, args: [file = ""], options }): Promise<ExitCode> {
     const { check, "prune-acls": pruneAcls } = options;
     if (options["bootstrap-controller"] !== undefined) {

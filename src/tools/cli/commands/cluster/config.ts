@@ -8,7 +8,11 @@ import {
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { pushAll } from "../../../../common/core/lists.ts";
 import type { ArgumentSpec, Options } from "../../command-line/command.ts";
-import type { ChangeOptions, ConnectionOptions } from "../../command-line/common-options.ts";
+import {
+  undoOption,
+  type ConnectionOptions,
+  type UndoOptions,
+} from "../../command-line/common-options.ts";
 import { flag } from "../../command-line/option.ts";
 import type { ClusterCall } from "../../connection/with-cluster.ts";
 import { isForPeople, outputFormat, printItems, type Listing } from "../../output/listing.ts";
@@ -235,7 +239,7 @@ export const configSet = changeCommand({
       completes: "topic-configs",
     },
   ],
-  options: {},
+  options: undoOption,
   examples: [
     ["moldau config set topic orders retention.ms=86400000", "keep records for a day"],
     ["moldau config set topic orders cleanup.policy+=compact", "add to a list"],
@@ -255,7 +259,7 @@ export const configUnset = changeCommand({
     nameArgument,
     { name: "<setting...>", about: "settings", completes: "topic-configs" },
   ],
-  options: {},
+  options: undoOption,
   examples: [["moldau config unset topic orders retention.ms", "back to the default"]],
   run(call): Promise<ExitCode> {
     const [type = "", name = "", ...settings] = call.args;
@@ -279,7 +283,7 @@ export function parseAssignment(text: string): ConfigChange {
 }
 
 async function change(
-  { terminal, options, connect }: ClusterCall<ChangeOptions & ConnectionOptions>,
+  { terminal, options, connect }: ClusterCall<UndoOptions & ConnectionOptions>,
   typeText: string,
   name: string,
   changes: readonly ConfigChange[],

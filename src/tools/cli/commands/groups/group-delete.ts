@@ -14,7 +14,7 @@ import {
 } from "../../../changes/groups/read-groups.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import type { Options } from "../../command-line/command.ts";
-import type { ChangeOptions } from "../../command-line/common-options.ts";
+import { undoOption, type UndoOptions } from "../../command-line/common-options.ts";
 import { flag } from "../../command-line/option.ts";
 import { parsePartitions } from "../../parsing/name-patterns.ts";
 import { groupNames, missingGroup } from "../../resources/groups.ts";
@@ -29,7 +29,11 @@ export const groupDelete = changeCommand({
   name: "group delete",
   about: "Delete groups and their committed offsets; they must have no members",
   args: [groupsArgument],
-  options: { regex, "if-exists": flag({ about: "ignore groups that do not exist" }) },
+  options: {
+    regex,
+    "if-exists": flag({ about: "ignore groups that do not exist" }),
+    ...undoOption,
+  },
   examples: [["moldau group delete -r 'console-.*' --dry-run", "list the groups to be deleted"]],
   async run({ terminal, args, options, connect }): Promise<ExitCode> {
     const cluster = await connect();
@@ -41,7 +45,7 @@ export const groupDelete = changeCommand({
 /** Suggests a name for each missing group, or passes over it with `--if-exists`. */
 export async function carryOutDeletion(
   terminal: Terminal,
-  options: ChangeOptions & Pick<Options<typeof groupDelete>, "if-exists">,
+  options: UndoOptions & Pick<Options<typeof groupDelete>, "if-exists">,
   cluster: Cluster,
   plan: GroupDeletionPlan,
 ): Promise<ExitCode> {
@@ -70,7 +74,7 @@ export const groupDeleteOffsets = changeCommand({
       completes: "topics",
     },
   ],
-  options: {},
+  options: undoOption,
   examples: [
     ["moldau group delete-offsets billing old-orders", "for a topic the group no longer reads"],
   ],

@@ -12,7 +12,7 @@ import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { Options } from "../../command-line/command.ts";
-import type { ChangeOptions } from "../../command-line/common-options.ts";
+import { undoOption, type UndoOptions } from "../../command-line/common-options.ts";
 import { flag, text, whole } from "../../command-line/option.ts";
 import { refuseWith } from "../../command-line/flag-rules.ts";
 import { noOffsets, offsetsCsv, parseOffsetsCsv } from "../../files/offsets-csv.ts";
@@ -54,6 +54,7 @@ export const resetOptions = {
     completes: "files",
   }),
   topic: topicOption,
+  ...undoOption,
 };
 
 export const groupReset = changeCommand({
@@ -154,7 +155,7 @@ export const groupSeek = changeCommand({
       completes: "topics",
     },
   ],
-  options: {},
+  options: undoOption,
   examples: [["moldau group seek billing orders:0=120 orders:1=earliest", "two partitions"]],
   async run({ terminal, args: [group = "", ...texts], options, connect }): Promise<ExitCode> {
     const nowMs = terminal.platform.clock.nowMs();
@@ -212,7 +213,7 @@ async function targetsFor(
   return partitions.map(({ topic, partition }) => ({ topic, partition, target }));
 }
 
-type MoveOptions = ChangeOptions & Partial<Pick<Options<typeof groupReset>, "to-file">>;
+type MoveOptions = UndoOptions & Partial<Pick<Options<typeof groupReset>, "to-file">>;
 
 /** Writes the file of `--to-file`. Returns false if the user keeps an existing one. */
 async function saveMoves(

@@ -7,6 +7,7 @@ import { changeCommand } from "../change-command.ts";
 import { carryOutWithUndo } from "../undo.ts";
 import { groupArgument } from "./group-options.ts";
 import { refuseMembers } from "./group-reset.ts";
+import { undoOption } from "../../command-line/common-options.ts";
 
 export const groupRestore = changeCommand({
   name: "group restore",
@@ -20,6 +21,7 @@ export const groupRestore = changeCommand({
     }),
     point: text({ takes: "name", about: "take this recovery point, such as 1.42" }),
     topic: texts({ short: "t", takes: "topic", about: "only this topic", completes: "topics" }),
+    ...undoOption,
   },
   examples: [["moldau group restore billing --point 1.42", "undo a reset or a deletion"]],
   async run({ terminal, args: [group = ""], options, connect }): Promise<ExitCode> {

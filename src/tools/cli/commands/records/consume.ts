@@ -125,6 +125,12 @@ export const consumeCommand = command({
   rules: [refuseWith("--partition", "--group", "the group assigns partitions itself")],
   async run({ terminal, args: topics, options }): Promise<ExitCode> {
     const reading = readingOf(terminal, topics, options, "earliest");
+    if (reading.group !== undefined && hasConditions(conditionsOf(options))) {
+      throw usageProblem(
+        `a condition cannot be used with --group, because ${reading.group} would skip the other records`,
+        "add --dry-run to search without committing, or filter the output",
+      );
+    }
     const { choice, printer } = await choiceAndPrinterOf(terminal, topics, options);
     await consume(terminal, options, { ...reading, choice }, printer);
     return ExitCode.ok;

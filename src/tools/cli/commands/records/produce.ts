@@ -28,11 +28,13 @@ import {
   checkedRecords,
   Import,
   nothingWritten,
+  prepareImport,
   prepareTopic,
   type HowToContinue,
 } from "../../records/import.ts";
 import {
   checkFiles,
+  hasInput,
   InputPosition,
   recordRunsIn,
   type RecordCheck,
@@ -72,6 +74,7 @@ export interface Input {
   readonly position: InputPosition;
   /** Records to send at most. */
   readonly count: number;
+  readonly hasTimestamps?: boolean;
   /** Checks the files before the first record is written. */
   readonly check?: (check: RecordCheck) => Promise<void>;
   readonly howToContinue: HowToContinue;
@@ -263,6 +266,12 @@ export const produceCommand = command({
     const position = new InputPosition();
     const count = options.count ?? Infinity;
     const given = givenRecords(values, options, input);
+    if (options.tombstone && (await hasInput(terminal))) {
+      throw usageProblem(
+        "--tombstone deletes only the key of --key, but stdin has input",
+        `add </dev/null if the input is for another command; ${SEVERAL_KEYS}`,
+      );
+    }
     const files = options.file;
     if (options.format === undefined && files.some((file) => /\.[ct]sv$/i.test(file))) {
       await printWarnings(terminal, [
@@ -273,6 +282,7 @@ export const produceCommand = command({
       runs: given ?? recordRunsIn(terminal, files, input, position),
       position,
       count,
+      hasTimestamps: options.format === "ndjson" || options.timestamp !== undefined,
       check: (check) =>
         given === undefined ? checkFiles(files, input, { count, check }) : Promise.resolve(),
       howToContinue: (line, rest) =>
@@ -295,7 +305,9 @@ export async function produce(
   return withStop((stop) =>
     withCluster(terminal, options, async (cluster, properties) => {
       // Before any input is read, so that a missing topic is reported before the user has typed lines.
-      const check = await prepareTopic(cluster, topic, options);
+      const check = input.hasTimestamps
+        ? (await prepareImport(cluster, { target: topic }, options)).check
+        : await prepareTopic(cluster, topic, options);
       if (options["dry-run"]) return dryRun(terminal, topic, input, check);
       await input.check?.(stoppable(check, stop)).catch((thrown: unknown) => {
         throw nothingWritten(thrown);

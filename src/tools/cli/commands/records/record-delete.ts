@@ -15,6 +15,7 @@ import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOutWithUndo } from "../undo.ts";
+import { undoOption } from "../../command-line/common-options.ts";
 
 export const recordDelete = changeCommand({
   name: "record delete",
@@ -37,6 +38,7 @@ export const recordDelete = changeCommand({
       about: "offsets, in the format of kafka-delete-records",
       completes: "files",
     }),
+    ...undoOption,
   },
   examples: [
     ["moldau record delete orders:0 --before 120 --dry-run", "count the records to be deleted"],

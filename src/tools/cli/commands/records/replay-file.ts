@@ -13,8 +13,8 @@ import type { ExitCode } from "../../terminal/exit-code.ts";
 import { conditionsOf, recordDecoderOf, type ConditionOptions } from "../../records/conditions.ts";
 import { bothOf, choiceOf, type RecordChoice } from "../../records/record-choice.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import { checkedRecords, Import, nothingWritten, prepareTopic } from "../../records/import.ts";
-import { checkFiles, InputPosition, recordRunsIn, type RecordRuns } from "../../records/input.ts";
+import { checkAhead, checkedRecords, Import, prepareImport } from "../../records/import.ts";
+import { InputPosition, isPlainFile, recordRunsIn, type RecordRuns } from "../../records/input.ts";
 import type { PrintableRecord } from "../../records/printable.ts";
 import { PLAIN_INPUT, type InputOptions } from "../../records/record-maker.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
@@ -22,7 +22,6 @@ import type { Terminal } from "../../terminal/terminal.ts";
 import { producerOptions, type produceCommand } from "./produce.ts";
 import { letterChoice } from "../../records/letter-filter.ts";
 import { copyReaderWarnings } from "../../../changes/risks/copy-readers.ts";
-import { ExpiringRecords } from "../../../changes/risks/copy-risks.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
 import type { ConnectionOptions, ChangeOptions } from "../../command-line/common-options.ts";
@@ -58,28 +57,35 @@ export async function fromFile(
   const count = options.count ?? Infinity;
   const position = new InputPosition();
   const choice = await fileChoiceOf(terminal, options, target);
-  const runs = selected(
-    recordRunsIn(terminal, [file], input, position),
-    selectionOf(options, target, choice),
-  );
   return withStop((stop) =>
     withCluster(terminal, options, async (cluster, properties) => {
-      const check = await prepareTopic(cluster, target, options);
-      const expiring = await ExpiringRecords.of(cluster, target);
-      const warnings = (): string[] => [...(choice?.notes?.() ?? []), ...expiring.warnings()];
-      await printWarnings(terminal, await copyReaderWarnings(cluster, { target }));
+      const hasNewTimes = options["new-timestamps"];
+      const { check, retention } = await prepareImport(cluster, { target, hasNewTimes }, options);
+      const to = { topic: target, partitions: cluster.knownTopic(target)?.partitions.length ?? 0 };
+      const runsOf = (by: RecordChoice | undefined, at: InputPosition): RecordRuns =>
+        selected(
+          selected(recordRunsIn(terminal, [file], input, at), selectionOf(options, target, by)),
+          (record) => (record.partition === undefined ? returnDeadLetter(record, to) : record),
+        );
+      const runs = runsOf(choice, position);
+      await printWarnings(terminal, [
+        ...(await copyReaderWarnings(cluster, { target })),
+        ...retention.warnings,
+      ]);
       if (options["dry-run"]) {
         let found = 0;
         for await (const record of checkedRecords({ runs, position, count }, check)) {
           found++;
-          expiring.add(record);
+          retention.preview(record);
         }
-        await printWarnings(terminal, warnings());
+        retention.endPreview();
+        await printWarnings(terminal, choice?.notes?.() ?? []);
         return printPlan(terminal, options, target, found);
       }
-      await checkFiles([file], input, { count, check }).catch((thrown: unknown) => {
-        throw nothingWritten(thrown);
-      });
+      const at = new InputPosition();
+      const ahead = runsOf(await fileChoiceOf(terminal, options, target), at);
+      if (file !== "-" && isPlainFile(file))
+        await checkAhead(checkedRecords({ runs: ahead, position: at, count }, check), retention);
       const { transactionTimeoutMs: _timeout, ...how } = producerOptions(options, properties);
       const perSecond = options.rate ?? Infinity;
       const rate = new RateLimit(cluster.platform.clock, perSecond);
@@ -89,24 +95,14 @@ export async function fromFile(
         count,
         check,
         howToContinue: (line) => `continue with line ${line}: --from-line ${line}`,
-        before(record) {
-          expiring.add(record);
-          return rate.next(stop);
-        },
+        before: () => rate.next(stop),
       });
       return carryOut(terminal, options, {
         changes: [changeOf(target, [])],
         apply: async () => {
           const producer = new Producer(cluster, { ...WRITE_LARGE_RECORDS, ...how });
-          const to = {
-            topic: target,
-            partitions: cluster.knownTopic(target)?.partitions.length ?? 0,
-          };
-          const placed = selected(runs, (record) =>
-            record.partition === undefined ? returnDeadLetter(record, to) : record,
-          );
-          await importing.run(terminal, producer, placed, stop);
-          await printWarnings(terminal, warnings());
+          await importing.run(terminal, producer, runs, stop);
+          await printWarnings(terminal, choice?.notes?.() ?? []);
           return [outcomeOf(importing)];
         },
       });

@@ -1,6 +1,7 @@
 import { difference, type Outcome } from "../../../changes/plan.ts";
 import { copyReaderWarnings } from "../../../changes/risks/copy-readers.ts";
-import { ExpiringRecords, MovedKeys, ShiftedOffsets } from "../../../changes/risks/copy-risks.ts";
+import { CopyRetention } from "../../../changes/risks/copy-retention.ts";
+import { MovedKeys, ShiftedOffsets } from "../../../changes/risks/copy-risks.ts";
 import { createTopicLike } from "../../../admin/create-topic-like.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { WRITE_LARGE_RECORDS } from "../../../../libraries/client/options/topic-limits.ts";
@@ -9,7 +10,10 @@ import {
   type ReplayTarget,
 } from "../../../../libraries/client/producer/copying/dead-letter-return.ts";
 import { RateLimit } from "../../../../libraries/client/producer/copying/rate-limit.ts";
-import { copyOfRecord } from "../../../../libraries/client/producer/copying/record-copy.ts";
+import {
+  copyOfRecord,
+  type SourceRecord,
+} from "../../../../libraries/client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../../../libraries/client/producer/copying/topic-writer.ts";
 import { Producer } from "../../../../libraries/client/producer/producer.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
@@ -27,7 +31,7 @@ import { conditionsOf, recordDecoderOf } from "../../records/conditions.ts";
 import { letterChoice } from "../../records/letter-filter.ts";
 import { read, type RecordSink } from "../../records/reader.ts";
 import type { Reading } from "../../records/reading.ts";
-import { bothOf, choiceOf } from "../../records/record-choice.ts";
+import { bothOf, choiceOf, type RecordChoice } from "../../records/record-choice.ts";
 import { recordToJson } from "../../records/record-json.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
@@ -40,6 +44,7 @@ import { readingOf } from "./consume.ts";
 import { producerOptions } from "./produce.ts";
 import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
 import { changeOf, fromFile, printPlan } from "./replay-file.ts";
+import type { RawRecord } from "../../../../libraries/client/producer/records/producer-record.ts";
 
 const { idle: _idle, "until-end": _untilEnd, ...readingToEnd } = readingOptions;
 
@@ -121,11 +126,13 @@ export const replay = changeCommand({
     const conditions = conditionsOf(options);
     return withStop((signal) =>
       withCluster(terminal, options, async (cluster, properties) => {
-        const byContent = hasConditions(conditions)
-          ? choiceOf(conditions, await recordDecoderOf(terminal, options))
-          : undefined;
-        const choice = bothOf(letterChoice({ cause: options.cause, target }), byContent);
-        const reading = { ...boundedReading(terminal, source, options), choice };
+        const decoder = hasConditions(conditions) && (await recordDecoderOf(terminal, options));
+        const choose = (): RecordChoice | undefined =>
+          bothOf(
+            letterChoice({ cause: options.cause, target }),
+            decoder ? choiceOf(conditions, decoder) : undefined,
+          );
+        const reading = { ...boundedReading(terminal, source, options), choice: choose() };
         const perSecond = options.rate;
         const replay = {
           terminal,
@@ -134,6 +141,7 @@ export const replay = changeCommand({
           cluster,
           source,
           reading,
+          choose,
           perSecond,
           signal,
         };
@@ -152,6 +160,8 @@ interface Replay {
   readonly cluster: Cluster;
   readonly source: string;
   readonly reading: Reading;
+  /** A choice counts the records that it sees, so each reading needs its own. */
+  readonly choose: () => RecordChoice | undefined;
   readonly perSecond: number | undefined;
   readonly signal: AbortSignal;
 }
@@ -234,28 +244,31 @@ function interruptionOf({ signal, options, source }: Replay): Problem | undefine
 /** Copies the records, and reports the target topic as a change. */
 async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   const { terminal, options, properties, cluster, source, perSecond, signal } = replay;
-  const expiring = await ExpiringRecords.of(cluster, target, options.create ? source : target);
   await printWarnings(terminal, await copyReaderWarnings(cluster, { source, target }));
   const moved = options["keep-partitions"]
     ? undefined
     : await MovedKeys.of(cluster, source, target);
-  if (options["dry-run"]) {
-    const [found] = await cluster.metadataOf([target]);
-    if (found?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && !options.create)
-      await printWarnings(terminal, [`There is no topic ${target}, so the replay needs --create.`]);
+  const isDry = options["dry-run"];
+  if (options.create && !isDry) await createTopicLike(cluster, { source, target });
+  const [found] = await cluster.metadataOf([target]);
+  const isMissing = found?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  const isPlanned = isDry && isMissing && options.create;
+  const { partitions } = await cluster.topic(isPlanned ? source : target);
+  const copyOf = copierOf(options, { topic: target, partitions: partitions.length });
+  const hasNewTimes = options["new-timestamps"];
+  const retention = await CopyRetention.of(cluster, { source, target, hasNewTimes });
+  await printWarnings(terminal, retention.warnings);
+  await preview(replay, retention, copyOf);
+  if (isDry) {
     let count = 0;
     await readSource(replay, {
       take(records) {
         count += records.length;
-        for (const record of records) expiring.add(copyOfRecord(record, copyOptions(options)));
         return printWarnings(terminal, moved?.warningsFor(records) ?? []);
       },
     });
-    await printWarnings(terminal, expiring.warnings());
     return printPlan(terminal, options, target, count);
   }
-  if (options.create) await createTopicLike(cluster, { source, target });
-  const partitions = (await cluster.topic(target)).partitions.length;
   const { transactionTimeoutMs: _timeout, ...how } = producerOptions(options, properties);
   const producer = new Producer(cluster, { ...WRITE_LARGE_RECORDS, ...how, createTopics: false });
   const { clock } = cluster.platform;
@@ -263,15 +276,17 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   return carryOut(terminal, options, {
     changes: [changeOf(target, [])],
     apply: async (): Promise<readonly Outcome[]> => {
-      const error = await copy(
-        replay,
-        writer,
-        { topic: target, partitions },
-        expiring,
-        moved,
-      ).catch((thrown: unknown) => thrown);
+      const error = await readSource(replay, {
+        async take(records) {
+          await printWarnings(terminal, moved?.warningsFor(records) ?? []);
+          for (const record of records) {
+            const made = copyOf(record);
+            retention.check(made);
+            if (!(await writer.write(made))) return;
+          }
+        },
+      }).catch((thrown: unknown) => thrown);
       await writer.close();
-      await printWarnings(terminal, expiring.warnings());
       const differences = [difference("records", null, `+${writer.written}`)];
       const failure = error ?? writer.error ?? interruptionOf(replay);
       return [failure === undefined ? { differences } : { differences, error: failure }];
@@ -279,38 +294,35 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   });
 }
 
-function copyOptions(options: Options<typeof replay>): {
-  keepPartition: boolean;
-  newTimestamp: boolean;
-} {
-  return { keepPartition: options["keep-partitions"], newTimestamp: options["new-timestamps"] };
+type Copier = (record: SourceRecord) => RawRecord;
+
+function copierOf(options: Options<typeof replay>, target: ReplayTarget): Copier {
+  const { "keep-partitions": keepPartition, "new-timestamps": newTimestamp } = options;
+  const how = { keepPartition, newTimestamp };
+  return (record) => {
+    const made = copyOfRecord(record, how);
+    return keepPartition ? made : returnDeadLetter(made, target);
+  };
 }
 
-/** Writes every record of the source until the signal. */
-async function copy(
-  replay: Replay,
-  writer: TopicWriter,
-  target: ReplayTarget,
-  expiring: ExpiringRecords,
-  moved: MovedKeys | undefined,
-): Promise<void> {
-  const { terminal, options } = replay;
-  const how = copyOptions(options);
-  // A copy that follows its source has no end at which it could warn.
-  let warnsEarly = options.follow;
-  await readSource(replay, {
-    async take(records) {
-      await printWarnings(terminal, moved?.warningsFor(records) ?? []);
-      for (const record of records) {
-        const made = copyOfRecord(record, how);
-        if (!(await writer.write(how.keepPartition ? made : returnDeadLetter(made, target))))
-          return;
-        expiring.add(made);
-      }
-      const warnings = warnsEarly ? expiring.warnings() : [];
-      if (warnings.length === 0) return;
-      warnsEarly = false;
-      await printWarnings(terminal, warnings);
+/** Reads the existing records until it is clear that the target keeps them. */
+async function preview(replay: Replay, retention: CopyRetention, copyOf: Copier): Promise<void> {
+  if (!retention.needsPreview) return;
+  const enough = new AbortController();
+  const reading: Reading = {
+    ...replay.reading,
+    until: replay.reading.until ?? { kind: "latest" },
+    choice: replay.choose(),
+  };
+  await read(
+    { ...replay, reading, signal: AbortSignal.any([replay.signal, enough.signal]) },
+    {
+      take(records) {
+        for (const record of records) retention.preview(copyOf(record));
+        if (!retention.needsPreview) enough.abort();
+        return Promise.resolve();
+      },
     },
-  });
+  );
+  retention.endPreview();
 }

@@ -7,7 +7,7 @@ import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { MoldauError } from "../../../../common/core/errors.ts";
 import type { RegistryClient } from "../../../../common/schemas/registry-client.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
-import type { ChangeOptions, ConnectionOptions } from "../../command-line/common-options.ts";
+import type { UndoOptions, ConnectionOptions } from "../../command-line/common-options.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
@@ -20,7 +20,7 @@ const BRIEF_CONNECT = { timeoutMs: 5000, patienceMs: 200 };
 /** Also works without access to the brokers, but then makes no recovery point. */
 export async function deleteSchemas(
   terminal: Terminal,
-  options: ChangeOptions & ConnectionOptions,
+  options: UndoOptions & ConnectionOptions,
   registry: RegistryClient,
   wanted: WantedDeletion,
 ): Promise<ExitCode> {

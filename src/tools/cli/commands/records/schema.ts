@@ -7,6 +7,7 @@ import {
   changeOptions,
   dryRunOption,
   outputOptions,
+  undoOption,
 } from "../../command-line/common-options.ts";
 import { choice, flag, whole } from "../../command-line/option.ts";
 import { neededRegistry } from "../../connection/registry.ts";
@@ -157,6 +158,7 @@ export const schemaDelete = command({
     permanent: flag({
       about: "permanently delete what was soft-deleted, so that its ids are gone too",
     }),
+    ...undoOption,
     ...changeOptions,
     ...outputOptions,
     ...connectionOptions,

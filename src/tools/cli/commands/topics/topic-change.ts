@@ -9,7 +9,7 @@ import type { TopicDescription } from "../../../../libraries/client/admin/descri
 import type { NewTopic } from "../../../../libraries/client/admin/topics.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import type { Options } from "../../command-line/command.ts";
-import { waitOptions } from "../../command-line/common-options.ts";
+import { undoOption, waitOptions } from "../../command-line/common-options.ts";
 import { selector, flag, pairs, text, texts, whole } from "../../command-line/option.ts";
 import { refuseWith, refuseWithout } from "../../command-line/flag-rules.ts";
 import { parseNumbers } from "../../parsing/name-patterns.ts";
@@ -140,6 +140,7 @@ export const topicAlter = changeCommand({
     }),
     "if-exists": flag({ about: "ignore topics that do not exist" }),
     ...waitOptions,
+    ...undoOption,
   },
   examples: [
     ["moldau topic alter orders -p 12 --dry-run", "show the changes"],
@@ -189,7 +190,12 @@ export const topicDelete = changeCommand({
   name: "topic delete",
   about: "Delete topics with all their records",
   args: [topicsArgument],
-  options: { regex, internal, "if-exists": flag({ about: "ignore topics that do not exist" }) },
+  options: {
+    regex,
+    internal,
+    "if-exists": flag({ about: "ignore topics that do not exist" }),
+    ...undoOption,
+  },
   examples: [
     ["moldau topic delete orders", "asks for confirmation"],
     ["moldau topic delete -r 'tmp-.*' --dry-run", "list the topics to be deleted"],
@@ -211,6 +217,7 @@ export const topicEmpty = changeCommand({
     internal,
     partition: selector({ takes: "number,…", about: "only these partitions" }),
     "if-exists": flag({ about: "ignore topics that do not exist" }),
+    ...undoOption,
   },
   examples: [["moldau topic empty orders --dry-run", "count the records to be deleted"]],
   async run({ terminal, args, options, connect }): Promise<ExitCode> {

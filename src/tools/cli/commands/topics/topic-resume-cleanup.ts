@@ -5,12 +5,13 @@ import { usageProblem } from "../../terminal/problem.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOutWithUndo } from "../undo.ts";
 import { topicsArgument } from "./topic-options.ts";
+import { undoOption } from "../../command-line/common-options.ts";
 
 export const topicResumeCleanup = changeCommand({
   name: "topic resume-cleanup",
   about: "Allow retention and compaction again after a restore",
   args: [{ ...topicsArgument, name: "[topic...]" }],
-  options: { all: flag({ about: "all topics whose cleanup is suspended" }) },
+  options: { all: flag({ about: "all topics whose cleanup is suspended" }), ...undoOption },
   examples: [
     ["moldau topic resume-cleanup orders", "asks for confirmation"],
     ["moldau topic resume-cleanup --all --dry-run", "list the suspended settings"],

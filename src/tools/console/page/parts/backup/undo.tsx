@@ -19,7 +19,7 @@ export async function callWithUndo<T>(
     const { code, message } = problemOf(thrown);
     if (code !== "BACKUP_REFUSED") throw thrown;
     if (!confirm(`${message} Continue anyway?`)) throw new Error("The change was not made.");
-    return call<T & UndoAdvice>(method, path, body);
+    return call<T & UndoAdvice>(method, `${path}?undo=optional`, body);
   });
   undoCommands.value = [...(answer.undoCommands ?? []), ...undoCommands.peek()];
   return answer;
