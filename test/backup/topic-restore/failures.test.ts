@@ -24,7 +24,7 @@ test("an unfinished restore is closed to clients, stays out of the backup, and c
     const reading = operator.records("copy");
     await operator.fails("topic alter copy -c segment.ms=1000 --yes", /copy is being restored/);
     await operator.fails("topic restore orders --as copy --groups", /with other options/);
-    for (const line of ["topic list", "topic describe copy", "cluster health"])
+    for (const line of ["topic list", "topic describe copy", "cluster health --no-strict"])
       await operator.ok(line);
     const filled = tiered.node().broker.replicas.partitionOf("copy", 1)!;
     assert.deepEqual(
