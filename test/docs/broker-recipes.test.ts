@@ -22,8 +22,8 @@ test("retention deletes records that are older than a day, unless its first run 
   await operator.start(1, ...ALONE, "log.initial.task.delay.ms=86400000");
   await operator.ok("topic create orders -p 1");
   await operator.follow("retention");
-  await operator.ok("produce orders -f ndjson", recordAt(operator, -25, "old"));
-  await operator.ok("produce orders -f ndjson", recordAt(operator, -23, "young"));
+  await operator.ok("produce orders -f ndjson", recordAt(operator, -23.99, "old"));
+  await operator.ok("produce orders -f ndjson", recordAt(operator, -22, "young"));
   const keys = () => operator.ok("consume orders -e -t %k");
   await operator.pause(360_000);
   assert.equal(await keys(), "old\nyoung\n");

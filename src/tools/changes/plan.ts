@@ -1,5 +1,5 @@
 import type { UndoObstacle, UndoSubject } from "./undo.ts";
-import { hideLogins } from "../../common/logging/hide-logins.ts";
+import { hideLogins } from "../../common/core/settings/hide-logins.ts";
 
 export const CHANGE_ACTIONS = [
   "create",

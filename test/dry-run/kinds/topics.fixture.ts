@@ -165,7 +165,7 @@ const KINDS: readonly Kind[] = [
       await project.moldau.ok("topic delete sales -y");
       await project.moldau.ok("topic restore sales --groups -y");
     },
-    frontEnds: [`topic alter sales -c retention.ms=${HOUR_MS}`, "topic resume-cleanup sales -y"],
+    frontEnds: [`topic alter sales -c retention.ms=${HOUR_MS} -y`, "topic resume-cleanup sales -y"],
     warns: new RegExp(`from unlimited to 1 hour.*\n${loses(6).source}`),
     hasUndo: true,
   },

@@ -1,5 +1,5 @@
 import { COMPRESSIONS } from "../parsing/choices.ts";
-import { hideLogins } from "../../../common/logging/hide-logins.ts";
+import { hideLogins } from "../../../common/core/settings/hide-logins.ts";
 
 /**
  * A property of a Kafka client, under its name in Java's clients and librdkafka. `-X` sets one; profiles and the files of

@@ -13,7 +13,7 @@ import { nearest } from "../../../common/core/nearest-name.ts";
 import { valueWithout } from "../../changes/settings/present-settings.ts";
 import type { Change, Plan } from "../../changes/plan.ts";
 import { shape, field, nullable, type ItemOf } from "../output/shape.ts";
-import { hideLogins } from "../../../common/logging/hide-logins.ts";
+import { hideLogins } from "../../../common/core/settings/hide-logins.ts";
 
 const sources: Readonly<Partial<Record<ConfigSource, string>>> = {
   brokerDefault: "all brokers",

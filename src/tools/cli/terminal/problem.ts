@@ -4,7 +4,7 @@ import { paintFor, type Terminal } from "./terminal.ts";
 import { escapeMessage } from "./control-characters.ts";
 import { remedyForUser } from "../../../libraries/client/missing-permission.ts";
 import { loggedInUser } from "./logged-in-user.ts";
-import { hideLogins } from "../../../common/logging/hide-logins.ts";
+import { hideLogins } from "../../../common/core/settings/hide-logins.ts";
 
 /**
  * Why a command failed: a sentence with the cause, a remedy, and a code to search for.

@@ -1,6 +1,6 @@
 import { escapeMessage } from "./control-characters.ts";
 import { paintFor, write, type Terminal } from "./terminal.ts";
-import { hideLogins } from "../../../common/logging/hide-logins.ts";
+import { hideLogins } from "../../../common/core/settings/hide-logins.ts";
 
 /** Prints each warning once to stderr, in every output format. */
 export async function printWarnings(terminal: Terminal, warnings: Iterable<string>): Promise<void> {
