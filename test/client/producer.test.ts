@@ -229,7 +229,14 @@ test("every codec and level can be read", async () => {
       code: "ENCODE_FAILED",
       message: new RegExp(`the ${part} cannot be encoded: .*surrogate`),
     });
+    for (const untyped of [name, topic(name)])
+      await assert.rejects(
+        producer.send(untyped, { value: "", [part]: "a\ud83d" } as never),
+        /surrogate/,
+      );
   }
+  for (const headers of [{ a: "\ud83d" }, { "\ud83d": "a" }])
+    await assert.rejects(producer.send(name, { value: "", headers }), /surrogate/);
   await producer.close();
 });
 

@@ -28,3 +28,18 @@ export function decodeHeaderList(bytes: Buffer): readonly RecordHeader[] {
   }
   return headersAt(bytes, 0, fields / 2);
 }
+
+/** A hash of the names in a valid list, by FNV-1a. It allocates no strings. */
+export function hashOfHeaderNames(bytes: Buffer): number {
+  const place = { bytes, at: 0, end: bytes.length };
+  let hash = 0x811c9dc5;
+  while (place.at < place.end) {
+    const start = place.at;
+    const length = readVarint(place);
+    place.at += length;
+    for (let at = start; at < place.at; at++) hash = Math.imul(hash ^ bytes[at]!, 0x01000193);
+    const valueLength = readVarint(place);
+    place.at += Math.max(0, valueLength);
+  }
+  return hash;
+}

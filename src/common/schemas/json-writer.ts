@@ -58,6 +58,8 @@ function isPlainData(value: unknown, depth: number): boolean {
 
 function hasPlainFields(object: object, depth: number): boolean {
   for (const name in object) {
+    // V8 removes this form of the check for an ordinary object.
+    if (!Object.prototype.hasOwnProperty.call(object, name)) return false;
     const field = (object as JsonObject)[name];
     if (typeof field === "number") {
       if (!Number.isFinite(field)) return false;

@@ -85,7 +85,9 @@ test("every format writes the entries of a Map or an instance, and refuses an ob
       /a/,
       new URLSearchParams("a=1"),
       new WithGetter(),
+      Object.assign(Object.create({ a: 1 }), { b: 2 }),
     ]);
+    assertRead(format, [Object.assign(Object.create({ a: 2, method() {} }), { a: 1 })], { a: 1 });
   }
 });
 
@@ -364,5 +366,19 @@ test("an Error is written with its message, or with the fields that a record nam
   for (const format of [await avroWith("string", { default: "" }), await protobufWith("string")]) {
     assert.deepEqual(format(error), { probe: "ENOSPC" });
     assert.throws(() => format(new Error("lost")), /content of this Error/);
+  }
+});
+
+test("no format reads a string that is not UTF-8", async () => {
+  for (const [type, text] of [
+    ["AVRO", '{"type":"map","values":"string"}'],
+    ["PROTOBUF", 'syntax = "proto3"; message M { string a = 1; }'],
+    ["JSON", "{}"],
+  ] as const) {
+    const schema = await parseSchema(type, text);
+    const bytes = schema.encode({ a: "\ufffdx" });
+    assert.deepEqual(schema.decode(bytes), { a: "\ufffdx" });
+    bytes[bytes.indexOf("x")] = 0xfc;
+    assert.throws(() => schema.decode(bytes), { code: "SCHEMA_MISMATCH" });
   }
 });

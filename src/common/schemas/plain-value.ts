@@ -96,7 +96,7 @@ export function asArray(value: unknown): readonly unknown[] | undefined {
  */
 export function asObject(value: unknown, fields?: Fields): JsonObject | undefined {
   if (typeof value !== "object" || value === null) return undefined;
-  if (value.constructor === Object) return value as JsonObject;
+  if (value.constructor === Object) return withoutInheritedData(value as JsonObject);
   if (!isObject(value)) return undefined;
   if (!isOrdinary(value)) {
     if (isMap(value)) return mapEntries(value);
@@ -116,6 +116,17 @@ export function asObject(value: unknown, fields?: Fields): JsonObject | undefine
   throw new UnfitValue(
     `the content of this ${classNameOf(value)} is not in its own properties; convert it to plain data`,
   );
+}
+
+/** Only own properties are written, so an object from `Object.create(defaults)` would lose fields. */
+function withoutInheritedData(object: JsonObject): JsonObject {
+  if (Reflect.getPrototypeOf(object) === Object.prototype) return object;
+  for (const name in object) {
+    if (Object.hasOwn(object, name) || name in Object.prototype) continue;
+    if (object[name] === undefined || typeof object[name] === "function") continue;
+    throw new UnfitValue(`the field "${name}" is inherited; make it an own property`);
+  }
+  return object;
 }
 
 /** Whether a value is an `Error` with own properties. They are written without the message if a schema has no place for it. */

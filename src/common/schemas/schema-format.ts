@@ -45,8 +45,8 @@ export interface Reading {
   readonly plainNumbers?: boolean | undefined;
   /** With `plainNumbers`: whether the other numbers are read as `bigint` or `number`. Default true. */
   readonly bigint?: boolean | undefined;
-  /** Called for a message whose whole Avro schema is `bytes`. Without a result, the form is guessed. */
-  readonly topLevelBytes?: (() => TopLevelBytes | undefined) | undefined;
+  /** The form of a message whose whole Avro schema is `bytes`. Default: both forms are read. */
+  readonly topLevelBytes?: TopLevelBytes | undefined;
 }
 
 /** A schema that can encode and decode messages. */

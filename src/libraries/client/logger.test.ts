@@ -115,3 +115,17 @@ test("the default logger and a program's own one work where the console has no c
   assert.deepEqual(messages, ["late"]);
   assert.doesNotThrow(() => loggerOf(undefined));
 });
+
+test("an error of the program's logger goes to standard error, and not to the client", (t) => {
+  const { mock } = t.mock.method(process.stderr, "write", () => true);
+  const fail = (): never => assert.fail("no disk");
+  for (const given of [
+    { error: fail, warn: fail, info: fail, debug: fail },
+    { error: fail, warn: fail, log: fail },
+    createLogger({ level: "warn", sink: fail }),
+  ]) {
+    mock.resetCalls();
+    loggerOf(given).child({ group: "billing" }).warn("slow");
+    assert.match(String(mock.calls[0]?.arguments[0]), /slow.*the logger has thrown: no disk/);
+  }
+});

@@ -58,7 +58,8 @@ export function createLogger(options: CreateLoggerOptions): Logger {
   const given = createLoggerOptions.read(options);
   const level = levelOf(given.level);
   const { format, sink = toStandardError, nowMs = now, colors } = given;
-  return createLineLogger({ level, format, sink, nowMs, colors });
+  const safeSink = (text: string): void => logSafely(text.trimEnd(), () => sink(text));
+  return createLineLogger({ level, format, sink: safeSink, nowMs, colors });
 }
 
 /** The logger for the client's `logger` option. Throws `INVALID_ARGUMENT` for other values. */
@@ -128,7 +129,17 @@ class MethodLogger implements Logger {
   #line(level: LogLevel, message: string, fields: LogFields | undefined): void {
     if (!this.#writer.isEnabled(level)) return;
     const all = { ...this.#fields, ...fields };
-    this.#writer.write(level, message, Object.keys(all).length === 0 ? undefined : all);
+    const given = Object.keys(all).length === 0 ? undefined : all;
+    logSafely(message, () => this.#writer.write(level, message, given));
+  }
+}
+
+/** The client would take an error of the program's logger for a failure of the work that it logs. */
+function logSafely(message: string, write: () => void): void {
+  try {
+    write();
+  } catch (thrown) {
+    toStandardError(`moldau: ${message} (the logger has thrown: ${messageWithCausesOf(thrown)})\n`);
   }
 }
 

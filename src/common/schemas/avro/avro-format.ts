@@ -17,7 +17,7 @@ export function parseAvro(text: string, references: readonly ReferencedSchema[])
     schemaType: "AVRO",
     decode(bytes, _indexes, reading) {
       const reader = readerIn(nodes, schema, reading) ?? node;
-      const encoded = isBytes ? withLength(bytes, reading?.topLevelBytes?.()) : bytes;
+      const encoded = isBytes ? withLength(bytes, reading?.topLevelBytes) : bytes;
       return new AvroReader(encoded, reading?.dates === true).whole(node, reader);
     },
     addsWord: addedWords([text, ...references.map((reference) => reference.schema)]),

@@ -1,5 +1,21 @@
-import type { TopLevelBytes } from "../schema-format.ts";
+import type { MessageSchema, TopLevelBytes } from "../schema-format.ts";
+import { SchemaProblem } from "../schema-problem.ts";
 import { AvroOutput } from "./avro-output.ts";
+
+/** The schema for writing in this form. There is no default, because the form of a key decides its partition. */
+export function inBytesForm(schema: MessageSchema, form?: TopLevelBytes): MessageSchema {
+  const { encodeRaw } = schema;
+  if (encodeRaw === undefined || form === "length-prefixed") return schema;
+  if (form === "raw") return { ...schema, encode: encodeRaw };
+  throw new SchemaProblem(
+    "INVALID_SCHEMA",
+    'records of the Avro schema "bytes" have two forms, and none was chosen',
+    {
+      remedy:
+        'Send them with avro() and the option topLevelBytes: "raw" for the form of Confluent\'s serializers, or "length-prefixed" if the topic has records that Moldau wrote without this option.',
+    },
+  );
+}
 
 /** Removes the length from encoded `bytes`. */
 export function withoutLength(encoded: Buffer): Buffer {

@@ -54,6 +54,10 @@ test("schemas are taken as tools write them, and check values", async () => {
       { "a b": "" },
     ],
     [{ allOf: [{ properties: { a: text } }], unevaluatedProperties: false }, { a: "" }, { b: "" }],
+    [{ prefixItems: [true, true, text], uniqueItems: true }, [1, 2], [1, 1]],
+    [{ prefixItems: [true, text], contains: text }, ["a"], [1]],
+    [{ items: { contains: text } }, [["a"], 1], [["a"], []]],
+    [{ contains: text, minContains: 0, maxContains: 1 }, [], ["a", "b"]],
   ];
   for (const [schema, fitting, unfit] of rows) {
     const json = JSON.stringify(schema);

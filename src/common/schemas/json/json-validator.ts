@@ -1,6 +1,7 @@
 import type { ValidateFunction } from "ajv";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { messageOf } from "../../core/errors.ts";
+import type { JsonObject } from "../json-text.ts";
 import { schemaPattern } from "./schema-pattern.ts";
 import { ANYTHING, keywordsOf, type JsonNode } from "./json-node.ts";
 import { checkResolved, invalidJson, type JsonDocument } from "./json-parser.ts";
@@ -27,7 +28,7 @@ export function compileValidator(document: JsonDocument): ValidateFunction {
   checkResolved(document);
   const { root, nodes } = document;
   const keywords = (node: JsonNode): unknown => {
-    const rules = keywordsOf(node, inner);
+    const rules = withArrayRulesApart(keywordsOf(node, inner));
     const { format } = node.source;
     const isChecked = typeof format === "string" && Object.hasOwn(STRING_FORMATS, format);
     return rules !== false && isChecked ? { ...rules, format } : rules;
@@ -54,4 +55,13 @@ export function compileValidator(document: JsonDocument): ValidateFunction {
   } catch (thrown) {
     throw invalidJson(messageOf(thrown));
   }
+}
+
+/** Ajv 8.20 skips these keywords for an array that is shorter than its `prefixItems`, and `contains` for an empty one. */
+function withArrayRulesApart(rules: JsonObject | false): JsonObject | false {
+  if (rules === false || !("contains" in rules || "uniqueItems" in rules)) return rules;
+  const { contains, minContains, maxContains, uniqueItems, allOf = [], ...rest } = rules;
+  const minItems = contains === undefined || minContains === 0 ? 0 : 1;
+  const apart = { contains, minContains, maxContains, uniqueItems, minItems };
+  return { ...rest, allOf: [apart, allOf].flat() };
 }

@@ -293,6 +293,6 @@ function factHeaders(facts: LetterFacts, lengthMax: number): Header[] {
   const byName: Readonly<Record<string, string | number | undefined>> = facts;
   return Object.entries(LETTER_HEADERS).flatMap(([name, header]): Header[] => {
     const fact = byName[name];
-    return fact === undefined ? [] : [[header, `${fact}`.slice(0, lengthMax)]];
+    return fact === undefined ? [] : [[header, `${fact}`.slice(0, lengthMax).toWellFormed()]];
   });
 }

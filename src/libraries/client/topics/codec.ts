@@ -94,7 +94,7 @@ class MalformedError extends MoldauError {
 }
 
 /** A value that is neither text nor bytes, for a topic without a codec. */
-export class NotRaw extends MoldauError {
+class NotRaw extends MoldauError {
   override readonly name = "NotRaw";
 
   constructor(value: unknown) {
@@ -155,7 +155,8 @@ const stringCodec: Codec<string> = inPlaceCodec(
 
 const bytesCodec: Codec<Uint8Array | string, Buffer> = {
   name: "bytes",
-  encode: (value) => (typeof value === "string" ? Buffer.from(value, "utf8") : bytesOnly(value)),
+  encode: (value) =>
+    typeof value === "string" ? Buffer.from(wellFormed(value)) : bytesOnly(value),
   decode: (bytes) => bytes,
 };
 

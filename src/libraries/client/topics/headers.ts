@@ -1,6 +1,11 @@
 import type { NewHeader } from "../../../common/records/build.ts";
-import { decodeHeaderList, encodeHeaderList } from "../../../common/records/encoded-headers.ts";
+import {
+  decodeHeaderList,
+  encodeHeaderList,
+  hashOfHeaderNames,
+} from "../../../common/records/encoded-headers.ts";
 import type { RecordHeader } from "../../../common/records/record-cursor.ts";
+import { wellFormed } from "../../../common/schemas/plain-value.ts";
 
 /** A value of a header to send. */
 export type HeaderValue = string | Uint8Array | null;
@@ -8,6 +13,11 @@ export type HeaderValue = string | Uint8Array | null;
 export type HeadersInput =
   | Readonly<Record<string, HeaderValue | readonly HeaderValue[] | undefined>>
   | readonly (readonly [name: string, value: HeaderValue])[];
+
+const SPREAD_PREFIX = "moldau.headers.";
+const SPREAD_FIELDS_MAX = 1_000;
+/** By the hash of the header names. A new string for each record would be slow as the name of a field. */
+const spreadFields = new Map<number, string>();
 
 /**
  * The headers of a record in order. As in Kafka, a name may have several values; methods for a single value return the
@@ -28,6 +38,9 @@ export class Headers implements Iterable<RecordHeader> {
     const isEncoded = !isHeaderList(headers);
     this["moldau.headers"] = isEncoded ? headers : encodeHeaderList(headers);
     this.#decoded = isEncoded ? undefined : headers;
+    const bytes = this["moldau.headers"];
+    // In `{ ...a.headers, ...b.headers }` the first field is overwritten. This one is only if the headers have the same names.
+    if (bytes.length > 0) (this as Record<string, unknown>)[spreadFieldOf(bytes)] = bytes;
   }
 
   get #headers(): readonly RecordHeader[] {
@@ -79,6 +92,14 @@ export class Headers implements Iterable<RecordHeader> {
   }
 }
 
+function spreadFieldOf(bytes: Buffer): string {
+  const hash = hashOfHeaderNames(bytes);
+  if (spreadFields.size > SPREAD_FIELDS_MAX) spreadFields.clear();
+  let field = spreadFields.get(hash);
+  if (field === undefined) spreadFields.set(hash, (field = SPREAD_PREFIX + hash));
+  return field;
+}
+
 function isHeaderList(
   headers: readonly RecordHeader[] | Buffer,
 ): headers is readonly RecordHeader[] {
@@ -99,16 +120,28 @@ export function headersToWrite(input: HeadersInput | Headers | undefined): reado
   const written: NewHeader[] = [];
   for (const [key, value] of Object.entries(input)) {
     if (value === undefined) continue;
-    // The field of a `Headers` that was spread into this object.
+    // The fields of a `Headers` that was spread into this object.
+    if (key.startsWith(SPREAD_PREFIX) && value instanceof Uint8Array) continue;
     if (key === "moldau.headers" && value instanceof Uint8Array) {
-      const replaced = namesAfterSpread(input);
-      for (const header of decodeHeaderList(Buffer.from(value)))
-        if (!replaced.has(header.key)) written.push(header);
+      for (const header of spreadHeaders(input, value)) written.push(header);
     } else if (isSeveral(value))
       for (const one of value) written.push({ key, value: bytesOf(key, one) });
     else written.push({ key, value: bytesOf(key, value) });
   }
   return written;
+}
+
+/** The headers of all records that were spread into an object. A later record replaces the values of its names. */
+function spreadHeaders(input: HeadersInput, last: Uint8Array): readonly RecordHeader[] {
+  const earlier = Object.entries(input).flatMap(([key, bytes]) =>
+    key.startsWith(SPREAD_PREFIX) && bytes instanceof Uint8Array && bytes !== last ? [bytes] : [],
+  );
+  const replaced = new Set(namesAfterSpread(input));
+  return [...earlier, last].reduceRight((later: RecordHeader[], bytes) => {
+    const own = decodeHeaderList(Buffer.from(bytes)).filter(({ key }) => !replaced.has(key));
+    for (const { key } of own) replaced.add(key);
+    return [...own, ...later];
+  }, []);
 }
 
 /** The bytes of a `Headers`, also if it was spread into this object. */
@@ -141,7 +174,8 @@ function isSeveral(value: HeaderValue | readonly HeaderValue[]): value is readon
 }
 
 function bytesOf(name: string, value: HeaderValue): Uint8Array | null {
-  if (typeof value === "string") return Buffer.from(value, "utf8");
+  if (typeof name === "string") wellFormed(name);
+  if (typeof value === "string") return Buffer.from(wellFormed(value));
   if (value === null || value instanceof Uint8Array) return value;
   throw new TypeError(
     `expected a string, bytes or null, not ${typeof value}, in the header "${name}"`,

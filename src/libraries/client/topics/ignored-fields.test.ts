@@ -93,7 +93,8 @@ test("an ignored field is found in each kind of container, and beside transforma
   await assert.rejects(write(v.tuple([v.string()]), ["u1", "hash"]), /\[1\]: the schema ignores/);
 });
 
-test("a value whose fields the schema knows is written as it is", async () => {
+test("a value whose fields the schema knows is written as it is", async (t) => {
+  t.mock.method(process, "emitWarning", () => undefined);
   const at = new Date(5);
   const any = z.object({ id: z.string(), secret: z.unknown() });
   const cases: [StandardSchemaV1, unknown][] = [

@@ -1,5 +1,6 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { hasLongNumber, parseExactJson } from "../../../common/core/exact-json.ts";
+import { inBytesForm } from "../../../common/schemas/avro/top-level-bytes.ts";
 import { parseJson, withBigint } from "../../../common/schemas/json-parse.ts";
 import { stringifyJson } from "../../../common/schemas/json-writer.ts";
 import { recordNameOf } from "../../../common/schemas/record-names.ts";
@@ -34,8 +35,6 @@ export interface RegistryCodecSettings {
   readonly dates: boolean;
   readonly bigint?: boolean | undefined;
   readonly topLevelBytes?: TopLevelBytes | undefined;
-  /** Returns `topLevelBytes` where it matters, and warns if it is not set. */
-  readonly bytesForm?: Reading["topLevelBytes"];
   readonly topic: string | undefined;
   readonly part: "key" | "value";
 }
@@ -57,10 +56,10 @@ export class RegistryCodec {
   #loadingDecoding: Promise<Decoding> | undefined;
 
   constructor(serde: SchemaSerde, settings: RegistryCodecSettings) {
-    const { schemaType, given, references = [], dates, bigint } = settings;
+    const { schemaType, given, references = [], dates, bigint, topLevelBytes } = settings;
     this.#serde = serde;
     this.#settings = settings;
-    this.#reading = { dates, bigint, plainNumbers: true, topLevelBytes: settings.bytesForm };
+    this.#reading = { dates, bigint, plainNumbers: true, topLevelBytes };
     this.#text = given === undefined ? undefined : { schemaType, references, schema: given.text };
     this.#check = given?.standard && writeCheck(given.standard);
     this.#validate = given?.standard && readValidator(given.standard);
@@ -82,15 +81,9 @@ export class RegistryCodec {
       this.#loadingWriting = undefined;
     });
     return this.#loadingWriting.then((writing) => {
-      this.#writing = this.#inBytesForm(writing);
+      this.#writing = writing;
       return this.#serde.encode(this.#writing, value, message);
     });
-  }
-
-  #inBytesForm(writing: WritingSchema): WritingSchema {
-    const { encodeRaw } = writing.schema;
-    if (encodeRaw === undefined || this.#settings.bytesForm?.() !== "raw") return writing;
-    return { ...writing, schema: { ...writing.schema, encode: encodeRaw } };
   }
 
   /** Differs for codecs that read the same bytes as different values. */
@@ -107,7 +100,7 @@ export class RegistryCodec {
     if (this.#registered !== undefined)
       return this.#serde.encode(this.#registered, value, this.#settings.message);
     return this.#findRegistered().then((found) => {
-      this.#registered ??= found && this.#inBytesForm(found);
+      this.#registered ??= found;
       return found && this.encodeWithoutRegistering(value);
     });
   }
@@ -140,7 +133,7 @@ export class RegistryCodec {
     const asWritten = (): unknown =>
       this.#serde.decode(bytes, header, {
         subject,
-        reading: { dates, topLevelBytes: this.#settings.bytesForm },
+        reading: { dates, topLevelBytes: this.#settings.topLevelBytes },
       });
     try {
       const value = this.#serde.decode(bytes, header, {
@@ -223,14 +216,20 @@ export class RegistryCodec {
   async #findRegistered(): Promise<WritingSchema | undefined> {
     if ((this.#settings.topic ?? this.#settings.subject) === undefined) return undefined;
     const own = this.#text && (await this.#writingSchema(false).catch(ignoreMissing));
-    return own ?? this.#serde.writingSchema(this.#subjectToWrite()).catch(ignoreMissing);
+    return own ?? this.#newestSchema().catch(ignoreMissing);
+  }
+
+  async #newestSchema(): Promise<WritingSchema> {
+    const newest = await this.#serde.writingSchema(this.#subjectToWrite());
+    return { ...newest, schema: inBytesForm(newest.schema, this.#settings.topLevelBytes) };
   }
 
   async #writingSchema(register: boolean): Promise<WritingSchema> {
     const text = this.#text;
+    if (text === undefined) return this.#newestSchema();
     const subject = this.#subjectToWrite();
-    if (text === undefined) return this.#serde.writingSchema(subject);
-    const schema = await this.#serde.parse({ ...text, subject });
+    const parsed = await this.#serde.parse({ ...text, subject });
+    const schema = inBytesForm(parsed, this.#settings.topLevelBytes);
     const id = register
       ? await this.#register(subject, text)
       : (await this.#serde.client.lookup(subject, text)).id;

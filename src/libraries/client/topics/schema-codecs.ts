@@ -13,7 +13,6 @@ import { tlsOptions, type ClientPlatform } from "../cluster/cluster-options.ts";
 import { anyOf, flag, listOf, oneOf, text, timeout, unchecked, whole } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import type { TypeOf } from "../options/kind.ts";
-import { bytesFormOf } from "./bytes-form.ts";
 import type { Codec } from "./codec.ts";
 import { givenSchema } from "./given-schema.ts";
 import { RegistryCodec } from "./registry-codec.ts";
@@ -66,7 +65,7 @@ export const schemaCodecOptions = declareOptions({
   bigint: flag().or(true),
   /**
    * For Avro, if the whole schema is `bytes`: `raw` is the form of Confluent's serializers, and `length-prefixed` that of
-   * Moldau up to 0.4.0. Default: the codec warns, writes the length, and guesses the form of each record that it reads.
+   * Avro itself. Without it, the codec refuses to write such records, and reads both forms.
    */
   topLevelBytes: oneOf(...TOP_LEVEL_BYTES),
 });
@@ -140,9 +139,8 @@ function schemaCodec<In, Out>(
 ): Codec<In, Out> {
   const { registry, schema, ...rest } = schemaCodecOptions.read(options);
   const given = schema === undefined ? undefined : givenSchema(schemaType, schema);
-  const bytesForm = bytesFormOf(rest.topLevelBytes, schemaType === "AVRO" ? given : undefined);
   const forTopic = (topic: string | undefined, part: "key" | "value"): Codec<In, Out> => {
-    const settings = { ...rest, schemaType, given, topic, part, bytesForm };
+    const settings = { ...rest, schemaType, given, topic, part };
     // Two test brokers in one process have other ids for the same schema.
     const codecs = new WeakMap<HttpCaller, Codec<In, Out>>();
     const through = (http: HttpCaller, clock: Clock): Codec<In, Out> => {

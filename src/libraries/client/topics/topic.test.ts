@@ -169,3 +169,24 @@ test("headers may be any iterable of pairs", () => {
   for (const input of [new Map(pairs), new globalThis.Headers(pairs), pairs.values()])
     assert.deepEqual(headersToWrite(input as never), [{ key: "a", value: Buffer.from("1") }]);
 });
+
+test("an object may spread the headers of several records, of which the last one wins", () => {
+  const lists = [[], ["a"], ["b"], ["a", "c"], ["a", "a", "b"], ["c", "a"]];
+  const headersOf = (names: string[], value: string): object =>
+    new Headers(names.map((key) => ({ key, value: Buffer.from(value) })));
+  for (const first of lists) {
+    for (const second of lists) {
+      const spread = { ...headersOf(first, "1"), ...headersOf(second, "2"), b: "3" };
+      const expected = [
+        ...first.filter((name) => !second.includes(name)).map((name) => `${name}1`),
+        ...second.map((name) => `${name}2`),
+      ].filter((header) => !header.startsWith("b"));
+      for (const input of [spread, structuredClone(spread)]) {
+        const written = headersToWrite(input as never).map(
+          ({ key, value }) => `${String(key)}${String(value)}`,
+        );
+        assert.deepEqual(written, [...expected, "b3"]);
+      }
+    }
+  }
+});

@@ -75,8 +75,7 @@ const NOT_ASCII = /[\x80-\xff]/;
 /** String keys. An ASCII string equals its `ByteString`, so most keys need no conversion. */
 export class TextKeys extends ByteKeys {
   override encode(key: unknown): Awaitable<ByteString> {
-    // A lookup must find the rows of `keyBy`, which replaces half of a surrogate pair.
-    return super.encode(key instanceof Uint8Array ? key : keyText(key).toWellFormed());
+    return super.encode(key instanceof Uint8Array ? key : keyText(key));
   }
 
   override decode(bytes: ByteString): unknown {

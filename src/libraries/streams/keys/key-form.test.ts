@@ -110,6 +110,6 @@ test("a memo forgets its results when they take too much memory", () => {
   );
 });
 
-test("a key with half of a surrogate pair is looked up as keyBy writes it", () => {
-  assert.equal(createKeyForm(codecOf("string")).encode("a\ud83d"), encodeUtf8("a\ud83d"));
+test("a string key with half of a surrogate pair is refused", () => {
+  assert.throws(() => createKeyForm(codecOf("string")).encode("a\ud83d"), /surrogate/);
 });

@@ -1,8 +1,9 @@
 import { MoldauError } from "../../../common/core/errors.ts";
+import { wellFormed } from "../../../common/schemas/plain-value.ts";
 
 /** The string key for a number, a bigint, a boolean or an array of such values. It is their JSON. */
 export function keyText(key: unknown): string {
-  return typeof key === "string" ? key : formatPart(key);
+  return typeof key === "string" ? wellFormed(key) : formatPart(key);
 }
 
 function formatPart(part: unknown): string {

@@ -176,7 +176,6 @@ export class GroupChanges extends Sender {
 }
 
 function encodeStringKey(key: unknown): ByteString | null {
-  if (typeof key === "string") return encodeUtf8(key);
-  if (isMissing(sync(key))) return null;
+  if (typeof key !== "string" && isMissing(sync(key))) return null;
   return encodeUtf8(keyText(key));
 }

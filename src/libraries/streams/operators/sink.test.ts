@@ -27,7 +27,6 @@ test("the result of a window, and any value that resembles one, has the JSON of 
     ...Object.keys(plain).flatMap((name) => fields.map((field) => ({ ...plain, [name]: field }))),
     { end, start, value: 1 },
     { ...plain, more: 1 },
-    Object.create(plain),
     Object.assign([], plain),
     Object.defineProperty({ start, end }, "value", { value: 1 }),
     Object.defineProperty({ ...plain }, "toJSON", { value: () => 1 }),
@@ -37,6 +36,7 @@ test("the result of a window, and any value that resembles one, has the JSON of 
   for (const value of values.flatMap((other) => [other, other, plain]))
     assert.equal(json.stringify(value) ?? stringifyJson(value), stringifyJson(value));
   assert.equal(json.stringify(plain), JSON.stringify(plain));
+  assert.equal(json.stringify(Object.create(plain)), undefined);
   for (const name of Object.keys(plain)) {
     for (const number of [NaN, Infinity, Infinity]) {
       const value = { ...plain, [name]: number };

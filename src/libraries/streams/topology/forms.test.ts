@@ -252,6 +252,7 @@ test("each way to write a time gives the same milliseconds", () => {
 test("a value that would share its string key with others is refused", () => {
   for (const key of [2 ** 53, NaN, {}, [new Date(0)]])
     assert.throws(() => keyText(key), { code: "MALFORMED" });
+  assert.throws(() => keyText("a\ud83d"), /surrogate/);
   assert.equal(keyText([2n ** 64n, "1,2", [true]]), '[18446744073709551616,"1,2",[true]]');
 });
 

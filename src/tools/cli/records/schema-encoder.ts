@@ -1,5 +1,6 @@
 import { isRegistryOutage } from "../../../common/schemas/registry-client.ts";
 import { encodeJson, newestSchemaOf } from "../../console/schemas/topic-schema.ts";
+import { inBytesForm } from "../../../common/schemas/avro/top-level-bytes.ts";
 import { jsonForm } from "../../../common/schemas/json-form.ts";
 import { readFrame, readMessageIndexes, writeFrame } from "../../../common/schemas/wire-format.ts";
 import { SchemaSerde, type WritingSchema } from "../../../common/schemas/schema-serde.ts";
@@ -82,7 +83,7 @@ function typedEncoder(
   const indexes = schema.indexesOf?.(message);
   return {
     outline: () => schema.outline(indexes),
-    encode: (value) => writeFrame(id, schema.encode(value, indexes), indexes),
+    encode: (value) => writeFrame(id, inBytesForm(schema).encode(value, indexes), indexes),
   };
 }
 
@@ -139,6 +140,6 @@ async function askedSchema(
 ): Promise<WritingSchema> {
   if (/^\d+$/.test(asked)) return serde.writingSchemaOf(Number(asked));
   const text = schemaInFile(userFiles, asked);
-  const schema = await serde.parse(text);
+  const schema = inBytesForm(await serde.parse(text));
   return { id: dryRun ? 0 : await serde.client.register(subject, text), schema, text };
 }

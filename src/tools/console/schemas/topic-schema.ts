@@ -1,4 +1,5 @@
 /** Writing JSON into topics that have a schema. The command line uses it too. */
+import { inBytesForm } from "../../../common/schemas/avro/top-level-bytes.ts";
 import { parseExactJson, parseJsonAsWritten } from "../../../common/core/exact-json.ts";
 import {
   RegistryRefusal,
@@ -39,10 +40,11 @@ export async function newestSchemaOf(
  * @throws SchemaProblem with the place that does not fit
  */
 export function encodeJson(
-  { id, schema }: WritingSchema,
+  { id, schema: given }: WritingSchema,
   text: string,
   { message, messageIndexes }: Omit<SchemaChoice, "id"> = {},
 ): Buffer {
+  const schema = inBytesForm(given);
   const indexes = schema.indexesOf && (messageIndexes ?? schema.indexesOf(message));
   const encode = (value: unknown): Buffer => writeFrame(id, schema.encode(value, indexes), indexes);
   let problem: unknown;

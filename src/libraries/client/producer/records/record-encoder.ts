@@ -1,14 +1,14 @@
 import type { NewField, NewHeader } from "../../../../common/records/build.ts";
 import type { ClientPlatform } from "../../cluster/cluster-options.ts";
-import { codecAt, codecOf, NotRaw, type Codec } from "../../topics/codec.ts";
+import { codecAt, codecOf, type Codec } from "../../topics/codec.ts";
 import { headersToWrite } from "../../topics/headers.ts";
 import { encodeFailed } from "./producer-error.ts";
 import type { TopicLike, UntypedRecord } from "./producer-record.ts";
 
 const NO_HEADERS: readonly NewHeader[] = [];
 /** Text for these codecs is encoded directly into the batch. */
-const stringCodec: unknown = codecOf("string");
-const bytesCodec: unknown = codecOf("bytes");
+const stringCodec = codecOf("string");
+const bytesCodec = codecOf("bytes");
 
 /** An encoded key or value, or a promise of it from an asynchronous codec. */
 export type EncodedField = NewField | Promise<NewField>;
@@ -16,7 +16,7 @@ export type EncodedField = NewField | Promise<NewField>;
 /** Encodes the key of a record. Throws or rejects with `ENCODE_FAILED`. */
 export function encodeKey(topic: TopicLike, key: unknown, platform: ClientPlatform): EncodedField {
   if (key === null || key === undefined) return null;
-  if (typeof topic === "string") return rawField(topic, "key", key);
+  if (typeof topic === "string") return typedField(topic, "key", bytesCodec, key);
   return typedField(topic.name, "key", codecAt(topic.key, platform), key);
 }
 
@@ -27,7 +27,7 @@ export function encodeValue(
   platform: ClientPlatform,
 ): EncodedField {
   if (value === null) return null;
-  if (typeof topic === "string") return rawField(topic, "value", value);
+  if (typeof topic === "string") return typedField(topic, "value", bytesCodec, value);
   return typedField(topic.name, "value", codecAt(topic.value, platform), value);
 }
 
@@ -70,20 +70,14 @@ function checkDeclared(
   }
 }
 
-function rawField(topic: string, part: "key" | "value", field: unknown): NewField {
-  if (typeof field === "string" || field instanceof Uint8Array) return field;
-  throw encodeFailed(topic, part, new NotRaw(field));
-}
-
 function typedField(
   topic: string,
   part: "key" | "value",
   codec: Codec<never, unknown>,
   field: unknown,
 ): EncodedField {
-  if (typeof field === "string") {
-    if (codec === bytesCodec || (codec === stringCodec && field.isWellFormed())) return field;
-  }
+  const isText = codec === bytesCodec || codec === stringCodec;
+  if (isText && typeof field === "string" && field.isWellFormed()) return field;
   let encoded: Uint8Array | Promise<Uint8Array>;
   try {
     // The compiler has checked the type for this topic.
