@@ -123,7 +123,6 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "kafka.consume",
-    isConsumer: true,
     covers: ["consume()"],
     takes: "from.offset from.minute partition uncommitted",
     // An offset outside the log is an error by default, and a consumer waits for a leader as Kafka's does.
@@ -135,7 +134,6 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "kafka.consume in a group",
-    isConsumer: true,
     isVariant: true,
     covers: ["consume()"],
     takes: "from.offset from.minute uncommitted",
@@ -153,7 +151,6 @@ export const LIBRARY: readonly FrontEnd[] = [
     takes: "from.offset from.minute",
     accepts: (question) => isInLog(question) && canBeCopied(question),
     meaning: "starts",
-    isConsumer: true,
     ask: withClient(async (kafka, question, cluster) => {
       const records: string[] = [];
       const options = { group: cluster.newName(), from: readingOf(question).from };

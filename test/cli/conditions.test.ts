@@ -122,31 +122,41 @@ test("a reader that waits for more records is told at once of a field that no re
   });
 });
 
-test("a read to the end warns if an open transaction holds records back, and only then", async () => {
+test("a read to the end waits for an open transaction, or fails with a command that ends it", async () => {
   await using features = await Features.start({ partitions: 2 });
+  const { kafka } = features;
   await features.write(["before"]);
-  const transaction = await features.begin(["open"]);
+  const producer = kafka.transactionalProducer("import", { transactionTimeoutMs: 900_000 });
+  await (await producer.begin()).send("orders", { value: "open", partition: 0 });
   await features.write(["after"]);
-  const { run } = commandsOf(features);
-  const assertWarning = async (line: string, warning: string): Promise<void> => {
-    const { code, stderr } = await run(line);
-    assert.deepEqual([code, /^warning: (.*)/m.exec(stderr)?.[1] ?? ""], [0, warning], line);
-  };
+  const { run, ok } = commandsOf(features);
+  for (const flags of ["-e --uncommitted", "-e -p 1", "--until 1", "-e -n 1"]) {
+    const { code, stderr } = await run(`consume orders ${flags}`);
+    assert.deepEqual([code, stderr], [0, ""], flags);
+  }
   const toEnd = [
     "consume orders -e",
+    "consume orders -e --idle 2s",
     "consume orders -e -g mail",
     "consume orders --until 3",
     "tail orders -n 5",
     "replay orders --to-file -",
   ];
-  for (const line of toEnd)
-    await assertWarning(line, "The answer ends at a transaction that is still open in orders-0.");
-  for (const flags of ["-e --uncommitted", "-e -p 1", "--until 1", "-e -n 1"])
-    await assertWarning(`consume orders ${flags}`, "");
-  await transaction.commit();
-  await features.eventually(
-    "the commit is visible",
-    async () => (await features.records()).length === 3,
-  );
-  for (const line of toEnd.slice(0, -1)) await assertWarning(line, "");
+  const failed = await Promise.all(toEnd.map((line) => run(line)));
+  for (const [index, { code, stderr }] of failed.entries()) {
+    assert.notEqual(code, 0, toEnd[index]);
+    assert.match(
+      stderr,
+      /^TRANSACTION_OPEN .* the transaction import is open from offset 1 on/m,
+      toEnd[index],
+    );
+  }
+  assert.equal(failed.at(-1)!.stdout, "", "a copy fails before its first record");
+  const waiting = toEnd.map((line) => run(line));
+  await sleep(kafka.cluster.platform.clock, 20_000);
+  await ok(`${/moldau (txn abort .*)\n$/.exec(failed[0]!.stderr)?.[1]} --yes`);
+  for (const [index, { code, stdout, stderr }] of (await Promise.all(waiting)).entries()) {
+    assert.deepEqual([code, stdout.includes("after")], [0, true], toEnd[index]);
+    assert.match(stderr, /waits for an open transaction/, toEnd[index]);
+  }
 });

@@ -77,8 +77,7 @@ test("an open transaction is listed, and can be aborted by its id", async () => 
     assert.equal(producer?.["transactionStartOffset"], 0);
     assert.equal(producer?.["producerId"], described?.["producerId"]);
 
-    // Uncommitted records are not read, and -e stops before them.
-    assert.equal(await moldau.ok(["consume", topic, "-e", "-o", "raw"]), "");
+    assert.equal(await moldau.ok(["consume", topic, "--idle", "1s", "-o", "raw"]), "");
     const uncommitted = ["consume", topic, "-e", "-o", "raw", "--uncommitted"];
     assert.equal(await moldau.ok(uncommitted), "not yet\n");
     const byProperty = ["consume", topic, "-e", "-o", "raw", "-X"];
@@ -139,10 +138,10 @@ test("a hanging transaction is found and aborted", async () => {
     await writeUnseen(topic);
     await moldau.ok(["produce", topic, "behind"]);
     const raw = ["consume", topic, "-e", "-o", "raw"];
-    assert.equal(await moldau.ok(raw), "before\n");
+    const remedy = /: moldau (txn .*)\n$/.exec(await moldau.fails(raw, 1));
 
     assert.deepEqual(await moldau.lines(["txn", "hanging", topic]), []);
-    const hanging = ["txn", "hanging", topic, "--older-than", "0s"];
+    const hanging = remedy![1]!.split(" ");
     const [row] = await moldau.lines(hanging);
     assert.deepEqual([row?.["topic"], row?.["partition"], row?.["startOffset"]], [topic, 0, 1]);
     assert.match(
@@ -157,7 +156,7 @@ test("a hanging transaction is found and aborted", async () => {
     );
     const [planned] = await moldau.lines(["txn", "abort", place, "--dry-run"]);
     assert.equal(planned?.["result"], "planned");
-    assert.equal(await moldau.ok(raw), "before\n");
+    assert.equal((await moldau.lines(hanging)).length, 1);
     await moldau.ok(["txn", "abort", place, "--yes"]);
     assert.equal(await moldau.ok(raw), "before\nbehind\n");
     assert.deepEqual(await moldau.lines(hanging), []);

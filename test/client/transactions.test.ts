@@ -35,7 +35,12 @@ async function valuesIn(
   topic: string,
   isolation: "read_committed" | "read_uncommitted",
 ): Promise<string[]> {
-  const consumer = new Consumer(cluster, topic, { isolation, until: "end" });
+  const consumer = new Consumer(
+    cluster,
+    topic,
+    { isolation, until: "end" },
+    { rules: { transactionWaitMs: 0 } },
+  );
   const values: string[] = [];
   for await (const { value } of consumer) values.push(String(value));
   await consumer.close();

@@ -129,3 +129,22 @@ test("a job needs only the permission to read, also if a killed member has other
   (await holder(root, ["t", "hidden"])).cluster.close();
   assert.equal(await job(await scene.logIn("job"), ["t"]), 60);
 });
+
+test("a job waits for a transaction before its end, and fails with its name if it stays open", async () => {
+  await using scene = await KitScene.open({ settings });
+  const reasons: unknown[] = [];
+  const warn = (_: string, fields?: LogFields): void => void reasons.push(fields?.["reason"]);
+  const kafka = await scene.connect({ logger: { ...silentLogger, warn } });
+  await fill(kafka, "t");
+  const producer = kafka.transactionalProducer("import", { transactionTimeoutMs: 900_000 });
+  const transaction = await producer.begin();
+  await transaction.send("t", { value: "v", partition: 1 });
+  await kafka.producer().send("t", { value: "v", partition: 1 });
+  const error = { code: "TRANSACTION_OPEN", message: /t-1 .* import is open from offset 30 on/ };
+  await assert.rejects(kafka.worker("t", { group: "w", until: "end" }, () => {}).done, error);
+  assert.match(String(reasons[0]), error.message);
+  const counting = job(kafka, ["t"]);
+  await scene.pause(60_000);
+  await transaction.commit();
+  assert.equal(await counting, 62);
+});

@@ -32,23 +32,26 @@ async function writeAllKinds(features: Features) {
   return features.begin(["e"]);
 }
 
-test("lists and downloads have committed records, and say that a transaction holds others back", async () => {
+test("at an open transaction, lists say that it holds records back, and files, counts and copies fail and name it", async () => {
   await using features = await Features.start();
   const open = await writeAllKinds(features);
   const client = await features.console();
   for (const from of ["newest", "oldest", "offset:0", "time:0"]) {
     const { messages, heldBack } = await client.get<MessagePage>(`${ORDERS}/messages?from=${from}`);
     assert.deepEqual([messages.map(describe), heldBack], [["a committed", "d committed"], HELD]);
-    const lines = await linesOf(client, `messages.ndjson?from=${from}`);
-    assert.deepEqual(
-      lines.map((line) => String(parseRecordJson(line, from).value)),
-      ["a", "d"],
-    );
-    assert.equal((await linesOf(client, `messages.csv?from=${from}`)).length, 3);
   }
-  const download = await client.fetch(`${ORDERS}/messages.ndjson`);
-  await download.text();
-  assert.equal(download.headers.get("moldau-held-back"), HELD);
+  for (const [path, request] of [
+    ["messages.ndjson"],
+    ["messages.csv?from=oldest"],
+    ["count"],
+    ["search?search=a"],
+    ["replay", jsonRequest("POST", { target: "copy", from: "earliest", to: "end" })],
+  ] as const) {
+    const text = await (await client.fetch(`${ORDERS}/${path}`, request)).text();
+    assert.match(text, /the transaction import is open from offset 6 on/);
+  }
+  assert.ok((await features.kafka.admin.listTopics()).every(({ name }) => name !== "copy"));
+  assert.equal((await linesOf(client, "messages.csv?to=offset:5")).length, 3);
   assert.equal(
     (await client.get<MessagePage>(`${ORDERS}/messages?to=offset:5`)).heldBack,
     undefined,
@@ -58,6 +61,14 @@ test("lists and downloads have committed records, and say that a transaction hol
     const { messages, heldBack } = await client.get<MessagePage>(`${ORDERS}/messages`);
     return messages.length === 3 && heldBack === undefined;
   });
+  for (const from of ["newest", "oldest", "offset:0", "time:0"]) {
+    const lines = await linesOf(client, `messages.ndjson?from=${from}`);
+    assert.deepEqual(
+      lines.map((line) => String(parseRecordJson(line, from).value)),
+      ["a", "d", "e"],
+    );
+    assert.equal((await linesOf(client, `messages.csv?from=${from}`)).length, 4);
+  }
 });
 
 test("other records are marked wherever they appear, and their lines cannot be imported", async () => {

@@ -7,6 +7,7 @@ import {
   rangeNotes,
   resolveRanges,
   type RangeRequest,
+  type ResolveOptions,
   type SelectedRanges,
 } from "../../src/tools/selection/partition-ranges.ts";
 import { scanRanges } from "../../src/tools/selection/selection-scan.ts";
@@ -110,12 +111,15 @@ export class Logs implements AsyncDisposable {
     return { kind: "time", timestampMs: this.#timeMs(seconds) };
   }
 
-  resolve(request: Partial<RangeRequest>): Promise<SelectedRanges> {
-    return resolveRanges(this.kafka.cluster, { ...ALL, ...request });
+  resolve(
+    request: Partial<RangeRequest>,
+    options: ResolveOptions = { endsAtTransaction: true },
+  ): Promise<SelectedRanges> {
+    return resolveRanges(this.kafka.cluster, { ...ALL, ...request }, options);
   }
 
-  async read(request: Partial<RangeRequest>): Promise<Answer> {
-    const selected = await this.resolve(request);
+  async read(request: Partial<RangeRequest>, options?: ResolveOptions): Promise<Answer> {
+    const selected = await this.resolve(request, options);
     const offsets = this.logs.map((): number[] => []);
     const scan = { ...selected, withUncommitted: request.withUncommitted };
     for await (const records of scanRanges(this.kafka.cluster, "orders", scan))

@@ -125,7 +125,7 @@ test("counts, sums and their charts equal SQLite's, with late, early and aborted
   );
 });
 
-test("an answer says that an open transaction, an unavailable partition or a stop has cut it short", async () => {
+test("a count fails at an open transaction, and says that an unavailable partition or a stop has cut it short", async () => {
   await using scene = await KitScene.open({ brokers: 3 });
   const kafka = await scene.connect();
   await kafka.admin.createTopic({ name: "orders", partitions: 3, replicationFactor: 1 });
@@ -133,14 +133,12 @@ test("an answer says that an open transaction, an unavailable partition or a sto
     "orders",
     numbers(6).map((n) => ({ value: "{}", partition: n % 3 })),
   );
-  const transaction = await kafka.transactionalProducer("t").begin();
+  const transaction = await kafka
+    .transactionalProducer("t", { transactionTimeoutMs: 900_000 })
+    .begin();
   await transaction.send("orders", { value: "{}", partition: 1 });
   await kafka.producer().send("orders", { value: "{}", partition: 1 });
-  const held = await count(kafka, {});
-  assert.deepEqual(
-    [held.count, held.notes],
-    [6, ["The answer ends at a transaction that is still open in orders-1."]],
-  );
+  await assert.rejects(count(kafka, {}), { code: "TRANSACTION_OPEN", message: /orders-1/ });
   await transaction.abort();
 
   const stop = new AbortController();

@@ -4,11 +4,11 @@ import { test } from "node:test";
 import { SimRandom } from "../../src/common/platform/simulated/random.ts";
 import type { LogPosition } from "../../src/libraries/client/admin/log-positions.ts";
 import { Consumer } from "../../src/libraries/client/consumer/consumer.ts";
+import { heldBackNotes } from "../../src/tools/console/messages/topic-bounds.ts";
 import { offsetsWithin, resolvePositions } from "../../src/tools/selection/log-offsets.ts";
 import {
   earlyRecordNotes,
   emptyRangeNotes,
-  heldRanges,
   LATE_OFFSETS_MAX,
   listNames,
   rangeNotes,
@@ -43,7 +43,7 @@ function randomScript(random: SimRandom): string {
   return steps.toSpliced(random.below(open < 0 ? 4 : open + 1), 0, "|").join(" ");
 }
 
-test("a range has exactly the records between its positions, and says if an open transaction hides its end", async () => {
+test("a list has exactly the records between its positions, and says if an open transaction hides its end", async () => {
   const random = new SimRandom(1, "logs");
   const scripts = ["", "1 2 |", "o1 2", "1 a2 a3", ...numbers(4).map(() => randomScript(random))];
   await using logs = await Logs.write(scripts);
@@ -66,7 +66,9 @@ test("a range has exactly the records between its positions, and says if an open
         ({ stableEnd, end }) => !withUncommitted && stableEnd < Math.min(end, wantedEnd),
       );
       assert.deepEqual(
-        heldRanges(selected.ranges).map(({ partition }) => logs.logs[partition]),
+        selected.ranges
+          .filter((one) => heldBackNotes([one]).length > 0)
+          .map(({ partition }) => logs.logs[partition]),
         held,
         JSON.stringify(request),
       );
@@ -88,25 +90,21 @@ test("a reader that waits begins before an open transaction, unless it has asked
   }
 });
 
-test("a range of times is held by an open transaction only if its records reach that far", async () => {
-  const rows = [
-    ["1 2 o3 9", true],
-    ["1 2 o9 9", false],
-    ["1 9 o3", false],
-    ["1 9 2 o3", true],
-    ["1 9 2 9 o3", false],
-    ["1 2", false],
-  ] as const;
-  await using logs = await Logs.write(rows.map(([script]) => script));
-  const { selected, notes } = await logs.read({ until: logs.time(5) });
-  const held = heldRanges(selected.ranges);
-  assert.deepEqual(
-    selected.ranges.map((range, index) => [rows[index]![0], held.includes(range)]),
-    rows,
-  );
-  assert.deepEqual(notes, [
-    "The answer ends at a transaction that is still open in orders-0, orders-3.",
-  ]);
+test("a range that an open transaction may cut short fails, and any other one is complete", async () => {
+  await using logs = await Logs.write(["1 2 o3 4 9"]);
+  const options = { transactionWaitMs: 1_000 };
+  const message = /orders-0 .* the transaction 0-3 is open from offset 2 on/;
+  for (const request of [
+    {},
+    { until: offset(3) },
+    { until: logs.time(5) },
+    { from: last(1) },
+    { from: offset(3) },
+  ])
+    await assert.rejects(logs.read(request, options), { code: "TRANSACTION_OPEN", message });
+  assert.deepEqual((await logs.read({ until: offset(2) }, options)).offsets, [[0, 1]]);
+  assert.deepEqual((await logs.read({ from: LATEST }, options)).offsets, [[]]);
+  assert.deepEqual((await logs.read({ withUncommitted: true }, options)).offsets, [numbers(5)]);
 });
 
 test("a range of times looks for late records in a fixed number of offsets, and says where it has stopped", async () => {
@@ -123,7 +121,7 @@ test("a range of times looks for late records in a fixed number of offsets, and 
   assert.deepEqual(rangeNotes(request, unread), []);
   // A list that continues at a cursor moves the end forward, but never back or into an open transaction.
   const range = selected.ranges[0]!;
-  const ends = [range.until, range.until, range.stableEnd];
+  const ends = [range.until, range.until, range.readableEnd];
   const moved = [0, range.until - LATE_OFFSETS_MAX, range.until].map(
     (cursor) => (readOnFrom(range, cursor), range.until),
   );
@@ -136,7 +134,7 @@ test("a range that ends at an offset is not extended for late records, and lacks
   assert.deepEqual([offsets, notes], [[[0, 1]], []]);
   const range = selected.ranges[0]!;
   selected.accepts!(await logs.recordAt(3), range);
-  assert.deepEqual([range.until, range.wantedEnd], [2, 2]);
+  assert.equal(range.until, 2);
 });
 
 test("a range of times counts the records that are more than a second early, and takes any record outside its offsets", async () => {

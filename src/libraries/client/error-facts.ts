@@ -47,6 +47,8 @@ export type ClientErrorCode =
   | "MAX_POLL_EXCEEDED"
   /** The producer's buffer is full. */
   | "BUFFER_FULL"
+  /** A transaction has stayed open for too long, so a partition cannot be read to its end. */
+  | "TRANSACTION_OPEN"
   /** The transaction was aborted. */
   | "TRANSACTION_ABORTED";
 
@@ -117,6 +119,7 @@ const rows = {
   },
 
   // Timeouts.
+  TRANSACTION_OPEN: { cause: "timeout" },
   TIMED_OUT: {
     cause: "timeout",
     retriable: true,

@@ -7,7 +7,7 @@ import { countedText, FieldReader } from "./field-reader.ts";
 import type { Field } from "./field.ts";
 import { partsOf, UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
 import type { LeftOutRecords } from "./record-filter.ts";
-import { SelectionScan, type ScanProgress } from "./selection-scan.ts";
+import { SelectionScan, type ScanOptions, type ScanProgress } from "./selection-scan.ts";
 import { selectionRefusal } from "./refusal.ts";
 import type { SelectableRecord, Selection } from "./selection.ts";
 import { TimeSeries } from "./time-series.ts";
@@ -30,7 +30,7 @@ export interface CountRequest extends Selection {
 }
 
 /** How a question about records is answered. */
-export interface QuestionOptions {
+export interface QuestionOptions extends Pick<ScanOptions, "transactionWaitMs"> {
   readonly decoder: RecordDecoder;
   readonly signal?: AbortSignal | undefined;
   /** Is called after each batch. */

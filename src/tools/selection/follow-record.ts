@@ -21,6 +21,8 @@ import { WaitingGroups } from "./waiting-groups.ts";
 export const TRAIL_RECORDS_MAX = 1000;
 /** A search without a range goes back this far. */
 export const TRAIL_REACH_MS = 24 * 3_600_000;
+/** How long an open transaction in one topic holds up the others. */
+const TOPIC_WAIT_MS = 4_000;
 const KEY = parseField("key");
 const TRACE_PARENT = parseField("headers.traceparent");
 /** A trace id alone, or the whole header of W3C Trace Context. An id of zeros is invalid. */
@@ -121,7 +123,12 @@ export async function followRecord<Shown>(
 ): Promise<Trail<Shown>> {
   const { topics, notes } = await chooseTopics(cluster, request.topics);
   const selection = { topics, from: request.from, until: request.until };
-  const scan = new SelectionScan(cluster, selection, { decoder, signal });
+  const scan = new SelectionScan(cluster, selection, {
+    decoder,
+    signal,
+    transactionWaitMs: TOPIC_WAIT_MS,
+    skipsBlocked: true,
+  });
   const finder = new MarkFinder(request, decoder);
   const turns = new Turns(cluster.platform.clock);
   const found = [];

@@ -7,7 +7,7 @@ import {
 } from "../../libraries/client/admin/log-positions.ts";
 import { listOffsets, type ListOffsetsOptions } from "../../libraries/client/admin/offsets.ts";
 import { valuesOf } from "../../libraries/client/admin/outcome.ts";
-import type { CallOptions, Cluster } from "../../libraries/client/cluster/cluster.ts";
+import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { readRanges } from "../../libraries/client/consumer/read-ranges.ts";
 import { AuthorizationError } from "../../libraries/client/errors.ts";
 import { MoldauError } from "../../common/core/errors.ts";
@@ -24,6 +24,8 @@ const FUTURE_MS = 31 * 86_400_000;
 export interface PositionOptions extends ListOffsetsOptions {
   /** Counts the records of open and aborted transactions among the last ones. */
   readonly withUncommitted?: boolean | undefined;
+  /** How long to wait for an open transaction among them. Default 0: it counts the records before the transaction. */
+  readonly transactionWaitMs?: number | undefined;
 }
 
 /** A query with the bounds of its log. */
@@ -52,18 +54,16 @@ export async function resolvePositions(
 export async function offsetsWithin(
   cluster: Cluster,
   lookups: readonly Lookup[],
-  { withUncommitted = false, ...options }: PositionOptions,
+  { withUncommitted = false, transactionWaitMs, ...options }: PositionOptions,
 ): Promise<number[]> {
   for (const lookup of lookups) refuseTimeAsOffset(lookup, cluster.platform.clock.nowMs());
   const found = await offsetsOfTimes(cluster, lookups, options);
   for (const [topic, own] of Map.groupBy(lookups, (lookup) => lookup.topic)) {
-    for (const [lookup, offset] of await offsetsOfLast(
-      cluster,
-      topic,
-      own,
+    for (const [lookup, offset] of await offsetsOfLast(cluster, topic, own, {
+      ...options,
       withUncommitted,
-      options,
-    ))
+      transactionWaitMs,
+    }))
       found.set(lookup, offset);
   }
   return lookups.map((lookup) => {
@@ -112,8 +112,7 @@ async function offsetsOfLast(
   cluster: Cluster,
   topic: string,
   lookups: readonly Lookup[],
-  withUncommitted: boolean,
-  { timeoutMs, signal }: CallOptions,
+  { withUncommitted = false, transactionWaitMs, timeoutMs, signal }: PositionOptions,
 ): Promise<Map<Lookup, number>> {
   const searches = lookups.flatMap((lookup) => {
     const { at, first, end } = lookup;
@@ -140,7 +139,7 @@ async function offsetsOfLast(
       for await (const records of readRanges(
         cluster,
         topic,
-        { ranges, timeoutMs, signal },
+        { ranges, transactionWaitMs, timeoutMs, signal },
         consume,
       ))
         for (const { partition, offset } of records) offsetsIn.get(partition)?.push(offset);

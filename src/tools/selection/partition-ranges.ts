@@ -2,15 +2,18 @@
 import { describeTopics } from "../../libraries/client/admin/describe-topics.ts";
 import {
   listLogBounds,
+  logBounds,
   type LogBounds,
   type LogPosition,
 } from "../../libraries/client/admin/log-positions.ts";
 import { valueOf, valuesOf } from "../../libraries/client/admin/outcome.ts";
 import { PartitionIndex } from "../../libraries/client/admin/requests/partition-index.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
-import type { OffsetRange } from "../../libraries/client/consumer/read-ranges.ts";
+import { TRANSACTION_WAIT_MS } from "../../libraries/client/consumer/fetching/transaction-wait.ts";
+import { readRanges, type OffsetRange } from "../../libraries/client/consumer/read-ranges.ts";
 import type { ReadingRules } from "../../libraries/client/consumer/state/consumer-context.ts";
 import { AuthorizationError } from "../../libraries/client/errors.ts";
+import { READ_LARGE_BATCHES } from "../../libraries/client/options/topic-limits.ts";
 import type { ConsumerRecord } from "../../libraries/client/reading/consumer-record.ts";
 import { countText } from "../../common/core/quantity-text.ts";
 import { topicPartitionName, type TopicPartition } from "../../common/core/topic-partition.ts";
@@ -37,10 +40,8 @@ export interface PartitionRange extends OffsetRange, LogBounds {
   readonly from: number;
   /** The offset of the position `until`, even if it lies in an open transaction. */
   readonly to: number;
-  /** The end of the records that the selection may read. */
-  readonly stableEnd: number;
-  /** The selection probably has no record from this offset on. */
-  wantedEnd: number;
+  /** The end of the log, or with `endsAtTransaction` its last stable offset. */
+  readonly readableEnd: number;
   /** The records after `from` that were left out, because their timestamps are well before a range of times. */
   earlyRecords: number;
 }
@@ -51,20 +52,30 @@ export interface SelectedRanges {
   readonly unavailable: readonly TopicPartition[];
   /** Takes the records whose own timestamp is in a range of times. Pass it to the reader of the ranges. */
   readonly accepts: ((record: ConsumerRecord, range: PartitionRange) => boolean) | undefined;
+  /** Pass it to the reader too. */
+  readonly transactionWaitMs?: number | undefined;
 }
 
 export interface ResolveOptions {
   readonly signal?: AbortSignal | undefined;
   /** Waits for a partition without a leader, and then throws. */
   readonly mustBeComplete?: boolean | undefined;
+  /** For lists that show what can be read now, and for readers that wait for new records. */
+  readonly endsAtTransaction?: boolean | undefined;
+  /** How long reading waits for an open transaction before it fails. Default: as long as a consumer does. */
+  readonly transactionWaitMs?: number | undefined;
 }
 
 /** Finds the offsets of a selection. */
 export async function resolveRanges(
   cluster: Cluster,
   request: RangeRequest,
-  { signal, mustBeComplete = false }: ResolveOptions = {},
+  options: ResolveOptions = {},
 ): Promise<SelectedRanges> {
+  const { signal, mustBeComplete = false, endsAtTransaction = false } = options;
+  const transactionWaitMs = endsAtTransaction
+    ? 0
+    : (options.transactionWaitMs ?? TRANSACTION_WAIT_MS);
   const { from, until, withUncommitted = false } = request;
   const call = { timeoutMs: mustBeComplete ? undefined : CALL_MAX_MS, signal };
   const partitions = await partitionsOf(cluster, request, signal);
@@ -84,28 +95,28 @@ export async function resolveRanges(
   const led = partitions.filter(({ isLed }) => isLed || mustBeComplete);
   const written = (await boundsOf(led, false)).map((one) => ({ ...one, end: one.bounds.end }));
   // This lookup comes last, so that a record that arrives meanwhile does not look held back.
-  const stable = withUncommitted ? written : await boundsOf(written, true);
+  const stable = withUncommitted || !endsAtTransaction ? written : await boundsOf(written, true);
   const logs = stable.map(({ topic, partition, end, bounds }) => {
     const { first } = bounds;
-    const stableEnd = Math.max(first, Math.min(end, bounds.end));
-    return { topic, partition, first, end: Math.max(first, end), stableEnd };
+    const readableEnd = Math.max(first, Math.min(end, bounds.end));
+    return { topic, partition, first, end: Math.max(first, end), readableEnd };
   });
   const offsetsAt = (at: LogPosition): Promise<number[]> =>
     offsetsWithin(
       cluster,
       logs.map((log) => ({ ...log, at })),
-      { ...call, withUncommitted },
+      { ...call, withUncommitted, transactionWaitMs },
     );
   const [starts, ends] = await Promise.all([offsetsAt(from), offsetsAt(until)]);
   const isFromEnd = from.kind === "latest" || from.kind === "last";
   const lateOffsets = until.kind === "time" ? LATE_OFFSETS_MAX : 0;
   const ranges = logs.map((log, index) => {
     const [found, to] = [starts[index]!, ends[index]!];
-    const start = isFromEnd ? Math.min(found, log.stableEnd) : found;
-    const stop = Math.min(log.stableEnd, to + lateOffsets);
-    return { ...log, from: start, to, wantedEnd: to, earlyRecords: 0, next: start, until: stop };
+    const start = isFromEnd ? Math.min(found, log.readableEnd) : found;
+    const stop = Math.min(log.readableEnd, to + lateOffsets);
+    return { ...log, from: start, to, earlyRecords: 0, next: start, until: stop };
   });
-  return { ranges, unavailable, accepts: timeFilterOf(request) };
+  return { ranges, unavailable, accepts: timeFilterOf(request), transactionWaitMs };
 }
 
 async function partitionsOf(
@@ -136,10 +147,7 @@ function timeFilterOf({ from, until }: RangeRequest): SelectedRanges["accepts"] 
   const untilMs = until.kind === "time" ? until.timestampMs : Infinity;
   return ({ offset, timestamp }, range) => {
     const isBeforeEnd = timestamp < untilMs;
-    if (offset >= range.to && untilMs < Infinity) {
-      range.wantedEnd = isBeforeEnd ? range.end : offset;
-      if (isBeforeEnd) readOnFrom(range, offset + 1);
-    }
+    if (offset >= range.to && untilMs < Infinity && isBeforeEnd) readOnFrom(range, offset + 1);
     // A list also pages to the records before its start, and a command that waits prints each new record.
     if (timestamp >= fromMs || offset < range.from || offset >= range.end) return isBeforeEnd;
     if (timestamp < fromMs - DISORDER_MS_MAX) range.earlyRecords++;
@@ -163,14 +171,24 @@ export function offsetsOf({
 
 /** Lets a range of times look for late records from this offset on. */
 export function readOnFrom(range: PartitionRange, offset: number): void {
-  range.until = Math.max(range.until, Math.min(range.stableEnd, offset + LATE_OFFSETS_MAX));
+  range.until = Math.max(range.until, Math.min(range.readableEnd, offset + LATE_OFFSETS_MAX));
 }
 
-/** The ranges that end early, at an open transaction. */
-export function heldRanges(ranges: readonly PartitionRange[]): PartitionRange[] {
-  return ranges.filter(
-    ({ until, stableEnd, wantedEnd }) => until >= stableEnd && wantedEnd > stableEnd,
+/** Waits for the transactions that are open in the ranges, so that a copy of them fails before it has begun. */
+export async function awaitTransactions(
+  cluster: Cluster,
+  { ranges, transactionWaitMs }: SelectedRanges,
+  signal?: AbortSignal,
+): Promise<void> {
+  const stable = await logBounds(cluster, ranges, { readCommitted: true, signal });
+  const open = ranges.filter(
+    ({ next, until }, index) => Math.max(next, stable[index]!.end) < until,
   );
+  for (const [topic, own] of Map.groupBy(open, (range) => range.topic)) {
+    const lasts = own.map((range) => ({ ...range, next: range.until - 1 }));
+    const options = { ranges: lasts, transactionWaitMs, signal };
+    for await (const _ of readRanges(cluster, topic, options, READ_LARGE_BATCHES));
+  }
 }
 
 /** Says what an answer lacks after its ranges were read. */
@@ -181,7 +199,6 @@ export function rangeNotes(
   return [
     ...emptyRangeNotes(request),
     ...unavailableNotes(unavailable),
-    ...openTransactionNotes(heldRanges(ranges)),
     ...lateRecordNotes(request, ranges),
   ];
 }
@@ -208,23 +225,20 @@ export function unavailableNotes(partitions: readonly TopicPartition[]): string[
   return [`The answer lacks records of partitions that are unavailable: ${namesOf(partitions)}.`];
 }
 
-export function openTransactionNotes(partitions: readonly TopicPartition[]): string[] {
-  if (partitions.length === 0) return [];
-  return [`The answer ends at a transaction that is still open in ${namesOf(partitions)}.`];
-}
-
 export function lateRecordNotes(
   request: RangeRequest,
   ranges: readonly PartitionRange[],
 ): string[] {
-  const unread = ranges.filter(({ next, until, stableEnd }) => next >= until && until < stableEnd);
+  const unread = ranges.filter(
+    ({ next, until, readableEnd }) => next >= until && until < readableEnd,
+  );
   if (request.until.kind !== "time" || unread.length === 0) return [];
   return [
     `The answer may lack records that were written long after their timestamp, because it has not read ${namesOf(unread)} to the end. To be sure, read to the end and compare the field timestamp.`,
   ];
 }
 
-function namesOf(partitions: readonly TopicPartition[]): string {
+export function namesOf(partitions: readonly TopicPartition[]): string {
   return listNames(partitions.map(({ topic, partition }) => topicPartitionName(topic, partition)));
 }
 

@@ -148,7 +148,10 @@ async function* awaitRecords(
   const isOwn = typeof from !== "string";
   const offsetMin = selection.from.kind === "offset" ? selection.from.offset : 0;
   const found = isOwn
-    ? await resolveRanges(kafka.cluster, selection, { mustBeComplete: true })
+    ? await resolveRanges(kafka.cluster, selection, {
+        mustBeComplete: true,
+        endsAtTransaction: true,
+      })
     : undefined;
   const ranges = new PartitionIndex(found?.ranges ?? []);
   const consumer = kafka.consume(topics, {

@@ -25,6 +25,8 @@ const PREFETCH_BYTES_MAX = 8 * MIB;
 /** A signal ends the scan early, and its notes then say so. */
 export interface ScanOptions extends ResolveOptions {
   readonly decoder: RecordDecoder;
+  /** Continues with the next topic if a transaction stays open, and counts its partition as unavailable. */
+  readonly skipsBlocked?: boolean;
   /** Gets each record of the range before the conditions do. */
   readonly onChecked?: ((record: ConsumerRecord) => void) | undefined;
 }
@@ -91,19 +93,28 @@ export class SelectionScan {
     topic: string,
     ranges: readonly PartitionRange[],
   ): AsyncGenerator<readonly ConsumerRecord[], void, undefined> {
-    const { signal, mustBeComplete, onChecked } = this.#options;
-    const { accepts: isInRange, unavailable } = this.#selected;
+    const { signal, mustBeComplete, skipsBlocked, onChecked } = this.#options;
+    const { accepts: isInRange, unavailable, transactionWaitMs } = this.#selected;
     const accepts: SelectedRanges["accepts"] = (record, range) => {
       if (isInRange?.(record, range) === false) return false;
       onChecked?.(record);
       return true;
     };
     const { withUncommitted } = this.#selection;
-    const scan = { ranges, accepts, signal, withUncommitted, filter: this.#filter };
+    const scan = {
+      ranges,
+      accepts,
+      signal,
+      withUncommitted,
+      transactionWaitMs,
+      filter: this.#filter,
+    };
     try {
       yield* scanRanges(this.#cluster, topic, scan);
     } catch (thrown) {
-      const isStall = thrown instanceof KafkaError && thrown.code === "TIMED_OUT";
+      const code = thrown instanceof KafkaError ? thrown.code : undefined;
+      const isStall =
+        code === "TIMED_OUT" || (code === "TRANSACTION_OPEN" && skipsBlocked === true);
       if (!isStall || mustBeComplete === true) throw thrown;
       const stalled = ranges.filter(({ next, until }) => next < until);
       this.#selected = { ...this.#selected, unavailable: [...unavailable, ...stalled] };

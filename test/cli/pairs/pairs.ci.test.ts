@@ -92,7 +92,7 @@ test("logins × transactions: a transactional id needs its own right", async () 
   await features.begin(["open"], "of-ada");
   assert.deepEqual(await bob.field("txn list", "transactionalId"), ["import"]);
   assert.equal((await bob.run("txn describe of-ada")).code, 4);
-  assert.deepEqual(await bob.field("consume orders -e", "value"), ["two"]);
+  assert.deepEqual(await bob.field("consume orders --idle 1s", "value"), ["two"]);
 });
 
 test("logins × three brokers: what a user may not see is called unknown", async () => {

@@ -127,7 +127,7 @@ export const consumeOptions = declareOptions({
   onOutOfRange: outOfRangePolicy,
   /** When offsets are committed. Default `processed`. */
   commit: commitMode.or("processed"),
-  /** Stops at the end that each partition has when reading begins. With `read_committed` that is its first open transaction. Default: reads forever. */
+  /** Stops at the end that each partition has when reading begins. It waits 75 seconds for a transaction that is open before that end. Default: reads forever. */
   until: oneOf("end"),
   /** The isolation level. `read_committed` skips records of open and aborted transactions. Default `read_committed`. */
   isolation: oneOf("read_committed", "read_uncommitted").or("read_committed"),

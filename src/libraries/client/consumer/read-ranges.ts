@@ -11,6 +11,7 @@ import { Consumer, insideOf } from "./consumer.ts";
 
 /** A range whose last offsets have no records is closed after this time at the latest. */
 const POLL_MS = 50;
+const WAITING_POLL_MS = 1_000;
 /** A fetch that waits at the end of one partition must not delay the others. */
 export const FETCH_WAIT_NEAR_END_MS = 20;
 const BATCH_LIMITS = { max: 2000, maxBytes: MIB };
@@ -33,6 +34,8 @@ export interface RangeOptions<Range extends OffsetRange> extends CallOptions {
   readonly accepts?: ((record: ConsumerRecord, range: Range) => boolean) | undefined;
   /** An empty batch follows after this time without a record. */
   readonly pollMs?: number | undefined;
+  /** How long {@link readRanges} waits for an open transaction. Default 0: a range ends at it. */
+  readonly transactionWaitMs?: number | undefined;
 }
 
 /**
@@ -48,12 +51,20 @@ export async function* readRanges<Range extends OffsetRange>(
 ): AsyncGenerator<ConsumerRecord[], void, undefined> {
   const ranges = options.ranges?.filter(({ next, until }) => next < until);
   if (ranges?.length === 0) return;
-  const consumer = new Consumer(cluster, topic, {
-    fetchWaitMs: FETCH_WAIT_NEAR_END_MS,
-    ...consume,
-    ...(ranges && { partitions: ranges.map(({ partition }) => partition), from: startsOf(ranges) }),
-    until: "end",
-  });
+  const consumer = new Consumer(
+    cluster,
+    topic,
+    {
+      fetchWaitMs: FETCH_WAIT_NEAR_END_MS,
+      ...consume,
+      ...(ranges && {
+        partitions: ranges.map(({ partition }) => partition),
+        from: startsOf(ranges),
+      }),
+      until: "end",
+    },
+    { rules: { transactionWaitMs: options.transactionWaitMs ?? 0 } },
+  );
   try {
     yield* pollRanges(consumer, options);
   } finally {
@@ -85,11 +96,23 @@ export async function* pollRanges<Range extends OffsetRange>(
   const byName = new Map(ranges.map((one) => [topicPartitionName(one.topic, one.partition), one]));
   const newDeadline = (): Deadline => options.deadline ?? core.cluster.deadline(options);
   const positions = new Map<string, number>();
+  const endRanges = (): void => {
+    for (const partition of core.partitions.values()) {
+      const until = byName.get(partition.name)?.until ?? Infinity;
+      if (partition.wanted?.kind === "start" || partition.position < until) continue;
+      partition.untilOffset = partition.position;
+      core.buffer.drop(partition);
+    }
+  };
   let deadline = newDeadline();
   do {
-    const polled = await pollWithin(deadline, consumer, pollMs);
+    const polled = await pollWithin(
+      deadline,
+      consumer,
+      core.waitsForTransaction ? WAITING_POLL_MS : pollMs,
+    );
     const records = ranges.length === 0 ? polled : inRanges(polled, byName, accepts);
-    let hasMoved = false;
+    let hasMoved = core.waitsForTransaction;
     for (const { name, position, wanted } of core.partitions.values()) {
       if (wanted?.kind === "start" || positions.get(name) === position) continue;
       hasMoved = true;
@@ -97,13 +120,9 @@ export async function* pollRanges<Range extends OffsetRange>(
       const range = byName.get(name);
       if (range !== undefined) range.next = Math.max(range.next, Math.min(position, range.until));
     }
+    endRanges();
     yield records;
-    for (const partition of core.partitions.values()) {
-      const until = byName.get(partition.name)?.until ?? Infinity;
-      if (partition.wanted?.kind === "start" || partition.position < until) continue;
-      partition.untilOffset = partition.position;
-      core.buffer.drop(partition);
-    }
+    endRanges();
     if (hasMoved) deadline = newDeadline();
   } while (!core.isFinished);
 }

@@ -13,9 +13,8 @@ import type { ReadingRules } from "../../../libraries/client/consumer/state/cons
 import { KafkaError } from "../../../libraries/client/errors.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import {
+  awaitTransactions,
   earlyRecordNotes,
-  heldRanges,
-  openTransactionNotes,
   offsetsOf,
   rangeNotes,
   type RangeRequest,
@@ -59,6 +58,8 @@ export interface ReadingFrom {
   /** More properties for the consumer. */
   readonly properties: ReadonlyMap<string, string>;
   readonly reading: Reading;
+  /** Waits for open transactions before the first record, so that they cannot end a copy halfway. */
+  readonly isCopied?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -81,6 +82,8 @@ export async function read(from: ReadingFrom, sink: RecordSink): Promise<string[
     const selected = await rangesToRead(cluster, reading, request, signal);
     const { unavailable } = selected;
     await printWarnings(terminal, startNotes(reading, request, selected));
+    if (from.isCopied === true && !uncommitted && reading.limits.count === Infinity)
+      await awaitTransactions(cluster, selected, signal);
     const isPattern =
       reading.regex &&
       (reading.group !== undefined || isEndless(reading) || request.topics.length === 0);
@@ -117,6 +120,7 @@ async function passRecords(
   const { terminal, cluster, consumer, selected, reading, signal } = source;
   const { choice, limits } = reading;
   const { clock } = cluster.platform;
+  const { core } = insideOf(consumer);
   const mode = reading.group === undefined ? "none" : reading.commits;
   if (mode === "all" && !signal.aborted) await commitPositions(consumer);
   const commits = mode === "none" ? undefined : new GroupCommits(consumer, clock);
@@ -144,7 +148,7 @@ async function passRecords(
       left -= wanted.length;
       const atEnd =
         reading.group === undefined
-          ? selected.ranges.every(({ next, stableEnd }) => next >= stableEnd)
+          ? selected.ranges.every(({ next, readableEnd }) => next >= readableEnd)
           : consumer.atEnd;
       await sink.afterPoll?.(atEnd && isEndless(reading));
       await commits?.commitIfDue();
@@ -155,7 +159,8 @@ async function passRecords(
       }
       // Records outside a range of times are not passed on, but show that the reading advances.
       const offsets = selected.accepts && selected.ranges.reduce((sum, { next }) => sum + next, 0);
-      if (records.length > 0 || (offsets ?? 0) > lastOffsets) lastMs = clock.monotonicMs();
+      if (records.length > 0 || (offsets ?? 0) > lastOffsets || core.waitsForTransaction)
+        lastMs = clock.monotonicMs();
       lastOffsets = offsets ?? 0;
       const silentMs = clock.monotonicMs() - lastMs;
       if (silentMs >= cluster.requestTimeoutMs) failure = lossOf(source);
@@ -186,12 +191,11 @@ function lossOf({ consumer, selected, reading }: Source): Problem | undefined {
 
 /** Says what a reading lacks that has reached its end, or has been idle for too long. */
 function endNotes({ consumer, selected, reading }: Source, request: RangeRequest): string[] {
+  if ((reading.group ?? reading.previewedGroup) !== undefined) return [];
   const { core } = insideOf(consumer);
   const own = selected.ranges.filter(
     ({ topic, partition }) => core.find(topic, partition) !== undefined,
   );
-  if ((reading.group ?? reading.previewedGroup) !== undefined)
-    return openTransactionNotes(heldRanges(own));
   const unavailable = own.filter(({ next, until }) => next < until);
   return [...rangeNotes(request, { ranges: own, unavailable }), ...earlyRecordNotes(selected)];
 }

@@ -84,6 +84,7 @@ export async function rangesToRead(
   const selected = await resolveRanges(cluster, request, {
     signal,
     mustBeComplete: !isEndless(reading),
+    endsAtTransaction: isEndless(reading),
   });
   const committed = await committedOffsets(cluster, previewedGroup);
   // A group that skipped a record because of its timestamp would never get it. So a time is a position here, as in Kafka.

@@ -3,9 +3,7 @@ import type { Kafka } from "../../../libraries/client/kafka.ts";
 import type { SchemaSerde } from "../../../common/schemas/schema-serde.ts";
 import {
   emptyRangeNotes,
-  heldRanges,
   lateRecordNotes,
-  openTransactionNotes,
   readOnFrom,
   unavailableNotes,
   type SelectedRanges,
@@ -24,7 +22,7 @@ import { incompleteRead } from "./incomplete-read.ts";
 import { byTime, inTimeOrder } from "./message-order.ts";
 import { rangeOf, type RecordChoice } from "./selection-query.ts";
 import { takeBackwards, takeRecords } from "./take-records.ts";
-import { boundsOf, rangesOf, type Bounds } from "./topic-bounds.ts";
+import { boundsOf, heldBackNotes, rangesOf, type Bounds } from "./topic-bounds.ts";
 
 /** A backward step that runs out of time is read again, which only delays a download. */
 const COMPLETE_STEP_MS_MAX = 10 * 60_000;
@@ -98,7 +96,7 @@ export class MessageReader {
       ...filter.notes({ isCounted: false }),
     ];
     const refutedNotes = filter.refutedNotes();
-    const [heldBack] = openTransactionNotes(heldRanges(ranges));
+    const [heldBack] = heldBackNotes(ranges);
     return {
       ...page,
       ...(withUncommitted ? { messages: await this.marked(topic, page.messages, signal) } : {}),
@@ -277,11 +275,14 @@ export class MessageReader {
   }
 
   /** The offsets before which a backward page begins. */
-  async #uppersOf(request: PageRequest, { ranges, accepts }: PageSource): Promise<Cursor> {
+  async #uppersOf(
+    request: PageRequest,
+    { ranges, accepts, transactionWaitMs }: PageSource,
+  ): Promise<Cursor> {
     const { before, to } = request;
     if (before !== undefined || to?.kind !== "time") {
-      return cursorOf(ranges, ({ partition, first, until, stableEnd }) => {
-        const end = to?.kind === "time" ? stableEnd : until;
+      return cursorOf(ranges, ({ partition, first, until, readableEnd }) => {
+        const end = to?.kind === "time" ? readableEnd : until;
         return Math.max(first, Math.min(end, before?.get(partition) ?? until));
       });
     }
@@ -289,7 +290,13 @@ export class MessageReader {
     for (const range of ranges) range.next = Math.min(range.to, range.until);
     const uppers = cursorOf(ranges, ({ next }) => next);
     const take = ({ partition, offset }: RawRecord): void => void uppers.set(partition, offset + 1);
-    await takeRecords(this.#kafka.cluster, { ...request, ranges, accepts, take });
+    await takeRecords(this.#kafka.cluster, {
+      ...request,
+      ranges,
+      accepts,
+      transactionWaitMs,
+      take,
+    });
     return uppers;
   }
 

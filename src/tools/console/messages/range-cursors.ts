@@ -20,9 +20,9 @@ export function startsOf(ranges: readonly PartitionRange[]): Cursor {
 
 /** The range as if its log ended at an earlier offset. */
 export function endingAt(range: PartitionRange, end = Infinity): PartitionRange {
-  if (end >= range.stableEnd) return range;
+  if (end >= range.readableEnd) return range;
   const until = Math.min(range.until, end);
-  return { ...range, until, end, stableEnd: end, wantedEnd: until };
+  return { ...range, until, end, readableEnd: end };
 }
 
 /** Number of offsets between two cursors. */

@@ -15,6 +15,7 @@ import {
 } from "../../../libraries/client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../../libraries/client/producer/copying/topic-writer.ts";
 import {
+  awaitTransactions,
   earlyRecordNotes,
   rangeNotes,
   type RangeRequest,
@@ -59,6 +60,7 @@ export async function replay(
   const range = selectionOf(topic, request);
   const filter = new RecordFilter(range, reader.decoder());
   const selected = await rangesOf(kafka, range, true);
+  await awaitTransactions(kafka.cluster, selected, signal);
   const total = countOffsets(selected);
   const partitions = await prepareTarget(kafka, topic, target);
   const copyOf = copierTo({ topic: target, partitions });

@@ -19,7 +19,7 @@ export interface Bars {
   readonly count: number;
 }
 
-interface SearchOptions extends Pick<QuestionOptions, "decoder" | "signal"> {
+interface SearchOptions extends Pick<QuestionOptions, "decoder" | "signal" | "transactionWaitMs"> {
   readonly bars: Bars;
   readonly report?: (progress: SearchProgress) => void;
 }

@@ -3,12 +3,7 @@ import { messageOf } from "../../../common/core/errors.ts";
 import { Turns } from "../../../common/platform/turns.ts";
 import { newUuid } from "../../../common/platform/uuid-v4.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
-import {
-  heldRanges,
-  openTransactionNotes,
-  unavailableNotes,
-  type RangeRequest,
-} from "../../selection/partition-ranges.ts";
+import { unavailableNotes, type RangeRequest } from "../../selection/partition-ranges.ts";
 import { RecordFilter } from "../../selection/record-filter.ts";
 import { matchesOf } from "../../selection/selection-scan.ts";
 import type { EventStream } from "../http/event-stream.ts";
@@ -22,7 +17,7 @@ import { rowOf } from "./message-row.ts";
 import { LINE_BYTES_MAX } from "./payload.ts";
 import { rangeOf, readRecordChoice, type Query } from "./selection-query.ts";
 import type { TailPosition } from "./tail-position.ts";
-import { boundsOf, rangesOf, type Bounds } from "./topic-bounds.ts";
+import { boundsOf, heldBackNotes, rangesOf, type Bounds } from "./topic-bounds.ts";
 import { withFields } from "./with-fields.ts";
 
 const EVERY_MS = 250;
@@ -138,15 +133,11 @@ export class Tail {
         const selected = await rangesOf(kafka, this.#range);
         const bounds = boundsOf(selected);
         // A busy topic always has an open transaction, but not the same one.
-        const stalled = heldRanges(selected.ranges).filter(
+        const stalled = selected.ranges.filter(
           ({ partition }) => before.get(partition)?.end === bounds.get(partition)?.end,
         );
         before = bounds;
-        notes = [
-          ...openTransactionNotes(stalled),
-          ...unavailableNotes(selected.unavailable),
-          ...notes,
-        ];
+        notes = [...heldBackNotes(stalled), ...unavailableNotes(selected.unavailable), ...notes];
       } catch (thrown) {
         notes.unshift(`The list may lack records: ${messageOf(thrown)}.`);
       }

@@ -38,7 +38,14 @@ interface Scan<Range extends OffsetRange> extends RangeScan<Range> {
 
 interface Backwards<T> extends Pick<
   Scan<PartitionRange>,
-  "topic" | "ranges" | "accepts" | "filter" | "withUncommitted" | "rows" | "signal"
+  | "topic"
+  | "ranges"
+  | "accepts"
+  | "filter"
+  | "withUncommitted"
+  | "transactionWaitMs"
+  | "rows"
+  | "signal"
 > {
   /** The offset in each partition before which reading starts. */
   readonly uppers: Cursor;

@@ -24,7 +24,8 @@ import {
   refuseUnusedChoices,
 } from "../messages/selection-query.ts";
 import { rangesOf } from "../messages/topic-bounds.ts";
-import { heldRanges, openTransactionNotes } from "../../selection/partition-ranges.ts";
+import { awaitTransactions } from "../../selection/partition-ranges.ts";
+import { endingAt } from "../messages/range-cursors.ts";
 import { Tail } from "../messages/tail.ts";
 import { withFields } from "../messages/with-fields.ts";
 import { csvField } from "../../../common/core/csv.ts";
@@ -103,12 +104,14 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
   app.get(`/api/topics/:name/messages.${format}`, async (context) => {
     const asked = pageRequestOf(context, context.req.param("name"), ["until"]);
     // Fetching the offsets first fails for a missing topic while the response can still have an error status.
-    const { ranges } = await rangesOf(state.kafka, rangeOf(asked.topic, asked), true);
-    const held = heldRanges(ranges);
-    // The same goes for a comparison of a hidden field.
-    if ((asked.where ?? []).length > 0) await state.reader.page({ ...asked, limit: 1 });
-    const ends = new Map(ranges.map(({ partition, stableEnd }) => [partition, stableEnd]));
+    const selected = await rangesOf(state.kafka, rangeOf(asked.topic, asked), true);
+    const ends = new Map(selected.ranges.map(({ partition, end }) => [partition, end]));
     const until = cursorOf(context.req.query("until")) ?? ends;
+    // The same goes for an open transaction, and for a comparison of a hidden field.
+    const ranges = selected.ranges.map((one) => endingAt(one, until.get(one.partition)));
+    if (asked.withUncommitted !== true)
+      await awaitTransactions(state.kafka.cluster, { ...selected, ranges }, context.req.raw.signal);
+    if ((asked.where ?? []).length > 0) await state.reader.page({ ...asked, limit: 1 });
     const request = { ...asked, partitions: [...ends.keys()], until, notes: new PageNotes() };
     const withNotes = context.req.query("notes") ?? "";
     if (!["", "last", "only"].includes(withNotes))
@@ -121,7 +124,7 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
         ? csvLine(request.topic, message, layout, parseExactJson)
         : `${messageLine(request.topic, message)}\n`;
     const out = new TextStream();
-    const response = out.response(
+    return out.response(
       format === "csv" ? "text/csv; charset=utf-8" : "application/x-ndjson; charset=utf-8",
       async () => {
         if (format === "csv") await out.write(csvHead(layout));
@@ -133,8 +136,7 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
             await out.write(lines);
             lines = "";
           }
-          if (withNotes !== "")
-            lines += notesText(format, [...openTransactionNotes(held), ...request.notes.all()]);
+          if (withNotes !== "") lines += notesText(format, request.notes.all());
         } finally {
           await out.write(lines);
         }
@@ -142,9 +144,6 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
       (error) =>
         format === "csv" ? `error,${csvField(error)}\r\n` : `${JSON.stringify({ error })}\n`,
     );
-    // A line with this note would keep the file from being imported.
-    for (const note of openTransactionNotes(held)) response.headers.set("moldau-held-back", note);
-    return response;
   });
 }
 

@@ -10,6 +10,7 @@ import {
   selectionOf,
 } from "../messages/selection-query.ts";
 import type { CountAnswer } from "../shared/question-api.ts";
+import { PAGE_WAIT_MS } from "../messages/topic-bounds.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 
 export function questionRoutes(app: Hono, state: ConsoleState): void {
@@ -35,14 +36,14 @@ export async function answer(
   state: ConsoleState,
   ask: (options: QuestionOptions) => Promise<object>,
 ): Promise<Response> {
-  const decoder = state.reader.decoder();
+  const common = { decoder: state.reader.decoder(), transactionWaitMs: PAGE_WAIT_MS };
   if (context.req.header("accept") !== "text/event-stream")
-    return context.json(await ask({ decoder, signal: context.req.raw.signal }));
+    return context.json(await ask({ ...common, signal: context.req.raw.signal }));
   const out = state.streams.open();
   const report = progressReporter<number>(state.kafka.cluster.platform.clock, out);
   return out.events(() =>
     ask({
-      decoder,
+      ...common,
       signal: out.signal,
       onProgress: ({ read, total }) => report(read / total),
     }).then(

@@ -57,7 +57,7 @@ export interface MessageRow {
  *
  * `GET /api/topics/:name/messages.ndjson` takes the same parameters and sends whole messages, one per line.
  * It has all of them, up to the end or up to the cursor `until`.
- * `messages.csv` is the same for spreadsheets. Their header `moldau-held-back` has the text of {@link MessagePage.heldBack}.
+ * `messages.csv` is the same for spreadsheets.
  */
 export interface MessagePage {
   readonly messages: readonly MessageRow[];

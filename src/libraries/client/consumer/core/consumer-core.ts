@@ -121,6 +121,11 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     return this.buffer.bytes + this.#fetcher.reservedBytes;
   }
 
+  /** Whether only an open transaction keeps the consumer from its end. */
+  get waitsForTransaction(): boolean {
+    return this.#fetcher.transactionWait.isWaiting;
+  }
+
   /** Starts fetching again after an error. Partitions with an error report it again. */
   retry(): void {
     this.buffer.requeueFailures(this.partitions.values());

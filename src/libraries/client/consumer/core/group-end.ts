@@ -184,12 +184,8 @@ export class GroupEnd {
   }
 
   #offsets(spec: number): Promise<Offsets> {
-    const { cluster, closing: signal, options } = this.#core;
-    const { readCommitted } = options;
-    return listOffsets(cluster, [...this.#partitions.values()], spec, {
-      signal,
-      readCommitted,
-    }).then(byName);
+    const { cluster, closing: signal } = this.#core;
+    return listOffsets(cluster, [...this.#partitions.values()], spec, { signal }).then(byName);
   }
 
   #warn(reasons: readonly string[]): void {

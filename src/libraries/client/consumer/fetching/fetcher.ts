@@ -22,6 +22,7 @@ import {
   type PartitionToFetch,
   type SessionRequest,
 } from "./fetch-session.ts";
+import { TransactionWait } from "./transaction-wait.ts";
 import { leaderOf, topicIdOf } from "../../reading/leaders.ts";
 import { retryPauseMs } from "../../reading/partition-retry.ts";
 import type { ReadingContext } from "../state/consumer-context.ts";
@@ -31,7 +32,7 @@ import { WakeTimer } from "../../reading/wake-timer.ts";
 const FULL_WAIT_MS = 20;
 /** How long a broker may hold a Fetch that leaves out partitions with full buffers. */
 const PARTIAL_FETCH_WAIT_MS = 50;
-/** The same in a round that leaves out partitions whose records wait for a retry, which can take hours. */
+/** The same in a round that leaves out partitions whose records wait for a retry, which can take hours, and at an open transaction. */
 const BLOCKED_FETCH_WAIT_MS = 500;
 /** Timeout of the request that ends a session. */
 const CLOSE_SESSION_MS = 500;
@@ -68,6 +69,7 @@ interface PlannedFetch {
  * errors, with new metadata.
  */
 export class Fetcher {
+  readonly transactionWait: TransactionWait;
   readonly #context: ReadingContext;
   readonly #brokers = new Map<number, FetchedBroker>();
   /** Recommended replicas that have failed. Leaders would recommend them again, so requests name no rack meanwhile. */
@@ -83,6 +85,7 @@ export class Fetcher {
 
   constructor(context: ReadingContext) {
     this.#context = context;
+    this.transactionWait = new TransactionWait(context);
     this.#timer = new WakeTimer(context.cluster.platform.clock, () => this.wake());
   }
 
@@ -257,7 +260,7 @@ export class Fetcher {
     else if (this.#waitsForFull(broker, nowMs)) return undefined;
     const maxBytes = this.#bytesToFetch(wanted.length);
     if (maxBytes === 0) return undefined;
-    const waitMs = options.fetchWaitMs;
+    const waitMs = this.transactionWait.isWaiting ? BLOCKED_FETCH_WAIT_MS : options.fetchWaitMs;
     const maxWaitMs = isPartial ? Math.min(waitMs, PARTIAL_FETCH_WAIT_MS) : waitMs;
     return { broker, wanted, maxBytes, maxWaitMs };
   }
@@ -435,6 +438,7 @@ export class Fetcher {
     const nowMs = this.#context.cluster.platform.clock.monotonicMs();
     for (const { partition } of wanted) if (partition.failures === 0) partition.answeredMs = nowMs;
     this.#noteLag();
+    this.transactionWait.check();
   }
 
   #noteLag(): void {

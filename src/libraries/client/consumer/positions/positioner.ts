@@ -138,20 +138,21 @@ export class Positioner {
 
   async #start(partitions: readonly AssignedPartition[]): Promise<boolean> {
     if (partitions.length === 0) return false;
-    const { options } = this.#context;
+    const { options, rules } = this.#context;
     const committed = await this.#committed(partitions);
     const epochs = new Map(
       [...committed].map(([one, place]) => [one, place?.leaderEpoch ?? NO_EPOCH]),
     );
     const outdated = await this.#withFormerLeaders(epochs);
     const led = partitions.filter((one) => !outdated.has(one));
-    const ends = options.untilEnd ? await this.#lookUp(led.map(endOf)) : undefined;
+    const endsAtStable = options.readCommitted && rules?.transactionWaitMs === 0;
+    const ends = options.untilEnd ? await this.#lookUp(led.map(endOf), endsAtStable) : undefined;
     const ready = ends === undefined ? led : led.filter((one) => ends.has(one));
     for (const [partition, { offset }] of ends ?? []) {
       const until = partition.before?.untilOffset ?? Infinity;
       partition.untilOffset = until === Infinity ? offset : until;
     }
-    const left = await this.#startAtCommitted(ready, committed);
+    const left = this.#startAtCommitted(ready, committed, ends);
     await this.#startWithoutCommit(left.filter((one) => !this.#startAtLostCommit(one)));
     if (left.some(({ progress }) => progress.start !== undefined)) this.#context.onStartToSave?.();
     return ready.some(({ wanted }) => wanted === undefined);
@@ -223,11 +224,12 @@ export class Positioner {
     return new Map(asked.map((one) => [one, byName.get(one.name)]));
   }
 
-  /** Sets positions to committed offsets. Returns the partitions without one. */
-  async #startAtCommitted(
+  /** Sets positions to committed offsets. Returns the partitions without one. With `ends`, no Fetch would show an offset beyond the log. */
+  #startAtCommitted(
     partitions: readonly AssignedPartition[],
     committed: Committed,
-  ): Promise<readonly AssignedPartition[]> {
+    ends: ReadonlyMap<AssignedPartition, PartitionOffset> | undefined,
+  ): readonly AssignedPartition[] {
     // The program may have chosen another start meanwhile.
     const asked = partitions.filter((one) => committed.has(one) && one.startsAt === undefined);
     const places = new Map<AssignedPartition, OffsetToCommit>();
@@ -235,12 +237,9 @@ export class Positioner {
       const place = committed.get(partition);
       if (place !== undefined) places.set(partition, place);
     }
-    const logEnds = await this.#endsBehind(places);
     for (const [partition, { offset, leaderEpoch, metadata }] of places) {
       if (!isStill(partition, "start")) continue;
-      const logEnd = offset > partition.untilOffset ? logEnds.get(partition)?.offset : Infinity;
-      // The end is requested again in the next round.
-      if (logEnd === undefined) continue;
+      const logEnd = ends?.get(partition)?.offset ?? Infinity;
       partition.progress.inherit({ offset, leaderEpoch, metadata });
       partition.reads.lastCommit = { offset, leaderEpoch, topicId: partition.topicId };
       if (offset <= logEnd) this.#begin(partition, offset, leaderEpoch);
@@ -250,24 +249,8 @@ export class Positioner {
       }
       if (partition.isRecreated) this.#context.rules?.onReset?.(partition);
     }
-    for (const partition of asked) {
-      const isUnanswered = places.has(partition) && isStill(partition, "start");
-      if (!isUnanswered) this.#restorePosition(partition);
-    }
+    for (const partition of asked) this.#restorePosition(partition);
     return partitions.filter((one) => isStill(one, "start") && !places.has(one));
-  }
-
-  /**
-   * The log ends of partitions whose committed offset is after `untilOffset`. It may be after the end of the log as
-   * well, which no Fetch would show.
-   */
-  async #endsBehind(
-    places: ReadonlyMap<AssignedPartition, OffsetToCommit>,
-  ): Promise<ReadonlyMap<AssignedPartition, PartitionOffset>> {
-    const behind = [...places].filter(([{ untilOffset }, { offset }]) => offset > untilOffset);
-    if (behind.length === 0) return new Map();
-    const lookups = behind.map(([partition]) => endOf(partition));
-    return this.#lookUp(lookups, false);
   }
 
   /**

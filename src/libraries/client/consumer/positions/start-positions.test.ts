@@ -190,19 +190,18 @@ const committedOnly = {
   onOutOfRange: "earliest",
 } as const;
 for (const [offset, state, asked] of [
-  [40, "at 40", ["stable end"]],
-  [41, "at 41", ["stable end", "end"]],
-  [50, "at 50", ["stable end", "end"]],
-  [51, "at 10", ["stable end", "end", "start"]],
+  [40, "at 40", ["end"]],
+  [50, "at 50", ["end"]],
+  [51, "at 10", ["end", "start"]],
 ] as const) {
   startTest(
-    `until the stable end 40 of a log that ends at 50, committed offset ${offset}: ${state}`,
+    `until the end 50 of a log that is stable up to 40, committed offset ${offset}: ${state}`,
     committedOnly,
     async (scene) => {
       scene.committed = [commit(offset)];
       const partition = scene.add();
       await scene.place(1_000);
-      assert.deepEqual([stateOf(partition), partition.untilOffset], [state, 40]);
+      assert.deepEqual([stateOf(partition), partition.untilOffset], [state, 50]);
       assert.deepEqual(scene.asked, ["committed t-0", ...asked.map(ofT0)]);
       assert.deepEqual(
         [partition.progress.committed.offset, partition.progress.mayCommitBack],
@@ -219,23 +218,6 @@ function former(state: State = {}): AssignedPartition {
   const partition = new AssignedPartition({ topic: "t", partition: 0 }, undefined);
   return withState(partition, { wanted: undefined, position: 35, committedOffset: 30, ...state });
 }
-
-startTest(
-  "a committed offset after the stable end waits for the end of the log",
-  committedOnly,
-  async (scene) => {
-    scene.committed = [commit(45)];
-    scene.faults.push(undefined, "NOT_LEADER_OR_FOLLOWER");
-    const partition = scene.add("t-0", { before: former({ position: 47, committedOffset: 45 }) });
-    await scene.place();
-    assert.deepEqual(
-      [stateOf(partition), partition.progress.committed.offset],
-      ["wants start", -1],
-    );
-    await scene.pass(1_000);
-    assert.equal(stateOf(partition), "at 47");
-  },
-);
 
 for (const [name, before, offset, state, mayCommitBack] of [
   ["its position if nobody has committed since", {}, 30, "at 35", false],
@@ -289,7 +271,7 @@ startTest(
 
 for (const [untilOffset, expected] of [
   [37, 37],
-  [Infinity, 40],
+  [Infinity, 50],
 ] as const) {
   startTest(
     `a member that returns with the end ${untilOffset} reads until ${expected}`,

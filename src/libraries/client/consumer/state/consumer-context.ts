@@ -19,6 +19,8 @@ export interface ReadingRules {
   readonly fetchesInRounds?: boolean;
   /** As in Kafka's other clients, a group begins at the end each time until the program has made its first commit. */
   readonly mayNeverCommit?: boolean;
+  /** How long `until: "end"` waits for an open transaction. With 0, the end is the last stable offset. */
+  readonly transactionWaitMs?: number | undefined;
   /** What earlier runs of the same consumer have read. */
   readonly history?: ReadHistory;
   /** The position was moved because the log does not have it: it was out of range, truncated, or of a deleted topic. */
@@ -47,6 +49,8 @@ export interface ReadingContext {
   readonly closing: AbortSignal;
   /** Whether an error waits for the program. Nothing is retried until the program asks for records again. */
   readonly isFailing: boolean;
+  /** Whether a loop waits for records. */
+  readonly isWaitedFor?: boolean;
   /** Ends the loop with an error. */
   fail(error: unknown): void;
   /** Requests metadata of the topic. */

@@ -186,7 +186,7 @@ async function readSource(replay: Replay, sink: RecordSink): Promise<void> {
     const cause = options.uncommitted ? "--uncommitted" : "isolation.level=read_uncommitted";
     await printWarnings(terminal, [`${UNCOMMITTED_COPY} ${cause}.`]);
   }
-  await printWarnings(terminal, await read(replay, sink));
+  await printWarnings(terminal, await read({ ...replay, isCopied: true }, sink));
 }
 
 async function toFile(replay: Replay, file: string): Promise<ExitCode> {
