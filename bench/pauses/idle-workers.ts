@@ -43,7 +43,7 @@ async function measure(clone: string, nodes: Nodes, load: (typeof LOADS)[number]
   const client = (await import(module)) as { connect: typeof connect };
   const [topic, deadLetter] = [
     await nodes.createTopic(load.partitions),
-    await nodes.createTopic(1),
+    await nodes.createTopic(1, { "retention.ms": "-1" }),
   ];
   const groups = Array.from({ length: load.groups }, (_, index) => `${topic}-${index}`);
   const clients = await Promise.all(

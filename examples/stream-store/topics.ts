@@ -102,8 +102,14 @@ export const unpaidOrders = topic("shop.orders-unpaid", {
 });
 
 /** Dead letter topics of `payments` and `inventory` for events that do not match the schema. */
-export const unreadableOrders = topic("shop.orders-unreadable", { partitions: 1 });
-export const unreadablePayments = topic("shop.payments-unreadable", { partitions: 1 });
+export const unreadableOrders = topic("shop.orders-unreadable", {
+  partitions: 1,
+  config: { "retention.ms": -1 },
+});
+export const unreadablePayments = topic("shop.payments-unreadable", {
+  partitions: 1,
+  config: { "retention.ms": -1 },
+});
 
 /** The orders that `payments` has given up. It runs them again from this topic, so no other service sees them twice. */
 export const failedOrders = topic("shop.orders-failed", {

@@ -41,7 +41,7 @@ class Service implements AsyncDisposable {
 
   static async open(options: ServiceOptions, settings: readonly string[] = []): Promise<Service> {
     const moldau = await Session.open(["auto.create.topics.enable=false", ...settings]);
-    await moldau.ok(["topic", "create", "orders", "dead", "-p", "1"]);
+    await moldau.ok(["topic", "create", "orders", "dead", "-p", "1", "-c", "retention.ms=-1"]);
     await moldau.ok(["produce", "orders"], { input: ORDERS.join("\n") });
     return new Service(moldau, await moldau.target.connect({ logger: silentLogger }), options);
   }

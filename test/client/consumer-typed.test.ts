@@ -141,7 +141,7 @@ test("records that cannot be decoded are skipped if the option says so", async (
 
 test("a dead letter has the record and its origin, and is written before the offset is committed", async () => {
   const orders = topic(await scene.makeTopic(), { value: json(Order) });
-  const deadLetter = await scene.makeTopic();
+  const deadLetter = await scene.makeTopic(1, { "retention.ms": "-1" });
   await sendRaw(orders.name, ['{"id":"a","total":1}', "{broken", '{"id":"b","total":2}']);
   const group = uniqueName("group");
   const consumer = kafka.consume(orders, { until: "end", group, onDecodeError: { deadLetter } });
@@ -171,7 +171,7 @@ test("a dead letter that cannot be written ends the loop, and its record is not 
   const orders = topic(await scene.makeTopic(), { value: json(Order) });
   await sendRaw(orders.name, ['{"id":"a","total":1}', "{broken"]);
   const group = uniqueName("group");
-  const deadLetter = await scene.makeTopic(1, { "max.message.bytes": "1" });
+  const deadLetter = await scene.makeTopic(1, { "max.message.bytes": "1", "retention.ms": "-1" });
   const consumer = kafka.consume(orders, { until: "end", group, onDecodeError: { deadLetter } });
   await assert.rejects(
     (async () => {

@@ -117,7 +117,10 @@ test("the recipe for reruns discards an invalid order, and runs the others again
 
 test("the recipe for a transaction with retries writes one invoice for each valid order", async () => {
   await using shop = await openShop(1, -2, 3);
-  await shop.kafka.admin.ensure([topic("invoices", { partitions: 1 }), topic("billing-dead")]);
+  await shop.kafka.admin.ensure([
+    topic("invoices", { partitions: 1 }),
+    topic("billing-dead", { config: { "retention.ms": -1 } }),
+  ]);
   const invoice = ({ total }: Order): string => (total < 0 ? assert.fail() : `${total}`);
   const working = shop.run("retried-transaction", { invoice, process: { env: { INSTANCE: "1" } } });
   await shop.scene.pause(30_000);
@@ -133,7 +136,10 @@ test("the recipe for a transaction with retries writes one invoice for each vali
 
 test("the recipe for a transaction with retries does not wait for the transaction of a crashed process", async () => {
   await using shop = await openShop(1);
-  await shop.kafka.admin.ensure([topic("invoices", { partitions: 1 }), topic("billing-dead")]);
+  await shop.kafka.admin.ensure([
+    topic("invoices", { partitions: 1 }),
+    topic("billing-dead", { config: { "retention.ms": -1 } }),
+  ]);
   const crashed = await shop.scene.connect({ clientId: "crashed" });
   const consumer = crashed.consume(orders, { group: "billing", commit: "manual" });
   const open = await crashed.transactionalProducer("billing-1").begin();

@@ -245,7 +245,7 @@ for (const acknowledge of ["implicit", "explicit"] as const) {
   test(`rejected jobs and those without attempts left become dead letters, with ${acknowledge} acknowledgement`, async () => {
     const [name, deadLetter] = [`failing-${acknowledge}`, `dead-${acknowledge}`];
     await scene.queue(kafka, name, { jobs: 4, configs: { "share.delivery.count.limit": 2 } });
-    await kafka.admin.createTopic({ name: deadLetter });
+    await kafka.admin.createTopic({ name: deadLetter, config: { "retention.ms": -1 } });
     const retry = { attempts: 3, delayMs: 10 };
     const share = kafka.share(name, { group: name, acknowledge, retry, deadLetter });
     const working = share.forEach(async (record) => {
@@ -264,7 +264,7 @@ for (const acknowledge of ["implicit", "explicit"] as const) {
 
 test("a job that ends each of its workers becomes a dead letter before the broker drops it", async () => {
   await scene.queue(kafka, "crashing", { jobs: 2, configs: { "share.delivery.count.limit": 3 } });
-  await kafka.admin.createTopic({ name: "crashed" });
+  await kafka.admin.createTopic({ name: "crashed", config: { "retention.ms": -1 } });
   const runs: number[] = [];
   while (!runs.includes(1)) {
     const worker = await scene.connect();
@@ -287,7 +287,10 @@ test("a job that ends each of its workers becomes a dead letter before the broke
 
 test("a job stays locked while its dead letter cannot be written", async () => {
   await scene.queue(kafka, "stuck", { jobs: 1, configs: LOCK });
-  await kafka.admin.createTopic({ name: "refusing", configs: { "max.message.bytes": 20 } });
+  await kafka.admin.createTopic({
+    name: "refusing",
+    configs: { "retention.ms": -1, "max.message.bytes": 20 },
+  });
   const share = kafka.share("stuck", { group: "stuck", deadLetter: "refusing" });
   const runs = new Runs();
   const working = share.forEach((record) => {

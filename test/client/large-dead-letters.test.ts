@@ -57,20 +57,6 @@ const readers: Record<string, (name: string, deadLetter: string) => Promise<void
 };
 
 for (const [reader, read] of Object.entries(readers)) {
-  test(`a compacted topic gets the dead letters of a ${reader} that have no key`, async () => {
-    const name = `${reader}-compacted`;
-    const configs = { "max.message.bytes": 2000, "cleanup.policy": "compact" };
-    await scene.queue(kafka, name);
-    await kafka.admin.createTopic({ name: `${name}-dead`, configs });
-    await scene.broker.topic(name).produce({ key: "a", value: noise(9000) }, { value: "later" });
-    await read(name, `${name}-dead`);
-    const letters = await scene.broker.topic(`${name}-dead`).records();
-    assert.deepEqual(letters.map(({ key, value }) => `${String(key)}=${String(value)}`).sort(), [
-      `${name}-0@0=`,
-      `${name}-0@1=later`,
-    ]);
-  });
-
   for (const [size, value, limit, omits] of [
     ["above-1-MiB", noise(1_100_000), 2_000_000, "nothing"],
     ["compressible", Buffer.alloc(9000), 2000, "nothing"],
@@ -83,7 +69,10 @@ for (const [reader, read] of Object.entries(readers)) {
       const deadLetter = `${name}-dead`;
       await scene.queue(kafka, name);
       await kafka.admin.alterConfigs({ type: "topic", name }, { "max.message.bytes": 2_000_000 });
-      await kafka.admin.createTopic({ name: deadLetter, configs: { "max.message.bytes": limit } });
+      await kafka.admin.createTopic({
+        name: deadLetter,
+        configs: { "max.message.bytes": limit, "retention.ms": -1 },
+      });
       await scene.broker.topic(name).produce({ value, headers: { id: "7" } }, { value: "later" });
       warnings.length = 0;
       await read(name, deadLetter);

@@ -58,7 +58,7 @@ for (const fault of ["stopped", 200, 302, 400, 401, 403, 404, 429, 500, 503] as 
 
 test("a member of a group waits beyond maxPollIntervalMs, commits nothing, and reports the outage", async (t) => {
   await fill("grouped", 3);
-  await kafka.admin.createTopic({ name: "grouped-dead" });
+  await kafka.admin.createTopic({ name: "grouped-dead", config: { "retention.ms": -1 } });
   const events: RegistryEvent[] = [];
   const listen = (event: unknown): void => void events.push(event as RegistryEvent);
   subscribe("moldau:client:registry", listen);

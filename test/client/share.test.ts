@@ -277,7 +277,10 @@ test("after its lock expires a record goes to another member, unless the lock wa
 });
 
 test("a job may take longer than its lock, and one that fails is tried again and then set aside", async () => {
-  const [topic, deadLetter] = [await scene.makeTopic(2), await scene.makeTopic()];
+  const [topic, deadLetter] = [
+    await scene.makeTopic(2),
+    await scene.makeTopic(1, { "retention.ms": "-1" }),
+  ];
   await scene.produce(topic, 4, { partitions: 2 });
   const group = await makeGroup({ "share.record.lock.duration.ms": 4 * lockMs });
   const retry = { attempts: 2, delayMs: 6 * lockMs };
@@ -543,7 +546,7 @@ test("an error of a record that cannot be decoded has the record, to be acknowle
 });
 
 test("records that cannot be decoded are rejected, released or sent to a dead-letter topic, as the options say", async () => {
-  const dead = await scene.makeTopic();
+  const dead = await scene.makeTopic(1, { "retention.ms": "-1" });
   const policies = ["reject", "release", { deadLetter: dead }] as const;
   for (const onDecodeError of policies) {
     const limit = { "share.delivery.count.limit": 2 };

@@ -302,7 +302,10 @@ test("a share group has its letters on its page and on that of their topic, and 
   await using cluster = await ConsoleCluster.start();
   const { kafka } = cluster;
   const { clock } = kafka.cluster.platform;
-  await kafka.admin.createTopics([{ name: "orders" }, { name: "dead" }]);
+  await kafka.admin.createTopics([
+    { name: "orders" },
+    { name: "dead", config: { "retention.ms": -1 } },
+  ]);
   await kafka.producer().send("dead", letter({ offset: 1 }));
   const share = kafka.share("orders", { group: "billing", deadLetter: "dead" });
   const runs: string[] = [];

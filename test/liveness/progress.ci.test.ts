@@ -119,7 +119,10 @@ test("a worker starts although its broker does not yet know the dead letter topi
       .filter((one) => one.localAddress === `node-${lagging}` && one.remotePort === 9093)
       .map((one) => one.hold());
     const assignments = [[active]];
-    await observer.admin.createTopic({ name: "g-dead", assignments }, { waitForLeaders: false });
+    await observer.admin.createTopic(
+      { name: "g-dead", assignments, config: { "retention.ms": -1 } },
+      { waitForLeaders: false },
+    );
     const worker = kafka.worker(input, { group: "g" }, () => undefined);
     await scene.pause(500);
     for (const release of releases) release();

@@ -43,7 +43,8 @@ test("the metrics agree with the list of failures in a generated history", () =>
 test("a consumer's outage shows until its letters have run again, and a group without notes has no series", () =>
   MonitoredCluster.run([BOTH], async (cluster) => {
     const kafka = await cluster.startAll();
-    for (const name of ["orders", "dead"]) await kafka.admin.createTopic({ name, partitions: 1 });
+    for (const name of ["orders", "dead"])
+      await kafka.admin.createTopic({ name, partitions: 1, config: { "retention.ms": -1 } });
     await kafka.admin.alterGroupOffsets("plain", [{ topic: "orders", partition: 0, offset: 0 }]);
     await cluster.untilSums({ kafka_consumergroup_lag: 0, [AGE]: undefined, [LETTERS]: undefined });
     let isDown = true;
@@ -72,7 +73,8 @@ test("a consumer's outage shows until its letters have run again, and a group wi
 test("the letters of a share group count under its own name", () =>
   MonitoredCluster.run([BOTH, BOTH, BOTH], async (cluster) => {
     const kafka = await cluster.startAll();
-    for (const name of ["jobs", "dead"]) await kafka.admin.createTopic({ name, partitions: 2 });
+    for (const name of ["jobs", "dead"])
+      await kafka.admin.createTopic({ name, partitions: 2, config: { "retention.ms": -1 } });
     await kafka.producer().sendAll(
       "jobs",
       ["a", "b", "c"].map((value) => ({ value, partition: 0 })),

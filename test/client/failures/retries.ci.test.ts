@@ -331,21 +331,11 @@ for (const retry of [undefined, {}]) {
   });
 }
 
-test("a dead letter topic that would lose letters fails the start or causes a warning", async () => {
+test("a missing dead letter topic fails the start", async () => {
   const scene = await open("a");
-  const start = async (config?: Record<string, string>): Promise<void> => {
-    const deadLetter = uniqueName("dead");
-    if (config !== undefined) await kafka.admin.ensure(topic(deadLetter, { config }));
-    await scene.consume({ deadLetter }).forEach(handler());
-  };
-  await assert.rejects(start(), /does not exist/);
-  await assert.rejects(start({ "cleanup.policy": "compact" }), /is compacted/);
-  warnings.length = 0;
-  await start({ "retention.ms": "-1" });
-  await start({ "retention.ms": "86400000" });
-  assert.deepEqual(
-    warnings.map(({ retention }) => retention),
-    ["retention.ms=86400000"],
+  await assert.rejects(
+    scene.consume({ deadLetter: uniqueName("dead") }).forEach(handler()),
+    /does not exist/,
   );
 });
 

@@ -192,7 +192,11 @@ export async function checkShareLetters(kafka: Kafka, seed: number): Promise<voi
   const random = new SimRandom(seed, "jobs");
   const run = `seed-${seed}`;
   for (const kind of ["typed", "bytes", "dead"])
-    await kafka.admin.createTopic({ name: `${run}-${kind}`, partitions: random.between(1, 3) });
+    await kafka.admin.createTopic({
+      name: `${run}-${kind}`,
+      partitions: random.between(1, 3),
+      config: { "retention.ms": -1 },
+    });
   const jobs = await writeJobs(kafka, random, run);
   await Promise.all(["a", "b"].map((group) => new Group(kafka, seed, { run, group }, jobs).run()));
 }

@@ -36,7 +36,10 @@ after(() => scene[Symbol.asyncDispose]());
 /** A topic and a share group of this name, whose workers have never read the dead letter topic with these letters. */
 async function queue(name: string, letters: readonly LetterFacts[] = []): Promise<string> {
   const dead = `${name}-dead`;
-  await kafka.admin.createTopics([{ name }, { name: dead, partitions: 2 }]);
+  await kafka.admin.createTopics([
+    { name },
+    { name: dead, partitions: 2, config: { "retention.ms": -1 } },
+  ]);
   await using share = kafka.share(name, { group: name });
   await share.ready();
   const records = letters.map((facts) =>
@@ -203,15 +206,15 @@ test("a worker that may only write letters continues, and runs them with the per
   assert.deepEqual(worker.offsets, [0, 1]);
 });
 
-test("a compacted topic takes letters, and requests once it is no longer compacted", async () => {
+test("a topic that has become compacted takes requests once it is no longer compacted", async () => {
   const resource = { type: "topic", name: await queue("compact") } as const;
-  await kafka.admin.alterConfigs(resource, { "cleanup.policy": "compact" });
   await send("compact", 1);
   const keys: unknown[] = [];
   await using _ = await startWorker("compact", (job) => keys.push(job.key) === 1 && job.reject(), {
     from: "earliest",
   });
   await untilListed("compact", /^1 dead/);
+  await kafka.admin.alterConfigs(resource, { "cleanup.policy": "compact" });
   const rerun = () => kafka.admin.rerunDeadLetters("compact", { all: true, topic: resource.name });
   await assert.rejects(rerun(), { remedy: /cleanup.policy=delete/ });
   await kafka.admin.alterConfigs(resource, { "cleanup.policy": "delete" });

@@ -17,7 +17,10 @@ before(async () => {
 after(() => scene[Symbol.asyncDispose]());
 
 test("schemas and share groups: jobs are read with the worker's schema, and their dead letters keep theirs", async () => {
-  await kafka.admin.createTopics([{ name: "jobs" }, { name: "dead" }]);
+  await kafka.admin.createTopics([
+    { name: "jobs" },
+    { name: "dead", config: { "retention.ms": -1 } },
+  ]);
   await configureShareGroup(kafka, "jobs");
   await kafka.producer().sendAll(orderTopic("jobs"), someOrders(2));
   const schema = {

@@ -69,7 +69,7 @@ test("schemas and logins: a known schema needs only read, and a reader without i
 
 test("logins and share groups: a job waits for the right to write its dead letter", async () => {
   await scene.queue(admin, "jobs", { jobs: 3 });
-  await admin.admin.createTopic({ name: "dead" });
+  await admin.admin.createTopic({ name: "dead", config: { "retention.ms": -1 } });
   const share = (await scene.logIn("worker")).share("jobs", {
     group: "jobs",
     deadLetter: "dead",

@@ -3,7 +3,7 @@ import { SimHttp } from "../../../src/common/platform/simulated/http.ts";
 import { commandPlatform, moldauHere } from "../../cli/moldau.fixture.ts";
 import type { openShop } from "./shop.fixture.ts";
 
-type Shop = Awaited<ReturnType<typeof openShop>>;
+type Shop = Pick<Awaited<ReturnType<typeof openShop>>, "broker" | "hasUsers">;
 
 /** Runs a command line as the administrator. */
 export async function runCommand({ broker, hasUsers }: Shop, line: string): Promise<void> {

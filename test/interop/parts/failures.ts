@@ -38,7 +38,11 @@ class Shop {
 
   async open(): Promise<void> {
     for (const topic of ["orders", "orders-dead"])
-      await this.#kafka.admin.createTopic({ name: topic, partitions: PARTITIONS });
+      await this.#kafka.admin.createTopic({
+        name: topic,
+        partitions: PARTITIONS,
+        config: { "retention.ms": -1 },
+      });
     for (const group of [...GROUPS, ...GROUPS]) this.#startMember(group);
     await this.#order(["plain", "plain", "poison"], 60);
     await this.#untilRead();

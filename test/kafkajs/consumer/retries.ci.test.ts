@@ -306,7 +306,7 @@ test("an option or a dead letter topic that would lose records is refused", asyn
   await scene.client.admin.createTopic({ name: "table", config: { "cleanup.policy": "compact" } });
   for (const [deadLetter, message] of [
     ["missing", /does not exist/],
-    ["table", /is compacted/],
+    ["table", /has cleanup.policy=compact/],
     [TOPIC, /come back forever/],
   ] as const) {
     const consumer = scene.consumer({ failures: { deadLetter } });

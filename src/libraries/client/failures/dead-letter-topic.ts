@@ -2,10 +2,9 @@ import {
   DEAD_LETTER_FORMS,
   needsSmallerForm,
   omissionWarning,
-  withOriginAsKey,
-  type DeadLetterOrigin,
   type DeadLetterForm,
 } from "../../../common/records/dead-letter-forms.ts";
+import { commandFor } from "../../../common/core/shell-word.ts";
 import { backoffMs } from "../../../common/wire/backoff.ts";
 import { describeConfigs } from "../admin/configs.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
@@ -92,6 +91,7 @@ export class DeadLetterTopic {
   readonly #cluster: Cluster;
   readonly #topic: string;
   readonly #producers = new Map<DeadLetterForm["compression"], Producer>();
+  #isChecked = false;
   #isClosed = false;
 
   /** The topic that the option `onDecodeError` names, if it names one. */
@@ -125,10 +125,9 @@ export class DeadLetterTopic {
     });
   }
 
-  /** Throws `INVALID_ARGUMENT` if compaction would delete letters, and warns if retention would. */
-  async checkKeepsLetters(options: CallOptions): Promise<void> {
+  /** Throws `INVALID_ARGUMENT` if the topic would delete letters, unless the program has declared that very limit. */
+  async checkKeepsLetters(options: CallOptions, declared?: TopicShape): Promise<void> {
     const topic = this.#topic;
-    const { logger } = this.#cluster;
     const [outcome] = await describeConfigs(
       this.#cluster,
       [{ type: "topic", name: topic }],
@@ -136,33 +135,35 @@ export class DeadLetterTopic {
     );
     const settings = new Map(outcome?.value?.map(({ name, value }) => [name, value]));
     if (settings.size === 0) {
-      logger.warn("it is not known whether the dead letter topic keeps its letters", {
+      this.#cluster.logger.warn("it is not known whether the dead letter topic keeps its letters", {
         topic,
         reason: outcome?.error?.message,
-        remedy: "Give the consumer the permission DescribeConfigs on that topic.",
+        remedy: "Give the program the permission DescribeConfigs on that topic.",
       });
     }
-    if (settings.get("cleanup.policy")?.includes("compact") === true) {
-      const message = `the dead letter topic ${topic} is compacted, so letters with the same key would be lost`;
-      const remedy = "Use a topic with cleanup.policy=delete.";
-      throw clientError("INVALID_ARGUMENT", message, { context: { topic }, remedy });
+    const policy = settings.get("cleanup.policy") ?? "";
+    const fixes = policy.includes("compact") ? [["cleanup.policy", "delete"]] : [];
+    for (const name of policy === "" ? [] : ["retention.ms", "retention.bytes"]) {
+      const limit = Number(settings.get(name) ?? -1);
+      if (limit >= 0 && limit !== Number(declared?.config?.[name])) fixes.push([name, "-1"]);
     }
-    const limits = ["retention.ms", "retention.bytes"].filter(
-      (name) => Number(settings.get(name) ?? -1) >= 0,
-    );
-    if (limits.length === 0 || settings.get("cleanup.policy") === "") return;
-    logger.warn(
-      "retention deletes the letters of the dead letter topic, even if they never ran again",
+    if (fixes.length === 0) return;
+    const found = fixes.map(([name]) => `${name}=${settings.get(name!)}`).join(" and ");
+    const flags = fixes.map((fix) => `-c ${fix.join("=")}`);
+    throw clientError(
+      "INVALID_ARGUMENT",
+      `the dead letter topic ${topic} has ${found}, so letters would be lost`,
       {
-        topic,
-        retention: limits.map((name) => `${name}=${settings.get(name)}`).join(" "),
-        remedy: `To keep them, set ${limits.join(" and ")} of that topic to -1.`,
+        context: { topic },
+        remedy: `Run \`${commandFor("topic alter", topic, flags)}\`.`,
       },
     );
   }
 
-  send({ record, part, cause }: RecordDecodeError): Promise<void> {
-    return this.#send(record, { part, error: messageWithCausesOf(cause) }, undefined);
+  async send({ record, part, cause }: RecordDecodeError): Promise<void> {
+    if (!this.#isChecked) await this.checkKeepsLetters({});
+    this.#isChecked = true;
+    await this.#send(record, { part, error: messageWithCausesOf(cause) }, undefined);
   }
 
   /** Retries until the letter is acknowledged, and then resolves with true. Resolves with false once it is no longer wanted. */
@@ -214,7 +215,7 @@ export class DeadLetterTopic {
     for (const [index, { compression, omits }] of [...withStack, ...DEAD_LETTER_FORMS].entries()) {
       const kept = index < withStack.length ? facts : { ...facts, errorStack: undefined };
       const letter = { ...buildLetter(record, kept, omits), partition };
-      refusal = await this.#write(compression, letter, record.origin);
+      refusal = await this.#write(compression, letter);
       if (refusal !== undefined) continue;
       if (omits === undefined) return;
       const { topic, offset } = record;
@@ -233,7 +234,6 @@ export class DeadLetterTopic {
   async #write(
     compression: DeadLetterForm["compression"],
     letter: RawRecord,
-    origin: DeadLetterOrigin,
   ): Promise<KafkaError | undefined> {
     if (this.#isClosed) throw clientError("CLOSED", "the consumer is closed");
     const producer =
@@ -245,8 +245,6 @@ export class DeadLetterTopic {
       return undefined;
     } catch (thrown) {
       if (isKafkaError(thrown) && needsSmallerForm(thrown.code)) return thrown;
-      if (isKafkaError(thrown) && thrown.code === "INVALID_RECORD" && letter.key === null)
-        return this.#write(compression, withOriginAsKey(letter, origin), origin);
       // A producer that was refused its id stays unusable, even after the user is allowed to write.
       if (this.#producers.get(compression) === producer) this.#producers.delete(compression);
       void producer.close().catch(() => undefined);

@@ -70,7 +70,7 @@ export class RecordRetries {
       { signal, timeoutMs: Infinity },
       this.#policy.declaredDeadLetter,
     );
-    await this.#deadLetters?.checkKeepsLetters({ signal });
+    await this.#deadLetters?.checkKeepsLetters({ signal }, this.#policy.declaredDeadLetter);
   }
 
   /**

@@ -33,11 +33,12 @@ export class FailedJobs {
       deadLetter === undefined ? undefined : new DeadLetterTopic(context.cluster, deadLetter);
   }
 
-  /** Learns the delivery limit. Throws if the dead letter topic is missing, before any job depends on it. */
+  /** Learns the delivery limit. Throws if the dead letter topic cannot keep letters, before any job depends on it. */
   async prepare(): Promise<void> {
     if (this.#deadLetters === undefined) return;
     const { cluster, options, closing: signal } = this.#context;
     await this.#deadLetters.checkExists({ signal }, this.#policy.declaredDeadLetter);
+    await this.#deadLetters.checkKeepsLetters({ signal }, this.#policy.declaredDeadLetter);
     const group = { type: "group", name: options.group } as const;
     const [outcome] = await describeConfigs(cluster, [group], { signal });
     const settings = outcome?.value ?? [];

@@ -1,5 +1,12 @@
 import { commandFor, shellWord } from "../../../common/core/shell-word.ts";
 
+/** Managed services do not document with which of these errors they refuse a setting. */
+export const POLICY_CODES: ReadonlySet<string | undefined> = new Set([
+  "POLICY_VIOLATION",
+  "INVALID_CONFIG",
+  "INVALID_REQUEST",
+]);
+
 /** What a declaration says about the topic in the cluster. */
 export interface TopicShape {
   readonly name: string;

@@ -8,13 +8,13 @@ import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
 import type { ForEach } from "../consumer/loops/for-each.ts";
 import { Gauges } from "../diagnostics/gauges.ts";
 import { isRetriableError } from "../errors.ts";
+import { createDeadLetterTopic } from "../failures/create-dead-letter-topic.ts";
 import { loggable } from "../failures/record-retries.ts";
 import { InstanceLock } from "../group/epoch/instance-lock.ts";
 import { consumerCloseOptions, type ConsumerCloseOptions } from "../reading/consumer-arguments.ts";
 import type { TopicsToRead } from "../reading/topic-selection.ts";
 import type { AnyTopic } from "../topics/topic.ts";
 import { CodecWatch } from "./codec-watch.ts";
-import { createDeadLetterTopic } from "./create-dead-letter-topic.ts";
 import { checkWorkerFunction, guardedWork } from "./guarded-work.ts";
 import { warnOfReplay } from "./replay-warning.ts";
 import { warnIfNothingMatches, warnOfOtherFunction } from "./topic-warnings.ts";
@@ -185,8 +185,9 @@ export class Worker implements AsyncDisposable {
     if (this.#stopRequest.signal.aborted) return;
     await this.#extension?.prepare(this.#stopRequest.signal);
     if (this.#stopRequest.signal.aborted) return;
+    const { cluster, selection, closing: signal } = this.#core;
     if (consume.deadLetter !== undefined)
-      await createDeadLetterTopic(this.#core, consume.deadLetter);
+      await createDeadLetterTopic(cluster, consume.deadLetter, selection.names ?? [], { signal });
     if (this.#loop === undefined && !this.#settings.hasChosenStart)
       await warnOfReplay(this.#core, this.#settings.group);
     this.#loop = insideOf(this.#consumer).loop({
