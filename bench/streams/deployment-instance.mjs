@@ -19,7 +19,7 @@ const orders = app.stream(declare("orders"));
 orders.count("orders-per-customer");
 if (addsStep) orders.count("added");
 orders
-  .lookup(customers)
+  .lookup(customers, { orFirstRow: false })
   .map(([order, customer]) => ({ ...order, found: customer?.id }))
   .to(declare("results"));
 

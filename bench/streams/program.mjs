@@ -28,7 +28,7 @@ const loads = {
   sessions: () => countIn(session({ gapMs, graceMs })),
   join: () =>
     clicks
-      .lookup(app.table(jsonTopic(job.users)))
+      .lookup(app.table(jsonTopic(job.users)), { orFirstRow: false })
       .map(([click, user]) => ({ page: click.page, plan: user?.plan })),
 };
 loads[job.load]().to(jsonTopic(job.name));

@@ -16,10 +16,10 @@ export function q3(auctions: Table<string, Auction>, persons: Table<string, Pers
     .map(([{ id }, { name, city, state }]) => ({ name, city, state, id }));
 }
 
-/** Winning bids: the highest bid while an auction is open. The first of equal bids wins. */
+/** Winning bids: the highest bid while an auction is open, so not before it exists. The first of equal bids wins. */
 export function q9(bidsByAuction: Stream<string, Bid>, auctions: Table<string, Auction>) {
   return bidsByAuction
-    .lookup(auctions)
+    .lookup(auctions, { orFirstRow: false })
     .flatMap(([bid, auction]) =>
       auction && bid.dateTime <= auction.expires ? [{ auction, bid }] : [],
     )

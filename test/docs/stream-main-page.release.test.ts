@@ -69,9 +69,9 @@ test("the query is right on a backlog with a newly loaded table, and after each 
     return commandsOf({ cluster }).ok(`${line.replace("--step revenue", `--step ${step}`)} --yes`);
   };
   assert.deepEqual(await deploy({}), [20, 10]);
-  const options = `dropped: ["revenue"], startFrom: { doubled: "history",`;
+  const options = `dropped: ["revenue"], startFrom: { doubled: "history" }, idleMs`;
   assert.deepEqual(
-    await deploy({ '"revenue"': '"doubled"', "+ sale": "+ 2 * sale", "startFrom: {": options }),
+    await deploy({ '"revenue"': '"doubled"', "+ sale": "+ 2 * sale", idleMs: options }),
     [40, 20],
   );
   await reset("doubled");

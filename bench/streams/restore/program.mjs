@@ -18,7 +18,7 @@ const app = streams(job.name);
 const customers = app.table(jsonTopic("customers"));
 const totals = app
   .stream(jsonTopic("orders"))
-  .lookup(customers)
+  .lookup(customers, { orFirstRow: false })
   .aggregate("totals", { start: () => ({}), add: (_total, [order]) => order });
 
 async function cpuOf(work) {

@@ -9,6 +9,7 @@ import type { Sources } from "./topology/api.ts";
 import { compile } from "./topology/compile.ts";
 import type { TopologyDescription } from "./topology/description.ts";
 import { Graph } from "./topology/graph.ts";
+import { refuseLostTombstones } from "./topology/lost-tombstones.ts";
 import { streamsOptions, type StreamsOptions } from "./topology/options.ts";
 import type { Plan } from "./topology/plan.ts";
 import { SourceSteps } from "./topology/sources.ts";
@@ -41,7 +42,9 @@ class Program extends SourceSteps {
   }
 
   get plan(): Plan {
-    return (this.#plan ??= compile(this.graph, this.#options));
+    this.#plan ??= compile(this.graph, this.#options);
+    refuseLostTombstones(this.#plan);
+    return this.#plan;
   }
 
   describe(): TopologyDescription {

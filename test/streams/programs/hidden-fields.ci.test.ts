@@ -13,7 +13,7 @@ test("the state, dead letters and last error of a program do not show a hidden f
   await using features = await Features.start();
   const { cluster, kafka } = features;
   await kafka.admin.ensure(customers);
-  await kafka.admin.createTopic({ name: "dead" });
+  await kafka.admin.createTopic({ name: "dead", config: { "retention.ms": -1 } });
   for (const email of ["PRIVATE-valid", "PRIVATE-before", "PRIVATE-after"]) {
     await kafka.producer().send(customers, { key: "1", value: { email } });
   }

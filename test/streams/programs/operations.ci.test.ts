@@ -12,8 +12,9 @@ test("the topics of a program are internal, and topics with similar names are no
   const { ok, run, field } = commandsOf(features);
   const shop = new Shop(features.cluster);
   await (await shop.start("a")).close();
-  const similar = ["ship-manifest", "ship-status", "shop-own-changelog"];
-  await features.kafka.admin.createTopics(similar.map((name) => ({ name })));
+  const created = ["ship-manifest", "ship-status", "shop-own-changelog"];
+  await features.kafka.admin.createTopics(created.map((name) => ({ name })));
+  const similar = [...created, "shop-dead"].sort();
   assert.deepEqual(await field("topic list sh.*", "topic"), similar);
   assert.deepEqual(await field("topic describe shop-status ship-status", "internal"), [
     true,

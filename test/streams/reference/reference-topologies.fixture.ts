@@ -24,6 +24,10 @@ const [a, b, out, dead] = [
   topic("dead", text),
 ];
 
+/** The errors of the records for which only Moldau writes dead letters. */
+const DROPPED_BY_KAFKA_STREAMS =
+  /^its (key is null|(join )?window has closed)|^it is older than the history/;
+
 const size = { sizeMs: 10, graceMs: 5 };
 const near = { beforeMs: 10, afterMs: 10, graceMs: 5 };
 const versioned = { historyMs: 20 };
@@ -92,9 +96,12 @@ export const topologies: Readonly<Record<string, (app: App) => void>> = {
     pairs(app.stream(a).outerJoin("j", app.stream(b), { ...near, beforeMs: 0 })),
   "lookup-inner": (app) => pairs(app.stream(a).lookup(app.table(b)).filter(isMatch)),
   "lookup-left": (app) => pairs(app.stream(a).lookup(app.table(b))),
-  "lookup-versioned": (app) => pairs(app.stream(a).lookup(app.table(b, versioned))),
+  "lookup-versioned": (app) =>
+    pairs(app.stream(a).lookup(app.table(b, versioned), { orFirstRow: false })),
   "lookup-versioned-grace": (app) =>
-    pairs(app.stream(a).lookup(app.table(b, versioned), { name: "j", graceMs: 5 })),
+    pairs(
+      app.stream(a).lookup(app.table(b, versioned), { name: "j", graceMs: 5, orFirstRow: false }),
+    ),
   "global-inner": (app) => pairs(app.stream(a).lookup(app.globalTable(b), by).filter(isMatch)),
   "global-left": (app) => pairs(app.stream(a).lookup(app.globalTable(b), by)),
   "tables-inner": (app) => rows(app.table(a).join("j", app.table(b))),
@@ -139,6 +146,8 @@ export async function resultsOf(
     if (!read.includes(topic)) continue;
     await test.send(topic, { key, value, timestamp: time });
     for (const one of [...(await test.read(out)), ...(await test.read(dead))]) {
+      if (DROPPED_BY_KAFKA_STREAMS.test(one.headers.text("moldau.deadletter.error") ?? ""))
+        continue;
       // A dead letter has the time of its failure, so that retention does not delete it at once.
       const time = Number(one.headers.text("moldau.deadletter.timestamp") ?? one.timestamp);
       results.push({ after, topic: one.topic, key: one.key, value: one.value, time });

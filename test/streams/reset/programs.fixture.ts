@@ -125,7 +125,8 @@ const OPERATIONS = {
   lookup: {
     takes: ["stream", "rows"],
     gives: "stream",
-    declare: (_, input: S, table: T) => input.lookup(table).map(([value, row = 0]) => value + row),
+    declare: (_, input: S, table: T) =>
+      input.lookup(table, { orFirstRow: false }).map(([value, row = 0]) => value + row),
     model: (_, rows, changes) =>
       rows.map((row) => ({
         ...row,
@@ -141,7 +142,9 @@ const OPERATIONS = {
     takes: ["stream", "rows"],
     gives: "stream",
     declare: ({ name }, input: S, table: T) =>
-      input.lookup(table, { name, by: groupOf }).map(([value, row = 0]) => value + row),
+      input
+        .lookup(table, { name, by: groupOf, orFirstRow: false })
+        .map(([value, row = 0]) => value + row),
     model: (_, rows, changes) =>
       rows.map((row) => ({
         ...row,

@@ -131,28 +131,24 @@ test("a task that has started at outdated offsets commits nothing of them", asyn
   await scene.untilCounted();
 });
 
-for (const policy of ["compact", "delete"]) {
-  test(`keyless and truncated dead letters reach a topic with cleanup.policy=${policy}`, async () => {
-    await using scene = await Scene.open(1);
-    const config = { "cleanup.policy": policy, "max.message.bytes": 2000 };
-    await scene.kafka.admin.createTopics([{ name: "dead", partitions: 1, config }]);
-    const app = streams("app", { onDecodeError: { deadLetter: "dead" } });
-    app.stream(input).to(output);
-    await using producer = scene.kafka.producer();
-    await producer.send(input.name, { key: "kept", value: "x" });
-    await producer.send(input.name, { value: "x" });
-    await producer.send(input.name, { key: "large", value: "x".repeat(3000) });
-    await scene.start("a", app);
-    await scene.untilRead();
-    await using letters = scene.kafka.consume("dead", { until: "end" });
-    assert.deepEqual(
-      (await allOf(letters)).map(({ key, value }) => `${String(key)}=${String(value)}`),
-      policy === "compact"
-        ? ["kept=x", `${input.name}-0@1=x`, `${input.name}-0@2=`]
-        : ["kept=x", "null=x", "null=null"],
-    );
-  });
-}
+test("keyless and truncated dead letters reach their topic", async () => {
+  await using scene = await Scene.open(1);
+  const config = { "retention.ms": -1, "max.message.bytes": 2000 };
+  await scene.kafka.admin.createTopics([{ name: "dead", partitions: 1, config }]);
+  const app = streams("app", { onDecodeError: { deadLetter: "dead" } });
+  app.stream(input).to(output);
+  await using producer = scene.kafka.producer();
+  await producer.send(input.name, { key: "kept", value: "x" });
+  await producer.send(input.name, { value: "x" });
+  await producer.send(input.name, { key: "large", value: "x".repeat(3000) });
+  await scene.start("a", app);
+  await scene.untilRead();
+  await using letters = scene.kafka.consume("dead", { until: "end" });
+  assert.deepEqual(
+    (await allOf(letters)).map(({ key, value }) => `${String(key)}=${String(value)}`),
+    ["kept=x", "null=x", "null=null"],
+  );
+});
 
 test("a dead letter topic that is deleted under a running program is created again", async () => {
   await using scene = await Scene.open(1);

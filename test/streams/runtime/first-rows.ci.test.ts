@@ -20,11 +20,11 @@ const COMPACT = { "cleanup.policy": "compact" };
 /** The value of each record is its time. */
 const at = (timestamp: number, key = "k") => ({ key, timestamp, value: timestamp });
 
-function lookingUp(name: string, table: string, orFirstRow = false, time?: typeof Number): App {
+function lookingUp(name: string, table: string, orFirstRow?: boolean): App {
   const app = streams(name);
   app
     .stream(input)
-    .lookup(app.table(rowsIn(table), time && { time }), { orFirstRow })
+    .lookup(app.table(rowsIn(table)), orFirstRow === undefined ? undefined : { orFirstRow })
     .map(([, row]) => row ?? -1)
     .to(output);
   return app;
@@ -45,31 +45,25 @@ async function warningsOf(scene: Scene, app: App): Promise<string> {
   return scene.warnings.splice(0).join("\n");
 }
 
-test("only a first start warns, and only if a table may lack the rows for the backlog", async () => {
-  await using scene = await Scene.open(1, { settings: CLEANING });
-  const producer = scene.kafka.producer();
-  await producer.send(input, at(1_000));
-  for (const [name, rows, expected] of [
-    ["whole", [at(10), at(2_000)], /^$/],
-    ["empty", [], /^$/],
-    ["later", [at(2_000)], /^lookups in "later" may find no row .*: its rows begin at [^\n]*$/],
-    ["compacted", [at(5, "other"), at(10), at(2_000)], /^lookups in .*: compacted is compacted/],
-    ["compacted-before", [at(10), at(20)], /^$/],
-    ["timed", [{ ...at(10), timestamp: 2_000 }], /^$/],
-  ] as const) {
-    await scene.kafka.admin.createTopic({ name, partitions: 1, config: COMPACT });
-    for (const row of rows) await producer.send(rowsIn(name), row);
-    if (name.startsWith("compacted")) await compactAway(scene, name, 10);
-    const app = lookingUp(`app-${name}`, name, false, name === "timed" ? Number : undefined);
-    assert.match(await warningsOf(scene, app), expected, name);
-  }
-  assert.equal(await warningsOf(scene, lookingUp("app-later", "later")), "");
-  assert.equal(await warningsOf(scene, lookingUp("app-later", "later", true)), "");
-  assert.equal(await warningsOf(scene, lookingUp("chosen", "compacted", true)), "");
-  const versioned = streams("versioned");
-  versioned.stream(input).lookup(versioned.table(rowsIn("whole"), { historyMs: 5_000 }));
-  assert.equal(await warningsOf(scene, versioned), "");
-});
+for (const [first, found] of [
+  [undefined, 2_000],
+  [false, -1],
+] as const) {
+  test(`a program that began with orFirstRow: ${first} keeps its results when it runs without the option`, async () => {
+    await using scene = await Scene.open(1);
+    await scene.kafka.admin.createTopic({ name: drivers.name, partitions: 1, config: COMPACT });
+    for (const [run, orFirstRow] of [first, undefined, undefined].entries()) {
+      await scene.kafka.producer().send(drivers, at(2_000, `k${run}`));
+      await scene.kafka.producer().send(input, at(1_000, `k${run}`));
+      await using _running = await scene.start("a", lookingUp("app", drivers.name, orFirstRow));
+      await scene.untilRead();
+    }
+    assert.deepEqual(
+      (await scene.results()).map(({ value }) => value),
+      [found, found, found],
+    );
+  });
+}
 
 test("a lookup that is added to an existing table or total counts older records as late", async () => {
   await using scene = await Scene.open(1);
@@ -90,7 +84,7 @@ test("a lookup that is added to an existing table or total counts older records 
     for (const looksUp of [false, true]) {
       const app = streams(kind);
       const table = kind === "table" ? app.table(drivers) : app.stream(drivers).count("n");
-      if (looksUp) app.stream(input).lookup(table);
+      if (looksUp) app.stream(input).lookup(table, { orFirstRow: false });
       await using running = await scene.start(kind, app);
       await scene.until(
         "the input is committed",
@@ -123,7 +117,7 @@ for (const [change, versions, late] of [
       const app = streams("app");
       const tables = { cars: app.table(rowsIn("cars")), drivers: app.table(drivers) };
       const stream = app.stream(input);
-      for (const name of names) stream.lookup(tables[name]);
+      for (const name of names) stream.lookup(tables[name], { orFirstRow: false });
       // The join keeps both tables in one task in all versions.
       tables.cars.join("both", tables.drivers);
       await producer.sendAll(input, isLast ? [at(20), at(40)] : [at(11), at(11)]);
@@ -173,8 +167,8 @@ test("a lookup that is added while a join by foreign key lags warns of the rows 
 test("a global table warns if its topic limits the age or the size of its records", async () => {
   await using scene = await Scene.open(1);
   for (const [name, config, warns] of [
-    ["default", {}, true],
-    ["both", { "cleanup.policy": "compact,delete" }, true],
+    ["week", { "retention.ms": 604_800_000 }, true],
+    ["both", { "cleanup.policy": "compact,delete", "retention.ms": 1_000 }, true],
     ["size", { "retention.ms": -1, "retention.bytes": 1_000_000 }, true],
     ["forever", { "retention.ms": -1 }, false],
     ["compact", COMPACT, false],
@@ -232,17 +226,16 @@ test("after a reset, a folder keeps no first row that compaction has removed", a
   }
 });
 
-test("a program without a logger prints the warning, and its status and metrics have the count", async (t) => {
+test("the status and the metrics count the lookups that have come before their rows", async () => {
   await using features = await Features.start();
   const { cluster, kafka } = features;
-  for (const topic of [input, output, drivers]) await kafka.admin.ensure(topic);
+  for (const { name } of [input, output, drivers])
+    await kafka.admin.createTopic({ name, config: { "retention.ms": -1 } });
   await kafka.producer().send(drivers, at(9_000));
   await kafka.producer().sendAll(input, [at(1), at(2), at(3, "unknown")]);
-  const written: string[] = [];
-  t.mock.method(process.stderr, "write", (text: string) => written.push(text) > 0);
-  const client = await cluster.connect("a", { logger: undefined });
-  await using running = await lookingUp("app", drivers.name).start(client);
-  assert.match(written.join(""), /no row that is old enough.*orFirstRow: true/);
+  await using running = await lookingUp("app", drivers.name, false).start(
+    await cluster.connect("a"),
+  );
   const console_ = await features.console();
   const hasMetric = async (): Promise<boolean> =>
     (await (await console_.fetch("/metrics")).text()).includes('early_lookups{program="app"} 2\n');

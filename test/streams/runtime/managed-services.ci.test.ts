@@ -122,10 +122,10 @@ for (const [code, allows] of [
   test(`after ${code} the error has the commands with which the program starts`, async () => {
     const { run } = await declare(code, enforcing(allows, ErrorCode[code]));
     await direct.admin.createPartitions(`${code}.in`, 2);
-    for (const count of [2, 3]) {
+    for (const count of [2, 1, 3]) {
       const error: unknown = await run().catch((thrown: unknown) => thrown);
       assert.ok(error instanceof KafkaError && error.code === code, String(error));
-      const lines = error.remedy!.split("\n").slice(1);
+      const lines = error.remedy!.match(/moldau topic create [^`\n]*/g)!;
       assert.equal(lines.length, count);
       assert.doesNotMatch(lines.join(), /segment|max\.ms/);
       for (const line of lines) await command(line);

@@ -30,7 +30,7 @@ export const counts: Build = (app, source) => app.stream(source).count("n");
 export async function sharedKit(options: TestBrokerOptions = {}): Promise<KitScene> {
   const kit = await KitScene.open({
     ...options,
-    settings: { "log.initial.task.delay.ms": 2 ** 31 },
+    settings: { "log.initial.task.delay.ms": 2 ** 31, "log.retention.ms": -1 },
   });
   after(() => kit[Symbol.asyncDispose]());
   return kit;

@@ -34,7 +34,12 @@ test("a program that can never start creates no topic", async () => {
     app
       .stream(source)
       .repartition("two", { partitions: 2 })
-      .lookup(app.stream(textTopic("x")).repartition("three", { partitions: 3 }).toTable("rows"))
+      .lookup(
+        app
+          .stream(textTopic("x"), { tombstones: true })
+          .repartition("three", { partitions: 3 })
+          .toTable("rows"),
+      )
       .map(String)
       .to(textTopic("y")),
   );
@@ -97,6 +102,7 @@ test("limits follow the settings of topics, and settings that lose records are r
     "message.timestamp.before.max.ms": 5,
     "message.timestamp.after.max.ms": 6,
     "delete.retention.ms": 7,
+    "retention.ms": 8,
   });
   const program = await prepareProgram(kafka, plan);
   assert.deepEqual(program.limitsOf("set.in"), {
@@ -104,6 +110,7 @@ test("limits follow the settings of topics, and settings that lose records are r
     deleteRetentionMs: 7,
     hasRetention: true,
     expiresRecords: true,
+    retentionMs: 8,
     isCompacted: false,
     timestampMsMax: { before: 5, after: 6 },
   });
@@ -112,6 +119,7 @@ test("limits follow the settings of topics, and settings that lose records are r
     deleteRetentionMs: 86_400_000,
     hasRetention: false,
     expiresRecords: false,
+    retentionMs: undefined,
     isCompacted: true,
     timestampMsMax: { before: 2 ** 63, after: 2 ** 63 },
   });
@@ -163,6 +171,7 @@ test("a new table must not start after its first rows", async () => {
   await parts.setOffset(2);
   await prepareProgram(kafka, parts.plan(table, { dropped: ["n"] }));
   assert.deepEqual(await ownTopics(parts), [
+    "rows-dead",
     "rows-manifest",
     "rows-rows.in-changelog",
     "rows-status",
@@ -190,7 +199,12 @@ test("a repartition can be dropped once it is stopped and drained, unless it has
     kafka,
     parts.plan((app, source) => app.stream(source).count("m"), { dropped: ["by", "n"] }),
   );
-  assert.deepEqual(await ownTopics(parts), ["drop-m-changelog", "drop-manifest", "drop-status"]);
+  assert.deepEqual(await ownTopics(parts), [
+    "drop-dead",
+    "drop-m-changelog",
+    "drop-manifest",
+    "drop-status",
+  ]);
   await prepareProgram(
     kafka,
     parts.plan((app, source) => app.stream(source).repartition("r").count("m")),

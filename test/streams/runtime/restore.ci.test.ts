@@ -32,11 +32,11 @@ function program(idleMs?: number): App {
   const app = streams("app", { idleMs });
   const source = app.stream(input);
   source
-    .lookup(app.table(prices))
+    .lookup(app.table(prices), { orFirstRow: false })
     .map(([, price], { time }) => `current ${time} ${price ?? null}`)
     .to(lines);
   source
-    .lookup(app.table(versions, { historyMs: 3_000 }))
+    .lookup(app.table(versions, { historyMs: 3_000 }), { orFirstRow: false })
     .map(([, price], { time }) => `version ${time} ${price ?? null}`)
     .to(lines);
   source

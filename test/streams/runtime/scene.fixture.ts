@@ -75,6 +75,7 @@ export class Scene implements AsyncDisposable {
     const settings = {
       "group.min.session.timeout.ms": 1_000,
       "log.initial.task.delay.ms": 2 ** 31,
+      "log.retention.ms": -1,
       ...options.settings,
     };
     const kit = await KitScene.open({ ...options, settings });

@@ -188,7 +188,7 @@ test("a task takes records by time, tables first, and waits for those behind an 
   const app = streams("app");
   app
     .stream(input)
-    .lookup(app.table(prices))
+    .lookup(app.table(prices), { orFirstRow: false })
     .map(([, price]) => price ?? -1)
     .to(output);
   await scene.start("a", app);

@@ -92,10 +92,10 @@ export const lookup: Operation = {
   accepts: areOrdered,
   ties: ({ left, right }) => `SELECT k FROM ${left} JOIN ${right} USING (k, t)`,
   sql: ({ left, right }) => `SELECT k, t, ${mixSql("v", valueAt(right, "a.k"))} FROM ${left} a`,
-  build: ({ stream, table }) => stream(0).lookup(table(1)).map(mixPair),
+  build: ({ stream, table }) => stream(0).lookup(table(1), { orFirstRow: false }).map(mixPair),
 };
 
-/** Its table must be a source. */
+/** Its table must be a source, for which this is the default. */
 export const lookupOrFirstRow: Operation = {
   ...lookup,
   label: "lookup with orFirstRow",
@@ -106,7 +106,7 @@ export const lookupOrFirstRow: Operation = {
           ${valueAt(right, "a.k")},
           (SELECT v FROM ${right} b WHERE b.k = a.k AND v NOT NULL ORDER BY t LIMIT 1)) found
         FROM ${left} a)`,
-  build: ({ stream, table }) => stream(0).lookup(table(1), { orFirstRow: true }).map(mixPair),
+  build: ({ stream, table }) => stream(0).lookup(table(1)).map(mixPair),
 };
 
 export const otherLookups: readonly Operation[] = [
@@ -115,7 +115,6 @@ export const otherLookups: readonly Operation[] = [
     label: "versioned lookup",
     inputs: ["stream", "versioned table"],
     accepts: (inputs) => areOrdered(inputs.slice(1)),
-    build: ({ stream, table }) => stream(0).lookup(table(1)).map(mixPair),
   },
   {
     ...lookup,
@@ -125,7 +124,12 @@ export const otherLookups: readonly Operation[] = [
     accepts: () => true,
     build: ({ stream, table, name }) =>
       stream(0)
-        .lookup(table(1), { name, graceMs: DISORDER_MS + TICK_MS, keepRows: true })
+        .lookup(table(1), {
+          name,
+          graceMs: DISORDER_MS + TICK_MS,
+          keepRows: true,
+          orFirstRow: false,
+        })
         .map(mixPair),
   },
   {

@@ -22,7 +22,13 @@ import {
 
 export const PROGRAM = "generated";
 const sink = (name: string) =>
-  topic(name, { key: json(), value: json<number>(), tombstones: true, partitions: 1 });
+  topic(name, {
+    key: json(),
+    value: json<number>(),
+    tombstones: true,
+    partitions: 1,
+    config: { "retention.ms": -1 },
+  });
 /** The outputs of one version share a topic. The header `step` tells them apart. */
 export const resultTopic = sink("results");
 export const addedResultTopic = sink("added-results");
@@ -74,7 +80,7 @@ export function declareProgram(
 function declareSource(app: App, input: InputTopic): Handle {
   const { name, role } = input;
   const key = keyCodec(input.keyFormat);
-  const source = topic(name, { key, value: json<number>(), tombstones: true });
+  const source = topic(name, { key, value: json<number>(), tombstones: role !== "stream" });
   if (role === "global table") return app.globalTable(source);
   if (role !== "stream") {
     return app.table(source, role === "versioned table" ? { historyMs: HISTORY_MS } : {}) as Rows;

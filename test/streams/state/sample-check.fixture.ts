@@ -15,7 +15,9 @@ export function testStateSample(sample: string): void {
   test(`a program goes on with the manifest, offsets, changelogs and repartition records of ${sample}`, async (t) => {
     const folder = temporaryFolder(t);
     unpack(join(SAMPLES, sample), folder, /^broker/);
-    assert.deepEqual((await continueSample(folder)).results, expected);
+    const { results, firstRows } = await continueSample(folder);
+    assert.deepEqual(results, expected);
+    assert.equal(firstRows.after, firstRows.before, "the lookup must keep its orFirstRow");
   });
 
   test(`a program goes on with the SQLite files of ${sample}`, async (t) => {

@@ -23,7 +23,11 @@ export function openBroker(
     seed: 1,
     clusterId: "c2FtcGxlLW9mLXN0cmVhbQ",
     startMs,
-    settings: { "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1 },
+    settings: {
+      "offsets.topic.num.partitions": 1,
+      "transaction.state.log.num.partitions": 1,
+      "log.retention.ms": -1,
+    },
     disk: "directory",
     path: join(folder, "broker"),
     ...options,

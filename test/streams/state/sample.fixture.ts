@@ -149,19 +149,27 @@ async function send(broker: TestBroker, events: readonly Event[]): Promise<void>
 }
 
 /** Runs the second half on the files in a folder. */
-export async function continueSample(
-  folder: string,
-): Promise<{ results: unknown[]; warnings: string[] }> {
+export async function continueSample(folder: string): Promise<{
+  results: unknown[];
+  warnings: string[];
+  firstRows: Record<"before" | "after", boolean>;
+}> {
   await using broker = await openBroker(folder, START_MS + HOUR_MS);
   const warnings: string[] = [];
   const warn = (message: string): void => void warnings.push(message);
   const kafka = await broker.connect({ logger: { debug() {}, info() {}, warn, error: warn } });
+  const hasFirstRows = async (): Promise<boolean> =>
+    (await broker.topic("sample-manifest").records()).some(({ value }) =>
+      String(value).includes("first-rows-"),
+    );
+  const before = await hasFirstRows();
   await using _running = await program().start(kafka, { folder: join(folder, "state") });
   await send(broker, SECOND_HALF);
   await assertNoAlarm(broker, { hasIndexes: false });
   return {
     results: (await broker.topic(results).records()).map(({ value }) => String(value)).sort(),
     warnings,
+    firstRows: { before, after: await hasFirstRows() },
   };
 }
 

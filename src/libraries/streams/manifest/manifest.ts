@@ -93,6 +93,8 @@ export interface Manifest {
   readonly inOrder?: boolean | undefined;
   /** See `OrderChoice`. Older manifests lack it. */
   readonly exactUpdates?: boolean | undefined;
+  /** See `OrderChoice`. Older manifests lack it, and so do those of programs without such lookups. */
+  readonly withoutFirstRows?: readonly string[] | undefined;
   /** Present after a reset of single steps. */
   readonly rebuilds?: Rebuilds | undefined;
 }
@@ -134,6 +136,7 @@ const body = declareData({
   steps: listOf(outlineStep),
   inOrder: flag(),
   exactUpdates: flag(),
+  withoutFirstRows: listOf(text()),
   rebuilds: rebuildsField,
 });
 

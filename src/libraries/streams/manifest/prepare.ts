@@ -12,6 +12,7 @@ import type { Changelog } from "../state/state.ts";
 import { withMoves } from "../topology/moved-sources.ts";
 import { awaitedSteps } from "../topology/order-plan.ts";
 import type { Plan } from "../topology/plan.ts";
+import { prepareDeadLetterTopics } from "./dead-letter-topics.ts";
 import { decideManifest, hasState, sourceTopics } from "./decide-manifest.ts";
 import { overtaken, readManifest, writeManifest } from "./manifest-topic.ts";
 import {
@@ -26,7 +27,6 @@ import { openOwnTopics } from "./own-topics.ts";
 import type { Preparation } from "./preparation.ts";
 import {
   createInternalTopics,
-  createMissingTopics,
   findExpectedTopics,
   findTopics,
   growChangelogs,
@@ -129,7 +129,7 @@ export async function prepareProgram(
     const start = await planStart(first, stored, topics);
     const { plan } = start;
     const preparation = { ...first, plan };
-    await createDeadLetterTopics(preparation);
+    await prepareDeadLetterTopics(preparation);
     const manifest = await agree(preparation, stored, topics, {
       ...start,
       handover,
@@ -242,10 +242,6 @@ export class PreparedProgram {
     return this.#history.replacementOf(this.#topics.get(source)!, partition);
   }
 
-  isCompacted(topic: string): boolean {
-    return this.#limits.get(topic)?.isCompacted === true;
-  }
-
   tasksOf(stage: string): number {
     const { inputs } = this.#plan.stages.find(({ name }) => name === stage)!;
     return largest(inputs.map(({ topic }) => this.partitionsOf(this.topicOf(topic))));
@@ -293,7 +289,7 @@ export class PreparedProgram {
       for (const topic of hasState(this.#plan) ? sourceTopics(this.#plan) : [])
         checkGrowth(topic, { from: this.partitionsOf(topic), to: topics.get(topic)!.partitions });
       // Without its topic, a dead letter would fail the commit each time that its record is processed.
-      await createDeadLetterTopics(preparation);
+      await prepareDeadLetterTopics(preparation);
       return { manifest: await agree(preparation, stored, topics), topics };
     });
     this.#topics = allTopics(this.#agreement);
@@ -328,13 +324,6 @@ function allTopics({ manifest, topics }: Agreement): Map<string, KnownTopic> {
       known.topic,
       known,
     ]),
-  );
-}
-
-function createDeadLetterTopics(preparation: Preparation): Promise<void> {
-  return createMissingTopics(
-    preparation,
-    preparation.plan.deadLetterTopics.map((name) => ({ name, choices: [{}] })),
   );
 }
 
@@ -420,8 +409,8 @@ async function recordPlan(
   const started = preparation.isCheck
     ? previous
     : { ...plan.order, steps: outlineOf(plan), rebuilds: plan.rebuilt?.rebuilds };
-  const { steps, inOrder, exactUpdates, rebuilds } = started ?? {};
-  const next = { ...decided, steps, inOrder, exactUpdates, rebuilds };
+  const { steps, inOrder, exactUpdates, withoutFirstRows, rebuilds } = started ?? {};
+  const next = { ...decided, steps, inOrder, exactUpdates, withoutFirstRows, rebuilds };
   if (previous !== undefined && isSameManifest(previous, next)) return previous;
   const added = next.topics.filter(({ topic }) => !listed.includes(topic));
   const unlisted = added.map(({ topic }) => topic).filter((topic) => !retired.has(topic));

@@ -30,24 +30,28 @@ export async function verifyRunnable(
   next: Manifest,
   instance: InstanceSettings,
 ): Promise<void> {
-  await verifyTopicAcls(preparation, next);
-  await verifyJoin(preparation, instance);
-  await verifyTransactions(preparation, instance);
-}
-
-async function verifyTopicAcls(
-  { kafka, plan, deadline }: Preparation,
-  next: Manifest,
-): Promise<void> {
+  const { plan } = preparation;
   const internal = next.topics.flatMap(({ topic, topicId }) =>
     topicId === undefined ? [] : topic,
   );
   const sources = [...next.inputs, ...plan.globals.flatMap(({ inputs }) => inputs)];
+  await verifyAcls(preparation, {
+    read: [...sources.map(({ topic }) => topic), ...internal],
+    write: [...plan.sinks.map(({ name }) => name), ...internal],
+  });
+  await verifyJoin(preparation, instance);
+  await verifyTransactions(preparation, instance);
+}
+
+export async function verifyAcls(
+  { kafka, plan, deadline }: Preparation,
+  { read, write }: Record<"read" | "write", readonly string[]>,
+): Promise<void> {
   const needed = [
-    ["read", [...sources.map(({ topic }) => topic), ...internal]],
-    ["write", [...plan.sinks.map(({ name }) => name), ...internal]],
+    ["read", read],
+    ["write", write],
   ] as const;
-  const names = [...new Set(needed.flatMap(([, topics]) => topics))];
+  const names = [...new Set([...read, ...write])];
   const options = { ...callOptions(deadline), includeAuthorizedOperations: true };
   for (const { name: topic, value } of await describeTopics(kafka.cluster, names, options)) {
     const allowed = value?.authorizedOperations;

@@ -3,16 +3,10 @@ import type { Outcome } from "../../client/admin/outcome.ts";
 import { callOptions } from "../../client/admin/requests/routes.ts";
 import type { CreatedTopic } from "../../client/admin/topics.ts";
 import { AuthorizationError, kafkaError, type KafkaError } from "../../client/errors.ts";
+import { POLICY_CODES } from "../../client/topics/create-command.ts";
 import { commandFor, shellWord } from "../../../common/core/shell-word.ts";
 import type { Preparation } from "./preparation.ts";
 import type { TopicConfig } from "./topic-settings.ts";
-
-/** The services do not document with which of these errors they refuse a setting. */
-const POLICY_CODES: ReadonlySet<string | undefined> = new Set([
-  "POLICY_VIOLATION",
-  "INVALID_CONFIG",
-  "INVALID_REQUEST",
-]);
 
 export interface TopicRequest {
   readonly name: string;

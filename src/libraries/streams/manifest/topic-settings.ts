@@ -87,6 +87,8 @@ export interface TopicLimits {
   readonly hasRetention: boolean;
   /** Whether the settings are known to limit the age or the size of the topic. */
   readonly expiresRecords?: boolean;
+  /** The age at which a record is deleted, if the timestamp that the program gives it decides that. */
+  readonly retentionMs?: number | undefined;
   /** How far a timestamp may be before and after the clock of the broker. */
   readonly timestampMsMax: { readonly before: number; readonly after: number };
 }
@@ -127,15 +129,18 @@ export async function checkSettings(
           : Number(values.get(`message.timestamp.${side}.max.ms`) ?? Infinity);
       const recordBytesMax =
         Math.min(batchBytesMax, segmentBytes, RECORD_BYTES_MAX) - BATCH_OVERHEAD_BYTES;
+      const deletes = values.get("cleanup.policy")?.includes("delete") === true;
+      const limitOf = (name: string): number => (deletes ? Number(values.get(name) ?? -1) : -1);
+      const keepsTimes = values.get("message.timestamp.type") !== "LogAppendTime";
       return [
         use.topic,
         {
           recordBytesMax,
           deleteRetentionMs: Number(values.get("delete.retention.ms") ?? DAY_MS),
           hasRetention: values.get("cleanup.policy")?.includes("delete") !== false,
-          expiresRecords:
-            values.get("cleanup.policy")?.includes("delete") === true &&
-            ["retention.ms", "retention.bytes"].some((name) => Number(values.get(name) ?? -1) >= 0),
+          expiresRecords: limitOf("retention.ms") >= 0 || limitOf("retention.bytes") >= 0,
+          retentionMs:
+            keepsTimes && limitOf("retention.ms") >= 0 ? limitOf("retention.ms") : undefined,
           isCompacted: values.get("cleanup.policy")?.includes("compact") === true,
           timestampMsMax: { before: timestampLimit("before"), after: timestampLimit("after") },
         },

@@ -193,7 +193,7 @@ test("the advice for a late lookup in a global table keeps its row", async () =>
     await program.backlog([at(100)], [at(10)]);
     assert.deepEqual(await program.found(), [100]);
   }
-  assert.match(global.run.dropped[0]!.reason, /historyMs.*orFirstRow: true/);
+  assert.match(global.run.dropped[0]!.reason, /app.table with a historyMs/);
 });
 
 test("a lookup accepts empty options, and names a misspelt one", () => {

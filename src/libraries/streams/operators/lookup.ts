@@ -14,7 +14,7 @@ import { tableAt, valueIn, type HistoryReader, type TableReader, type TableRow }
 
 const TOO_OLD = "it is older than the history of the table, and continues without a row";
 const CHANGED =
-  "a change of the table, and continues with the current row. For the row of its own time, use app.table with a historyMs that covers this delay, and give the lookup orFirstRow: true, so that a record that is older than all rows of its key still gets one";
+  "a change of the table, and continues with the current row. For the row of its own time, use app.table with a historyMs that covers this delay";
 const WAITING_REMEDY =
   ". If the table ran ahead while the record waited, give the lookup keepRows: true";
 
@@ -50,7 +50,7 @@ export class Lookup extends Operator implements HistoryReader {
     this.#table = tableAt(place, 1);
     this.#laterRows = new LaterRows(place, this.#sorter);
     this.#countsEarly = countsEarly;
-    this.#firstRows = firstRows;
+    this.#firstRows = place.hasFirstRows === true ? firstRows : undefined;
     if (place.order.hasDelayedTable) {
       this.task.warn?.("a lookup may come before its row", {
         step: place.id,

@@ -74,6 +74,8 @@ export interface TaskContext {
     reason: string,
     outcome?: LateOutcome,
   ): void;
+  /** Writes a dead letter for a record that a step cannot use. The record still counts in other steps. */
+  setAside(operator: Operator, item: Item, reason: string): void;
   wake(): void;
 }
 
@@ -91,6 +93,8 @@ export interface Place {
   readonly topic?: string | undefined;
   /** The step may lack records before this time, so it withholds the results that they could change. */
   readonly completeFrom?: number | undefined;
+  /** Whether a lookup runs with `orFirstRow`. */
+  readonly hasFirstRows?: boolean;
 }
 
 /** Work that succeeds or is undone as a whole. */
@@ -237,8 +241,9 @@ export class Operator {
       );
   }
 
-  /** Counts a late record that is missing from the results of this step. */
-  protected countDropped(item: Item, reason: string): void {
+  /** Counts a late record that is missing from the results of this step. It becomes a dead letter unless it is `isKept`. */
+  protected countDropped(item: Item, reason: string, isKept = false): void {
+    if (!isKept) this.task.setAside(this, item, reason);
     this.counters.dropped = (this.counters.dropped ?? 0) + 1;
     this.task.drop("late", this, item, reason, "dropped");
   }
@@ -261,10 +266,11 @@ export class Operator {
       );
   }
 
-  /** Counts the item as skipped if it has no key. */
+  /** Counts the item as skipped and writes a dead letter if it has no key. */
   protected requireKey(item: Item): item is KeyedItem {
     if (item.rawKey !== null) return true;
     this.task.drop("skipped", this, item, "its key is null");
+    this.task.setAside(this, item, "its key is null");
     return false;
   }
 

@@ -4,14 +4,14 @@ import { topic } from "../../client/index.ts";
 import { parseJson, rounded } from "../../../common/schemas/json-parse.ts";
 import { stringifyJson } from "../../../common/schemas/json-writer.ts";
 import { streams, testStreams } from "../index.ts";
-import { a, text } from "../task/task.fixture.ts";
+import { a, aEvents, text } from "../task/task.fixture.ts";
 import { WindowJson } from "./windows/window-json.ts";
 
 test("a result without a key for a compacted topic fails its record, and not each commit", async () => {
   for (const policy of ["compact", "compact,delete"] as const) {
     const compacted = topic("compacted", { ...text, config: { "cleanup.policy": policy } });
     const app = streams("app", { onError: "skip" });
-    app.stream(a).to(compacted);
+    app.stream(aEvents).to(compacted);
     const run = testStreams(app);
     await run.send(a, { value: "without" }, { key: "k", value: "with" });
     const values = (await run.read(compacted)).map(({ value }) => value);

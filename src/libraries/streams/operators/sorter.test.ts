@@ -4,7 +4,18 @@ import { topic } from "../../client/topics/topic.ts";
 import { murmur2OfText } from "../../../common/core/murmur2.ts";
 import { hopping, streams, testStreams, tumbling, type App, type Stream } from "../index.ts";
 import { memoryTaskState } from "../state/memory-task-state.ts";
-import { a, append, b, out, records, show, Task, text, written } from "../task/task.fixture.ts";
+import {
+  a,
+  bEvents,
+  append,
+  b,
+  out,
+  records,
+  show,
+  Task,
+  text,
+  written,
+} from "../task/task.fixture.ts";
 import { createOperators } from "../task/create-operators.ts";
 import { JobRunner } from "../task/job-runner.ts";
 import { withMoves } from "../topology/moved-sources.ts";
@@ -43,12 +54,15 @@ const programs: Record<string, (app: App) => Stream<string | null, unknown>> = {
       .aggregate("t", append)
       .updates(),
   "a lookup after a repartition": (app) =>
-    rekeyed(app).lookup(app.table(b).filter((value) => reference(value) !== "k0")),
+    rekeyed(app).lookup(
+      app.table(b).filter((value) => reference(value) !== "k0"),
+      { orFirstRow: false },
+    ),
   "a lookup after records have waited in one step and then in mapAsync": (app) =>
     rekeyed(app)
       .distinct("d")
       .mapAsync(async (value) => value)
-      .lookup(app.table(b)),
+      .lookup(app.table(b), { orFirstRow: false }),
   "a window after records have waited in one step and then in mapAsync": (app) =>
     rekeyed(app)
       .distinct("d")
@@ -65,6 +79,7 @@ const programs: Record<string, (app: App) => Stream<string | null, unknown>> = {
     app.stream(c).lookup(app.table(a).regroup("t", reference, members)),
   "a lookup in a repartitioned versioned table": (app) =>
     app.stream(c).lookup(app.table(b, { historyMs: 20, repartition: true }), {
+      orFirstRow: false,
       name: "g",
       graceMs: 5,
       keepRows: true,
@@ -309,7 +324,7 @@ test("a record overtakes only later ones, also if they are due and have not left
 test("a lookup waits for a table that follows mapAsync", async () => {
   const app = streams("app");
   const table = app
-    .stream(b)
+    .stream(bEvents)
     .mapAsync((value) => Promise.resolve(value))
     .toTable("t");
   app.stream(a).lookup(table).map(show).to(out);
@@ -378,7 +393,7 @@ test("a record that need not wait is not stored", () => {
 
 test("a change with an older time does not overtake a waiting change of its row", () => {
   const app = streams("app");
-  const pairs = app.table(a).leftJoin("j", app.stream(b).repartition("r").toTable("t"));
+  const pairs = app.table(a).leftJoin("j", app.stream(bEvents).repartition("r").toTable("t"));
   pairs
     .updates()
     .map((pair) => String(pair?.[0]))

@@ -7,7 +7,7 @@ function lookupWithGrace(keepRows: boolean) {
   const app = streams("app");
   app
     .stream(a)
-    .lookup(app.table(b, { historyMs: 20 }), { name: "j", graceMs: 5, keepRows })
+    .lookup(app.table(b, { historyMs: 20 }), { name: "j", graceMs: 5, keepRows, orFirstRow: false })
     .map(([, row]) => show(row ?? null))
     .to(out);
   return app;

@@ -1,5 +1,6 @@
 import { callOptions } from "../../client/admin/requests/routes.ts";
 import { TimeoutError } from "../../client/errors.ts";
+import { tablesWithoutFirstRows } from "../manifest/choose-first-rows.ts";
 import { planInOrder } from "../manifest/choose-order.ts";
 import { overtaken } from "../manifest/manifest-topic.ts";
 import { layoutOf, type KnownTopic, type Manifest } from "../manifest/manifest.ts";
@@ -55,10 +56,13 @@ export async function placeSources(
     notCrc32: offsets.flatMap(({ topic, metadata }) => (metadata && !metadata.crc32 ? topic : [])),
     misplaced: offsets.flatMap(({ topic, metadata }) => (metadata?.misplaced ? topic : [])),
   });
+  const withoutFirstRows = tablesWithoutFirstRows(declared, previous);
+  const plan = planInOrder(declared.options, previous, (order) =>
+    withRebuilds(withMoves(declared, moves, { ...order, withoutFirstRows }), previous),
+  );
   return {
-    ...planInOrder(declared.options, previous, (order) =>
-      withRebuilds(withMoves(declared, moves, order), previous),
-    ),
+    ...plan,
+    order: { ...plan.order, withoutFirstRows },
     watched: watched.map(({ topic, hash }) => ({
       topic,
       hash,

@@ -12,7 +12,6 @@ const SITUATIONS = {
   "a first start after retention": { isFirst: true, first: 5, offset: 5 },
   "a first start on a compacted topic": { isFirst: true, compacted: ["fares"] },
   "a reset to a later offset": { isFirst: true, offset: 5 },
-  "an unavailable source": { isFirst: true, end: Infinity },
   "an unread source": {},
   "an unread source of a running program": { hasInstances: true },
   "a consumed source": { offset: 5 },
@@ -55,7 +54,6 @@ for (const [situation, window, total, fromNow] of [
   ["a first start after retention", "warns", "warns", "warns"],
   ["a first start on a compacted topic", "warns", "warns", "warns"],
   ["a reset to a later offset", "warns", "warns", "warns"],
-  ["an unavailable source", "warns", "runs", "warns"],
   ["an unread source", "runs", "runs", "now"],
   ["an unread source of a running program", "refused", "warns", "now"],
   ["a consumed source", "refused", "warns", "now"],
@@ -70,21 +68,4 @@ for (const [situation, window, total, fromNow] of [
 
 test("a choice other than history and now is refused", () => {
   assert.throws(() => streams("app", { startFrom: { new: "earliest" as "now" } }), /history/);
-});
-
-test("steps that lack input share one remedy, which can be copied from a log", () => {
-  const app = streams("app");
-  const windows = app.stream(fares).window(tumbling({ sizeMs: 10, graceMs: 0 }));
-  for (const name of ["a", "b"]) windows.count(name);
-  const plan = planOf(app);
-  const states = decideNewState(plan, {
-    ...UNREAD,
-    previous: undefined,
-    newSteps: plan.steps.filter(({ kind }) => kind === "window"),
-    places: [{ ...UNREAD, topic: "fares", partition: 0, hasOffset: false, first: 5, offset: 5 }],
-    history: undefined,
-  });
-  const [first, second] = lossWarnings(plan, states).map(({ remedy }) => JSON.stringify(remedy));
-  assert.match(first!, /\{ 'a': 'history', 'b': 'history' \}.*--step a --step b/);
-  assert.equal(second, first);
 });

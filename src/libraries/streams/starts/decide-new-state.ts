@@ -106,14 +106,9 @@ function findLosses(
       gaps.set(topic, { records, history: [] });
       continue;
     }
-    if (closesResults(step) && places.some(({ end }) => end === Infinity)) {
-      const records = [`${topic} may have lost records, which could not be checked`];
-      gaps.set(topic, { records, history: [] });
-      continue;
-    }
     const deleted = places.reduce((sum, { first }) => sum + first, 0);
     const skipped = places.reduce((sum, { first, begin }) => sum + Math.max(0, begin - first), 0);
-    // Only lookups read the earlier rows of a versioned table, and they have their own warning.
+    // Only lookups read the earlier rows of a versioned table, and `orFirstRow` stands in for those.
     const needsHistory = from !== "now" && step.name !== topic;
     const compaction = needsHistory && compacted.includes(topic) ? "is compacted" : undefined;
     gaps.set(topic, describeGaps(topic, { deleted, skipped, compaction, cause: "start" }));
@@ -122,7 +117,7 @@ function findLosses(
   return decideLosses(withoutLookedUp(outlineOf(plan)), gaps).get(declared) ?? [];
 }
 
-/** The rows that a lookup may miss have their own warning. */
+/** A lookup takes its table as it is, so the gaps of that table do not count downstream. */
 function withoutLookedUp(outline: readonly OutlineStep[]): OutlineStep[] {
   return outline.map((step) =>
     step.kind === "lookup" ? { ...step, inputs: step.inputs.slice(0, 1) } : step,
@@ -145,34 +140,21 @@ export function missingChoice(plan: Plan, states: readonly NewState[]): Error | 
 }
 
 export function lossWarnings(plan: Plan, states: readonly NewState[]): StartWarning[] {
-  const lacking = states.filter(({ losses }) => losses.length > 0);
-  const unchosen = lacking
-    .filter((state) => state.from === undefined && canWithhold(plan, state))
-    .map(({ step }) => step.name!);
-  return lacking.map((state) => ({
-    message: `the step "${state.step.name}" starts without a part of its input: ${state.losses.join(", and ")}`,
-    remedy: lossRemedy(plan, state, unchosen),
-  }));
+  return states
+    .filter(({ losses }) => losses.length > 0)
+    .map((state) => ({
+      message: `the step "${state.step.name}" starts without a part of its input: ${state.losses.join(", and ")}`,
+      remedy: lossRemedy(plan, state),
+    }));
 }
 
-function canWithhold(plan: Plan, { step, inputs }: NewState): boolean {
-  const isCopy = !outlineOf(plan).some(({ name }) => name === step.name);
-  return closesResults(step) && !isCopy && inputs.some(({ begin }) => begin !== 0);
-}
-
-/** The `unchosen` steps share one remedy, because a second `startFrom` would replace the first. */
-function lossRemedy(plan: Plan, state: NewState, unchosen: readonly string[]): string {
-  const { step, from, consumed } = state;
-  const reset = (names: readonly string[]): string =>
-    `stop the program and run \`${resetCommand(plan.name, names)} --to earliest\``;
+function lossRemedy(plan: Plan, { step, from, consumed }: NewState): string {
   if (from === undefined && consumed.length > 0)
-    return `To include the earlier records, ${reset([step.name!])}. When you add a step, the option startFrom makes this choice beforehand.`;
-  if (!canWithhold(plan, state)) return "Its results count only the records that it still gets.";
-  // Loggers escape double quotes, so the option could not be copied from the log.
-  const option = startFromLine(plan, unchosen, "history").replaceAll('"', "'");
-  return from === undefined
-    ? `Its earliest results may be wrong. To compute the results again without those, add \`${option}\` to \`streams\`, ${reset(unchosen)}.`
-    : `It withholds the results that need records from before ${formatStreamTime(plan.starts?.get(step.id)?.time)}.`;
+    return `To include the earlier records, stop the program and run \`${resetCommand(plan.name, [step.name!])} --to earliest\`. When you add a step, the option startFrom makes this choice beforehand.`;
+  const start = closesResults(step) ? plan.starts?.get(step.id) : undefined;
+  return start === undefined
+    ? "Its results count only the records that it still gets."
+    : `It withholds the results that need records from before ${formatStreamTime(start.time)}.`;
 }
 
 /** A name without a step is not refused, because the choice of a removed or renamed step may stay in the code. */

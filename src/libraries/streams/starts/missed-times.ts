@@ -44,12 +44,6 @@ export class MissedTimes {
     return latest;
   }
 
-  /** The valid times among the next `count` records of a partition. */
-  async next(place: SourcePlace, count: number): Promise<number[]> {
-    const sample = await this.#sample(place, place.offset, place.end, count);
-    return sample.flatMap(({ time }) => (time >= 0 ? time : []));
-  }
-
   async #latestIn(input: StepInput, graceMs: number): Promise<number> {
     const { begin, first, end, offset } = input;
     if (begin === 0) return -1;
@@ -71,9 +65,8 @@ export class MissedTimes {
     { topic, partition }: SourcePlace,
     offset: number,
     end: number,
-    countMax = Infinity,
   ): Promise<RecordTimes[]> {
-    const key = `${topic} ${partition} ${offset} ${end} ${countMax}`;
+    const key = `${topic} ${partition} ${offset} ${end}`;
     const known = offset >= end ? [] : this.#samples.get(key);
     if (known !== undefined) return known;
     const { kafka, deadline } = this.#preparation;
@@ -87,16 +80,14 @@ export class MissedTimes {
     } as const;
     const sample: RecordTimes[] = [];
     const collect = async (records: readonly ConsumerRecord[]): Promise<void> => {
-      for (const record of records.slice(0, countMax - sample.length)) {
+      for (const record of records) {
         const time = await timeOf(record);
         const isValid = time >= 0 && time <= this.nowMs + STEP_MS_MAX;
         sample.push({ time: isValid ? Math.floor(time) : -1, timestamp: record.timestamp });
       }
     };
-    for await (const records of readRanges(kafka.cluster, topic, { ranges, deadline }, consume)) {
+    for await (const records of readRanges(kafka.cluster, topic, { ranges, deadline }, consume))
       await deadline.within(collect(records));
-      if (sample.length === countMax) break;
-    }
     this.#samples.set(key, sample);
     return sample;
   }

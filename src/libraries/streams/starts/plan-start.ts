@@ -15,8 +15,10 @@ import { placeSources } from "../placement/place-sources.ts";
 import { withoutPassedOffsets } from "../rebuild/skipped-input.ts";
 import { byPartition, formatPartitionName } from "../runtime/reading/partition-map.ts";
 import type { Step } from "../topology/graph.ts";
+import { refuseLostTombstones } from "../topology/lost-tombstones.ts";
 import type { Plan } from "../topology/plan.ts";
 import {
+  closesResults,
   decideNewState,
   lossWarnings,
   missingChoice,
@@ -28,7 +30,6 @@ import {
   type StateFacts,
 } from "./decide-new-state.ts";
 import { decideHistory, type History } from "./from-history.ts";
-import { lookupWarnings } from "./lookup-warnings.ts";
 import { MissedTimes } from "./missed-times.ts";
 import { findCompacted, readPlaces } from "./source-places.ts";
 import { findStartTimes, needsStartTime, downstreamWarnings } from "./start-times.ts";
@@ -56,7 +57,9 @@ export async function planStart(
   const warnings = newInputWarnings(placed.plan, placed.kept, previous?.steps ?? []);
   if (placed.newSteps.length === 0) return { plan: placed.plan, states: [], warnings };
   const group = await readGroup(first);
-  const needsBounds = placed.newSteps.some((step) => ownChoice(placed.plan, step) !== undefined);
+  const needsBounds = placed.newSteps.some(
+    (step) => closesResults(step) || ownChoice(placed.plan, step) !== undefined,
+  );
   const places = await readPlaces(first, topics, { group, needsBounds });
   const found: StateFacts = {
     previous,
@@ -66,6 +69,7 @@ export async function planStart(
     hasInstances: group.hasInstances,
     history: undefined,
   };
+  refuseLostTombstones(placed.plan.moved?.declared ?? placed.plan, found.compacted);
   const missed = new MissedTimes(first);
   const history =
     previous && decideHistory(placed.plan, { ...found, previous, nowMs: missed.nowMs });
@@ -90,7 +94,6 @@ export async function planStart(
       ...unknownChoiceWarnings(plan),
       ...lossWarnings(timed, states),
       ...downstreamWarnings(timed, states),
-      ...(await lookupWarnings({ ...first, plan }, facts, history?.offsets)),
     ],
     history,
     group: previous === undefined || group.hasInstances ? undefined : group,

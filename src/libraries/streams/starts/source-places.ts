@@ -20,7 +20,7 @@ const OPTIONAL_MS_MAX = 5_000;
 
 /** A partition of a source. `offset` is the next one that the program would read. */
 export interface SourcePlace extends PartitionOffset, StartDecision {
-  /** The bounds of the log. If its leader is unavailable and no choice depends on them, they are 0 and `Infinity`. */
+  /** The bounds of the log. If its leader is unavailable and no start time depends on them, they are 0 and `Infinity`. */
   readonly first: number;
   readonly end: number;
   /** Whether the program has an offset here, in its group or as a copy. */

@@ -1,4 +1,4 @@
-/** Gives each step with a choice the time from which its input is complete. */
+/** Gives each window, join and timer, and each total with a choice, the time from which its input is complete. */
 import { largest } from "../../../common/core/lists.ts";
 import { Calendar } from "../topology/calendar.ts";
 import { reachable, recordInputsOf, type Step } from "../topology/graph.ts";
@@ -8,8 +8,8 @@ import { closesResults, ownChoice, type NewState, type StartWarning } from "./de
 import type { MissedTimes } from "./missed-times.ts";
 
 /** A table or `distinct` has no start time, because it would lose rows or records by ignoring older input. */
-export function needsStartTime(plan: Plan, { step, from }: NewState): boolean {
-  if (closesResults(step)) return from !== undefined;
+export function needsStartTime(plan: Plan, { step, from, consumed }: NewState): boolean {
+  if (closesResults(step)) return from !== undefined || consumed.length === 0;
   const isTotal = step.kind === "aggregate" || step.kind === "process";
   return isTotal && from === "now" && ownChoice(plan, step) === "now";
 }
@@ -36,7 +36,7 @@ export async function findStartTimes(
       if (isKept && other.variant?.hasOnTimer && consumed.length > 0) times.push(missed.nowMs + 1);
     }
     const time = largest(times);
-    if (time > 0) starts.set(step.id, { from: from!, time });
+    if (time > 0) starts.set(step.id, { from: from ?? "history", time });
   }
   return starts;
 }

@@ -140,8 +140,8 @@ export interface ProcessorHost {
   partitionsOf?(topic: string): number | undefined;
   /** Maximum size of a record in a topic or changelog. A larger record fails the job that produced it. */
   recordBytesMax?(topic: string): number | undefined;
-  /** Whether a topic is compacted, and so refuses records without a key. */
-  isCompacted?(topic: string): boolean;
+  /** The age at which a topic deletes a record, if its timestamp decides that. */
+  retentionMsOf?(topic: string): number | undefined;
   /** Throws if a broker would refuse the output for a reason other than its size. */
   checkOutput?(output: Output): void;
   topicIdOf?(topic: string): string | undefined;

@@ -40,6 +40,7 @@ export function createOperators(
       order,
       topic,
       completeFrom: start?.time,
+      hasFirstRows: step.firstRows !== undefined,
     };
     const sorter = order.sorter && connected(createSorter(step, place, order.sorter), skips);
     const operator = connected(

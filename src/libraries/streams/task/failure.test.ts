@@ -7,7 +7,7 @@ import { testStreams } from "../testing/test-streams.ts";
 import { json } from "../../client/topics/codec.ts";
 import { topic } from "../../client/topics/topic.ts";
 import type { Output } from "./contract.ts";
-import { createDeadLetter, withIdAsKey, withoutContent } from "./failure.ts";
+import { createDeadLetter, withoutContent } from "./failure.ts";
 import { a, records } from "./task.fixture.ts";
 
 const facts = (headers: Iterable<Output["headers"][number]>) =>
@@ -22,23 +22,19 @@ test("the dead letter of a stored result has a readable value and a bounded erro
     [undefined, "null"],
   ] as const) {
     const item = Object.assign(new Item(null, null, value, 7, undefined), { path: "id" });
-    const letter = createDeadLetter(
-      "dead",
-      { step: "s", item, cause: "e".repeat(3_000), policy: "onError" },
-      9,
-    );
+    const letter = createDeadLetter("dead", { step: "s", item, cause: "e".repeat(3_000) }, 9);
     const known = { timestamp: "7", step: "s", stored: "true", error: "e".repeat(2_000) };
     assert.deepEqual(
       [letter.key, String(letter.value).replaceAll(/\s/g, ""), facts(letter.headers)],
       [null, expected, known],
     );
-    const small = withIdAsKey(
-      withoutContent({ ...letter, headers: [...letter.headers, { key: "own", value: null }] }),
-      item,
-    );
+    const small = withoutContent({
+      ...letter,
+      headers: [...letter.headers, { key: "own", value: null }],
+    });
     assert.deepEqual(
-      [String(small.key), String(small.value), facts(small.headers)],
-      ["id", "", { ...known, truncated: "true" }],
+      [small.key, small.value, facts(small.headers)],
+      [null, null, { ...known, truncated: "true" }],
     );
   }
 });

@@ -95,7 +95,7 @@ export function concernsAllRecords(thrown: unknown): boolean {
  */
 export function createDeadLetter(
   topic: string,
-  { step, item, cause }: Failure,
+  { step, item, cause }: Pick<Failure, "step" | "item" | "cause">,
   timestamp: number,
 ): Output {
   const record = item.origin?.valueBytes === undefined ? undefined : item.origin;
@@ -136,14 +136,6 @@ export function withoutContent(letter: Output): Output {
     value: null,
     headers: [...facts, factHeader("truncated", "true")],
   };
-}
-
-/**
- * Gives a dead letter without a key one for a compacted topic. The id distinguishes several results of one
- * record, and an empty value keeps the letter from being a tombstone.
- */
-export function withIdAsKey(letter: Output, { id }: Item): Output {
-  return { ...letter, key: Buffer.from(id), value: letter.value ?? Buffer.alloc(0) };
 }
 
 function factHeader(name: string, text: string): Output["headers"][number] {

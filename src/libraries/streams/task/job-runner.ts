@@ -14,7 +14,7 @@ import type { ByteString } from "../state/byte-string.ts";
 import type { Store, WorkingState } from "../state/state.ts";
 import { reachable, type Step } from "../topology/graph.ts";
 import { findKeptEffect } from "../topology/joint-effects.ts";
-import { FUTURE_MS_MAX } from "../topology/options.ts";
+import { defaultDeadLetterTopic, FUTURE_MS_MAX } from "../topology/options.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
 import { CodecWaits, unwrapSettled } from "./codec-waits.ts";
 import {
@@ -32,7 +32,6 @@ import {
   createDeadLetter,
   isTaskError,
   createStepError,
-  withIdAsKey,
   withoutContent,
   type Failure,
 } from "./failure.ts";
@@ -193,7 +192,7 @@ export class JobRunner implements TaskContext {
     start?: Operator,
   ): void {
     if (isTaskError(cause)) throw cause;
-    const { plan, stage } = this.#options;
+    const { plan } = this.#options;
     const step = operator.place.id;
     const isTableChange =
       this.#changeCarriers.has((start ?? operator).place.id) && this.#tableSteps.has(step);
@@ -210,14 +209,23 @@ export class JobRunner implements TaskContext {
       throw createStepError(failure);
     }
     this.drop("failed", operator, item, messageOf(cause));
-    // No dead letter for a global table, because every instance reads it repeatedly, outside of transactions.
-    if (policy === "skip" || plan.globals.includes(stage)) return;
-    const letter = createDeadLetter(policy.deadLetter, failure, Math.floor(this.clock.nowMs()));
-    const needsKey = this.#options.host.isCompacted?.(letter.topic) === true;
-    const withKey = (form: Output): Output =>
-      needsKey && form.key === null ? withIdAsKey(form, item) : form;
-    const whole = withKey(letter);
-    this.outputs.add(this.outputs.fits(whole) ? whole : withKey(withoutContent(letter)));
+    if (policy !== "skip") this.#sendLetter(policy.deadLetter, failure);
+  }
+
+  setAside({ place }: Operator, item: Item, reason: string): void {
+    this.#sendLetter(defaultDeadLetterTopic(this.#options.plan), {
+      step: place.id,
+      item,
+      cause: reason,
+    });
+  }
+
+  #sendLetter(topic: string, failure: Pick<Failure, "step" | "item" | "cause">): void {
+    const { plan, stage } = this.#options;
+    // Every instance reads a global table repeatedly, outside of transactions.
+    if (plan.globals.includes(stage)) return;
+    const letter = createDeadLetter(topic, failure, Math.floor(this.clock.nowMs()));
+    this.outputs.add(this.outputs.fits(letter) ? letter : withoutContent(letter));
   }
 
   close(): void {

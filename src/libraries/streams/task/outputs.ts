@@ -1,6 +1,8 @@
 import { MoldauError } from "../../../common/core/errors.ts";
+import { commandFor } from "../../../common/core/shell-word.ts";
 import { varintBytes } from "../../../common/core/varint.ts";
 import { recordBytesMax, type NewField } from "../../../common/records/build.ts";
+import { UsageError } from "../operators/callback.ts";
 import type { Output, OutputList, UpdatedRow, ProcessorHost } from "./contract.ts";
 import { PackedOutputs } from "./packed-outputs.ts";
 
@@ -14,9 +16,10 @@ export class Outputs {
   #indexes: number[] = [];
   #markedRows = 0;
   #markedBytes = 0;
-  /** The last topic and its limit, because most outputs go to the same topic as the previous one. */
+  /** The last topic and its limits, because most outputs go to the same topic as the previous one. */
   #limitTopic: string | undefined;
   #limitBytes = 0;
+  #expiredBeforeMs = -Infinity;
 
   constructor(host: ProcessorHost) {
     this.#host = host;
@@ -30,14 +33,15 @@ export class Outputs {
     );
   }
 
-  /** Refuses an output that the broker would refuse, because it would fail every retry of the transaction. */
+  /** Refuses an output that the broker would refuse, which would fail every retry of the transaction, or would delete at once. */
   add(output: Output, row?: UpdatedRow): void {
     this.#host.checkOutput?.(output);
+    const limit = this.#recordBytesLimit(output);
+    if (output.timestamp < this.#expiredBeforeMs) throw expiredResult(output);
     const list = this.#list;
     // Strings are measured by writing them.
     list.push(output);
     const bytes = estimateRecordBytes(list.keyBytes, list.valueBytes, output.headers);
-    const limit = this.#recordBytesLimit(output);
     if (bytes > limit) {
       list.pop();
       throw new MoldauError(
@@ -92,9 +96,19 @@ export class Outputs {
     if (topic !== this.#limitTopic) {
       this.#limitTopic = topic;
       this.#limitBytes = this.#host.recordBytesMax?.(topic) ?? Infinity;
+      this.#expiredBeforeMs =
+        this.#host.clock.nowMs() - (this.#host.retentionMsOf?.(topic) ?? Infinity);
     }
     return this.#limitBytes;
   }
+}
+
+/** No error policy skips the result, because a backlog would lose all its old records, also in the state. */
+function expiredResult({ topic, timestamp }: Output): UsageError {
+  return new UsageError(
+    `the retention of the topic "${topic}" would delete a result at once, because its time is ${new Date(timestamp).toISOString()}`,
+    `Raise the retention, for example with \`${commandFor("topic alter", topic, ["-c retention.ms=-1"])}\`, or give the results new timestamps with \`to(topic, { time: () => Date.now() })\`. Then start the program again.`,
+  );
 }
 
 /** A set of rows. It concatenates no strings, because the result would be copied and hashed for each record. */

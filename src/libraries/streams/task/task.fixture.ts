@@ -15,6 +15,9 @@ import { TaskProcessor } from "./processor.ts";
 export const text = { key: "string", value: "string", tombstones: true } as const;
 export const a = topic("a", text);
 export const b = topic("b", text);
+/** The same topics without tombstones, whose streams may feed tables. */
+export const aEvents = topic("a", { ...text, tombstones: false });
+export const bEvents = topic("b", { ...text, tombstones: false });
 export const out = topic("out", text);
 export const show = (value: unknown): string => JSON.stringify(value);
 export const append = {
@@ -73,7 +76,8 @@ export class Task {
       stage: stageOf(app),
       partition: 0,
       state,
-      globalState: () => state,
+      // No global table is loaded, so lookups find no first rows.
+      globalState: (name) => memoryTaskState([{ name, slotBytes: 0 }]),
       host,
     };
   }

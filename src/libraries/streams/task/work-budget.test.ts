@@ -4,7 +4,7 @@ import { streams, tumbling, type App } from "../index.ts";
 import { keyBacklogMax } from "../operators/map-async.ts";
 import { Pace } from "../runtime/pace/pace.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
-import { a, b, out, Task } from "./task.fixture.ts";
+import { a, aEvents, b, out, Task } from "./task.fixture.ts";
 
 const KEYS = ["k", "l", "m", "n", "o"];
 
@@ -72,7 +72,7 @@ test("the size of a commit counts the last value of each changed row, and no fai
 test("pending calls count towards a commit, whose size does not hold up their results", async () => {
   const app = streams("app");
   app
-    .stream(a)
+    .stream(aEvents)
     .mapAsync(async (value) => value.repeat(999))
     .toTable("t");
   const budget = { mustYield: true, isFull: true, spend() {} };

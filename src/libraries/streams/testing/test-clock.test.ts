@@ -75,7 +75,7 @@ test("a wrong call of a test says what is wrong, and a query finds only exact ke
   });
   await assert.rejects(driver.read(a), {
     message: /not write the topic "a"/,
-    remedy: "It writes: no topic.",
+    remedy: "It writes: app-dead.",
   });
   await assert.rejects(driver.advance(-1), /\bms\b/);
   await assert.rejects(driver.advanceStreamTime(-1), /\btime\b/);

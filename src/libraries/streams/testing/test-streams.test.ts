@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { streams, testStreams, tumbling } from "../index.ts";
-import { a, b, out, written } from "../task/task.fixture.ts";
+import { a, aEvents, b, out, written } from "../task/task.fixture.ts";
 
 const keyed = Array.from("abcdefgh", (key) => ({ key, value: key }));
 
 test("tables are read from all partitions, and a global table has all rows in each task", async () => {
   const app = streams("app");
   const table = app
-    .stream(a)
+    .stream(aEvents)
     .lookup(app.globalTable(b), { by: () => "h" })
     .toTable("t");
   const run = testStreams(app, { partitions: { a: 3, b: 2 } });

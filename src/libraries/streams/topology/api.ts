@@ -197,7 +197,7 @@ export interface Stream<K, V> {
     fold: KeyedFold<NonNullable<V>, A, NonNullable<K>>,
   ): Table<NonNullable<K>, NonNullable<A>>;
   aggregate<A>(name: string, fold: Fold<NonNullable<V>, A>): Table<NonNullable<K>, NonNullable<A>>;
-  /** `late` gets the records whose windows have all closed. Queries can read a closed window for `keepMs` (default 0). */
+  /** `late` gets the records whose windows have all closed, instead of the dead letter topic. Queries can read a closed window for `keepMs` (default 0). */
   window<W extends Windows>(
     windows: W,
     options?: { late?: SinkTopic<K, NonNullable<V>>; keepMs?: number },
@@ -207,8 +207,8 @@ export interface Stream<K, V> {
    * With `keepRows`, it finds its row even if the table's time gets more than `historyMs` ahead meanwhile.
    * With `inOrder`, results that come later, such as closed windows, find the row of their own time in any
    * table. Its default is that of the program.
-   * With `orFirstRow`, a record that is older than all rows of its key gets the first of them. Use it if the
-   * topic of `app.table` is compacted, or was loaded after the records.
+   * In the table of a topic, a record that is older than all rows of its key gets the first of them, unless
+   * `orFirstRow` is false. Without the option, a program with state keeps the value that it had.
    */
   lookup<R>(
     table: Table<NonNullable<K>, R>,
@@ -415,7 +415,7 @@ export interface SourceOptions<V> {
 
 /** The sources of a program. */
 export interface Sources {
-  /** Tombstones are skipped, unless `tombstones` is set. */
+  /** Tombstones are skipped, unless `tombstones` is set. A stream that skips them cannot feed a table or a compacted topic. */
   stream<K, V>(
     topic: SourceTopic<K, V>,
     options?: SourceOptions<V>,

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { json } from "../../client/topics/codec.ts";
 import { topic } from "../../client/topics/topic.ts";
 import { planOf, streams } from "../app.ts";
-import { a, append, b, out, text } from "../task/task.fixture.ts";
+import { a, aEvents, bEvents, append, b, out, text } from "../task/task.fixture.ts";
 import type { Sources, Stream } from "./api.ts";
 import { queryPlanOf } from "./compile.ts";
 import type { Plan } from "./plan.ts";
@@ -59,7 +59,7 @@ const formats: [Build, ...string[]][] = [
     "s streamJoin 13 type=inner,beforeMs=1,afterMs=2,left=string,right=json",
   ],
   [
-    (app) => app.stream(a).merge(app.stream(b).storedAs(json())).toTable("s"),
+    (app) => app.stream(aEvents).merge(app.stream(bEvents).storedAs(json())).toTable("s"),
     "s table 0 value=plain",
   ],
   [

@@ -12,7 +12,7 @@ import { firstCompleteStart, windowExtent, windowSlot } from "../operators/windo
 import type { StepDescription } from "./description.ts";
 import { allInputsOf, upstreamOf, type Graph, type Step } from "./graph.ts";
 import { QueryHandle } from "./handle.ts";
-import type { StreamsOptions } from "./options.ts";
+import { defaultDeadLetterTopic, type StreamsOptions } from "./options.ts";
 import { defaultOrder, planOrder } from "./order-plan.ts";
 import type {
   InputPlan,
@@ -56,7 +56,10 @@ export function compile(
   const sinks = steps.flatMap(({ kind, declared }) =>
     kind === "sink" && declared ? [declared] : [],
   );
-  const policies = [options.onError, options.onDecodeError];
+  const letters = [options.onError, options.onDecodeError].flatMap((policy) =>
+    typeof policy === "object" ? policy.deadLetter : [],
+  );
+  if (steps.some(isKeyed)) letters.push(defaultDeadLetterTopic({ name, options }));
   const plan: Plan = {
     name,
     options,
@@ -71,11 +74,7 @@ export function compile(
     keyGroups,
     copartitions: keyGroups.map(({ topics }) => topics).filter((topics) => topics.length > 1),
     sinks: [...new Map(sinks.map((topic) => [topic.name, topic])).values()],
-    deadLetterTopics: [
-      ...new Set(
-        policies.flatMap((policy) => (typeof policy === "object" ? [policy.deadLetter] : [])),
-      ),
-    ],
+    deadLetterTopics: [...new Set(letters)],
     description: { name, steps: steps.map((step) => describe(graph, all, step)) },
   };
   checkTopics(plan, steps);
@@ -293,7 +292,7 @@ function checkTopics(plan: Plan, steps: readonly Step[]): void {
     if (!topicsBefore(steps).includes(topic)) continue;
     throw invalidTopology(
       `the program reads its dead letter topic "${topic}", so a record could fail forever`,
-      "Read it in another program.",
+      'Read it in another program, or choose another topic with onError: { deadLetter: "topic" }.',
     );
   }
 }

@@ -22,7 +22,7 @@ export function addDetour({ graph, step, codec }: Handle, detour: Detour): Step 
   const back = { topic: graph.repartitionTopic(`${name}-back`), key: step.key };
   const carried = pairCodec(rawCodec, codec);
   const first = graph.repartition({
-    sender: { kind: "keyBy", name, suffix: "-by", inputs: [step], key: step.key },
+    sender: { kind: "keyBy", name, suffix: "-by", inputs: [step], key: step.key, keepsKey: true },
     create: (place, route) => new DetourStart(place, route, { by, back }),
     key,
     value: carried,
@@ -34,6 +34,7 @@ export function addDetour({ graph, step, codec }: Handle, detour: Detour): Step 
       suffix: "-back",
       inputs: [detour.steps(first, carried).step],
       key,
+      keepsKey: true,
     },
     create: (place, route) => new DetourEnd(place, route),
     key: step.key,

@@ -177,7 +177,14 @@ export class StreamHandle extends Handle {
     const { key = stringKeys, value, partitions } = keyByOptions.read(options);
     const codec = rowCodec(value, this.codec);
     const step = this.graph.repartition({
-      sender: { kind: "keyBy", name, inputs: [this.step], key: this.step.key, partitions },
+      sender: {
+        kind: "keyBy",
+        name,
+        inputs: [this.step],
+        key: this.step.key,
+        partitions,
+        keepsKey: selectKey === sameKey,
+      },
       create: (place, route) => new KeyBy(place, route, selectKey),
       key: codecOf(key),
       value: codec,
@@ -277,10 +284,12 @@ export class StreamHandle extends Handle {
       ? graceOptions.read(options as { name: string; graceMs: number })
       : undefined;
     const plain = hasGrace ? undefined : lookupOptions.read(options);
+    const { orFirstRow } = (grace ?? plain)!;
+    const readsFirstRows = orFirstRow ?? table.rows.declareFirstRows !== undefined;
     const settings = {
       keepsRows: grace?.keepRows === true,
       countsEarly: rowSourcesOf({ stream: this.step, table: table.step }).length > 0,
-      firstRows: (grace ?? plain)?.orFirstRow === true ? firstRowsOf(table.rows) : undefined,
+      firstRows: readsFirstRows ? firstRowsOf(table.rows) : undefined,
     };
     const stream = grace === undefined ? this : this.#delayed(table, grace);
     const step = stream.add(
@@ -289,6 +298,7 @@ export class StreamHandle extends Handle {
         variant: { isVersioned: table.rows.historyMs !== undefined },
         inputCodecs: [this.codec, table.codec],
         inOrder: plain?.inOrder,
+        orFirstRow,
         firstRows: settings.firstRows?.store,
         create: (place) => new Lookup(place, settings),
       },

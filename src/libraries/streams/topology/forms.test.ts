@@ -64,7 +64,7 @@ const forms: Record<
       collect(
         app
           .stream(orders)
-          .lookup(app.table(customers))
+          .lookup(app.table(customers), { orFirstRow: false })
           .map(([, row]) => row ?? "-"),
       ),
     (all) => collected(all.map(({ key, rows }) => [key, rows.get(key) ?? "-"])),
@@ -74,7 +74,7 @@ const forms: Record<
       collect(
         app
           .stream(orders)
-          .lookup(app.table(customers), { by })
+          .lookup(app.table(customers), { by, orFirstRow: false })
           .map(([, row]) => row ?? "-"),
       ),
     (all) => collected(all.map(({ key, customer, rows }) => [key, rows.get(`${customer}`) ?? "-"])),

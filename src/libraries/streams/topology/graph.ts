@@ -58,8 +58,11 @@ export interface NewStep {
   readonly inputCodecs?: readonly RowCodec[];
   /** Present if the step is the `Gate` of a moved source. */
   readonly gate?: GatedSource;
-  /** The option of a lookup. */
+  /** Whether the records have their former keys after this repartition, or in this sink. */
+  readonly keepsKey?: boolean;
+  /** The options of a lookup. */
   readonly inOrder?: boolean | undefined;
+  readonly orFirstRow?: boolean | undefined;
   /** The id of the global table that a lookup with `orFirstRow` reads. */
   readonly firstRows?: string | undefined;
   /** The `time` option of a source. */

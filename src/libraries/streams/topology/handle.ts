@@ -61,6 +61,7 @@ export class Handle {
       kind: "sink",
       topic: topic.name,
       declared: topic,
+      keepsKey: callbacks.key === undefined,
       create: (place) => new Sink(place, { ...callbacks, topic, coalesces }),
     });
   }

@@ -31,3 +31,20 @@ export function firstRowsOf({ step, codec, view, declareFirstRows }: StoredRows)
     "Look up app.table(topic), or a filter or map of it. Instead of a join of tables, look up each of them. Or let another program write the table to a topic first.",
   );
 }
+
+/** The id of the global table with the first rows of a topic. */
+export function firstRowsIdOf(topic: string): string {
+  return `first-rows-${topic}`;
+}
+
+/** The lookups in the tables of topics, by these topics. */
+export function lookupsByTable(steps: readonly Step[]): Map<string, Step[]> {
+  const found = new Map<string, Step[]>();
+  for (const step of steps) {
+    let table = step.kind === "lookup" ? step.inputs[1] : undefined;
+    while (table?.traits.output === "view") table = table.inputs[0];
+    if (table === undefined || !steps.some(({ declared }) => declared?.name === table.id)) continue;
+    found.set(table.id, [...(found.get(table.id) ?? []), step]);
+  }
+  return found;
+}

@@ -13,6 +13,7 @@ import { Filter } from "../operators/stateless.ts";
 import { compile, isKeyed } from "./compile.ts";
 import { Graph, upstreamOf, type Step } from "./graph.ts";
 import { needsAllBranches, needsGate } from "./joint-effects.ts";
+import { firstRowsIdOf } from "./lookup-sources.ts";
 import type { Plan, SourceMove } from "./plan.ts";
 
 function isTableSource({ stages }: Plan, source: string): boolean {
@@ -32,18 +33,29 @@ export function withMoves(
 ): Plan {
   const isSameOrder =
     order.inOrder === declared.order.inOrder && order.exactUpdates && !order.keepsSorters;
-  if (moves.length === 0 && isSameOrder) return declared;
+  const plainTables = order.withoutFirstRows?.map(firstRowsIdOf) ?? [];
+  const plainLookups = declared.steps.filter(
+    ({ firstRows = "", orFirstRow }) => orFirstRow === undefined && plainTables.includes(firstRows),
+  );
+  if (moves.length === 0 && isSameOrder && plainLookups.length === 0) return declared;
+  const isRead = ({ id }: Step): boolean =>
+    declared.steps.some((step) => step.firstRows === id && !plainLookups.includes(step));
+  const unread = upstreamOf(
+    declared.steps.filter((step) => plainTables.includes(step.id) && !isRead(step)),
+  );
   const graph = new Graph(declared.name, declared.steps.length);
   const keyed = upstreamOf(declared.steps.filter(isKeyed));
   const copies = new Map<Step, Step>();
   const moved = new Map<Step, ReadonlyMap<Step, Step>>();
   for (const [number, step] of declared.steps.entries()) {
+    if (unread.includes(step)) continue;
     const { inputs, remote, sides } = step;
     const copyOf = (input: Step): Step => moved.get(input)?.get(step) ?? copies.get(input)!;
     const copy = graph.add(
       {
         ...step,
         inputs: inputs.map(copyOf),
+        ...(plainLookups.includes(step) && { firstRows: undefined }),
         ...(remote && { remote: copyOf(remote) }),
         ...(sides && { sides: { left: copyOf(sides.left), right: copyOf(sides.right) } }),
       },

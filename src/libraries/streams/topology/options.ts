@@ -19,7 +19,8 @@ export interface StreamsOptions {
   readonly inOrder?: boolean | undefined;
   /**
    * The policy for a record on which a step throws. Default `"throw"`. The other policies undo the effects
-   * that the record has had since the last topic, `mapAsync` or step in which it waited.
+   * that the record has had since the last topic, `mapAsync` or step in which it waited. Its `deadLetter`
+   * also replaces `NAME-dead` as the topic for late records and those without a key.
    */
   readonly onError?: ErrorPolicy | undefined;
   /**
@@ -45,6 +46,17 @@ export interface StreamsOptions {
 }
 
 export const FUTURE_MS_MAX = 3_600_000;
+
+/** The topic for the records that are too late for a step, or lack the key that it needs. */
+export function defaultDeadLetterTopic({
+  name,
+  options: { onError },
+}: {
+  readonly name: string;
+  readonly options: StreamsOptions;
+}): string {
+  return typeof onError === "object" ? onError.deadLetter : `${name}-dead`;
+}
 
 const errorPolicy = anyOf(
   oneOf("throw", "skip"),

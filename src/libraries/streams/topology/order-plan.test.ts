@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { planOf } from "../app.ts";
 import { streams, tumbling, type App } from "../index.ts";
-import { a, append, b } from "../task/task.fixture.ts";
+import { a, aEvents, bEvents, append, b } from "../task/task.fixture.ts";
 
 const rekeyed = (app: App) => app.stream(a).keyBy("by", String);
 const windowed = (app: App) => rekeyed(app).window(tumbling({ sizeMs: 10, graceMs: 0 }));
-const called = (app: App) => app.stream(a).mapAsync((value) => Promise.resolve(value));
+const called = (app: App) => app.stream(aEvents).mapAsync((value) => Promise.resolve(value));
 const joined = (app: App) => app.table(a).join("j", app.table(b), { by: String });
 
 /** The kinds of the steps with a sorter, each with the kinds of its sides. */
@@ -39,7 +39,7 @@ const rows: [name: string, build: (app: App) => unknown, sorted: string[]][] = [
   ],
   [
     "a merge with mapAsync",
-    (app) => called(app).merge(app.stream(b)).toTable("t"),
+    (app) => called(app).merge(app.stream(bEvents)).toTable("t"),
     ["table unordered"],
   ],
   [

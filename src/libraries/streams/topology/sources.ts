@@ -11,6 +11,7 @@ import { SourceTime, type TimeCallback } from "./event-time.ts";
 import { GlobalTableHandle } from "./global-table.ts";
 import type { Graph, Step } from "./graph.ts";
 import { checkSync, checkTopic, codecOption } from "./handle.ts";
+import { firstRowsIdOf } from "./lookup-sources.ts";
 import { invalidTopology } from "./topology-error.ts";
 import { positiveMs } from "./windows.ts";
 
@@ -103,7 +104,7 @@ export class SourceSteps {
     const hasTimeInValues = time !== undefined;
     return this.graph.add({
       kind: "globalTable",
-      name: `first-rows-${topic.name}`,
+      name: firstRowsIdOf(topic.name),
       inputs: [this.#add(topic, time)],
       key: topic.key,
       stores: [{ slotBytes: 0 }],

@@ -23,6 +23,8 @@ export interface OrderChoice {
   readonly exactUpdates: boolean;
   /** Whether the sorters that only the other value of `inOrder` needs stay, because records may wait in them. */
   readonly keepsSorters: boolean;
+  /** The tables in which a lookup has `orFirstRow` only if it passes the option, because their state began without it. */
+  readonly withoutFirstRows?: readonly string[] | undefined;
 }
 
 export interface SorterPlan {

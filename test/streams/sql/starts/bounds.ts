@@ -53,8 +53,7 @@ export class Expectations implements Disposable {
     const { span } = step.operation!;
     if (choice === "now" && span === undefined && !isStateless(step))
       return this.#totalsFromNow(step);
-    const withholds =
-      choice !== undefined && span !== undefined && reaching(step, deleted).length > 0;
+    const withholds = span !== undefined && reaching(step, deleted).length > 0;
     if (deleted.length > 0 && !withholds && choice !== "now")
       return [exactly(this.remaining.rows(step))];
     const fromMs = this.completeFrom(step);

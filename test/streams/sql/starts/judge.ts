@@ -7,7 +7,6 @@ import { lookup } from "../join-operations.ts";
 import { formatRows, subtractRows } from "../results.ts";
 import { TICK_MS, type Scenario, type Step } from "../scenario.ts";
 import { keyBy } from "../stream-operations.ts";
-import { aggregations } from "../table-operations.ts";
 import { LACKS_INPUT, type Verdict } from "../trial.ts";
 import { Expectations, select, type Bounds } from "./bounds.ts";
 import {
@@ -21,7 +20,6 @@ import {
   type Story,
 } from "./story.ts";
 
-const NO_OLD_ROW = "no row that is old enough";
 const GLOBAL_RETENTION = "can lose rows to retention";
 const MISPLACED_ROWS = /has its keys in \d+ partitions|rows (of "\w+" )?were placed by/;
 const UNEQUAL_PARTITIONERS = "were written with different partitioners";
@@ -51,9 +49,7 @@ export function judge(story: Story, seen: Observations): Verdict {
   if (!expected.isDefined)
     return { problems: [], warnings, reached: ["runs that SQL does not define"] };
   const causes = newSteps(story).flatMap((step) =>
-    isLookup(step)
-      ? causesOfLookup(step, story, seen, expected)
-      : causesOfState(step, seen, expected),
+    isLookup(step) ? causesOfLookup(step, story, seen) : causesOfState(step, seen, expected),
   );
   const warned = causes.filter(({ words }) => warnings.some((line) => line.includes(words)));
   const judged = story.scenario.outputs.filter(
@@ -79,7 +75,7 @@ export function judge(story: Story, seen: Observations): Verdict {
     refusals: seen.refusal !== undefined,
     "runs with a warning": warned.length > 0,
     "runs with excused results": judged.length < story.scenario.outputs.length,
-    "runs with withheld results": seen.choice !== undefined && judged.some(isPartial),
+    "runs with withheld results": judged.some((step) => step.operation?.span && isPartial(step)),
     "runs with deleted input": seen.deleted.length > 0,
   };
   return {
@@ -207,18 +203,13 @@ function causesOfState(step: Step, seen: Observations, expected: Expectations): 
   const beginsInTheMiddle =
     seen.choice === undefined && reaching(step, seen.maybeConsumed).length > 0;
   // A program cannot know when the results of a new session or timer upstream become complete.
-  const hasNoBound = seen.choice !== undefined && expected.completeFrom(step) === Infinity;
+  const hasNoBound = expected.completeFrom(step) === Infinity;
   if (beginsInTheMiddle || hasNoBound) return [{ step, words, excusesResults: true }];
   if (expected.lostFor(step).length === 0) return [];
   return [{ step, words, isRequired: seen.choice !== "now" }];
 }
 
-function causesOfLookup(
-  step: Step,
-  story: Story,
-  seen: Observations,
-  expected: Expectations,
-): Cause[] {
+function causesOfLookup(step: Step, story: Story, seen: Observations): Cause[] {
   const table = step.inputs[1]!;
   if (table.shape === "global table") {
     const hasRetention = !story.plot.compacted.includes(table.name);
@@ -226,20 +217,7 @@ function causesOfLookup(
     return hasRetention ? [late, { step, words: GLOBAL_RETENTION, isRequired: true }] : [late];
   }
   const isTableAhead = seen.choice !== "history" && reaching(table, seen.maybeConsumed).length > 0;
-  if (isTableAhead)
-    return [LATE, NO_OLD_ROW].map((words) => ({ step, words, excusesResults: true }));
-  if (step.operation !== lookup || lineage(table).some(isTotal)) return [];
-  const rows = reaching(table, seen.events).filter((row) => !seen.deleted.includes(row));
-  const records = reaching(step, seen.events);
-  const isLoadedLater = records.some((record) => rows.every(({ time }) => time > record.time));
-  if (!isLoadedLater && reaching(table, seen.deleted).length === 0) return [];
-  const isRequired = table.operation === undefined && countEarly(step, expected) > 0;
-  return [{ step, words: NO_OLD_ROW, isRequired }];
-}
-
-/** It is normal that a total has no row yet, while `toTable` only copies the rows of a topic. */
-function isTotal({ operation }: Step): boolean {
-  return aggregations.some((one) => one === operation && one.label !== "toTable");
+  return isTableAhead ? [{ step, words: LATE, excusesResults: true }] : [];
 }
 
 /** The number of lookups `a` that find no row, although their key has a later record `b` that meets the condition. */

@@ -94,7 +94,7 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
     time.observe(item.clock);
     this.#isOvertaken = false;
     if (!this.add(item, this.#closedFor(item))) {
-      this.countDropped(item, "its window has closed");
+      this.countDropped(item, "its window has closed", this.#lateEdges.length > 0);
       this.forward(item, this.#lateEdges);
     } else if (item.time < time.closedUpTo && time.followsOthers && OVERLAPPING.has(windows.kind)) {
       this.task.drop("late", this, item, "it counts only in the windows that are still open");

@@ -73,7 +73,7 @@ export class Processors {
           this.#warn("registry", "a task waits for the schema registry", { reason }),
         partitionsOf: (topic) => program?.partitionsOf(topic),
         recordBytesMax: (topic) => program?.recordBytesMax(topic),
-        isCompacted: (topic) => program?.isCompacted(topic) === true,
+        retentionMsOf: (topic) => program?.limitsOf(topic)?.retentionMs,
       },
     });
     this.#open.add(processor);

@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimRandom } from "../../../../common/platform/simulated/random.ts";
 import { streams, testStreams, tumbling, type App, type Stream } from "../../index.ts";
-import { a, append, b, out, written } from "../../task/task.fixture.ts";
+import { a, aEvents, bEvents, append, b, out, written } from "../../task/task.fixture.ts";
 
 const START_MS = 1_800_000_000_000;
 const time = (value: string | null): number => START_MS + 1_000 * Number(value);
-const first = (app: App) => app.stream(a, { time });
-const merged = (app: App) => first(app).merge(app.stream(b, { time }));
+const first = (app: App) => app.stream(aEvents, { time });
+const merged = (app: App) => first(app).merge(app.stream(bEvents, { time }));
 
 type Program = (app: App) => Stream<string | null, unknown>;
 
@@ -30,14 +30,14 @@ const programs: [name: string, program: Program, ...inputs: string[]][] = [
   ["distinct", (app) => first(app).distinct("d", { withinMs: 10_000 }), "a:0@1 a:8@17"],
   [
     "a lookup",
-    (app) => first(app).lookup(app.table(b, { time })),
+    (app) => first(app).lookup(app.table(b, { time }), { orFirstRow: false }),
     "a:2@2 b:1@3",
     "b:1@1 a:228@2 a:3@3",
     "b:1201@1 a:3@3",
   ],
   [
     "a versioned lookup",
-    (app) => first(app).lookup(app.table(b, { time, historyMs: 99_000 })),
+    (app) => first(app).lookup(app.table(b, { time, historyMs: 99_000 }), { orFirstRow: false }),
     "a:2@2 b:1@3",
     "b:1@1 a:78@3 b:5@5",
   ],

@@ -1,0 +1,174 @@
+/** A program refuses to write where results or dead letters would be lost, and its remedy works. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { topic } from "../../../src/libraries/client/index.ts";
+import { MoldauError } from "../../../src/common/core/errors.ts";
+import {
+  streams,
+  tumbling,
+  type App,
+  type StreamsOptions,
+} from "../../../src/libraries/streams/index.ts";
+import { runCommand } from "../../client/worker/command.fixture.ts";
+import { counting, input, output, Scene } from "./scene.fixture.ts";
+
+const HOUR_MS = 3_600_000;
+const WEEK = { settings: { "log.retention.ms": 168 * HOUR_MS } };
+
+function copying(options: StreamsOptions = {}, sink = {}): App {
+  const app = streams("app", options);
+  app.stream(input).to(output, sink);
+  return app;
+}
+
+async function sendAged(scene: Scene, ...hours: number[]): Promise<void> {
+  const nowMs = Math.floor(scene.kit.broker.clock.nowMs() / HOUR_MS) * HOUR_MS;
+  const records = hours.map((value) => ({ key: "k", value, timestamp: nowMs - value * HOUR_MS }));
+  await scene.kafka.producer().sendAll(input, records);
+}
+
+async function failureOf(starting: Promise<{ ended: Promise<void> }>): Promise<MoldauError> {
+  const error: unknown = await starting
+    .then(({ ended }) => ended)
+    .catch((thrown: unknown) => thrown);
+  assert.ok(error instanceof MoldauError);
+  return error;
+}
+
+async function follow(scene: Scene, { remedy = "" }: MoldauError, hasUsers = false): Promise<void> {
+  for (const [, line] of remedy.matchAll(/`(moldau .*?)`/g))
+    await runCommand({ broker: scene.kit.broker, hasUsers }, line!.replace("USER", "ada"));
+}
+
+async function valuesOf(scene: Scene): Promise<number[]> {
+  await scene.untilRead();
+  return (await scene.results()).map(({ value }) => value);
+}
+
+for (const onError of ["throw", "skip", { deadLetter: "dead" }] as const) {
+  test(`a result that retention would delete stops a program with onError ${JSON.stringify(onError)}`, async () => {
+    await using scene = await Scene.open(1, WEEK);
+    await sendAged(scene, 170, 160);
+    const error = await failureOf(scene.start("a", copying({ onError })));
+    assert.match(error.message, /retention of the topic "out" would delete a result/);
+    assert.deepEqual(await scene.results(), []);
+    if (onError === "throw") await follow(scene, error);
+    const time = () => scene.kit.broker.clock.nowMs();
+    await scene.start("a", copying({ onError }, onError === "throw" ? {} : { time }));
+    assert.deepEqual(await valuesOf(scene), [170, 160]);
+  });
+}
+
+for (const config of [
+  { "cleanup.policy": "compact" },
+  { "message.timestamp.type": "LogAppendTime" },
+]) {
+  test(`a sink with ${JSON.stringify(config)} gets old results`, async () => {
+    await using scene = await Scene.open(1, WEEK);
+    await scene.kafka.admin.alterConfigs({ type: "topic", name: output.name }, config);
+    await sendAged(scene, 170);
+    await scene.start("a", copying());
+    assert.deepEqual(await valuesOf(scene), [170]);
+  });
+}
+
+test("a first start after retention withholds the incomplete window, and keeps an old late record", async () => {
+  await using scene = await Scene.open(1, WEEK);
+  await sendAged(scene, 4, 4, 3, 3, 2);
+  await scene.kafka.admin.deleteRecords([{ topic: input.name, partition: 0, before: 1 }]);
+  const app = streams("app");
+  app
+    .stream(input)
+    .repartition("again")
+    .window(tumbling({ sizeMs: HOUR_MS, graceMs: 0 }))
+    .count("n")
+    .final()
+    .map(({ value }) => value)
+    .to(output);
+  await scene.start("a", app);
+  await scene.until("the window has closed", async () => (await scene.results()).length > 0);
+  await sendAged(scene, 400);
+  const letters = scene.kit.broker.topic("app-dead");
+  await scene.until("the letter is written", async () => (await letters.records()).length > 0);
+  assert.deepEqual(await valuesOf(scene), [2]);
+  const settings = await scene.kafka.admin.describeConfigs({ type: "topic", name: "app-dead" });
+  assert.equal(settings.find(({ name }) => name === "retention.ms")?.value, "-1");
+});
+
+test("a new table is refused if its stream skips the tombstones of a topic that is compacted in the cluster", async () => {
+  await using scene = await Scene.open(1);
+  await scene.compact(input.name);
+  await scene.feed();
+  const app = streams("app");
+  app.stream(input).map(Number).toTable("rows");
+  await assert.rejects(scene.start("a", app), /would keep the deleted rows of "in"/);
+});
+
+test("every kind of reader refuses a dead letter topic that would lose letters", async () => {
+  await using scene = await Scene.open(1, WEEK);
+  const { kafka } = scene;
+  await kafka.producer().send(input.name, { key: "k", value: "no JSON" });
+  const until = "end";
+  const ignore = (): void => undefined;
+  const readers: ((deadLetter: string) => Promise<unknown>)[] = [
+    (deadLetter) => kafka.consume(input, { until, onDecodeError: { deadLetter } }).forEach(ignore),
+    (deadLetter) => kafka.consume(output, { until, group: deadLetter, deadLetter }).forEach(ignore),
+    (deadLetter) => kafka.worker(output, { until, group: deadLetter, deadLetter }, ignore).done,
+    async (deadLetter) => {
+      await using share = kafka.share(output, { group: deadLetter, deadLetter });
+      await share.ready();
+    },
+    async (deadLetter) => {
+      const app = streams(deadLetter, { onError: { deadLetter } });
+      app.stream(output);
+      await (await app.start(kafka)).close();
+    },
+  ];
+  let count = 0;
+  for (const read of readers) {
+    for (const config of [
+      {},
+      { "cleanup.policy": "compact" },
+      { "retention.ms": -1, "retention.bytes": 9 },
+    ]) {
+      const name = `dead${count++}`;
+      await kafka.admin.createTopic({ name, config });
+      const error = await failureOf(read(name).then(() => ({ ended: Promise.resolve() })));
+      assert.match(error.message, /so letters would be lost/);
+      await follow(scene, error);
+      await read(name);
+    }
+  }
+  const declared = topic("declared", { config: { "retention.ms": HOUR_MS } });
+  await kafka.worker(output, { until, group: "chosen", deadLetter: declared }, ignore).done;
+});
+
+for (const exists of [false, true]) {
+  test(`a program that may not write ${exists ? "its" : "or create its"} dead letter topic is told how to allow it`, async () => {
+    const topics = ["in", "out", "app-manifest", "app-status", "app-counts"];
+    const acls = [
+      ...topics.map(
+        (resourceName) =>
+          ({
+            resourceType: "topic",
+            resourceName,
+            patternType: "prefixed",
+            operation: "all",
+          }) as const,
+      ),
+      ...(exists
+        ? [{ resourceType: "topic", resourceName: "app-dead", operation: "describe" } as const]
+        : []),
+      { resourceType: "group", resourceName: "app", operation: "read" },
+      { resourceType: "transactionalId", resourceName: "*", operation: "write" },
+    ] as const;
+    const users = { admin: "secret", root: "secret", ada: { password: "secret", acls } };
+    await using scene = await Scene.open(1, { users });
+    if (exists) await scene.kafka.admin.createTopic({ name: "app-dead" });
+    const ada = await scene.kit.logIn("ada");
+    await follow(scene, await failureOf(counting().start(ada)), true);
+    await counting().start(ada);
+    await scene.feed();
+    await scene.untilCounted();
+  });
+}
