@@ -161,7 +161,7 @@ test("each later change needs its own choice, and a reset is not limited by the 
   await program.expect([...published, "0:10", "10:10", "20:10"]);
 });
 
-test("a start warns of deleted input, and withholds the results that need it if the step has a choice", async () => {
+test("a start warns of deleted input, and withholds the results that need it", async () => {
   await using scene = await Scene.open(1);
   for (const start of ["first", "chosen", "added", "reset"]) {
     const program = await Versions.create(scene, start);
@@ -171,11 +171,8 @@ test("a start warns of deleted input, and withholds the results that need it if 
     if (start === "reset") await program.run((...inputs) => unpaid(...inputs).filter(() => false));
     await program.deleteBefore(2);
     if (start === "reset") await program.reset("new", 2);
-    await program.run(unpaid, start === "first" ? {} : HISTORY);
-    assert.deepEqual(
-      await program.read("out"),
-      start === "first" ? ["0", "1", "10", "2", "5"] : ["10", "5"],
-    );
+    await program.run(unpaid, start === "first" || start === "reset" ? {} : HISTORY);
+    assert.deepEqual(await program.read("out"), ["10", "5"]);
     assert.match(
       scene.warnings.join(),
       /"new" starts without .*payments no longer has the records of 2 offsets/,
