@@ -18,6 +18,7 @@ import { GroupBadge, UnusualStateBadge } from "../parts/groups/state-badge.tsx";
 import {
   Figure,
   mayHideAll,
+  OfGroups,
   RecordFigure,
   TopicLag,
   Unknown,
@@ -141,11 +142,13 @@ function Trends({ now }: { now: OverviewSample }): JSX.Element {
       <Trend
         name="Lag"
         value={
-          <RecordFigure
-            row={{ ...now, ...(totalLag !== undefined && { lag: totalLag }) }}
-            name="lag"
-            as={format.short}
-          />
+          <OfGroups groups={now.groups}>
+            <RecordFigure
+              row={{ ...now, ...(totalLag !== undefined && { lag: totalLag }) }}
+              name="lag"
+              as={format.short}
+            />
+          </OfGroups>
         }
         note={
           seesNoGroup
