@@ -10,6 +10,7 @@ const PROC_READERS = [
   "src/tools/cli/start/owner-process.ts",
   "src/common/platform/node/disk.ts",
   "src/common/platform/node/locks/machine-locks.ts",
+  "src/common/platform/node/disk-threads.ts",
   "src/common/platform/node/open-files.ts",
   "src/common/platform/node/process-meter.ts",
   "src/common/platform/node/timing/processor-wait.ts",

@@ -14,6 +14,8 @@ const SETTINGS: Readonly<Record<string, string>> = {
   "group.consumer.session.timeout.ms": "10000",
   "group.initial.rebalance.delay.ms": "0",
   "group.min.session.timeout.ms": "100",
+  // Kafka's default. As a set value, it lets a partition with one replica answer without a flush.
+  "log.flush.interval.messages": "9223372036854775807",
   "offsets.topic.num.partitions": "1",
   // A virtual clock would fill the log with idle records.
   "metadata.max.idle.interval.ms": "0",

@@ -11,6 +11,7 @@ import {
   planTieredClusterOf,
 } from "../simulator/knobs/cluster-plan.ts";
 import { firstSeedWith, withDamage } from "../simulator/knobs/damage-plan.ts";
+import { withFlushesOfSingleNode } from "../simulator/knobs/flush-plan.ts";
 import { hasParts } from "../simulator/knobs/reductions.ts";
 import { planOf } from "../simulator/knobs/seed-plan.ts";
 
@@ -75,7 +76,8 @@ function readScenario(path: string): Scenario {
 export function canFind({ nodes, streams, tiering, needs }: Scenario, seed: number): boolean {
   if (streams) return hasParts(planStreamsClusterOf(seed, nodes), needs);
   const planCluster = tiering ? planTieredClusterOf : planClusterOf;
-  return hasParts(withDamage(nodes > 1 ? planCluster(seed, nodes) : planOf(seed)), needs);
+  const plan = withDamage(nodes > 1 ? planCluster(seed, nodes) : planOf(seed));
+  return hasParts(withFlushesOfSingleNode(plan), needs);
 }
 
 /** The first seeds whose plans have what the bug needs. Fewer than `count` if hardly any has. */

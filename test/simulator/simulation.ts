@@ -9,6 +9,7 @@ import {
 } from "./knobs/cluster-plan.ts";
 import { withDamage } from "./knobs/damage-plan.ts";
 import { linesOfPlan } from "./knobs/plan-text.ts";
+import { withFlushesOfSingleNode } from "./knobs/flush-plan.ts";
 import { reduced } from "./knobs/reductions.ts";
 import { planOf, type SeedPlan } from "./knobs/seed-plan.ts";
 import { planUncleanOf } from "./knobs/unclean-plan.ts";
@@ -47,7 +48,8 @@ export function planFor(
   if (unclean) return reduced(planUncleanOf(seed), without);
   if (tiering) return reduced(withDamage(planTieredClusterOf(seed, nodes)), without);
   if (streams) return reduced(withDamage(planStreamsClusterOf(seed, nodes)), without);
-  return reduced(withDamage(nodes > 1 ? planClusterOf(seed, nodes) : planOf(seed)), without);
+  const plan = withDamage(nodes > 1 ? planClusterOf(seed, nodes) : planOf(seed));
+  return reduced(withFlushesOfSingleNode(plan), without);
 }
 
 function runOf(

@@ -1,12 +1,18 @@
 /** Limits the work that is under way at the same time. Work that has to wait begins in the order of its arrival. */
 export class Semaphore {
-  readonly #permits: number;
+  #permits: number;
   readonly #waiting: { readonly permits: number; readonly begin: () => void }[] = [];
   #free: number;
 
   constructor(permits: number) {
     this.#permits = permits;
     this.#free = permits;
+  }
+
+  /** Work that already waits gets the new permits when other work ends. */
+  addPermits(permits: number): void {
+    this.#permits += permits;
+    this.#free += permits;
   }
 
   /** Whether work that needs so many permits would begin at once. */

@@ -95,3 +95,15 @@ test("the largest long keeps its text and is read as the largest safe integer", 
   assert.equal(config.get("log.flush.interval.messages"), LONG_MAX);
   assert.equal(config.text("log.flush.interval.messages"), "9223372036854775807");
 });
+
+test("any value of a flush setting turns off the flushes of an only replica", () => {
+  const flushes = (ofBroker: Record<string, string>, ofTopic: Record<string, string>): boolean =>
+    logConfigOf(new BrokerConfig(own(ofBroker), new Set(Object.keys(ofBroker))), own(ofTopic))
+      .flushesOnlyReplica;
+  assert.equal(flushes({}, {}), true);
+  for (const unit of ["messages", "ms"])
+    for (const value of ["1", "9223372036854775807"]) {
+      assert.equal(flushes({ [`log.flush.interval.${unit}`]: value }, {}), false);
+      assert.equal(flushes({}, { [`flush.${unit}`]: value }), false);
+    }
+});

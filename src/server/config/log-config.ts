@@ -25,6 +25,8 @@ export interface LogConfig {
   readonly retentionBytes: number;
   readonly flushMessages: number;
   readonly flushMs: number;
+  /** Neither of the two is set, so a partition with one replica commits records only when they are on the disk. */
+  readonly flushesOnlyReplica: boolean;
   readonly fileDeleteDelayMs: number;
   readonly maxMessageBytes: number;
   /** Size limit of a batch after decompression. */
@@ -85,6 +87,11 @@ export function logConfigOf(broker: BrokerConfig, overrides: TopicOverrides): Lo
     retentionBytes,
     flushMessages: get("flush.messages"),
     flushMs: get("flush.ms"),
+    flushesOnlyReplica:
+      !overrides.has("flush.messages") &&
+      !overrides.has("flush.ms") &&
+      !broker.isExplicit("log.flush.interval.messages") &&
+      !broker.isExplicit("log.flush.interval.ms"),
     fileDeleteDelayMs: get("file.delete.delay.ms"),
     maxMessageBytes: get("max.message.bytes"),
     maxDecompressedMessageBytes: get("max.decompressed.message.bytes"),

@@ -53,7 +53,7 @@ async function setQuotas(quotas: Readonly<Record<string, number | null>>): Promi
   assert.equal(answer.entries[0]?.errorCode, 0);
 }
 
-const produce = (bytes: number, acks = 1) => {
+const produce = (bytes: number, acks = -1) => {
   const records = buildBatch([{ timestamp: 1, key: null, value: Buffer.alloc(bytes) }]);
   return node.send(produceRequest, produceResponse, 9, {
     acks,

@@ -42,7 +42,7 @@ async function append(name: string, index: number, count: number): Promise<void>
   const record = { key: null, value: Buffer.from("x"), timestamp: node.world.clock.nowMs() };
   const records = buildBatch(Array.from({ length: count }, () => record));
   await node.send(produceRequest, produceResponse, 9, {
-    acks: 1,
+    acks: -1,
     timeoutMs: 1000,
     topicData: [{ name, partitionData: [{ index, records }] }],
   });

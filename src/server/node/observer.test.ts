@@ -23,7 +23,7 @@ const node: SimulatedNode = SimulatedNode.forFile({}, () =>
 
 const produceTwo = () =>
   node.send(produceRequest, produceResponse, 9, {
-    acks: 1,
+    acks: -1,
     timeoutMs: 1000,
     topicData: [
       {

@@ -416,10 +416,13 @@ export class LogManager {
 
   /**
    * Recovery finds records that a killed process had not flushed. They must not be served before
-   * they are on the disk if the topic promises that (`flush.messages`).
+   * they are on the disk if the topic promises that, with `flush.messages` or as an only replica.
    */
   async #flushRecovered(): Promise<void> {
-    const due = [...this.#logs.values()].filter((log) => log.isFlushDue);
+    const due = [...this.#logs.values()].filter(
+      (log) =>
+        log.isFlushDue || (log.config.flushesOnlyReplica && log.recoveryPoint < log.logEndOffset),
+    );
     // The log directory handles a failure.
     await Promise.all(due.map((log) => log.flush().catch(() => undefined)));
   }

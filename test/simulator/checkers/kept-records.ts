@@ -26,8 +26,9 @@ export class KeptRecords implements Checker {
   on(event: HistoryEvent): void {
     switch (event.kind) {
       case "acknowledged": {
-        const { batch, baseOffset } = event;
-        if (baseOffset >= 0) this.#see(batch.partition, baseOffset + batch.valueSizes.length);
+        const { batch, baseOffset, isBeforeFlush } = event;
+        if (baseOffset >= 0)
+          this.#see(batch.partition, baseOffset + batch.valueSizes.length, isBeforeFlush);
         return;
       }
       case "read": {
@@ -63,10 +64,11 @@ export class KeptRecords implements Checker {
     return promised;
   }
 
-  #see(partition: PartitionHistory, end: number): void {
+  #see(partition: PartitionHistory, end: number, isBeforeFlush = false): void {
     const promised = this.#promisedBy(partition);
     promised.seenEnd = Math.max(promised.seenEnd, end);
-    if (partition.topic.isStrict) promised.syncedEnd = promised.seenEnd;
+    if (partition.topic.isStrict && !isBeforeFlush)
+      promised.syncedEnd = Math.max(promised.syncedEnd, end);
   }
 
   #check(partition: PartitionHistory, hasLostPower: boolean, logEnd: number): void {

@@ -129,7 +129,9 @@ export class ClusterObserver {
       const batches = readBatches(host.disk, comparable, highWatermark).filter(
         ({ baseOffset }) => !compact || baseOffset >= logStart,
       );
-      const isSynced = flushMessages === 1;
+      const isSynced =
+        flushMessages === 1 ||
+        (log.config.flushesOnlyReplica && partition.state.replicas.length === 1);
       const stored = { node: nodeId, partition: id, isSynced, logStart, highWatermark, batches };
       this.#history.emit({ kind: "log stored", log: stored });
       this.#emitLeader(id, partition.leaderEpoch, partition.state.leader);

@@ -118,6 +118,8 @@ export type HistoryEvent =
       readonly baseOffset: number;
       /** Whether no node has restarted since the request. */
       readonly isCurrent: boolean;
+      /** An only replica has answered `acks=1` before its flush, so the batch may be above the high watermark. */
+      readonly isBeforeFlush?: boolean;
     }
   | {
       readonly kind: "read";

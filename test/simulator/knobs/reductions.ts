@@ -63,7 +63,7 @@ export function reductionsOf(plan: Plan): string[] {
 
 /**
  * Whether a plan has all these parts, and one of those in `a or b`. Besides the parts that it can do without, it has its
- * settings; `requests`, `programs` or both; and perhaps `early failover`, `unsynced records` and `only transaction version 2`.
+ * settings; `requests`, `programs` or both; and perhaps `early failover`, `unsynced records`, `default flushes` and `only transaction version 2`.
  */
 export function hasParts(plan: Plan, names: readonly string[]): boolean {
   const settings = plan.brokerSettings.map(nameOf);
@@ -73,6 +73,7 @@ export function hasParts(plan: Plan, names: readonly string[]): boolean {
     ...(FAILOVER_TIMEOUTS.some((name) => settings.includes(name)) ? [] : ["early failover"]),
     ...(plan.clients.transactionVersions.includes(1) ? [] : ["only transaction version 2"]),
     ...(plan.isStrict ? [] : ["unsynced records"]),
+    ...(plan.hasDefaultFlushes === true ? ["default flushes"] : []),
     ...(plan.cast === "clients" ? [] : ["requests"]),
     ...(plan.cast === "requests" ? [] : ["programs"]),
   ];

@@ -40,8 +40,10 @@ export interface SeedPlan {
   /** Further nodes that are only controllers. With none, every broker is a controller. */
   readonly controllerCount: number;
   readonly machineNames: MachineNames;
-  /** `log.flush.interval.messages=1`: every record is synced before it is acknowledged. */
+  /** Every record is synced before it is read, or acknowledged with `acks=all`. */
   readonly isStrict: boolean;
+  /** A strict plan has no `log.flush.interval.messages=1`, so `acks=1` is answered before the sync. */
+  readonly hasDefaultFlushes?: boolean;
   readonly directories: DirectoryPlan;
   /** Groups without members and offsets are not deleted during the run. */
   readonly keepsGroups: boolean;

@@ -16,3 +16,6 @@ for (const [nodes, seed] of [
   [5, 362_746_053],
 ] as const)
   testSeeds({ nodes, first: seed, last: seed });
+
+// A single node with default settings loses power, with requests, groups and transactions.
+for (const seed of [6, 67, 128]) testSeeds({ nodes: 1, first: seed, last: seed });

@@ -60,8 +60,11 @@ export class ClientProducer extends ClientActor {
     const deliveryTimeoutMs = random.pick([3000, 20_000, 120_000]);
     const inFlightRequestsMax = random.between(1, 5);
     const options: ProducerOptions = {
-      // With acks=1 a change of leaders may lose acknowledged records.
-      acks: isIdempotent || scene.cluster.nodes.length > 1 ? -1 : random.pick([1, -1]),
+      // With acks=1 a change of leaders may lose acknowledged records, and by default so may a power loss.
+      acks:
+        isIdempotent || scene.cluster.nodes.length > 1 || scene.plan.hasDefaultFlushes === true
+          ? -1
+          : random.pick([1, -1]),
       idempotent: isIdempotent,
       compression: random.pick(scene.plan.codecs),
       lingerMs: random.pick([undefined, undefined, 0, 5, 50]),

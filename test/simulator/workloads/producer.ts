@@ -198,14 +198,14 @@ export class Producer extends Actor {
         this.scene.history.violate("expected-errors", "Produce answers without a partition");
         return;
       }
-      failed = !this.#answered(shipment, found) || failed;
+      failed = !this.#answered(shipment, found, acks) || failed;
     }
     if (failed) await this.scene.sleep(RETRY_PAUSE_MS);
   }
 
   /** Notes the result of a batch. Returns false when it has to be sent again. */
-  #answered({ stream, batch, known }: Shipment, answer: PartitionAnswer): boolean {
-    const { history, checkers, cluster } = this.scene;
+  #answered({ stream, batch, known }: Shipment, answer: PartitionAnswer, acks: number): boolean {
+    const { history, checkers, cluster, plan } = this.scene;
     const { partition } = batch;
     const { errorCode, baseOffset, logStartOffset } = answer;
     if (errorCode === ErrorCode.NONE) {
@@ -213,7 +213,8 @@ export class Producer extends Actor {
       stream.resolved(batch, "acknowledged");
       if (!partition.isLive) return true;
       const isCurrent = known.incarnation === cluster.incarnation;
-      history.emit({ kind: "acknowledged", batch, baseOffset, isCurrent });
+      const isBeforeFlush = acks === 1 && plan.hasDefaultFlushes === true;
+      history.emit({ kind: "acknowledged", batch, baseOffset, isCurrent, isBeforeFlush });
       if (logStartOffset >= 0) this.scene.emitMarks(partition, known, { logStart: logStartOffset });
       return true;
     }

@@ -42,7 +42,13 @@ function arrange(scene: RestoreScene) {
     topicCreator: { ensure, failureOf: () => creation.failure },
     replicas: {
       partitions: () => [].values(),
-      partitionOf: () => ({ ...ORDERS, log, isLeader: true, leaderEpoch: 0 }),
+      partitionOf: () => ({
+        ...ORDERS,
+        log,
+        isLeader: true,
+        leaderEpoch: 0,
+        flushAcknowledged: () => undefined,
+      }),
     },
     transactions: { commits: { finishDecided: () => false } },
   } as unknown as BrokerBackupOptions);

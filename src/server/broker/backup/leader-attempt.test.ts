@@ -43,7 +43,13 @@ async function attempt(scene: CoordinatorScene, conditions: Conditions = {}) {
   for (const batch of [batchOf(1), batchOf(1)])
     log.appendAsLeader(batch, 0, { origin: "coordinator", nowMs: NOW_MS });
   log.advanceHighWatermark(1);
-  const replica = { topicId, log, isLeader: true, leaderEpoch: 0 };
+  const replica = {
+    topicId,
+    log,
+    isLeader: true,
+    leaderEpoch: 0,
+    flushAcknowledged: () => undefined,
+  };
   const commits = {
     finishDecided: () => !areCommitsStuck,
     hold: () => ({ release: () => new Map([[0, quietEpoch]]) }),

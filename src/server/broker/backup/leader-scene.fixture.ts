@@ -48,6 +48,7 @@ export class LeaderScene {
       log: this.log,
       isLeader: true,
       leaderEpoch: 0,
+      flushAcknowledged: () => undefined,
     });
     const hold = (): object => {
       this.areCommitsHeld = true;

@@ -61,6 +61,17 @@ function deletePartitionRecords(
   wanted: Wanted,
   timeoutMs: number,
 ): PartitionAnswer | Promise<PartitionAnswer> {
+  const run = () => deleteCommitted(broker, topic, wanted, timeoutMs);
+  const partition = broker.replicas.partitionOf(topic, wanted.partitionIndex);
+  return partition?.flushAcknowledged()?.then(run) ?? run();
+}
+
+function deleteCommitted(
+  broker: Parts,
+  topic: string,
+  wanted: Wanted,
+  timeoutMs: number,
+): PartitionAnswer | Promise<PartitionAnswer> {
   const partition = broker.replicas.partitionOf(topic, wanted.partitionIndex);
   if (partition === undefined) {
     return refuse(wanted, broker.replicas.missingReplicaError(topic, wanted.partitionIndex));

@@ -59,9 +59,11 @@ function handle(
     topics.set(name, answers);
     for (const wanted of partitions) {
       const { partitionIndex } = wanted;
+      const find = () => listOffset(broker, context, request, name, wanted);
       const answer = answers.has(partitionIndex)
         ? refuse(wanted, ErrorCode.INVALID_REQUEST)
-        : listOffset(broker, context, request, name, wanted);
+        : (broker.replicas.partitionOf(name, partitionIndex)?.flushAcknowledged()?.then(find) ??
+          find());
       if (answer instanceof Promise) {
         // The result of the search takes this place, unless the partition is named again.
         const place = refuse(wanted, ErrorCode.UNKNOWN_SERVER_ERROR);

@@ -17,7 +17,10 @@ import {
 import { acquiredNow, wanted } from "../share/share-partition.fixture.ts";
 import { AcknowledgeType } from "../share/share-partition.ts";
 
-const node: SimulatedNode = SimulatedNode.forFile({ set: [ONE_STATE_PARTITION] });
+/** The tests append without waiting for a flush. */
+const node: SimulatedNode = SimulatedNode.forFile({
+  set: [ONE_STATE_PARTITION, "log.flush.interval.ms=60000"],
+});
 
 /** A member of a new group, whose topic of the same name has three batches of one record. */
 async function memberOf(groupId: string) {

@@ -1,7 +1,9 @@
-import type { Clock } from "../../../common/platform/clock.ts";
+import type { Clock, Timer } from "../../../common/platform/clock.ts";
 
 /** How long to wait before the next attempt after a full disk refused a flush. */
 const RETRY_MS = 1000;
+/** Half of the 100 ms within which a delayed flush is to end. */
+const DELAY_MS = 50;
 
 /**
  * A flush under way. The records from `from` on wait for it, up to the first ones of the next
@@ -24,9 +26,9 @@ export interface FlushListener {
 }
 
 /**
- * The flushes that `flush.messages` asks for, and the records that wait for them. An append behind
- * these records waits too, even if it needs no flush of its own: consumers read records in order,
- * and an acknowledged record can be read at once.
+ * The flushes that `flush.messages` or an only replica asks for, and the records that wait for them.
+ * The records behind these wait too, even if they need no flush of their own, because consumers
+ * read records in order.
  */
 export class HeldFlushes {
   readonly #clock: Clock;
@@ -36,6 +38,8 @@ export class HeldFlushes {
   /** First record whose flush failed while no other was under way. */
   #failedFrom: number | undefined;
   #isRetryScheduled = false;
+  /** The records behind all others, whose flush has not been requested yet. */
+  #delayed: { readonly from: number; readonly timer: Timer } | undefined;
 
   constructor(clock: Clock, listener: FlushListener) {
     this.#clock = clock;
@@ -44,7 +48,7 @@ export class HeldFlushes {
 
   /** First offset that waits for a flush, `undefined` when none does. */
   get from(): number | undefined {
-    return this.#failedFrom ?? this.#flushes[0]?.from;
+    return this.#failedFrom ?? this.#flushes[0]?.from ?? this.#delayed?.from;
   }
 
   /** Whether records wait whose flush has failed. The next append begins another flush. */
@@ -57,14 +61,31 @@ export class HeldFlushes {
    * promise.
    */
   add(from: number, flushed: Promise<void>): void {
+    const first = this.#failedFrom ?? this.#delayed?.from ?? from;
+    this.#delayed?.timer.cancel();
+    this.#delayed = undefined;
     if (this.#flushes.at(-1)?.done === flushed) return;
-    const flush: HeldFlush = { from: this.#failedFrom ?? from, done: flushed };
+    const flush: HeldFlush = { from: first, done: flushed };
     this.#failedFrom = undefined;
     this.#flushes.push(flush);
     flushed.then(
       () => this.#ended(flush),
       () => this.#failed(flush),
     );
+  }
+
+  /** Lets the records from `from` on wait for a flush that begins soon, so that many appends share it. */
+  delay(from: number): void {
+    this.#delayed ??= { from, timer: this.#clock.setTimer(DELAY_MS, () => this.beginDelayed()) };
+  }
+
+  beginDelayed(): void {
+    if (this.#delayed !== undefined) this.add(this.#delayed.from, this.#listener.flush());
+  }
+
+  /** Resolves when the flushes under way have ended or failed; `undefined` if there is none. */
+  ended(): Promise<void> | undefined {
+    return this.#flushes.at(-1)?.done.catch(() => undefined);
   }
 
   #ended(flush: HeldFlush): void {

@@ -5,6 +5,7 @@ import { sleep } from "../../../common/platform/waiting.ts";
 import { ErrorCode, errorName } from "../../../common/protocol/error-code.ts";
 import type { AllowedBatches } from "../../../common/records/batch-rules.ts";
 import type { BatchOptions } from "../../../common/records/build.ts";
+import { seeded } from "../../raft/quorum.fixture.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 import type { LeaderAppend, Partition, PartitionState } from "./partition.ts";
 import { alone, appendRecords, leading, NODE, ReplicaHost } from "./replica-host.fixture.ts";
@@ -325,4 +326,62 @@ test("records that wait for a flush when the log moves are acknowledged after a 
   assert.equal(errorName(await host.clock.wait(acknowledged!)), "NONE");
   assert.deepEqual([partition.log.directory.path, partition.log.recoveryPoint], ["/b", 1]);
   assert.equal(partition.highWatermark, 1);
+});
+
+const BY_DEFAULT = { flushesOnlyReplica: true };
+
+test("by default an only replica commits only flushed records, acknowledges acks=all then, and flushes the others within 100 ms", async () => {
+  const moving = { ...alone, replicas: [NODE, 2, 3], addingReplicas: [2, 3] };
+  for (let seed = 1; seed <= 20; seed++) {
+    const below = seeded(seed);
+    const setting = new Setting(BY_DEFAULT, seed % 4 === 0 ? moving : alone);
+    const { partition, world } = setting;
+    // The first flush also syncs the new folder.
+    await world.clock.wait(setting.produce());
+    const checks: Promise<void>[] = [];
+    const checkAfter = (wait: Promise<unknown> | undefined, { lastOffset }: LeaderAppend): void =>
+      void checks.push(
+        Promise.resolve(wait).then(() => assert.ok(partition.highWatermark > lastOffset)),
+      );
+    partition.onHighWatermark((offset) => assert.ok(offset <= partition.log.recoveryPoint));
+    for (let i = 0; i < 30; i++) {
+      const acks = ([ACKS_ALL, ACKS_LEADER, ACKS_LEADER, ACKS_NONE] as const)[below(4)]!;
+      const append = setting.append(acks);
+      assert.equal(append.acknowledged !== undefined, acks === ACKS_ALL);
+      checkAfter(append.acknowledged ?? sleep(world.clock, 100), append);
+      if (acks !== ACKS_ALL && below(8) === 0) checkAfter(partition.flushAcknowledged(), append);
+      await world.clock.advance([0, 1, 10, 120][below(4)]!);
+    }
+    await world.clock.wait(Promise.all(checks));
+  }
+});
+
+test("a consumer that waits does not wait for the delay of a flush", async () => {
+  for (const comesFirst of [true, false]) {
+    const setting = new Setting(BY_DEFAULT);
+    const { partition, world } = setting;
+    await world.clock.wait(setting.produce());
+    if (comesFirst) partition.addWaiting({ grown: () => undefined });
+    setting.append(ACKS_LEADER);
+    if (!comesFirst) partition.addWaiting({ grown: () => undefined });
+    await world.clock.advance(15);
+    assert.equal(partition.highWatermark, 2);
+  }
+});
+
+test("a replica with followers does not flush by default, until a reassignment leaves it alone", async () => {
+  const setting = new Setting(BY_DEFAULT, leading);
+  const { partition, world } = setting;
+  const append = setting.append(ACKS_ALL);
+  await world.clock.advance(500);
+  assert.equal(partition.log.recoveryPoint, 0);
+  partition.update({
+    ...leading,
+    replicas: [NODE],
+    isr: [NODE],
+    partitionEpoch: leading.partitionEpoch + 1,
+  });
+  assert.equal(await setting.answerOf(append), "waits");
+  assert.equal(await world.clock.wait(append.acknowledged!), ErrorCode.NONE);
+  assert.equal(partition.log.recoveryPoint, 1);
 });

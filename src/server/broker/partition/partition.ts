@@ -30,6 +30,8 @@ export interface PartitionState {
   readonly partitionEpoch: number;
   readonly isr: readonly number[];
   readonly replicas: readonly number[];
+  /** The replicas that a reassignment is still copying. */
+  readonly addingReplicas?: readonly number[];
   /** The leader was elected uncleanly, or has to restore the partition (KIP-704). */
   readonly leaderRecovering?: boolean;
 }
@@ -120,6 +122,8 @@ export class Partition implements TopicPartition {
   /** The end of the log when this broker began to lead. */
   #epochStartOffset = 0;
   #electedAtMs = -Infinity;
+  /** The end of the last append that an only replica has acknowledged before its flush. */
+  #acknowledgedTo = 0;
   /** The controller has not answered it yet. */
   #inSyncChange: InSyncChange | undefined;
 
@@ -269,6 +273,14 @@ export class Partition implements TopicPartition {
     if (state.leaderEpoch > this.leaderEpoch) this.stuckFollowers = undefined;
     this.#state = state;
     this.#tellLogOfReplicas();
+    // Appends may still wait for a replica that a reassignment has just removed.
+    const { highWatermark, logEndOffset } = this.log;
+    if (
+      this.#flushesBeforeCommit &&
+      highWatermark < logEndOffset &&
+      this.#flushes.from === undefined
+    )
+      this.#flushes.add(highWatermark, this.log.flush());
     if (becomesLeader || state.partitionEpoch > partitionEpoch) this.#inSyncChange = undefined;
     if (becomesLeader) this.startLeading();
     else this.#advance();
@@ -501,16 +513,34 @@ export class Partition implements TopicPartition {
     if (acks === ACKS_ALL && this.isUnderMinIsr) return this.#notEnoughReplicas();
     const result = this.log.appendAsLeader(batches, this.leaderEpoch, options);
     if (result.errorCode !== ErrorCode.NONE) return result;
-    if (result.flushed !== undefined) this.#flushes.add(result.firstOffset, result.flushed);
-    else if (this.#flushes.needsFlush) this.#flushes.add(result.firstOffset, this.log.flush());
+    const { firstOffset } = result;
+    const flushesFirst = this.#flushesBeforeCommit;
+    if (result.flushed !== undefined) this.#flushes.add(firstOffset, result.flushed);
+    else if (this.#flushes.needsFlush) this.#flushes.add(firstOffset, this.log.flush());
+    // A repeated batch may be committed already.
+    else if (flushesFirst && result.lastOffset >= this.highWatermark) {
+      if (acks === ACKS_ALL || this.hasWaiting) this.#flushes.add(firstOffset, this.log.flush());
+      else this.#flushes.delay(firstOffset);
+    }
+    if (flushesFirst && acks !== ACKS_ALL) this.#acknowledgedTo = this.log.logEndOffset;
     this.followerFetches.grown(batches.length);
     this.#advance();
     const endOffset = result.lastOffset + 1;
-    const doneTo = acks === ACKS_ALL ? this.highWatermark : this.#flushedTo();
+    const doneTo = acks === ACKS_ALL ? this.highWatermark : this.#writtenTo();
     if (acks === ACKS_NONE || endOffset <= doneTo) return result;
     const hasFollowers = acks === ACKS_ALL && this.#state.replicas.length > 1;
     const timeoutMs = hasFollowers ? options.timeoutMs : undefined;
     return { ...result, acknowledged: this.#appends.add(endOffset, acks, timeoutMs) };
+  }
+
+  /**
+   * An only replica acknowledges `acks=1` before its flush. This resolves when those records are below the high watermark, so
+   * that a producer finds what it has written. It is `undefined` if there is nothing to wait for.
+   */
+  flushAcknowledged(): Promise<void> | undefined {
+    if (this.#acknowledgedTo <= this.highWatermark) return undefined;
+    this.#flushes.beginDelayed();
+    return this.#flushes.ended();
   }
 
   /** Calls `listener` whenever the high watermark moves. Returns a function that ends this. */
@@ -523,6 +553,7 @@ export class Partition implements TopicPartition {
 
   addWaiting(fetch: WaitingFetch): void {
     this.#consumers.addWaiting(fetch);
+    this.#flushes.beginDelayed();
   }
 
   removeWaiting(fetch: WaitingFetch): void {
@@ -541,11 +572,27 @@ export class Partition implements TopicPartition {
    */
   endWaits(): void {
     this.tellWatchers();
+    this.#flushes.beginDelayed();
     // The in-sync replicas say nothing: too few of them are the reason why appends wait.
     if (this.#state.replicas.length > 1) this.#appends.refuseReplicated();
     this.#consumers.end();
     this.followerFetches.end();
     this.deletions.end();
+  }
+
+  /**
+   * The disk of an only replica takes the place of followers. Otherwise a power loss would destroy records that were acknowledged
+   * with `acks=all` or read, and a group that has committed them would skip the next records with their offsets.
+   */
+  get #flushesBeforeCommit(): boolean {
+    const { replicas, addingReplicas } = this.#state;
+    const isOnly = replicas.length - (addingReplicas?.length ?? 0) === 1;
+    return isOnly && this.isLeader && this.log.config.flushesOnlyReplica;
+  }
+
+  /** Offset after the last record that `acks=1` need not wait for. */
+  #writtenTo(): number {
+    return this.#flushesBeforeCommit ? this.log.logEndOffset : this.#flushedTo();
   }
 
   /** Offset after the last record that counts as replicated on this broker. */

@@ -59,6 +59,8 @@ export class TieringHost extends ManagedReplicas {
       "remote.log.manager.task.retry.jitter=0",
       "log.index.size.max.bytes=240",
       "log.retention.ms=-1",
+      // Appends are committed at once.
+      "log.flush.interval.messages=9223372036854775807",
       ...set,
     ]);
     Object.assign(this.world.objectStore.conditions, { delayMsMin: 0, delayMsMax: 0 });

@@ -154,7 +154,8 @@ export const logSettings = settings(
     changes: "cluster-wide",
     importance: "high",
     implemented: true,
-    about: "Number of records after which a partition is flushed to disk.",
+    about:
+      "Number of records after which a partition is flushed to disk. Any value turns off the default flushes of partitions with one replica.",
   }),
   setting("log.flush.interval.ms", int64({ default: null }), {
     changes: "cluster-wide",
@@ -162,7 +163,7 @@ export const logSettings = settings(
     synonyms: ["log.flush.interval.ms", "log.flush.scheduler.interval.ms"],
     implemented: true,
     about:
-      "Time after which records are flushed to disk; by default, log.flush.scheduler.interval.ms.",
+      "Time after which records are flushed to disk; by default, log.flush.scheduler.interval.ms. Any value turns off the default flushes of partitions with one replica.",
   }),
   setting("log.flush.offset.checkpoint.interval.ms", int32({ default: 60_000, min: 0 }), {
     importance: "high",

@@ -74,14 +74,15 @@ export const topicSettings = settings(
     inherits: ["log.flush.interval.messages"],
     implemented: true,
     about:
-      "Number of records after which a partition is flushed to disk; with 1 a producer waits for the flush.",
+      "Number of records after which a partition is flushed to disk; with 1 a producer waits for the flush. Any value turns off the default flushes of partitions with one replica.",
   }),
   setting("flush.ms", int64({ default: LONG_MAX, min: 0 }), {
     changes: "cluster-wide",
     importance: "medium",
     inherits: ["log.flush.interval.ms", "log.flush.scheduler.interval.ms"],
     implemented: true,
-    about: "Time after which records are flushed to disk.",
+    about:
+      "Time after which records are flushed to disk. Any value turns off the default flushes of partitions with one replica.",
   }),
   setting(
     "follower.replication.throttled.replicas",

@@ -8,21 +8,25 @@ const client = { origin: "client", nowMs: 1_700_000_000_000 } as const;
 const place = { topic: "orders", partition: 0 };
 const config = logConfig({ flushMessages: 1 });
 
-test("with flush.messages=1, records of a killed process are synced before they are served", async (t) => {
-  const world = new SimWorld({ seed: 1 });
-  const host = world.host("broker");
-  const start = async (context: TestContext): Promise<LogManager> => {
-    const manager = openManager(context, "/data", { platform: host.start().platform });
-    await world.clock.wait(manager.loadLogs(() => config));
-    return manager;
-  };
-  const log = (await start(t)).createLog(place, { topicId: TOPIC_ID, config });
-  for (let i = 0; i < 100; i++) log.appendAsLeader(batchOf(1, { valueBytes: 1000 }), 0, client);
-  host.kill();
-  assert.equal((await start(t)).logOf(place)?.logEndOffset, 100);
-  host.losePower();
-  assert.equal((await start(t)).logOf(place)?.logEndOffset, 100);
-});
+for (const [when, promising] of [
+  ["with flush.messages=1", config],
+  ["by default", logConfig({ flushesOnlyReplica: true })],
+] as const)
+  test(`${when}, records of a killed process are synced before they are served`, async (t) => {
+    const world = new SimWorld({ seed: 1 });
+    const host = world.host("broker");
+    const start = async (context: TestContext): Promise<LogManager> => {
+      const manager = openManager(context, "/data", { platform: host.start().platform });
+      await world.clock.wait(manager.loadLogs(() => promising));
+      return manager;
+    };
+    const log = (await start(t)).createLog(place, { topicId: TOPIC_ID, config: promising });
+    for (let i = 0; i < 100; i++) log.appendAsLeader(batchOf(1, { valueBytes: 1000 }), 0, client);
+    host.kill();
+    assert.equal((await start(t)).logOf(place)?.logEndOffset, 100);
+    host.losePower();
+    assert.equal((await start(t)).logOf(place)?.logEndOffset, 100);
+  });
 
 test("the first flush after a clean restart of an empty log syncs its metadata file too", async (t) => {
   const world = new SimWorld({ seed: 1 });

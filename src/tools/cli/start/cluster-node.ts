@@ -1,6 +1,7 @@
 import { parseCommandLine } from "../command-line/parse.ts";
 import { FiguresSource } from "../../host/console/insight/figures-source.ts";
 import { saveCompiledCode } from "../../../common/platform/node/code-cache/save-code.ts";
+import { widenPool } from "../../../common/platform/node/disk-threads.ts";
 import { hasOwnAddress, namedFolder, protectionOverrideOf } from "../secure/secured-start.ts";
 import { readOptions } from "../command-line/option.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -27,6 +28,7 @@ export async function runClusterNode(
   if (parsed.kind !== "run") return ExitCode.usage;
   const { args } = parsed;
   const options = readOptions(startOptions, parsed.given);
+  if (!options.development) widenPool();
   const ending = new Ending(terminal.platform.clock, ["SIGTERM"]);
   for (const signal of ["SIGINT", "SIGHUP"] as const) process.on(signal, () => undefined);
   process.on("disconnect", () => ending.stop());

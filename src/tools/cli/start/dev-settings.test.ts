@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BrokerConfig } from "../../../server/config/broker-config.ts";
 import { readEnvironment } from "../../../server/config/environment.ts";
+import { logConfigOf } from "../../../server/config/log-config.ts";
 import { loadNodeConfig } from "../../../server/config/node-config.ts";
 import { withDevSettings } from "./dev-settings.ts";
 
@@ -33,4 +34,11 @@ test("the controller of moldau dev takes any free port, unless the user names it
     const config = devConfig(set);
     assert.equal(config.get("listeners").at(-1), `CONTROLLER://127.0.0.1:${port}`);
   }
+});
+
+test("moldau dev waits for no flush, unless the user asks for it", () => {
+  const { flushesOnlyReplica, flushMessages } = logConfigOf(devConfig([]), new Map());
+  assert.deepEqual([flushesOnlyReplica, flushMessages], [false, Number.MAX_SAFE_INTEGER]);
+  const asked = devConfig([], { KAFKA_LOG_FLUSH_INTERVAL_MESSAGES: "1" });
+  assert.equal(logConfigOf(asked, new Map()).flushMessages, 1);
 });

@@ -19,6 +19,10 @@ export function withDevSettings(
       `group.${type}.heartbeat.interval.ms=${HEARTBEAT_MS}`,
     ];
   });
+  // Kafka's default. As a set value, it lets a partition with one replica answer without a flush.
+  const flushes = given.some((name) => name.includes("log.flush.interval."))
+    ? []
+    : ["log.flush.interval.messages=9223372036854775807"];
   // As in Kafka's example configuration, the first member of a group does not wait for others.
-  return ["group.initial.rebalance.delay.ms=0", ...heartbeats, ...set];
+  return ["group.initial.rebalance.delay.ms=0", ...heartbeats, ...flushes, ...set];
 }

@@ -14,7 +14,7 @@ export class HighWatermark implements Checker {
       for (const partition of event.partitions) partition.highWatermark = 0;
       return;
     }
-    if (event.kind === "acknowledged" && event.isCurrent) {
+    if (event.kind === "acknowledged" && event.isCurrent && event.isBeforeFlush !== true) {
       const { partition, valueSizes } = event.batch;
       const end = event.baseOffset + valueSizes.length;
       partition.highWatermark = Math.max(partition.highWatermark, end);

@@ -10,6 +10,7 @@ import { addressesOfNode } from "../../../host/console/node-addresses.ts";
 import type { HostedNode } from "../../../host/hosted-node.ts";
 import type { Disk } from "../../../../common/platform/disk.ts";
 import { saveCompiledCode } from "../../../../common/platform/node/code-cache/save-code.ts";
+import { widenPool } from "../../../../common/platform/node/disk-threads.ts";
 import { withoutSyncs } from "../../../../common/platform/unsynced-disk.ts";
 import type { Logger } from "../../../../common/logging/logger.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
@@ -58,6 +59,7 @@ export const start = command({
     ["moldau start server.properties --set num.partitions=6", "Kafka's configuration file"],
   ],
   run({ terminal, args, options }): Promise<ExitCode> {
+    widenPool();
     return startAndServe(terminal, args[0], options, undefined);
   },
 });

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import {
+  deleteRecordsRequest,
+  deleteRecordsResponse,
+} from "../../common/protocol/messages/delete-records.ts";
+import {
+  listOffsetsRequest,
+  listOffsetsResponse,
+} from "../../common/protocol/messages/list-offsets.ts";
+import { produceRequest, produceResponse } from "../../common/protocol/messages/produce.ts";
+import { batchOf } from "../storage/storage.fixture.ts";
+import { SimulatedNode } from "./simulated-node.fixture.ts";
+
+const node: SimulatedNode = SimulatedNode.forFile();
+
+/** Creates a topic with one record that is acknowledged, and not yet flushed. */
+async function produceUnflushed(name: string): Promise<void> {
+  await node.createTopic(name);
+  const topicData = [{ name, partitionData: [{ index: 0, records: batchOf(1) }] }];
+  await node.send(produceRequest, produceResponse, 9, { acks: 1, timeoutMs: 1000, topicData });
+  const { log } = node.broker.replicas.partitionOf(name, 0)!;
+  assert.deepEqual([log.logEndOffset, log.recoveryPoint, log.highWatermark], [1, 0, 0]);
+}
+
+node.test(
+  "the end of a partition includes a record that was just acknowledged with acks=1",
+  async () => {
+    await produceUnflushed("listed");
+    const { topics } = await node.send(listOffsetsRequest, listOffsetsResponse, 7, {
+      replicaId: -1,
+      topics: [{ name: "listed", partitions: [{ partitionIndex: 0, timestamp: -1 }] }],
+    });
+    assert.equal(topics[0]!.partitions[0]!.offset, 1);
+  },
+);
+
+node.test("a record that was just acknowledged with acks=1 can be deleted", async () => {
+  await produceUnflushed("deleted");
+  const { topics } = await node.send(deleteRecordsRequest, deleteRecordsResponse, 2, {
+    timeoutMs: 1000,
+    topics: [{ name: "deleted", partitions: [{ partitionIndex: 0, offset: 1 }] }],
+  });
+  assert.equal(topics[0]!.partitions[0]!.lowWatermark, 1);
+});
