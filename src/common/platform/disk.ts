@@ -122,7 +122,7 @@ export interface Disk {
   list(path: string): string[];
   /** `undefined` if the path does not exist. */
   status(path: string): FileStatus | undefined;
-  /** Creates a directory and its parents, unless it exists. */
+  /** Creates a directory and its parents, unless it exists. Other users cannot enter them. */
   makeDirectory(path: string): void;
   /** Atomic; replaces a file at `to`. On Windows it waits while another program has one of the files open. */
   rename(from: string, to: string, options?: RenameOptions): void;

@@ -61,3 +61,27 @@ test("freeing later changes nothing about missing files", onLinux, (t) => {
   assert.throws(rename, { kind: "not-found" });
   assert.deepEqual([fs.readdirSync(folder), countOpenFiles(folder)], [["b"], 0]);
 });
+
+test(
+  "new directories are private, unless their parent is shared with its group on purpose",
+  onLinux,
+  (t) => {
+    const before = process.umask(0o022);
+    t.after(() => process.umask(before));
+    for (const [ofParent, expected] of [
+      [0o755, 0o700],
+      [0o750, 0o700],
+      [0o1777, 0o700],
+      [0o2775, 0o2750],
+      [0o2700, 0o2700],
+    ] as const) {
+      const folder = folderWith(t, []);
+      fs.chmodSync(folder, ofParent);
+      nodeDisk.makeDirectory(join(folder, "data/orders-0"));
+      assert.deepEqual(
+        ["", "data", "data/orders-0"].map((name) => fs.statSync(join(folder, name)).mode & 0o7777),
+        [ofParent, expected, expected],
+      );
+    }
+  },
+);

@@ -28,9 +28,15 @@ const isWindows = process.platform === "win32";
 /** The most removed files that wait to be closed. They count as briefly open files in `fileBudget`. */
 export const UNFREED_FILES_MAX = 16;
 
+const PRIVATE = 0o700;
+const GROUP_BITS = 0o070;
+const SET_GROUP_ID = 0o2000;
+
 const RENAME_POLL_MS = 0.2;
 const RENAME_WAIT_MS_MAX = 30_000;
 
+/** The directories that are being synced count as briefly open files too. */
+const openDirectories = new Semaphore(16);
 const spareDescriptor = new SpareDescriptor();
 
 const openFlags = {
@@ -179,6 +185,9 @@ class NodeDiskFile implements DiskFile {
 /**
  * Creates a directory and its parents. Node's `recursive` option loops forever if a parent exists and creating
  * the child fails with ENOENT, as in the proc file system.
+ *
+ * The directories hold records and credentials, so they are private even in a parent that everybody can read. A parent with
+ * the set-group-ID bit is shared with its group on purpose, as a volume is by Kubernetes' `fsGroup`.
  */
 function makeDirectories(path: string): void {
   if (fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return;
@@ -186,7 +195,8 @@ function makeDirectories(path: string): void {
   if (parent !== path && fs.statSync(parent, { throwIfNoEntry: false }) === undefined) {
     makeDirectories(parent);
   }
-  fs.mkdirSync(path);
+  const { mode } = fs.statSync(parent);
+  fs.mkdirSync(path, (mode & SET_GROUP_ID) === 0 ? PRIVATE : PRIVATE | (mode & GROUP_BITS));
 }
 
 const freeingThread = new Semaphore(1);
@@ -363,24 +373,26 @@ const posixDisk: Disk = {
     }
   },
   syncDirectoryAsync: (path) =>
-    syncThreads.run(
-      () =>
-        new Promise<void>((resolve, reject) => {
-          fs.open(path, "r", (openError, fd) => {
-            if (openError !== null) {
-              reject(diskError("open", path, openError));
-              return;
-            }
-            fs.fsync(fd, (error) => {
-              fs.close(fd, () => {
-                spareDescriptor.keep();
-                if (error === null) directorySyncs.worked();
-                if (error === null || !directorySyncs.isFailure(path, codeOf(error))) resolve();
-                else reject(syncError(path, error));
+    openDirectories.run(() =>
+      syncThreads.run(
+        () =>
+          new Promise<void>((resolve, reject) => {
+            fs.open(path, "r", (openError, fd) => {
+              if (openError !== null) {
+                reject(diskError("open", path, openError));
+                return;
+              }
+              fs.fsync(fd, (error) => {
+                fs.close(fd, () => {
+                  spareDescriptor.keep();
+                  if (error === null) directorySyncs.worked();
+                  if (error === null || !directorySyncs.isFailure(path, codeOf(error))) resolve();
+                  else reject(syncError(path, error));
+                });
               });
             });
-          });
-        }),
+          }),
+      ),
     ),
   setModified: (path, modifiedMs) =>
     guarded("utimes", path, () => fs.utimesSync(path, modifiedMs / 1000, modifiedMs / 1000)),
