@@ -67,6 +67,8 @@ test("an ignored field is found in each kind of container, and beside transforma
   const cases: [StandardSchemaV1, unknown][] = [
     [z.object({}), { secret: "hash" }],
     [renamed, row],
+    [User.catch({ id: "" }), row],
+    [z.object({ a: z.any().transform(({ id }) => id), b: User }), { a: { ...row }, b: row }],
     [User.transform(({ id }) => id), row],
     [User.refine(async () => true), row],
     [z.object({ user: User }).transform(({ user }) => ({ owner: user })), { user: row }],
@@ -104,6 +106,9 @@ test("a value whose fields the schema knows is written as it is", async (t) => {
     [any.transform(async ({ secret }) => ({ other: secret })), { id: "u1", secret: row }],
     [z.object({ a: z.any() }).transform(({ a }) => ({ b: a, id: a.id })), { a: row }],
     [z.looseObject(User.shape).transform(({ id }) => id), row],
+    [z.looseObject({}).transform(({ a }) => Object(a).id), { a: row }],
+    [z.array(z.any().transform(({ id }) => ({ id }))), [row, { ...row }]],
+    [z.instanceof(Entity).transform(({ id }) => id), new Entity()],
     [z.unknown().transform((value) => new Map([["all", value]])), row],
     [z.preprocess((value) => ({ id: Object(value).name }), User), { name: "u1" }],
     [z.preprocess((value) => structuredClone(value), renamed), { id: "u1" }],

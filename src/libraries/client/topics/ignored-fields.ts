@@ -8,14 +8,16 @@ import { hasToJson, unwrapped } from "../../../common/schemas/plain-value.ts";
 import { pathText, SchemaProblem } from "../../../common/schemas/schema-problem.ts";
 import { afterward } from "./json-validation.ts";
 
+type Validate = StandardSchemaV1.Props["validate"];
 type Path = readonly (string | number)[];
 
 /** What a schema did with a value that it was given as proxies. */
 interface Use {
   /** The names that it has read, by object. */
   readonly reads: Map<unknown, Set<unknown>>;
-  /** The objects that its result contains as they are. */
+  /** The objects that it takes with any fields, such as those that its result contains as they are. */
   readonly passed: Set<unknown>;
+  readonly originals: Map<unknown, unknown>;
 }
 
 interface ArkType {
@@ -38,21 +40,52 @@ export function fieldGuard(
     }
     if (!losesField(value, output)) return;
     // A transformation may have renamed or dropped the field. In that case the schema reads it.
-    const use: Use = { reads: new Map(), passed: new Set() };
-    const originals = new Map<unknown, unknown>();
-    const decide = (result: StandardSchemaV1.Result<unknown> | undefined): void => {
-      // A schema that cannot work with proxies shows nothing.
-      if (result === undefined || result.issues !== undefined) return;
-      for (const object of objectsIn(result.value, originals))
-        use.passed.add(originals.get(object) ?? object);
-      const path = lostField(value, output, 0, use);
-      if (path !== undefined) throw ignored(path, "z.looseObject");
-    };
     return afterward(
-      unlessThrown(() => validate(watched(value, use, originals))),
-      decide,
+      useOf(validate, value),
+      (use) => use && refuseUnread(validate, value, output, use),
     );
   };
+}
+
+/** The result is `undefined` for a schema that cannot work with the proxies. */
+function useOf(
+  validate: Validate,
+  value: unknown,
+  disguised?: Path,
+): Use | undefined | Promise<Use | undefined> {
+  const use: Use = { reads: new Map(), passed: new Set(), originals: new Map() };
+  const validating = unlessThrown(() => validate(watched(value, use, disguised)));
+  return afterward(validating, (result) => {
+    if (result === undefined || result.issues !== undefined) return undefined;
+    for (const object of objectsIn(result.value, use.originals))
+      use.passed.add(use.originals.get(object) ?? object);
+    return use;
+  });
+}
+
+/**
+ * A transformation may pick fields from a part that the schema leaves open, as `z.any()` does. Unlike a schema of an object, such
+ * a part also accepts a function with these fields.
+ */
+function refuseUnread(
+  validate: Validate,
+  value: unknown,
+  output: unknown,
+  use: Use,
+): void | Promise<void> {
+  const path = lostField(value, output, 0, use);
+  if (path === undefined) return;
+  return afterward(useOf(validate, value, path.slice(0, -1)), (second) => {
+    const before = use.passed.size;
+    for (const [proxy, object] of second?.originals ?? [])
+      if (typeof proxy === "function" && hasReadField(object, second)) use.passed.add(object);
+    if (use.passed.size === before) throw ignored(path, "z.looseObject");
+    return refuseUnread(validate, value, output, use);
+  });
+}
+
+function hasReadField(object: unknown, use: Use | undefined): boolean {
+  return Object.keys(Object(object)).some((name) => use?.reads.get(object)?.has(name));
 }
 
 /** Whether the result of a schema lacks a field that is written for `value`. */
@@ -154,24 +187,29 @@ function ignored(path: Path, loose: string): SchemaProblem {
   );
 }
 
-/** Wraps a value so that `use` learns what is read of it. */
-function watched(value: unknown, use: Use, originals: Map<unknown, unknown>): unknown {
-  const inner = (item: unknown): unknown => watched(item, use, originals);
+/** Wraps a value so that `use` learns what is read of it. Objects at the path `disguised`, with any indexes, become functions. */
+function watched(value: unknown, use: Use, disguised: Path | undefined): unknown {
   if (!isCompound(value)) return value;
+  const [step, ...rest] = disguised ?? [];
+  const inner = (item: unknown, name: unknown): unknown =>
+    watched(item, use, step === name || typeof step === "number" ? rest : undefined);
   let copy: object = value;
-  if (value instanceof Map) copy = new Map([...value].map(([key, item]) => [key, inner(item)]));
+  if (value instanceof Map)
+    copy = new Map([...value].map(([key, item]) => [key, inner(item, key)]));
   else if (value instanceof Set) copy = new Set([...value].map(inner));
   else if (Array.isArray(value) || isOrdinary(value)) {
     // The proxy of a frozen object could not return proxies.
-    const target = Array.isArray(value) ? [...value] : { ...value };
+    let target: object = Array.isArray(value) ? [...value] : { ...value };
+    if (disguised?.length === 0)
+      target = Object.defineProperties(() => {}, Object.getOwnPropertyDescriptors(target));
     copy = new Proxy(Object.setPrototypeOf(target, Reflect.getPrototypeOf(value)), {
       get(_target, name) {
         use.reads.set(value, (use.reads.get(value) ?? new Set()).add(name));
-        return inner(Reflect.get(value, name));
+        return inner(Reflect.get(value, name), name);
       },
     });
   }
-  originals.set(copy, value);
+  use.originals.set(copy, value);
   return copy;
 }
 
