@@ -37,7 +37,10 @@ async function failureOf(starting: Promise<{ ended: Promise<void> }>): Promise<M
 
 async function follow(scene: Scene, { remedy = "" }: MoldauError, hasUsers = false): Promise<void> {
   for (const [, line] of remedy.matchAll(/`(moldau .*?)`/g))
-    await runCommand({ broker: scene.kit.broker, hasUsers }, line!.replace("USER", "ada"));
+    await runCommand(
+      { broker: scene.kit.broker, hasUsers },
+      line!.replace("USER", "ada").replace(/topic alter .*/, "$& --yes"),
+    );
 }
 
 async function valuesOf(scene: Scene): Promise<number[]> {
