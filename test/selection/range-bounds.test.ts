@@ -259,13 +259,14 @@ test("the search for the last records reads only the end of a log, in few steps"
   assert.ok(read.length < 1000, `${read.length} records`);
 });
 
-test("the last records are counted in offsets only for a user who may not read them", async () => {
+test("the last records are never counted in offsets if they cannot be read", async () => {
   await using logs = await Logs.write(["1 2 3 c4"]);
   const { faults } = logs.scene.broker;
   const queries = [{ topic: "orders", partition: 0, at: last(2) }];
   faults.answer("Fetch", "TOPIC_AUTHORIZATION_FAILED");
-  assert.equal((await resolvePositions(logs.kafka.cluster, queries))[0]?.offset, 3);
-  assert.match(logs.warnings.join(), /may not read orders/);
+  await assert.rejects(resolvePositions(logs.kafka.cluster, queries), {
+    code: "TOPIC_AUTHORIZATION_FAILED",
+  });
   faults.answer("Fetch", "NOT_LEADER_OR_FOLLOWER", { times: Infinity });
   await assert.rejects(resolvePositions(logs.kafka.cluster, queries, { timeoutMs: 1_000 }), {
     code: "TIMED_OUT",

@@ -209,13 +209,16 @@ test("tail names a partition without a leader, shows the others, and reads that 
   const member = await run("consume single -g g --idle 20s -o raw");
   assert.deepEqual(member.stdout.trim().split("\n").sort(), ["0", "1", "3", "4", "6", "7"]);
   assert.match(member.stderr, /unavailable: single-2/);
+  const counted = await run("count single");
+  assert.deepEqual([counted.code > 0, counted.stdout], [true, ""]);
+  await assert.rejects(selectRecords(kafka, "single").next(), /single.*2/);
   const late = run("consume single --from -1 -n 3 -o raw");
   await sleep(cluster.clock, 5000);
   await cluster.broker.faults.start({ broker });
   assert.deepEqual((await late).stdout.trim().split("\n").sort(), ["6", "7", "8"]);
 });
 
-test("a user who may not read gets a position in offsets, and a warning that says so", async () => {
+test("a user who may not read cannot count records from the end", async () => {
   await using features = await Features.start({ logins: true });
   await features.kafka.admin.createTopic({ name: "secret" });
   await features.kafka.producer().sendAll(
@@ -223,9 +226,9 @@ test("a user who may not read gets a position in offsets, and a warning that say
     numbers(5).map(() => ({ value: "", partition: 0 })),
   );
   await commandsOf(features, { user: "ada" }).ok("acl create bob describe topic:secret");
-  const { stdout, stderr } = await commandsOf(features, { user: "bob" }).run(
-    "topic offsets secret:0 --at -2 -o id",
-  );
-  assert.equal(stdout, "secret:0:3\n");
-  assert.match(stderr, /may not read secret, so the position counts offsets/);
+  const bob = commandsOf(features, { user: "bob" });
+  const { code, stderr } = await bob.run("topic offsets secret:0 --at -2 -o id");
+  assert.equal(code, 4, stderr);
+  await commandsOf(features, { user: "ada" }).ok("acl create bob read topic:secret");
+  assert.equal(await bob.ok("topic offsets secret:0 --at -2 -o id"), "secret:0:3\n");
 });

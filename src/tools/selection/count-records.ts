@@ -30,7 +30,7 @@ export interface CountRequest extends Selection {
 }
 
 /** How a question about records is answered. */
-export interface QuestionOptions extends Pick<ScanOptions, "transactionWaitMs"> {
+export interface QuestionOptions extends Pick<ScanOptions, "transactionWaitMs" | "mustBeComplete"> {
   readonly decoder: RecordDecoder;
   readonly signal?: AbortSignal | undefined;
   /** Is called after each batch. */

@@ -9,7 +9,6 @@ import { listOffsets, type ListOffsetsOptions } from "../../libraries/client/adm
 import { valuesOf } from "../../libraries/client/admin/outcome.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { readRanges } from "../../libraries/client/consumer/read-ranges.ts";
-import { AuthorizationError } from "../../libraries/client/errors.ts";
 import { MoldauError } from "../../common/core/errors.ts";
 import { topicPartitionName } from "../../common/core/topic-partition.ts";
 
@@ -121,38 +120,30 @@ async function offsetsOfLast(
     return { lookup, count: at.count, missing: at.count, lower, step: at.count };
   });
   const isolation = withUncommitted ? "read_uncommitted" : "read_committed";
-  try {
-    for (;;) {
-      const open = searches.filter(
-        ({ lookup, missing, lower }) => missing > 0 && lower > lookup.first,
-      );
-      if (open.length === 0) return new Map(searches.map(({ lookup, lower }) => [lookup, lower]));
-      const ranges = open.map((search) => {
-        const { lookup, lower: until, step } = search;
-        search.lower = Math.max(lookup.first, until - Math.min(step, STEP_OFFSETS_MAX));
-        search.step *= STEP_GROWTH;
-        const offsets: number[] = [];
-        return { topic, partition: lookup.partition, next: search.lower, until, search, offsets };
-      });
-      const offsetsIn = new Map(ranges.map(({ partition, offsets }) => [partition, offsets]));
-      const consume = { isolation, onOutOfRange: "earliest" } as const;
-      for await (const records of readRanges(
-        cluster,
-        topic,
-        { ranges, transactionWaitMs, timeoutMs, signal },
-        consume,
-      ))
-        for (const { partition, offset } of records) offsetsIn.get(partition)?.push(offset);
-      for (const { search, offsets } of ranges) {
-        search.lower = offsets.at(-search.missing) ?? search.lower;
-        search.missing -= offsets.length;
-      }
-    }
-  } catch (thrown) {
-    if (!(thrown instanceof AuthorizationError)) throw thrown;
-    cluster.logger.warn(
-      `you may not read ${topic}, so the position counts offsets, of which some may have no record`,
+  for (;;) {
+    const open = searches.filter(
+      ({ lookup, missing, lower }) => missing > 0 && lower > lookup.first,
     );
-    return new Map(searches.map(({ lookup, count }) => [lookup, lookup.end - count]));
+    if (open.length === 0) return new Map(searches.map(({ lookup, lower }) => [lookup, lower]));
+    const ranges = open.map((search) => {
+      const { lookup, lower: until, step } = search;
+      search.lower = Math.max(lookup.first, until - Math.min(step, STEP_OFFSETS_MAX));
+      search.step *= STEP_GROWTH;
+      const offsets: number[] = [];
+      return { topic, partition: lookup.partition, next: search.lower, until, search, offsets };
+    });
+    const offsetsIn = new Map(ranges.map(({ partition, offsets }) => [partition, offsets]));
+    const consume = { isolation, onOutOfRange: "earliest" } as const;
+    for await (const records of readRanges(
+      cluster,
+      topic,
+      { ranges, transactionWaitMs, timeoutMs, signal },
+      consume,
+    ))
+      for (const { partition, offset } of records) offsetsIn.get(partition)?.push(offset);
+    for (const { search, offsets } of ranges) {
+      search.lower = offsets.at(-search.missing) ?? search.lower;
+      search.missing -= offsets.length;
+    }
   }
 }

@@ -79,8 +79,7 @@ export interface SelectedRecord {
 }
 
 /**
- * Finds records as the console and `moldau consume` do. If the answer lacks records, as those of an unavailable
- * partition, the client logs a warning.
+ * Finds records as the console and `moldau consume` do. It fails if a partition stays unavailable.
  *
  * @throws MoldauError `INVALID_ARGUMENT` if `where` is not understood
  */
@@ -126,7 +125,7 @@ export async function* selectRecords(
     }
     return;
   }
-  const scan = new SelectionScan(cluster, selection, { decoder, signal });
+  const scan = new SelectionScan(cluster, selection, { decoder, signal, mustBeComplete: true });
   for await (const records of scan.batches())
     for (const record of records) {
       const loading = decoder.load(record, PARTS);

@@ -85,7 +85,7 @@ export const count = queryCommand({
     const decoder = await recordDecoderOf(terminal, options);
     return answerQuestion(
       terminal,
-      (asking) => countRecords(cluster, request, { ...asking, decoder }),
+      (asking) => countRecords(cluster, request, { ...asking, decoder, mustBeComplete: true }),
       (answer) => printCount(terminal, options, request, answer),
     );
   },
