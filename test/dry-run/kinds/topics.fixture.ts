@@ -33,6 +33,7 @@ function loses(records: number, more = ""): RegExp {
 }
 
 function deletion(name: string, offset: number, frontEnds: Kind["frontEnds"]): Kind {
+  const stops = name === "delete a topic" ? "" : "\nThis stops the group billing, .* --shift 0";
   return {
     name,
     prepare(project) {
@@ -42,7 +43,7 @@ function deletion(name: string, offset: number, frontEnds: Kind["frontEnds"]): K
       return createSales(project);
     },
     frontEnds,
-    warns: loses(offset, "\nThis stops the group billing, .* --shift 0"),
+    warns: loses(offset, stops),
     isRepeatable: true,
     hasUndo: true,
   };
