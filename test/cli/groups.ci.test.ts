@@ -195,7 +195,7 @@ test("group reset moves to every kind of position, for the given topics", async 
   assert.match(
     table,
     new RegExp(
-      `^TOPIC +PARTITION +COMMITTED +NEW +CHANGE +END +LAG AFTER\n${topic} +0 +4 +1 +-3 +4 +3\nlag 0 → 3\n$`,
+      `^TOPIC +PARTITION +COMMITTED +NEW +CHANGE +END +LAG AFTER\n${topic} +0 +4 +1 +-3 +4 +3\nlag after: 3\n$`,
     ),
   );
   assert.match(

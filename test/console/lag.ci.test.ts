@@ -68,6 +68,7 @@ test("all interfaces agree on the records that wait, and on a lag that is unknow
   await cluster.broker.faults.stop({ broker: 3 });
   await sleep(cluster.clock, ROUND_MS);
 
+  for (const name of ["classic", "consumer"]) assert.deepEqual(await admin.groupOffsets(name), []);
   const { field } = commandsOf(features);
   const ofConsole = new Scrape([await api.text("/metrics")]);
   const ofNodes = await scrapeNodes(features, [1, 2]);

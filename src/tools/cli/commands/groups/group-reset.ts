@@ -263,14 +263,13 @@ export async function refuseMembers(cluster: Cluster, group: string): Promise<vo
 
 const NAMED_MAX = 3;
 
-/** A table of old and new offsets, with the lag before and after. */
+/** A table of old and new offsets, with the offsets that wait afterwards. */
 function movesTable(terminal: Terminal, moves: readonly OffsetMove[], wide: boolean): string {
   const colorOf = ({ committed, offset }: OffsetMove): keyof Paint | undefined => {
     if (committed === offset) return "dim";
     return offset < (committed ?? 0) ? "yellow" : "green";
   };
   const sum = moves.reduce((all, { end, offset }) => all + end - offset, 0);
-  const before = moves.reduce((all, { end, committed }) => all + end - (committed ?? end), 0);
   const table = renderTable(
     terminal,
     {
@@ -288,7 +287,7 @@ function movesTable(terminal: Terminal, moves: readonly OffsetMove[], wide: bool
     wide,
   );
   const { dim } = paintFor(terminal, terminal.stdout);
-  return `${table}${dim(`lag ${before} → ${sum}`)}\n`;
+  return `${table}${dim(`lag after: ${sum}`)}\n`;
 }
 
 function changeText({ committed, offset }: OffsetMove): string {
