@@ -172,6 +172,7 @@ test("a share group has members and offsets, which can be reset", async () => {
 
 test("group reset moves to every kind of position, for the given topics", async () => {
   const topic = await moldau.topic(1);
+  await moldau.ok(["topic", "alter", topic, "-c", "retention.ms=-1"]);
   const lines = [1000, 2000, 3000, 4000].map((timestamp) =>
     JSON.stringify({ value: "v", timestamp }),
   );

@@ -16,6 +16,7 @@ import {
 } from "./input.ts";
 import { untilStopped } from "./stoppable.ts";
 import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { createTopics } from "../../../libraries/client/admin/topics.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { refusalOf } from "../../../libraries/client/errors.ts";
 import { producerNeeds } from "../../../libraries/client/missing-permission.ts";
@@ -225,15 +226,17 @@ export async function prepareTopic(
     "dry-run": isDryRun = false,
   }: { readonly create?: boolean; readonly "dry-run"?: boolean },
 ): Promise<RecordCheck> {
-  if (create && isDryRun) {
-    const [described] = await describeTopics(cluster, [topic]);
-    if (described?.error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return () => undefined;
+  const refuse = (thrown: unknown): never => {
+    throw refusalOf({ needs: producerNeeds(create) }, thrown);
+  };
+  const [described] = create ? await describeTopics(cluster, [topic]) : [];
+  if (described?.error?.code === "UNKNOWN_TOPIC_OR_PARTITION") {
+    if (isDryRun) return () => undefined;
+    // Brokers may not create topics automatically, but only they know the settings of an internal one.
+    const [made] = topic.startsWith("__") ? [] : await createTopics(cluster, [{ name: topic }]);
+    if (made?.error !== undefined && made.error.code !== "TOPIC_ALREADY_EXISTS") refuse(made.error);
   }
-  const { partitions } = await cluster
-    .topic(topic, { create: create && !isDryRun })
-    .catch((thrown: unknown) =>
-      Promise.reject(refusalOf({ needs: producerNeeds(create) }, thrown)),
-    );
+  const { partitions } = await cluster.topic(topic, { create: create && !isDryRun }).catch(refuse);
   return partitionCheck(topic, partitions.length);
 }
 
