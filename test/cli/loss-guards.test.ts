@@ -26,6 +26,7 @@ test("a change of settings needs --yes exactly if it can delete records", async 
     [`config set topic ${topic} retention.bytes=100000`, true],
     [`config unset topic ${topic} retention.bytes`, false],
     [`config set topic ${topic} cleanup.policy+=compact`, true],
+    [`topic alter ${topic} -p 3`, true],
     [`config set topic ${topic} delete.retention.ms=1000`, true],
     [`config set topic ${topic} max.message.bytes=1000`, false],
     ["config set broker 1 log.retention.bytes=900000000", true],
@@ -63,6 +64,17 @@ test("--tombstone refuses input, and waits neither for a terminal nor for an ope
   assert.equal(await main(streams, line, moldau.platform()), 0);
   assert.ok(stdin.destroyed);
   assert.equal(await moldau.ok(words(`consume ${topic} -e -t %k`)), "a\n".repeat(4));
+});
+
+test("produce does not guess the format of a CSV file, or send JSON in place of a message", async () => {
+  await using moldau = await Session.open();
+  const topic = await moldau.topic();
+  const file = join(scratch.path, "users.csv");
+  writeFileSync(file, "id,name\n1,Ada\n");
+  assert.match(await moldau.fails(["produce", topic, "-l", file], 2), /give -f csv/);
+  assert.match(await moldau.fails(words(`produce ${topic} {} --message B`), 2), /needs a schema/);
+  await moldau.ok(["produce", topic, "-l", file, "-f", "csv"]);
+  assert.equal(await moldau.ok(words(`consume ${topic} -e -o raw`)), '{"id":"1","name":"Ada"}\n');
 });
 
 test("a copy or an import either writes nothing, or retention keeps all its records", async () => {

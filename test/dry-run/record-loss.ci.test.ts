@@ -63,7 +63,7 @@ test("a user who may not see groups or settings makes the change, and sees what 
   await project.moldau.ok("acl create bob describe-configs topic:orders --deny");
   const { run } = project.as("bob");
   assertExit(
-    await run("topic alter orders -c retention.bytes=99999"),
+    await run("topic alter orders -c retention.bytes=99999 -y"),
     0,
     /unknown number of records/,
   );

@@ -69,13 +69,13 @@ function setting(
       ...(value === null
         ? [
             `kafka-configs --alter --topic sales --delete-config ${name}`,
-            `topic alter sales --unset ${name}`,
-            `config unset topic sales ${name}`,
+            `topic alter sales --unset ${name} -y`,
+            `config unset topic sales ${name} -y`,
           ]
         : [
             `kafka-configs --alter --topic sales --add-config ${assignment}`,
-            `topic alter sales -c ${assignment}`,
-            `config set topic sales ${assignment}`,
+            `topic alter sales -c ${assignment} -y`,
+            `config set topic sales ${assignment} -y`,
           ]),
     ],
     warns,
@@ -174,7 +174,7 @@ const KINDS: readonly Kind[] = [
     name: "lower the retention of a broker",
     prepare: (project) => createSales(project),
     frontEnds: [
-      `config set broker 1 log.retention.ms=${HOUR_MS}`,
+      `config set broker 1 log.retention.ms=${HOUR_MS} -y`,
       `kafka-configs --alter --broker 1 --add-config log.retention.ms=${HOUR_MS}`,
       ["PATCH /api/brokers/1/config", { changes: { "log.retention.ms": String(HOUR_MS) } }],
     ],

@@ -1,4 +1,4 @@
-/** Timestamps, offsets and partitions can have another meaning in the topic or cluster to which they are copied. */
+/** Offsets and partitions can have another meaning in the topic or cluster to which they are copied. */
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { PartitionOffset } from "../../../libraries/client/admin/log-positions.ts";

@@ -21,6 +21,7 @@ import { type SettingChange, planObservedSettings } from "../settings/setting-ch
 import { observeSettings, type ObservedAlteration } from "../settings/present-settings.ts";
 import { morePartitionsRisk } from "../risks/setting-risks.ts";
 import { type TopicChange, failedLookup } from "./topic-change.ts";
+import { readSettings } from "../risks/optional-reads.ts";
 
 export interface WantedTopic extends Pick<NewPartitions, "assignments"> {
   readonly name: string;
@@ -47,10 +48,8 @@ export async function planTopicAlteration(
     { timeoutMs },
   );
   const found = wanted.filter((_, index) => described[index]?.error === undefined);
-  const owners = await topicOwners(
-    cluster,
-    found.flatMap(({ name, partitions }) => (partitions === undefined ? [] : name)),
-  );
+  const growing = found.flatMap(({ name, partitions }) => (partitions === undefined ? [] : name));
+  const growthLoss = await growthLosses(cluster, growing);
   const ofSettings = await planTopicSettings(cluster, found, options);
   const settingsByTopic = new Map(ofSettings.changes.map((change) => [change.name, change]));
   const changes = wanted.map(({ name, partitions: count, assignments }, index): TopicAlteration => {
@@ -69,9 +68,7 @@ export async function planTopicAlteration(
       ],
       growth: grows ? { topic: name, count, assignments } : undefined,
       settings,
-      loss: [grows ? lossOf(name, owners.get(name)) : [], settings?.loss].flatMap(
-        (loss) => loss ?? [],
-      ),
+      loss: [grows && count > before ? growthLoss(name) : [], settings?.loss ?? []].flat(),
       warnings: [
         ...(settings?.warnings ?? []),
         ...(grows && count > before ? [morePartitionsRisk(name)] : []),
@@ -90,6 +87,26 @@ export async function planTopicAlteration(
     subjectsOf: ({ settings }) => settings?.subjects ?? [],
     apply: (open) => alter(cluster, open, ofSettings, timeoutMs),
   };
+}
+
+/** More partitions harm the owner of an internal topic, and leave old values behind in a compacted topic. */
+async function growthLosses(
+  cluster: Cluster,
+  names: readonly string[],
+): Promise<(name: string) => string | string[]> {
+  const resources = names.map((name) => ({ type: "topic", name }) as const);
+  const [owners, settings] = await Promise.all([
+    topicOwners(cluster, names),
+    readSettings(cluster, resources, ["cleanup.policy"]),
+  ]);
+  const compacted = new Set(
+    names.filter((_, index) => settings[index]?.get("cleanup.policy")?.value?.includes("compact")),
+  );
+  return (name) =>
+    lossOf(name, owners.get(name)) ??
+    (compacted.has(name)
+      ? `The topic ${name} is compacted, so a key that moves keeps its old value, even after a tombstone.`
+      : []);
 }
 
 /** Changes settings before partitions: they are refused more often, and added partitions cannot be removed. */

@@ -256,13 +256,16 @@ export const produceCommand = command({
     const keyWarnings = ["--key replaces the keys that the ndjson lines have"];
     const onKeyReplaced = (): void => void printWarnings(terminal, keyWarnings.splice(0));
     const input = { ...inputOptions(options, encoders), onKeyReplaced };
-    const ofSchemas = encoders.value?.keeps === undefined ? givenOf(options, ["message"]) : [];
-    const hasTypes = (encoders.value?.schema ?? encoders.key?.schema) !== undefined;
-    const unused = [...ofSchemas, ...(hasTypes ? [] : givenOf(options, ["decimal"]))];
-    await printWarnings(
-      terminal,
-      unused.map((name) => `--${name} has no effect without a schema`),
-    );
+    if (options.message !== undefined && encoders.value?.keeps === undefined)
+      throw usageProblem(
+        "--message needs a schema",
+        "give --registry, and --value-schema if the topic has none",
+      );
+    if (
+      options.decimal !== undefined &&
+      (encoders.value?.schema ?? encoders.key?.schema) === undefined
+    )
+      await printWarnings(terminal, ["--decimal has no effect without a schema"]);
     const position = new InputPosition();
     const count = options.count ?? Infinity;
     const given = givenRecords(values, options, input);
@@ -274,9 +277,10 @@ export const produceCommand = command({
     }
     const files = options.file;
     if (options.format === undefined && files.some((file) => /\.[ct]sv$/i.test(file))) {
-      await printWarnings(terminal, [
-        "each line becomes a record, also a header; give -f csv to read columns, or -f lines",
-      ]);
+      throw usageProblem(
+        "a CSV file needs --format, because its header would become a record",
+        "give -f csv to read its columns, or -f lines to send each line",
+      );
     }
     return produce(terminal, topic, options, {
       runs: given ?? recordRunsIn(terminal, files, input, position),
