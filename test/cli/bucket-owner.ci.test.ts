@@ -17,7 +17,7 @@ for (const backups of ["rsm.config.backup.enable=true", "rsm.config.backup.enabl
       writeFileAtomically(to, path, from.readFile(path));
     }
     await shop.startAlone(2, backups, "rsm.config.backup.retention.ms=0");
-    await shop.ok("topic delete orders --yes -b two:9092");
+    await shop.ok("topic delete orders --yes --allow-no-undo -b two:9092");
     await shop.healthSays(/another copy of this cluster's disks/, "two");
     await shop.fails(`backup claim ${BUCKET} --yes -b two:9092`, /still writing/);
     await shop.stop(1);

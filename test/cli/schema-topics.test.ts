@@ -148,7 +148,7 @@ test("CSV is checked before it is written with the topic's schema, and an import
     [`${command} -D ,`, /give --separator/],
     [`${command} --separator tab`, /one character/],
     ["produce orders --key-column user", /needs --format csv/],
-    [`produce orders -l ${file}`, /warning: .*-f csv/],
+    [`produce orders -l ${file}`, /give -f csv/],
   ] as const) {
     assert.match((await run(line)).stderr, message);
   }

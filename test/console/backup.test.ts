@@ -68,7 +68,10 @@ test("deleted topics are listed once, and only an administrator restores them", 
   assert.equal((await features.kafka.producer().send("orders", { value: "new" })).offset, 0);
 
   // A user who may delete a topic may still be unable to make a point first.
-  assert.equal((await eve.ask("DELETE", "/api/topics/orders?undo=required")).status, 400);
+  const empty = (query: string) => eve.ask("POST", `/api/topics/orders/delete-records${query}`, {});
+  for (const query of ["", "?undo=required"]) assert.equal((await empty(query)).status, 400);
+  assert.equal((await empty("?undo=optional")).status, 200);
+  await features.kafka.producer().send("orders", { value: "newer" });
   for (const [method, path, body, command] of [
     [
       "POST",

@@ -268,7 +268,7 @@ story("the rate of a move outlives neither its topic nor its broker", async (sce
   await model.delete("orders");
   assert.ok((await run(site, "cluster cancel")).text.includes(ownRate));
   await run(site, `${ownRate}900000`);
-  assert.doesNotMatch((await run(site, "cluster health")).text, /moves-left/);
+  assert.doesNotMatch((await run(site, "cluster health --no-strict")).text, /moves-left/);
 });
 
 story(
@@ -335,7 +335,7 @@ story(
     await site.start(3);
     await run(site, "topic alter orders --replicas 3 --no-wait");
     model.topics.get("orders")!.factors = [3];
-    const health = new Command(site, "cluster health");
+    const health = new Command(site, "cluster health --no-strict");
     assert.match((await run(site, "node replace 3")).text, /broker 3 is catching up/);
     assert.ok(site.partitions("orders")[0]?.isr.includes(3));
     assert.match(health.text, /out of sync, on broker 3"/);
@@ -358,7 +358,7 @@ story("health counts the running moves beside a leftover throttle", async ({ sit
   await model.create("large", { records: [40], replicas: [[3]] });
   await run(site, `${SLOW_REMOVAL} --no-wait`);
   await site.sleep(5000);
-  const { text } = await run(site, "cluster health");
+  const { text } = await run(site, "cluster health --no-strict");
   assert.match(text.replaceAll("\n", " "), /still running.*repeat it/);
   assert.doesNotMatch(text, /cluster\scancel/);
   await run(site, "broker remove 3 --yes --throttle 10MiB");

@@ -11,6 +11,7 @@ import { SCHEMAS_TOPIC } from "../../common/core/registered-schemas.ts";
 import { damageMessage, requestUndoPoint } from "../admin/restore/undo-point.ts";
 import { describeBackup } from "../admin/backup.ts";
 import { BRIEFLY, orUnknown } from "./risks/optional-reads.ts";
+import { bucketReports, runningRestores } from "../admin/topic-restore.ts";
 
 /** A bucket that hangs must not keep an operator from deleting a topic that fills the disks. */
 const WAIT_MS_MAX = 20_000;
@@ -86,7 +87,9 @@ export async function prepareUndo(
         `No recovery point can bring back ${unsaved.join(", ")}, because a topic is restored only if it has leaders and does not belong to the brokers.`,
       );
     if (messages.length === 0) return { point, unsaved };
-    return { point, unsaved, damaged, obstacle: { kind: "failed", message: messages.join(" ") } };
+    const isHarmless = damaged.length === 0 && (await areBeingRestored(cluster, unsaved));
+    const kind = isHarmless ? "not-saved" : "failed";
+    return { point, unsaved, damaged, obstacle: { kind, message: messages.join(" ") } };
   } catch (error) {
     if (!(error instanceof MoldauError)) throw error;
     return { unsaved: [], obstacle: await obstacleOf(cluster, error, signal.aborted) };
@@ -171,6 +174,13 @@ async function findUnsaved(
         partitions.every(({ leader }) => leader === null),
     )
     .map(({ name }) => name);
+}
+
+/** Deleting such a topic cancels its restore, and loses nothing. */
+async function areBeingRestored(cluster: Cluster, topics: readonly string[]): Promise<boolean> {
+  const reports = (await orUnknown(bucketReports(cluster))) ?? [];
+  const running = runningRestores(reports.map(({ bucket }) => bucket));
+  return topics.every((name) => running.some(({ topic }) => topic === name));
 }
 
 async function obstacleOf(

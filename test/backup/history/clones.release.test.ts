@@ -43,7 +43,7 @@ test("an original gets all its records back from a clone with the same names, an
     await backup.next(2);
     await pointBefore(backup, "restart");
     await assertOffsets(tiered, 0, 20);
-    await node.operator.ok("cluster health");
+    await node.operator.ok("cluster health --no-strict");
 
     node.stopPoints();
     await tiered.alter({ "retention.bytes": -1 });

@@ -36,5 +36,5 @@ for (const isLost of [false, true])
       ]);
       await operator.ok(`${command} --yes`);
       assert.deepEqual(await reader.read(0, 38), offsetsFrom(0, 38).toSpliced(3, 2));
-      await operator.ok("cluster health");
+      await operator.ok("cluster health --no-strict");
     }));

@@ -22,7 +22,7 @@ test("no recovery point hides the records that uploads have passed, until their 
       await node.tiered.offloaded();
       await node.operator.fails("backup now", /damaged/);
       await node.accept();
-      await node.operator.ok("topic delete orders --yes");
+      await node.operator.ok("topic delete orders --yes --allow-no-undo");
       await node.operator.ok("topic restore orders --yes");
       assert.equal((await node.operator.values()).length, 24);
     },

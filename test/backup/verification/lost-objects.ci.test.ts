@@ -70,7 +70,7 @@ test("forget --damaged prints the deletion that it needs, and health does not re
     lose(tiered, /0{20}-.*log/);
     await operator.fails(forget, /moldau record delete orders:0 --before 10/);
     for (const id of tiered.brokerIds) await untilVerified(tiered, { damagedObjects: 1 }, id);
-    await operator.ok("record delete orders:0 --before 10 --yes");
+    await operator.ok("record delete orders:0 --before 10 --yes --allow-no-undo");
     await operator.ok(forget);
     assert.match((await operator.run("cluster health")).stdout, /being checked again/);
     await assertHealthy(operator, tiered);

@@ -34,7 +34,7 @@ for (const state of ["running", "stopped"]) {
         await operator.ok(`backup release ${held} --name audit --yes`);
       }
       await operator.fails("backup forget --damaged --yes", /record delete orders:0 --before 20/);
-      await operator.ok("record delete orders:0 --before 20 --yes");
+      await operator.ok("record delete orders:0 --before 20 --yes --allow-no-undo");
       await operator.ok("backup forget --damaged --yes");
       await assertHealthy(operator, tiered);
       assert.deepEqual(await operator.values(), ["local"]);

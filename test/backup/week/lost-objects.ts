@@ -29,7 +29,7 @@ export async function loseObjects(scene: Scene): Promise<void> {
   await site.passPeriods(NOTICE_PERIODS);
 
   const topic = random.pick(TOPICS);
-  if ((await shell.run("cluster health -o table")).code === 0) {
+  if ((await shell.run("cluster health --no-strict -o table")).code === 0) {
     site.note("losses that the brokers repaired");
     report("honest-health", await findDamage(scene, BUCKET, wish.at));
   }
@@ -119,7 +119,7 @@ async function findDamage(
 async function becomeHealthy({ site, shell }: Scene): Promise<void> {
   const step = NOTICE_PERIODS / 5;
   for (let periods = 0; ; periods += step) {
-    const { code, text } = await shell.run("cluster health -o table");
+    const { code, text } = await shell.run("cluster health --no-strict -o table");
     if (code === 0) return;
     if (periods === 2 * NOTICE_PERIODS) report("working-advice", `health keeps failing: ${text}`);
     const advice = adviceIn(text, "backup forget");

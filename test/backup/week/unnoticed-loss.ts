@@ -54,7 +54,7 @@ export async function hideSegments(
   if (!/offsets \d+ to \d+ of .* --repair/.test(text))
     report("honest-plan", `the plan lacks the lost offsets or their remedy: ${text}`);
   return async () => {
-    const health = await scene.shell.run("cluster health -o table");
+    const health = await scene.shell.run("cluster health --no-strict -o table");
     if (health.code === 0)
       report(
         "honest-health",

@@ -122,7 +122,7 @@ before(async () => {
 beforeEach(async () => {
   await until(
     "the cluster is healthy",
-    () => cluster.run("cluster health"),
+    () => cluster.run("cluster health --no-strict"),
     ({ code }) => code === 0,
   );
   await expectData("sum(moldau_node_ready) == 3");
