@@ -276,7 +276,7 @@ async function open(): Promise<void> {
     throw new Error("--tier is for the brokers of the shop, so it does not go with --bootstrap.");
   await cluster?.start();
   const kafka = await connect(bootstrap(), { clientId: "stream-store" });
-  await Promise.all(allTopics.map((topic) => kafka.admin.ensure(topic)));
+  await Promise.all(allTopics.map((topic) => kafka.admin.ensure(topic, { alter: true })));
   for (const { group } of await kafka.admin.listGroups()) {
     const number = group.startsWith(REPLAY_GROUPS) ? group.slice(REPLAY_GROUPS.length) : "";
     if (/^\d+$/.test(number)) replays = Math.max(replays, Number(number));

@@ -86,11 +86,15 @@ export const notifications = topic("shop.notifications", {
 const fraudAlert = z.object({ orderId, reason: z.string(), amount });
 export type FraudAlert = z.infer<typeof fraudAlert>;
 
+/** A result has the time of its order, which is old if the shop has been closed for long. */
+const KEEPS_OLD_RESULTS = { "retention.ms": -1 };
+
 export const fraudAlerts = topic("shop.fraud-alerts", {
   key: "string",
   value: json(fraudAlert),
   headers,
   partitions: 1,
+  config: KEEPS_OLD_RESULTS,
 });
 
 /** Orders that were not paid in time. */
@@ -99,6 +103,7 @@ export const unpaidOrders = topic("shop.orders-unpaid", {
   value: json(order),
   headers,
   partitions: 1,
+  config: KEEPS_OLD_RESULTS,
 });
 
 /** Dead letter topics of `payments` and `inventory` for events that do not match the schema. */
@@ -141,6 +146,7 @@ export const sales = topic("shop.sales", {
   value: json<Sales>(),
   tombstones: true,
   partitions: 1,
+  config: { "cleanup.policy": "compact" },
 });
 
 /** The zone in which the shop's days begin and end. */
@@ -151,6 +157,7 @@ export const dailyRevenue = topic("shop.daily-revenue", {
   key: "string",
   value: json<WindowResult<number | null>>(),
   partitions: 1,
+  config: KEEPS_OLD_RESULTS,
 });
 
 /** The sales of a day, which lasts from `start` to `end`. Amounts are in cents. */
@@ -168,6 +175,7 @@ export const dailySales = topic("shop.daily-sales", {
   value: json<DaySales>(),
   tombstones: true,
   partitions: 1,
+  config: { "cleanup.policy": "compact" },
 });
 
 /** Position of a driver on a map of 1000 by 400. */
