@@ -43,6 +43,7 @@ export function formatsDocument(): string {
   for (const name of [
     "damage-formats.md",
     "throttle-formats.md",
+    "worker-formats.md",
     "stream-formats.md",
     "live-formats.md",
     "tiering-formats.md",

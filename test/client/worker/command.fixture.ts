@@ -5,11 +5,14 @@ import type { openShop } from "./shop.fixture.ts";
 
 type Shop = Pick<Awaited<ReturnType<typeof openShop>>, "broker" | "hasUsers">;
 
-/** Runs a command line as the administrator. */
-export async function runCommand({ broker, hasUsers }: Shop, line: string): Promise<void> {
+/** Runs a command line as the administrator, and returns its output. */
+export async function runCommand(
+  { broker, hasUsers }: Shop,
+  line: string,
+): Promise<{ stdout: string; stderr: string }> {
   const [program, ...words] = line.split(" ").map((word) => word.replaceAll("'", ""));
   const platform = broker.platform();
-  const { code, stderr } = await moldauHere(words, {
+  const { code, stdout, stderr } = await moldauHere(words, {
     platform: commandPlatform(platform, new SimHttp(platform.clock)),
     env: {
       MOLDAU_BOOTSTRAP: broker.bootstrap,
@@ -18,4 +21,5 @@ export async function runCommand({ broker, hasUsers }: Shop, line: string): Prom
     },
   });
   assert.deepEqual([program, code], ["moldau", 0], stderr);
+  return { stdout, stderr };
 }

@@ -1,3 +1,4 @@
+import { doneNoteOf, type WaitingKey } from "../../../common/core/done-note.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
@@ -58,6 +59,8 @@ export interface CommitReport {
   readonly failure?: FailureNote;
   /** Set if the topic is the group's dead letter topic, in which it only runs letters again. */
   readonly isDeadLetterTopic?: true;
+  /** With `order: "key"`, the records before `doneUntil` are done, except those of these keys. */
+  readonly waiting?: { readonly doneUntil: number; readonly keys: readonly WaitingKey[] };
 }
 
 /** The committed offset of a group in a partition. */
@@ -222,6 +225,7 @@ function offsetsOf(topics: WireTopics): GroupOffset[] {
     for (const { partitionIndex, committedOffset, committedLeaderEpoch, metadata } of partitions) {
       if (committedOffset < 0) continue;
       const failure = failureOfCommit({ offset: committedOffset, metadata });
+      const done = doneNoteOf({ offset: committedOffset, metadata });
       offsets.push({
         topic,
         partition: partitionIndex,
@@ -229,6 +233,7 @@ function offsetsOf(topics: WireTopics): GroupOffset[] {
         leaderEpoch: orNull(committedLeaderEpoch),
         metadata: metadata ?? "",
         ...(failure !== undefined && { failure }),
+        ...(done !== undefined && { waiting: { doneUntil: done.to, keys: done.keys } }),
         ...(marksDeadLetterTopic(metadata) && { isDeadLetterTopic: true }),
       });
     }

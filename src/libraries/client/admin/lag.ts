@@ -108,7 +108,7 @@ function lagFrom({ group, description, partitions: all }: GroupFacts): GroupLag 
 }
 
 export function lagRow(
-  { topic, partition, committed, log, member, failure, isDeadLetterTopic }: PartitionFacts,
+  { topic, partition, committed, log, member, failure, waiting, isDeadLetterTopic }: PartitionFacts,
   lag: Count | undefined,
 ): GroupPartitionLag {
   return {
@@ -119,6 +119,7 @@ export function lagRow(
     lag: lag?.records ?? null,
     member,
     ...(failure && { failure }),
+    ...(waiting && { waiting }),
     ...(isDeadLetterTopic && { isDeadLetterTopic }),
   };
 }
@@ -199,12 +200,13 @@ function positionsOf(
   const committed = new PartitionIndex(offsets);
   const deadLetterTopics = deadLetterTopicsOf(offsets);
   return [
-    ...offsets.map(({ topic, partition, offset, failure }): Position => ({
+    ...offsets.map(({ topic, partition, offset, failure, waiting }): Position => ({
       topic,
       partition,
       committed: offset,
       member: read.get(topic, partition)?.member ?? null,
       ...(failure && { failure }),
+      ...(waiting && { waiting }),
     })),
     ...[...read].filter(({ topic, partition }) => committed.get(topic, partition) === undefined),
   ].map((one) =>

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { doneNoteOf, withDoneNote } from "../../../common/core/done-note.ts";
 import { decodeGroupRecord, encodeGroupRecord } from "../../coordinator/group/group-records.ts";
 import type { StoredRecord } from "../../coordinator/runtime/coordinator-machine.ts";
 import { buildBatch, buildControlBatch } from "../../../common/records/build.ts";
@@ -23,7 +24,7 @@ function correct(topic: string, batches: readonly Buffer[]): StoredRecord[] {
 }
 
 /** A step is a committed offset, with `t` in a transaction, or `commit`, `abort` or `delete`. */
-function batchOfStep(step: string, baseOffset: number): Buffer {
+function batchOfStep(step: string, baseOffset: number, metadata = ""): Buffer {
   if (step === "commit" || step === "abort") {
     const marker = {
       timestamp: 0,
@@ -35,7 +36,7 @@ function batchOfStep(step: string, baseOffset: number): Buffer {
   const commit = {
     offset: Number.parseInt(step),
     leaderEpoch: 3,
-    metadata: "",
+    metadata,
     commitTimestamp: 0,
     expireTimestamp: -1,
     topicId: ORDERS.topicId,
@@ -66,7 +67,10 @@ for (const [steps, isLowered] of [
   ["11t 5 commit", false],
 ] as const) {
   test(`after "${steps}" a group ${isLowered ? "moves to the end of the log" : "keeps its offset"}`, () => {
-    const records = correct("__consumer_offsets", steps.split(" ").map(batchOfStep));
+    const records = correct(
+      "__consumer_offsets",
+      steps.split(" ").map((step, at) => batchOfStep(step, at)),
+    );
     assert.equal(records.length, Number(isLowered));
     for (const { key, value } of records)
       assert.partialDeepStrictEqual(decodeGroupRecord(key, value), {
@@ -74,6 +78,14 @@ for (const [steps, isLowered] of [
       });
   });
 }
+
+test("the note of waiting keys ends with the log, and its offset stays", () => {
+  const note = { topicId: ORDERS.topicId, from: 5, to: 11, epoch: 3, keys: [] };
+  const [stored] = correct("__consumer_offsets", [batchOfStep("5", 0, withDoneNote("", note))]);
+  const record = decodeGroupRecord(stored!.key, stored!.value);
+  assert.ok(record?.kind === "offset-commit" && record.value !== null);
+  assert.deepEqual(doneNoteOf(record.value), { ...note, to: 10, epoch: -1 });
+});
 
 test("schema ids skip ahead of the highest id and of an earlier restore", () => {
   for (const highest of ['{"subject":"a","id":42}', '{"idMax":42}']) {

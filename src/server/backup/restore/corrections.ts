@@ -1,4 +1,5 @@
 /** Records that a restore adds to `_schemas`, `__consumer_offsets` and `__share_group_state`. */
+import { metadataWithin } from "../../../common/core/done-note.ts";
 import { decodeGroupRecord, encodeGroupRecord } from "../../coordinator/group/group-records.ts";
 import type { StoredRecord } from "../../coordinator/runtime/coordinator-machine.ts";
 import { Timeline } from "../../coordinator/runtime/timeline.ts";
@@ -72,6 +73,9 @@ function limitOffsets({ image, partitions }: SavedEnds): Correction {
     const topicId = image.topic(record.topic)?.id ?? "";
     const offset =
       partitions.get(partitionIdKey({ topicId, partition: record.partition }))?.endOffset ?? 0;
+    const metadata = metadataWithin(record.value, offset);
+    if (metadata !== record.value.metadata && record.value.offset <= offset)
+      return encodeGroupRecord({ ...record, value: { ...record.value, metadata } });
     if (record.value.offset <= offset) return undefined;
     return encodeGroupRecord({ ...record, value: { ...record.value, offset, leaderEpoch: -1 } });
   };

@@ -1,3 +1,4 @@
+import { doneNoteOf, metadataWithin } from "../../../common/core/done-note.ts";
 import {
   decodeGroupRecord,
   type OffsetCommitRecord,
@@ -61,6 +62,7 @@ export function cappedAt(saved: SavedOffset, endOffset: number): SavedOffset {
   const { offset, shareBatches } = saved;
   return {
     ...saved,
+    metadata: metadataWithin(saved, endOffset),
     ...(offset > endOffset && { offset: endOffset, metadata: "" }),
     ...(shareBatches && { shareBatches: batchesWithin(shareBatches, offset, endOffset) }),
   };
@@ -154,7 +156,9 @@ export class OffsetReplay {
       const known = this.#image.topic(topic);
       if (value === null || known?.partitions[partition] === undefined) return [];
       if (value.topicId !== ZERO_UUID && value.topicId !== known.id) return [];
-      return { groupId, topic, partition, offset: value.offset, metadata: value.metadata };
+      // The restore would make the note of another topic valid.
+      const metadata = (doneNoteOf(value)?.topicId ?? known.id) === known.id ? value.metadata : "";
+      return { groupId, topic, partition, offset: value.offset, metadata };
     });
   }
 

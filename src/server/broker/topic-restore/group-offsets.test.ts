@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { cappedAt } from "../../backup/topic-restore/saved-offsets.ts";
+import { withDoneNote } from "../../../common/core/done-note.ts";
 import { topicRecords } from "../../backup/points/saved-topics.fixture.ts";
 import { imageOf } from "../../backup/restore/saved-image.fixture.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
@@ -41,6 +43,17 @@ for (const [leader, coordinator] of [
       ]);
     }));
 }
+
+test("the note of waiting keys gets the end and the id of the restored topic", () =>
+  RestoreScene.run(async (scene, context) => {
+    const note = { topicId: "former", from: 7, to: 20, epoch: 3, keys: [] };
+    const saved = cappedAt({ ...offsets[0]!, metadata: withDoneNote("", note) }, 10);
+    await commitSavedOffsets(context, topic, "mail", [saved]);
+    const committedMetadata = withDoneNote("", { ...note, topicId: topic.id, to: 10, epoch: -1 });
+    assert.partialDeepStrictEqual(scene.commits, [
+      { topics: [{ partitions: [{ committedOffset: 7, committedMetadata }] }] },
+    ]);
+  }));
 
 test("a refused commit stalls the restore, and names its cause", () =>
   RestoreScene.run(async (scene, context) => {

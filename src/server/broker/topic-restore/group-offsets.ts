@@ -1,3 +1,4 @@
+import { metadataIn } from "../../../common/core/done-note.ts";
 import { isShareGroup, type SavedOffset } from "../../backup/topic-restore/saved-offsets.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
@@ -70,7 +71,7 @@ async function commitOffsets(
     partitionIndex: partition,
     committedOffset: offset,
     committedLeaderEpoch: -1,
-    committedMetadata: metadata,
+    committedMetadata: metadataIn({ offset, metadata }, id),
   }));
   const request: OffsetCommitRequest = {
     groupId,

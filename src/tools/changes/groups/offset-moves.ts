@@ -28,6 +28,8 @@ export interface OffsetMove extends PartitionOffset {
   readonly end: number;
   /** The offset that the user has named, which can be outside the log. */
   readonly given?: number | undefined;
+  /** The note of the waiting keys, if the move keeps it. */
+  readonly metadata?: string | undefined;
 }
 
 /**

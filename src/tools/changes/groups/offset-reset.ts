@@ -1,3 +1,4 @@
+import { doneNoteOf, withDoneNote } from "../../../common/core/done-note.ts";
 import { withDeadLetterMarks } from "../../../libraries/client/admin/dead-letters/letter-offsets.ts";
 import { alterGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
 import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
@@ -50,17 +51,28 @@ export async function planOffsetReset(
     const { name, positions, offsetsError } = reset.group;
     if (offsetsError !== undefined) throw offsetsError;
     const present = new PartitionIndex(positions);
+    const targets = new PartitionIndex(reset.wanted);
     const changes = (await planOffsetMoves(cluster, positions, reset.wanted, call))
       .map((move) =>
         present.get(move.topic, move.partition)?.isUnstarted ? { ...move, committed: null } : move,
       )
       .map((move) => {
-        const failure = present.get(move.topic, move.partition)?.failure;
-        if (!clearsFailures || failure === undefined)
-          return offsetChange(name, move, { action, commitsUnchanged });
-        const change = offsetChange(name, move, { action, commitsUnchanged: true });
-        const cleared = difference("attempts", failure.attempts, 0);
-        return { ...change, differences: [...change.differences, cleared] };
+        const { failure, waiting, metadata } = present.get(move.topic, move.partition) ?? {};
+        const target = targets.get(move.topic, move.partition)?.target;
+        const kept = target?.kind === "current" && doneNoteOf({ offset: move.offset, metadata });
+        const cleared = [
+          ...(clearsFailures && failure ? [difference("attempts", failure.attempts, 0)] : []),
+          ...(waiting && !kept ? [difference("waiting keys", waiting.keys.length, 0)] : []),
+        ];
+        const change = offsetChange(
+          name,
+          kept ? { ...move, metadata: withDoneNote("", kept) } : move,
+          {
+            action,
+            commitsUnchanged: commitsUnchanged || cleared.length > 0,
+          },
+        );
+        return { ...change, differences: [...change.differences, ...cleared] };
       });
     parts.push({ ...reset, changes });
   }
@@ -137,7 +149,12 @@ async function commit(
   call: CallOptions,
 ): Promise<readonly Outcome[]> {
   if (moves.length === 0) return [];
-  const offsets = moves.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+  const offsets = moves.map(({ topic, partition, offset, metadata }) => ({
+    topic,
+    partition,
+    offset,
+    metadata,
+  }));
   if (!isShareGroup(group))
     return await alterGroupOffsets(
       cluster,
@@ -145,6 +162,10 @@ async function commit(
       withDeadLetterMarks(group.positions, offsets),
       call,
     );
-  const starts = offsets.map(({ offset, ...place }) => ({ ...place, startOffset: offset }));
+  const starts = offsets.map(({ topic, partition, offset }) => ({
+    topic,
+    partition,
+    startOffset: offset,
+  }));
   return await alterShareGroupOffsets(cluster, group.name, starts, call);
 }

@@ -40,6 +40,10 @@ export function moveWarnings(
     } else {
       skipped.add(topic, unprocessed(log, position, offset));
       repeated.add(topic, processed(log, position, offset));
+      // Without its note, the group also repeats the records that have passed its waiting keys.
+      const doneUntil = move.metadata === undefined ? (position.waiting?.doneUntil ?? 0) : 0;
+      const ahead = recordsBetween(log, Math.max(offset, position.offset), doneUntil);
+      if (ahead.records > 0) repeated.add(topic, { ...ahead, isUpperBound: true });
     }
   }
   return [

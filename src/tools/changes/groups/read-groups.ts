@@ -23,6 +23,7 @@ import { beginningAtEarliest } from "../../../libraries/client/admin/share-begin
 
 /** How far a group is in a partition: its committed offset, or the start offset of a share group. */
 export interface GroupPosition extends PartitionOffset, CommitReport {
+  readonly metadata?: string;
   /** For a share group: the records that are not acknowledged, if the broker counts them. */
   readonly shareLag?: number;
   /** The share group has no start offset yet, and will begin at the first record. */

@@ -95,6 +95,7 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
       waitingFor,
       committed: position?.offset,
       failure: failureAt(state, position),
+      waiting: position?.waiting,
       isDeadLetterTopic: deadLetterTopics.includes(partition.topic),
       reader: readers.get(key),
       commit: commits[index],
@@ -327,8 +328,10 @@ function partitionOf(
     movedMs,
     memberMovedMs,
     failure,
+    waiting,
     isDeadLetterTopic,
   }: {
+    readonly waiting: GroupPosition["waiting"];
     readonly failure: FailingRecord | undefined;
     readonly isDeadLetterTopic: boolean;
     readonly movedMs: number;
@@ -360,6 +363,7 @@ function partitionOf(
     memberMovedMs: memberMovedMs.get(reader?.memberId ?? "") ?? sinceMs,
     observedSinceMs: Math.max(sinceMs, fetched?.sinceMs ?? 0),
     failure,
+    waiting,
     isDeadLetterTopic,
   });
   return {

@@ -205,3 +205,12 @@ test("letters in the dead letter topic of a stopped group are no backlog", () =>
   const facts = { ...standing, hasMember: false, groupState: "Empty", isDeadLetterTopic: true };
   assert.equal(verdictOf(facts).kind, "well");
 });
+
+test("a member whose note passes waiting keys is not said to commit nothing", () => {
+  const waiting = { doneUntil: 60, keys: [{ hash: 1, offset: 50, sinceMs: 0 }] };
+  assert.equal(verdictOf(standing).kind, "never-commits");
+  assert.deepEqual(verdictOf({ ...standing, waiting }), {
+    kind: "catching-up",
+    text: "Except for 1 waiting key, the records are done up to offset 60, which is 40 offsets before the end.",
+  });
+});

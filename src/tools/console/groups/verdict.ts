@@ -1,3 +1,5 @@
+import { countText } from "../../../common/core/quantity-text.ts";
+import type { CommitReport } from "../../../libraries/client/admin/group-offsets.ts";
 import type { FailingRecord } from "../../../libraries/client/admin/dead-letters/list-letters.ts";
 import { failureText } from "../../../libraries/client/failures/failure-text.ts";
 import type { FetchPlace, Reader } from "../sampling/broker-insight.ts";
@@ -34,6 +36,7 @@ export interface ReadingFacts {
   readonly observedSinceMs: number;
   /** The failure that the last commit reports. Other clients report none. */
   readonly failure?: FailingRecord | undefined;
+  readonly waiting?: CommitReport["waiting"] | undefined;
   readonly isDeadLetterTopic?: boolean | undefined;
 }
 
@@ -76,10 +79,17 @@ export function verdictOf(facts: ReadingFacts): Verdict {
 /** The report outlasts its member, so without one it tells what the next member will meet. */
 function reportedFailure(facts: ReadingFacts, failure: FailingRecord): Verdict {
   const { offset } = failure;
-  const text = failureText(failure, facts.nowMs);
+  const text = [failureText(failure, facts.nowMs), waitingText(facts)].filter(Boolean).join(" ");
   if (facts.hasMember || rebalancing.has(facts.groupState))
     return { kind: "failing", offset, text };
   return { kind: "no-member", offset, text: `${NO_MEMBER} ${text}` };
+}
+
+/** The lag counts from the oldest waiting record, so it says little about the other keys. */
+function waitingText({ waiting, endOffset }: ReadingFacts): string | undefined {
+  if (waiting === undefined) return undefined;
+  const unread = countText(Math.max(0, endOffset - waiting.doneUntil), "offset");
+  return `Except for ${countText(waiting.keys.length, "waiting key")}, the records are done up to offset ${waiting.doneUntil}, which is ${unread} before the end.`;
 }
 
 function firstReason(facts: ReadingFacts): Verdict {
@@ -116,6 +126,8 @@ function firstReason(facts: ReadingFacts): Verdict {
     const text = "One offset is left. It may be a transaction marker instead of a record.";
     return { kind: "unknown", text };
   }
+  if (fetching?.kind === "never-commits" && facts.waiting !== undefined)
+    return { kind: "catching-up", text: waitingText(facts)! };
   if (fetching !== undefined) return fetching;
   if (facts.lastStableOffset < endOffset && nextRecord(facts, next) >= facts.lastStableOffset) {
     const text = `An open transaction blocks all records from offset ${facts.lastStableOffset} on.`;

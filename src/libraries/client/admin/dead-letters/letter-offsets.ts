@@ -1,4 +1,5 @@
 /** A group's offsets in its dead letter topic say which requests it has run, so a reset treats them apart. */
+import { doneNoteOf, withDoneNote } from "../../../../common/core/done-note.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { encodeCommitNote } from "../../failures/commit-note.ts";
 import type { CommitReport, OffsetAlteration } from "../group-offsets.ts";
@@ -23,6 +24,10 @@ export function withDeadLetterMarks(
   offsets: readonly OffsetAlteration[],
 ): OffsetAlteration[] {
   const topics = deadLetterTopicsOf(commits);
-  const metadata = encodeCommitNote({ deadLetterTopic: true });
-  return offsets.map((one) => (topics.includes(one.topic) ? { ...one, metadata } : one));
+  const mark = encodeCommitNote({ deadLetterTopic: true });
+  return offsets.map((one) => {
+    if (!topics.includes(one.topic)) return one;
+    const done = doneNoteOf(one);
+    return { ...one, metadata: done === undefined ? mark : withDoneNote(mark, done) };
+  });
 }

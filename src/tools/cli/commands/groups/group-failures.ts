@@ -1,3 +1,4 @@
+import { listFailingKeys, type FailingKey } from "../../../admin/waiting-keys.ts";
 import { checkReaders } from "../../../changes/groups/dead-letters.ts";
 import {
   listDeadLetters,
@@ -32,8 +33,8 @@ const failureShape = shape(
   "a record that fails now, or the dead letters with one cause",
   {
     kind: field.choice(
-      ["failing", "dead-letters"],
-      "failing is a record that the group still retries",
+      ["failing", "waiting-key", "dead-letters"],
+      "failing is a record that the group still retries, and waiting-key a key that has failed and is behind",
     ),
     cause: nullable(field.text("id for --cause; null for a failing record")),
     group: nullable(field.text("the group or connector; null if the letters name none")),
@@ -45,6 +46,7 @@ const failureShape = shape(
     firstAt: field.integer(
       "time of the first failure or the oldest letter, in milliseconds since 1970",
     ),
+    key: optional(nullable(field.text("the waiting key; null if it was not read"))),
     attempts: optional(field.integer("how often the failing record has failed")),
     heldBy: optional(nullable(heldBy)),
     lastAt: optional(field.integer("time of the newest letter")),
@@ -99,7 +101,14 @@ export const groupFailures = queryCommand({
     const nowMs = cluster.platform.clock.nowMs();
     // The ids are for `--cause`, and a record that is still retried has none.
     const failing = options.output === "id" ? [] : list.failing;
-    const items = [...failing.map((one) => failingRow(group, one)), ...list.causes.map(causeRow)];
+    const keys =
+      group === undefined || options.output === "id" ? [] : await listFailingKeys(cluster, group);
+    const waiting = keys.map((one) => keyRow(group, one));
+    const items = [
+      ...failing.map((one) => failingRow(group, one)),
+      ...waiting,
+      ...list.causes.map(causeRow),
+    ];
     const columns = columnsOf(group, nowMs);
     const listing = { items, columns, id: ({ cause }: FailureRow) => cause ?? "", empty: "" };
     await printItems(terminal, options, listing, (wide) => {
@@ -108,7 +117,11 @@ export const groupFailures = queryCommand({
       const table =
         causes.length === 0 ? "" : renderTable(terminal, { items: causes, columns }, wide);
       const messages = wide ? list.causes.map(differingMessages) : [];
-      return [lines, table, ...messages].filter(Boolean).join("\n");
+      const keyTable =
+        waiting.length === 0
+          ? ""
+          : renderTable(terminal, { items: waiting, columns: keyColumns(nowMs) }, wide);
+      return [lines, keyTable, table, ...messages].filter(Boolean).join("\n");
     });
     await printWarnings(terminal, [...(list.warnings ?? []), ...warningsOf(list)]);
     // A topic that the user has named may be that of a group which never runs requests.
@@ -145,6 +158,31 @@ function failingRow(group: string | undefined, failure: FailingRecord): FailureR
     attempts: failure.attempts,
     heldBy: failure.heldBy ?? null,
   };
+}
+
+function keyRow(group: string | undefined, waiting: FailingKey): FailureRow {
+  return {
+    kind: "waiting-key",
+    cause: null,
+    group: group ?? null,
+    name: "",
+    message: null,
+    record: positionText(waiting),
+    firstAt: waiting.sinceMs,
+    key: waiting.key,
+  };
+}
+
+function keyColumns(nowMs: number): readonly Column<FailureRow>[] {
+  return [
+    { field: "key", title: "waiting key", shrinks: true },
+    { field: "record", title: "from" },
+    {
+      field: "firstAt",
+      title: "first failure",
+      text: ({ firstAt }) => `${durationText(Math.max(0, nowMs - firstAt))} ago`,
+    },
+  ];
 }
 
 function causeRow(cause: DeadLetterCause): FailureRow {
@@ -198,6 +236,7 @@ function columnsOf(group: string | undefined, nowMs: number): readonly Column<Fa
     { field: "writer", wide: true },
     { field: "letter", wide: true },
     { field: "example", wide: true },
+    { field: "key", programsOnly: true },
   ];
 }
 

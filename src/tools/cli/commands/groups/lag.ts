@@ -12,7 +12,7 @@ import { choice, duration, flag } from "../../command-line/option.ts";
 import { warnWith } from "../../command-line/flag-rules.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { printItems, readByPeople, type Listing } from "../../output/listing.ts";
-import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
+import { field, nullable, optional, shape, type ItemOf } from "../../output/shape.ts";
 import { renderTable, type Column } from "../../output/table.ts";
 import { matching } from "../../parsing/name-patterns.ts";
 import { stateColor } from "../../resources/group-filter.ts";
@@ -49,6 +49,12 @@ const lagShape = shape("Lag", "the lag of one group, topic or partition", {
   end: nullable(field.integer("end of the log, with --by partition")),
   lag: nullable(field.integer("uncommitted records; null if unknown")),
   lagIsUpperBound,
+  waitingKeys: optional(field.integer('keys that others have passed in a worker with order "key"')),
+  unread: optional(
+    nullable(
+      field.integer("with waitingKeys: the lag without the offsets that others have passed"),
+    ),
+  ),
   rate: nullable(field.integer("change of the lag in records per second; null the first time")),
 });
 
@@ -204,6 +210,7 @@ function rowsOf(
     committed: null,
     end: null,
     ...totalLag(of),
+    ...waitingOf(of),
     rate: null,
   });
   if (by === "group") {
@@ -218,6 +225,18 @@ function rowsOf(
     committed: one.committed,
     end: one.end,
   }));
+}
+
+/** The lag counts from the oldest waiting record, although most later ones are done. */
+function waitingOf(
+  partitions: readonly GroupPartitionLag[],
+): Pick<LagRow, "waitingKeys" | "unread"> {
+  let [waitingKeys, unread] = [0, 0];
+  for (const { waiting, end, lag } of partitions) {
+    waitingKeys += waiting?.keys.length ?? 0;
+    unread += Math.min(lag ?? NaN, Math.max(0, (end ?? NaN) - (waiting?.doneUntil ?? 0)));
+  }
+  return waitingKeys === 0 ? {} : { waitingKeys, unread: Number.isNaN(unread) ? null : unread };
 }
 
 function readersOf(
@@ -243,11 +262,11 @@ function listingOf(items: readonly LagRow[], by: By): Listing<LagRow> {
     items,
     id: ({ group }) => group,
     empty: "No group has committed offsets.",
-    columns: columnsFor(by),
+    columns: columnsFor(by, items),
   };
 }
 
-function columnsFor(by: By): readonly Column<LagRow>[] {
+function columnsFor(by: By, rows: readonly LagRow[]): readonly Column<LagRow>[] {
   return [
     { field: "at", programsOnly: true },
     { field: "group", shrinks: true },
@@ -268,9 +287,14 @@ function columnsFor(by: By): readonly Column<LagRow>[] {
       color: ({ rate }) => ((rate ?? 0) > 0 ? "red" : (rate ?? 0) < 0 ? "green" : "dim"),
       right: true,
     },
+    ...(rows.some(({ waitingKeys }) => waitingKeys !== undefined) ? waitingColumns : []),
   ];
 }
 
+const waitingColumns: readonly Column<LagRow>[] = [
+  { field: "waitingKeys", title: "waiting keys", right: true },
+  { field: "unread", right: true },
+];
 const topicColumn: Column<LagRow> = { field: "topic", shrinks: true };
 const partitionColumns: readonly Column<LagRow>[] = [
   { field: "partition", right: true },
@@ -287,7 +311,7 @@ function frame(terminal: Terminal, rows: readonly LagRow[], by: By, everyMs: num
   const table =
     rows.length === 0
       ? dim("No group has committed offsets yet.\n")
-      : renderTable(terminal, { items: shown, columns: columnsFor(by) }, false);
+      : renderTable(terminal, { items: shown, columns: columnsFor(by, shown) }, false);
   const { lag: sum } = totalLag(rows);
   const rate = rows.reduce((all, row) => all + (row.rate ?? 0), 0);
   const hidden =
