@@ -6,6 +6,7 @@ import {
 } from "../../libraries/client/admin/topics.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import type { KafkaError } from "../../libraries/client/errors.ts";
+import { MIN_INSYNC } from "../changes/risks/blocked-writes.ts";
 import { batchesOf } from "./batches.ts";
 import type { TopicChange } from "./change.ts";
 
@@ -44,7 +45,7 @@ export async function requestTopicChanges(
     for (const [index, change] of creations.entries()) {
       responses.set(change, { error: created[index]?.error, created: created[index]?.value });
     }
-    if (!validateOnly) await removeStoredDefaults(cluster, creations, responses);
+    if (!validateOnly) await removeStoredMinimum(cluster, creations, responses);
     // Settings come before partitions: they are refused more often, and added partitions cannot be removed.
     const configured = batch.filter(({ action, config }) => action === "alter" && config.size > 0);
     const alterations = configured.map(({ name, config }) => ({
@@ -67,23 +68,24 @@ export async function requestTopicChanges(
   return responses;
 }
 
-/** A controller stores some defaults with a new topic. Where the file has `null`, the next run would see them as a difference. */
-async function removeStoredDefaults(
+/** Moldau stores `min.insync.replicas` with a new topic. If the file has `null` for it, the next run would see a difference. */
+async function removeStoredMinimum(
   cluster: Cluster,
   creations: readonly TopicChange[],
   responses: Map<TopicChange, TopicResponse>,
 ): Promise<void> {
-  const removals = creations.flatMap((change) => {
-    const changes = (responses.get(change)?.created?.configs ?? [])
-      .filter(({ name, source }) => source === "topic" && change.topic.config.get(name) === null)
-      .map(({ name }) => ({ name, value: null }));
-    const resource = { type: "topic", name: change.name } as const;
-    return changes.length === 0 ? [] : [{ change, alteration: { resource, changes } }];
-  });
+  const unset = creations.filter(
+    (change) =>
+      change.topic.config.get(MIN_INSYNC) === null &&
+      responses
+        .get(change)
+        ?.created?.configs?.some(({ name, source }) => name === MIN_INSYNC && source === "topic"),
+  );
+  const changes = [{ name: MIN_INSYNC, value: null }];
   const results = await alterConfigs(
     cluster,
-    removals.map(({ alteration }) => alteration),
+    unset.map(({ name }) => ({ resource: { type: "topic", name }, changes })),
   );
-  for (const [index, { change }] of removals.entries())
+  for (const [index, change] of unset.entries())
     responses.set(change, { ...responses.get(change), error: results[index]?.error });
 }
