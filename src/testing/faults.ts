@@ -120,7 +120,7 @@ export class Faults {
     await Promise.all(this.#brokers(which.read(options)).map((broker) => broker.kill()));
   }
 
-  /** Simulates a power failure: unsynced data may be lost. Only with a disk in memory. */
+  /** Simulates a power failure: unsynced data may be lost. The test broker syncs records only with `flush.messages`. Only with a disk in memory. */
   async losePower(options?: Which): Promise<void> {
     const brokers = this.#brokers(which.read(options));
     const failing = brokers.flatMap(({ losePower }) => losePower ?? []);

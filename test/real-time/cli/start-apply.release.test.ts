@@ -139,23 +139,19 @@ test("a node with topics starts despite a refused topic, and does not create it 
   assert.match((await broker.stop()).stdout, /the topic large is not created/);
 });
 
-for (const [entries, expected, warning] of [
-  ["good:2:1,large:2:3", ["good 2", "large 1"], /the topic large is not created/],
-  ["good:2:1,large:2", ["large 1"], /is not name:partitions:replicas.*starts anyway/],
+for (const [entries, problem] of [
+  ["good:2:1,large:2:3", /the topic large (needs 3 replicas|is not created)/],
+  ["good:2:1,large:2", /is not name:partitions:replicas/],
 ] as const) {
-  test(`KAFKA_CREATE_TOPICS=${entries} stops neither a new node nor the creation on first use`, async (t) => {
+  test(`KAFKA_CREATE_TOPICS=${entries} stops a new cluster, and not one that has topics`, async (t) => {
     const { folder } = project(t, "");
-    const env = { KAFKA_CREATE_TOPICS: entries };
-    await using broker = await startBroker(["start", "--data=data", ...ANY_PORT], { folder, env });
-    await using kafka = await connect(broker.ready.bootstrap);
-    await kafka.cluster.topic("large", { create: true });
-    const names = (await kafka.admin.listTopics()).map(({ name }) => name).sort();
-    const topics = await Promise.all(names.map((name) => kafka.admin.describeTopic(name)));
-    assert.deepEqual(
-      topics.map(({ name, partitions }) => `${name} ${partitions.length}`),
-      expected,
-    );
-    assert.match((await broker.stop()).stdout, warning);
+    const args = ["start", "--data=data", ...ANY_PORT];
+    const start = (value: string) =>
+      startBroker(args, { folder, env: { KAFKA_CREATE_TOPICS: value } });
+    await assert.rejects(start(entries), problem);
+    await (await start("good:2:1")).stop();
+    await using broker = await start(entries);
+    assert.match((await broker.stop()).stdout, problem);
   });
 }
 

@@ -180,3 +180,14 @@ test("a broker serves a schema registry, and does not start if the registry's po
     /MLD1003 the schema registry cannot listen on 127\.0\.0\.1:\d+: .*EADDRINUSE/,
   );
 });
+
+test(
+  "a node has threads for many syncs at once, and a private data directory",
+  { skip: process.platform !== "linux" && "only Linux lists the threads" },
+  async () => {
+    const data = join(folder, "threads");
+    await using broker = await startBroker(["start", "--port", "0", "--data", data], { folder });
+    assert.ok(fs.readdirSync(`/proc/${broker.ready.pid}/task`).length > 64);
+    assert.equal(fs.statSync(data).mode & 0o777, 0o700);
+  },
+);

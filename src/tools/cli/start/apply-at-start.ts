@@ -1,5 +1,5 @@
 import { isWholeCluster } from "../../../server/config/listeners.ts";
-import { createMissing } from "../../host/apply/create-missing.ts";
+import { createMissing, isInUse } from "../../host/apply/create-missing.ts";
 import { fitDeclaration } from "../../host/apply/fit-declaration.ts";
 import { openNodeTarget } from "../../host/apply/node-target.ts";
 import type { HostedNode } from "../../host/hosted-node.ts";
@@ -30,6 +30,7 @@ export async function applyAtStart(
     return;
   }
   if (declared.mistake !== undefined) {
+    if (!isInUse(node)) throw declared.mistake;
     const { message, remedy } = declared.mistake;
     logger.warn(`${message}; the node starts anyway, and creates none of these topics`, { remedy });
     return;
@@ -49,7 +50,6 @@ export async function applyAtStart(
     clock: platform.clock,
     declaration,
     brokers,
-    isOptional: declared.isOptional,
     logger,
     signal: AbortSignal.any([signal, hosted.failed]),
     onWait,

@@ -102,12 +102,10 @@ async function startDeclared(
     await hosted.close();
     return undefined;
   }
-  // A topic of a file that the start could not create must not get the defaults on first use.
+  // A declared topic that the start could not create must not get the defaults on first use.
   const { topicCreator, image } = hosted.node.broker;
   topicCreator.reserved = new Set(
-    [...topicCreator.reserved].filter(
-      (name) => !declared.isOptional && image.topic(name) === undefined,
-    ),
+    [...topicCreator.reserved].filter((name) => image.topic(name) === undefined),
   );
   return hosted;
 }

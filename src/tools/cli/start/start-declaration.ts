@@ -16,9 +16,7 @@ export interface StartDeclaration {
   readonly brokers: number | undefined;
   /** Whether the node is one of `moldau dev`. */
   readonly isDevelopment: boolean;
-  /** Whether failures are only warnings. `KAFKA_CREATE_TOPICS` without a file never stops a node, as in wurstmeister/kafka. */
-  readonly isOptional: boolean;
-  /** The mistake in an optional declaration, which is empty because of it. */
+  /** A mistake in `KAFKA_CREATE_TOPICS` without a file, which stops only a new cluster. The declaration is then empty. */
   readonly mistake?: MoldauError;
 }
 
@@ -38,15 +36,14 @@ export async function readStartDeclaration(
     import("../../apply/topic-names.ts"),
   ]);
   const inFile = file === undefined ? undefined : await readFile(file);
-  const isOptional = inFile === undefined;
-  const context = { brokers: brokersOf(env), isDevelopment: options.development, isOptional };
+  const context = { brokers: brokersOf(env), isDevelopment: options.development };
   let declaration = inFile ?? { topics: [], subjects: [], principals: [] };
   try {
     const topics = [...declaration.topics, ...topicsOfVariable(env)];
     checkTopicNames(topics);
     declaration = { ...declaration, topics };
   } catch (thrown) {
-    if (!isOptional || !(thrown instanceof MoldauError)) throw thrown;
+    if (inFile !== undefined || !(thrown instanceof MoldauError)) throw thrown;
     return { ...context, declaration, mistake: thrown };
   }
   const [principal] = declaration.principals;

@@ -31,8 +31,6 @@ export interface OpenTarget {
 export interface CreateMissingOptions extends BrokersWait {
   readonly logger: Logger;
   readonly open: () => Promise<OpenTarget>;
-  /** Whether a failure is only logged, also in a new cluster. */
-  readonly isOptional?: boolean;
 }
 
 interface Run extends CreateMissingOptions {
@@ -60,10 +58,7 @@ export async function createMissing(options: CreateMissingOptions): Promise<void
     noticeMs = clock.monotonicMs() + NOTICE_MS;
     logger.warn(reason);
   };
-  const isInUse = [...node.broker.image.topicsByName.values()].some(
-    ({ name }) => !name.startsWith("__"),
-  );
-  const startsAnyway = isInUse || options.isOptional === true;
+  const startsAnyway = isInUse(node);
   const run = { ...options, onWait, startsAnyway };
   await awaitBrokers(run, startsAnyway ? WAIT_MS_MAX : undefined);
   if (!startsAnyway) return createWithRetries(run, Infinity);
@@ -75,6 +70,11 @@ export async function createMissing(options: CreateMissingOptions): Promise<void
       logger.warn(`${thrown.message}; the node starts anyway`, { remedy: thrown.remedy });
     }
   }
+}
+
+/** A cluster that has topics starts whatever its declarations say. */
+export function isInUse(node: BrokersWait["node"]): boolean {
+  return [...node.broker.image.topicsByName.keys()].some((name) => !name.startsWith("__"));
 }
 
 function warnOfFile({ tolerated, principals }: Declaration, logger: Logger): void {

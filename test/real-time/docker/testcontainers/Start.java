@@ -9,11 +9,11 @@ public class Start {
     public static void main(String[] args) throws Exception {
         var image = DockerImageName.parse("moldau:8.0.0");
         try (var kafka = new KafkaContainer(image.asCompatibleSubstituteFor("apache/kafka"))) {
-            kafka.start();
+            kafka.withEnv("KAFKA_LOG_FLUSH_INTERVAL_MS", "1000").start();
             run(args, kafka.getBootstrapServers());
         }
         try (var kafka = new ConfluentKafkaContainer(image.asCompatibleSubstituteFor("confluentinc/cp-kafka"))) {
-            kafka.start();
+            kafka.withEnv("KAFKA_LOG_FLUSH_INTERVAL_MS", "1000").start();
             run(args, kafka.getBootstrapServers());
         }
     }

@@ -6,6 +6,7 @@ import { Wait } from "testcontainers";
 const [program, ...args] = process.argv.slice(2);
 await using kafka = await new KafkaContainer("moldau:8.0.0")
   .withWaitStrategy(Wait.forLogMessage("Kafka Server started"))
+  .withEnvironment({ KAFKA_LOG_FLUSH_INTERVAL_MS: "1000" })
   .start();
 const address = `${kafka.getHost()}:${kafka.getMappedPort(9093)}`;
 execFileSync(program, [...args, address], { stdio: "inherit" });

@@ -50,10 +50,7 @@ export const start = command({
   options: startOptions,
   examples: [
     ["moldau start", "a broker at 127.0.0.1:9092"],
-    [
-      "moldau start --port 0 --ready-file ready.json",
-      "for tests: any free port, written to a file",
-    ],
+    ["moldau start --port 0 --ready-file ready.json", "any free port, written to a file"],
     ["moldau start --brokers 3", "a cluster on this machine, at ports 9092 to 9094"],
     ["moldau start --tier s3://logs/shop", "topics larger than the disk, and a backup"],
     ["moldau start server.properties --set num.partitions=6", "Kafka's configuration file"],
