@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { KafkaError } from "../../src/libraries/client/errors.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import { testBroker } from "../../src/testing/index.ts";
 import { configureShareGroup } from "./share-group.fixture.ts";
@@ -21,13 +22,13 @@ async function firstJob(kafka: Kafka, group: string): Promise<string | undefined
   return undefined;
 }
 
-test("a worker sets read_committed if it may, warns if it may not, and keeps the operator's choice", async () => {
+test("a worker sets read_committed if it may, fails if it may not, and keeps the operator's choice", async () => {
   const cases = [
-    ["alterConfigs", undefined, "committed", 0],
-    ["alterConfigs", "read_uncommitted", "aborted", 0],
-    ["describeConfigs", undefined, "aborted", 1],
-    ["describeConfigs", "read_committed", "committed", 0],
-    ["describe", undefined, "aborted", 1],
+    ["alterConfigs", undefined, "committed"],
+    ["alterConfigs", "read_uncommitted", "aborted"],
+    ["describeConfigs", undefined, "GROUP_AUTHORIZATION_FAILED"],
+    ["describeConfigs", "read_committed", "committed"],
+    ["describe", "read_committed", "GROUP_AUTHORIZATION_FAILED"],
   ] as const;
   const acls = [
     { resourceType: "topic", resourceName: "jobs", operation: "read" },
@@ -41,21 +42,11 @@ test("a worker sets read_committed if it may, warns if it may not, and keeps the
   const login = { mechanism: "PLAIN", password: "secret" } as const;
   const root = await broker.connect({ sasl: { ...login, username: "root" } });
   await writeJobs(root, 1);
-  const warnings: string[] = [];
-  const logger = {
-    debug() {},
-    info() {},
-    error() {},
-    warn: (line: string) => void warnings.push(line),
-  };
-  const worker = await broker.connect({ sasl: { ...login, username: "worker" }, logger });
-  for (const [at, [operation, level, job, warned]] of cases.entries()) {
+  const worker = await broker.connect({ sasl: { ...login, username: "worker" } });
+  for (const [at, [operation, level, outcome]] of cases.entries()) {
     await configureShareGroup(root, `g${at}`, level && { "share.isolation.level": level });
-    assert.equal(await firstJob(worker, `g${at}`), job, `${operation} ${level}`);
-    const lines = warnings
-      .splice(0)
-      .filter((line) => line.includes("aborted transactions may run"));
-    assert.equal(lines.length, warned, `${operation} ${level}`);
+    const found = await firstJob(worker, `g${at}`).catch(({ code }: KafkaError) => code);
+    assert.equal(found, outcome, `${operation} ${level}`);
   }
 });
 
@@ -77,30 +68,26 @@ test("a worker outlasts transient errors, and takes no job from a leader that ha
   assert.equal(await job, "committed");
 });
 
-for (const event of ["it was deleted", "the worker got the permission"]) {
-  test(`a running worker sets the level after ${event}`, async () => {
-    await using broker = await testBroker({ clock: "virtual", seed: 1 });
-    const kafka = await broker.connect();
-    await writeJobs(kafka, 1);
-    await configureShareGroup(kafka, "ship");
-    if (event !== "it was deleted")
-      broker.faults.answer("IncrementalAlterConfigs", "GROUP_AUTHORIZATION_FAILED");
-    const ran: string[] = [];
-    await using worker = kafka.share("jobs", { group: "ship" });
-    void worker.forEach(({ value }) => void ran.push(String(value)));
-    await broker.clock.advance(10_000);
-    assert.equal(ran.splice(0).at(-1), "committed");
-    await kafka.admin.alterConfigs(
-      { type: "group", name: "ship" },
-      { "share.isolation.level": null },
-    );
-    await broker.clock.advance(35_000);
-    await kafka.transaction("checkout", async (transaction) => {
-      await transaction.send("jobs", { value: "aborted" });
-      await transaction.abort();
-    });
-    await kafka.producer().send("jobs", { value: "committed" });
-    await broker.clock.advance(2_000);
-    assert.deepEqual(ran, ["committed"]);
+test("a running worker sets the level after it was deleted", async () => {
+  await using broker = await testBroker({ clock: "virtual", seed: 1 });
+  const kafka = await broker.connect();
+  await writeJobs(kafka, 1);
+  await configureShareGroup(kafka, "ship");
+  const ran: string[] = [];
+  await using worker = kafka.share("jobs", { group: "ship" });
+  void worker.forEach(({ value }) => void ran.push(String(value)));
+  await broker.clock.advance(10_000);
+  assert.equal(ran.splice(0).at(-1), "committed");
+  await kafka.admin.alterConfigs(
+    { type: "group", name: "ship" },
+    { "share.isolation.level": null },
+  );
+  await broker.clock.advance(35_000);
+  await kafka.transaction("checkout", async (transaction) => {
+    await transaction.send("jobs", { value: "aborted" });
+    await transaction.abort();
   });
-}
+  await kafka.producer().send("jobs", { value: "committed" });
+  await broker.clock.advance(2_000);
+  assert.deepEqual(ran, ["committed"]);
+});

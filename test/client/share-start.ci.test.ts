@@ -19,7 +19,7 @@ async function jobsOf(scene: KitScene, kafka: Kafka, options: ShareOptions): Pro
   return done;
 }
 
-test("from says where a new group begins, and only a group without a choice warns of the jobs that it skips", async () => {
+test("from says where a new group begins, and a group without a choice runs the jobs that wait", async () => {
   await using scene = await KitScene.open();
   const warnings: string[] = [];
   const kafka = await scene.connect({ logger: collecting(warnings) });
@@ -32,40 +32,23 @@ test("from says where a new group begins, and only a group without a choice warn
       { type: "group", name },
       { "share.auto.offset.reset": "latest" },
     );
-  const skips = "a new share group begins at the end, and skips up to 2 waiting jobs";
-  const cases: [ShareOptions, string[], string[]][] = [
-    [{ group: "a", from: "earliest" }, ["old", "new"], []],
-    [{ group: "b", from: "latest" }, [], []],
-    [{ group: "c", from: { durationMs: 3_600_000 } }, ["new"], []],
-    [{ group: "chosen" }, [], []],
-    [{ group: "changed", from: "earliest" }, ["old", "new"], []],
-    [{ group: "early" }, ["old", "new"], []],
-    [{ group: "d" }, [], [skips]],
-    [{ group: "d" }, [], []],
-    [{ group: "d", from: "earliest" }, [], []],
+  const cases: [ShareOptions, string[]][] = [
+    [{ group: "a", from: "earliest" }, ["old", "new"]],
+    [{ group: "b", from: "latest" }, []],
+    [{ group: "b" }, []],
+    [{ group: "b", from: "earliest" }, []],
+    [{ group: "c", from: { durationMs: 3_600_000 } }, ["new"]],
+    [{ group: "chosen" }, []],
+    [{ group: "changed", from: "earliest" }, ["old", "new"]],
+    [{ group: "early" }, ["old", "new"]],
+    [{ group: "d" }, ["old", "new"]],
+    [{ group: "d" }, []],
   ];
-  for (const [options, jobs, expected] of cases) {
-    const found = [await jobsOf(scene, kafka, options), warnings.splice(0)];
-    assert.deepEqual(found, [jobs, expected], JSON.stringify(options));
-  }
+  for (const [options, jobs] of cases)
+    assert.deepEqual(await jobsOf(scene, kafka, options), jobs, JSON.stringify(options));
+  assert.deepEqual(warnings, []);
   await kafka.admin.alterShareGroupOffsets("d", [{ topic: "jobs", partition: 0, startOffset: 0 }]);
   assert.deepEqual(await jobsOf(scene, kafka, { group: "d" }), ["old", "new"]);
-});
-
-test("a job that is sent between the join and the first loop is counted", async () => {
-  await using scene = await KitScene.open();
-  const warnings: string[] = [];
-  const kafka = await scene.connect({ logger: collecting(warnings) });
-  await kafka.admin.createTopic({ name: "jobs", partitions: 2 });
-  const worker = kafka.share("jobs", { group: "mail" });
-  await worker.ready();
-  await scene.pause(6_000);
-  await kafka.producer().send("jobs", { value: "first" });
-  const running = worker.forEach(() => assert.fail("the default must stay"));
-  await scene.pause(2_000);
-  await worker.close();
-  await running;
-  assert.deepEqual(warnings, ["a new share group begins at the end, and skips 1 waiting job"]);
 });
 
 test("a worker that may not set from fails instead of skipping jobs", async () => {
@@ -77,10 +60,15 @@ test("a worker that may not set from fails instead of skipping jobs", async () =
   const users = { root: "secret", worker: { password: "secret", acls } };
   await using scene = await KitScene.open({ users });
   const [root, worker] = [await scene.logIn("root"), await scene.logIn("worker")];
-  await scene.queue(root, "jobs", { jobs: 1 });
-  await assert.rejects(worker.share("jobs", { group: "mail", from: "earliest" }).ready(), {
-    code: "GROUP_AUTHORIZATION_FAILED",
-    remedy: /AlterConfigs on the group mail/,
+  await scene.queue(root, "jobs", {
+    jobs: 1,
+    configs: { "share.isolation.level": "read_committed" },
   });
+  for (const options of [{ group: "mail" }, { group: "jobs", from: "latest" }] as const) {
+    await assert.rejects(worker.share("jobs", options).ready(), {
+      code: "GROUP_AUTHORIZATION_FAILED",
+      remedy: new RegExp(`AlterConfigs on the group ${options.group}`),
+    });
+  }
   assert.deepEqual(await jobsOf(scene, worker, { group: "jobs", from: "earliest" }), ["0"]);
 });

@@ -24,7 +24,7 @@ let kafka: Kafka;
 before(async () => {
   const acls = [
     ...allow("topic", "acls", "read"),
-    ...allow("group", "acls", "read"),
+    ...allow("group", "acls", "read", "alterConfigs"),
     ...allow("topic", "acls-dead", "write"),
   ];
   scene = await KitScene.open({ users: { admin: "secret", worker: { password: "secret", acls } } });

@@ -21,7 +21,7 @@ before(async () => {
       billing: withAcls(allow("topic", "orders", "read")),
       worker: withAcls(
         allow("topic", "jobs", "read"),
-        allow("group", "jobs", "read"),
+        allow("group", "jobs", "read", "alterConfigs"),
         allow("topic", "dead", "describe"),
       ),
       copier: withAcls(

@@ -73,7 +73,12 @@ test("a consumer gets the rights for its topics and its group at once", async ()
   const acls = await admin.describeAcls({ principal: "User:bob" });
   assert.deepEqual(
     acls.map((acl) => `${acl.operation} ${acl.patternType} ${acl.resourceName}`).sort(),
-    ["describe prefixed orders-", "read literal billing", "read prefixed orders-"],
+    [
+      "alterConfigs literal billing",
+      "describe prefixed orders-",
+      "read literal billing",
+      "read prefixed orders-",
+    ],
   );
   await admin.deleteAcls([{ principal: "User:bob" }]);
 });

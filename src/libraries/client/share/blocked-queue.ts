@@ -1,8 +1,9 @@
+import { describeConfigs } from "../admin/configs.ts";
 import { logBounds } from "../admin/log-positions.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { WakeTimer } from "../reading/wake-timer.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
-import { readGroupSetting } from "./group-setting.ts";
+import type { GroupSettings } from "./group-settings.ts";
 import type { ShareBuffer } from "./share-buffer.ts";
 
 const SETTING = "share.partition.max.record.locks";
@@ -14,6 +15,7 @@ const CHECK_EVERY_MS = 15_000;
 export interface FailedJobsContext {
   readonly cluster: Cluster;
   readonly options: { readonly group: string };
+  readonly settings: GroupSettings;
   readonly buffer: ShareBuffer;
   readonly closing: AbortSignal;
   /** Whether the loop could start another job. */
@@ -51,8 +53,8 @@ export class BlockedQueueWarning {
     const jobs = this.#oldestJobs();
     if (jobs.length === 0 || !isWaitedFor) return;
     const { group } = options;
-    const query = { group, setting: SETTING, nodeId: undefined, signal };
-    const setting = await readGroupSetting(cluster, query).catch(() => undefined);
+    const [outcome] = await describeConfigs(cluster, [{ type: "group", name: group }], { signal });
+    const setting = outcome?.value?.find(({ name }) => name === SETTING);
     const limit = Number(setting?.value ?? LOCKS_MAX);
     const bounds = await logBounds(cluster, jobs, { signal });
     const job = jobs.find(({ firstOffset }, at) => (bounds[at]?.end ?? 0) > firstOffset + limit);

@@ -1,5 +1,4 @@
 import { messageOf } from "../../../common/core/errors.ts";
-import { describeConfigs } from "../admin/configs.ts";
 import { clientError } from "../errors.ts";
 import { errorMessageOf } from "../failures/cause.ts";
 import { DeadLetterTopic, failureFacts } from "../failures/dead-letter-topic.ts";
@@ -8,9 +7,6 @@ import { attemptsMaxFor, retryDelayMs, type RetryPolicy } from "../failures/retr
 import type { AcquiredChunk } from "./acquired-chunk.ts";
 import { BlockedQueueWarning, type FailedJobsContext } from "./blocked-queue.ts";
 import type { ShareRecord } from "./share-record.ts";
-
-/** The default of `group.share.delivery.count.limit`, for members that may not read the settings of their group. */
-const DELIVERY_LIMIT = 5;
 
 /**
  * Applies the options `retry` and `deadLetter`. A job stays locked while it waits for its next attempt: the protocol has
@@ -22,7 +18,6 @@ export class FailedJobs {
   readonly #deadLetters: DeadLetterTopic | undefined;
   readonly #blocked: BlockedQueueWarning;
   readonly #writing = new Set<Promise<unknown>>();
-  #deliveryLimit = DELIVERY_LIMIT;
 
   constructor(context: FailedJobsContext, policy: RetryPolicy) {
     this.#context = context;
@@ -33,17 +28,12 @@ export class FailedJobs {
       deadLetter === undefined ? undefined : new DeadLetterTopic(context.cluster, deadLetter);
   }
 
-  /** Learns the delivery limit. Throws if the dead letter topic cannot keep letters, before any job depends on it. */
+  /** Throws if the dead letter topic cannot keep letters, before any job depends on it. */
   async prepare(): Promise<void> {
     if (this.#deadLetters === undefined) return;
-    const { cluster, options, closing: signal } = this.#context;
+    const { closing: signal } = this.#context;
     await this.#deadLetters.checkExists({ signal }, this.#policy.declaredDeadLetter);
     await this.#deadLetters.checkKeepsLetters({ signal }, this.#policy.declaredDeadLetter);
-    const group = { type: "group", name: options.group } as const;
-    const [outcome] = await describeConfigs(cluster, [group], { signal });
-    const settings = outcome?.value ?? [];
-    const limit = Number(settings.find(({ name }) => name === "share.delivery.count.limit")?.value);
-    if (limit > 1) this.#deliveryLimit = limit;
   }
 
   /**
@@ -52,7 +42,8 @@ export class FailedJobs {
    */
   takesLastDelivery(record: ShareRecord): boolean {
     const { deliveryCount } = record;
-    if (this.#deadLetters === undefined || deliveryCount < this.#deliveryLimit) return false;
+    if (this.#deadLetters === undefined || deliveryCount < this.#context.settings.deliveryLimit)
+      return false;
     const cause = `it was delivered ${deliveryCount} times, which is the limit of the group`;
     void record.reject(cause);
     return true;

@@ -116,7 +116,10 @@ export class ModelShare {
         results: resources.map(({ resourceType, resourceName }) => ({
           resourceType,
           resourceName,
-          configs: [{ name: "share.isolation.level", value: "read_committed" }],
+          configs: [
+            { name: "share.isolation.level", value: "read_committed" },
+            { name: "share.auto.offset.reset", value: "earliest" },
+          ],
         })),
       }));
       broker.serve(shareGroupHeartbeatRequest, shareGroupHeartbeatResponse, (request) =>

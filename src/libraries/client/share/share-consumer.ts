@@ -47,8 +47,8 @@ export type ShareRecordOf<T> = T extends readonly (infer Each)[]
 /**
  * A member of a share group (KIP-932), which delivers records like a queue: one by one, to any member, without
  * order. A record is locked for the member that gets it, which accepts, releases or rejects it. Released records,
- * and those whose lock expires, are delivered again, so each is delivered at least once. A new group begins at the
- * end, unless the option `from` or the group setting `share.auto.offset.reset` says otherwise.
+ * and those whose lock expires, are delivered again, so each is delivered at least once. A new group begins with the
+ * first record, unless the option `from` or the group setting `share.auto.offset.reset` says otherwise.
  *
  * The consumer acquires the records that its loop can start, and renews their locks while the loop works on them.
  * So a job may take any time, and the backlog stays available to other members.

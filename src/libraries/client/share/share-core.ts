@@ -16,16 +16,15 @@ import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { AcknowledgeType, type Acknowledgement } from "./acknowledgements.ts";
 import type { AcquiredChunk, JobListener } from "./acquired-chunk.ts";
 import { FailedJobs } from "./failed-jobs.ts";
+import { GroupSettings } from "./group-settings.ts";
 import { ShareBuffer } from "./share-buffer.ts";
 import type { ShareMember } from "./share-calls.ts";
 import { ShareFetcher, type ShareContext } from "./share-fetcher.ts";
 import { shareGroups } from "./share-heartbeats.ts";
-import { ShareIsolation } from "./share-isolation.ts";
 import type { ResolvedShareOptions } from "./share-options.ts";
 import { SharePace } from "./share-pace.ts";
 import { SharePartition } from "./share-partition.ts";
 import type { ShareRecord } from "./share-record.ts";
-import { ShareStart } from "./share-start.ts";
 
 /** An acknowledgement that the group refused. The records are delivered again, unless they were accepted before. */
 export interface RefusedAcknowledgement extends TopicPartition {
@@ -64,8 +63,7 @@ export class ShareCore
   readonly partitions = new Map<string, SharePartition>();
   readonly buffer: ShareBuffer;
   readonly pace: SharePace;
-  readonly isolation: ShareIsolation;
-  readonly start: ShareStart;
+  readonly settings: GroupSettings;
   /** Set with the option `retry` or `deadLetter`. */
   readonly failedJobs: FailedJobs | undefined;
   readonly jobs: JobListener = {
@@ -103,8 +101,7 @@ export class ShareCore
     this.options = options;
     this.buffer = new ShareBuffer(this, cluster.platform.clock);
     this.pace = new SharePace(options.maxRecords);
-    this.isolation = new ShareIsolation(cluster, options.group, this.closing);
-    this.start = new ShareStart(cluster, options, selection.names ?? [], this.closing);
+    this.settings = new GroupSettings(cluster, options, this.closing);
     const { retryPolicy } = options;
     this.failedJobs = retryPolicy === undefined ? undefined : new FailedJobs(this, retryPolicy);
     this.#fetcher = new ShareFetcher(this);
@@ -227,8 +224,7 @@ export class ShareCore
   /** Prepares the settings of the group, and joins it. */
   async join(): Promise<void> {
     const { cluster, closing } = this;
-    await this.isolation.prepare();
-    await this.start.prepare();
+    await this.settings.prepare();
     if (this.isEnding) return;
     warnOfMissingTopics(cluster, this.selection, closing);
     this.membership = new EpochMember(cluster, this.#membershipOptions(), this, shareGroups);

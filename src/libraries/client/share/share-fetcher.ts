@@ -27,6 +27,7 @@ import {
   type PartitionAcknowledgements,
 } from "./acknowledgements.ts";
 import { AcquiredChunk, type JobListener } from "./acquired-chunk.ts";
+import type { GroupSettings } from "./group-settings.ts";
 import { SharedBroker } from "./share-broker.ts";
 import type { ShareBuffer } from "./share-buffer.ts";
 import {
@@ -37,8 +38,6 @@ import {
   shareFetchOf,
   type ShareMember,
 } from "./share-calls.ts";
-import type { ShareIsolation } from "./share-isolation.ts";
-import type { ShareStart } from "./share-start.ts";
 import type { ResolvedShareOptions } from "./share-options.ts";
 import type { SharePace } from "./share-pace.ts";
 import type { SharePartition } from "./share-partition.ts";
@@ -75,8 +74,7 @@ export interface ShareContext {
   readonly partitions: ReadonlyMap<string, SharePartition>;
   readonly buffer: ShareBuffer;
   readonly pace: SharePace;
-  readonly isolation: ShareIsolation;
-  readonly start: ShareStart;
+  readonly settings: GroupSettings;
   readonly jobs: JobListener;
   /** How many records the program waits for; 0 while some are buffered. */
   readonly room: number;
@@ -100,7 +98,7 @@ export interface ShareContext {
 export class ShareFetcher {
   readonly #context: ShareContext;
   readonly #brokers = new Map<number, SharedBroker>();
-  /** The brokers that are being asked for the isolation level. */
+  /** The brokers that are being asked for the group's settings. */
   readonly #confirming = new Set<number>();
   #isWoken = false;
   #isClosed = false;
@@ -202,14 +200,8 @@ export class ShareFetcher {
         this.#context.lookUpLeaders(partition.topic);
         continue;
       }
-      const { isolation, start, room } = this.#context;
-      if (!isolation.isSettledAt(leader.leaderId)) {
-        this.#confirm(isolation, partition, leader.leaderId);
-        continue;
-      }
-      if (!start.isSettledAt(leader.leaderId)) {
-        // The group begins only when a loop asks for records.
-        if (room > 0) this.#confirm(start, partition, leader.leaderId);
+      if (!this.#context.settings.isSettledAt(leader.leaderId)) {
+        this.#confirm(partition, leader.leaderId);
         continue;
       }
       const known = byNode.get(leader.leaderId);
@@ -220,11 +212,11 @@ export class ShareFetcher {
   }
 
   /** A leader that does not know the group's settings yet would deliver aborted records, or skip waiting ones. */
-  #confirm(setting: ShareIsolation | ShareStart, partition: SharePartition, nodeId: number): void {
+  #confirm(partition: SharePartition, nodeId: number): void {
     if (this.#confirming.has(nodeId)) return;
     this.#confirming.add(nodeId);
     const context = this.#context;
-    void setting
+    void context.settings
       .confirmAt(nodeId)
       .catch((thrown: unknown) => {
         if (this.#isClosed) return;

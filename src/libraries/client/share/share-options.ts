@@ -92,8 +92,7 @@ export const shareOptions = declareOptions({
   group: text().required(),
   /**
    * Where the group begins in a partition that it has never read. This sets `share.auto.offset.reset` for all members of
-   * the group, which needs the permission `AlterConfigs` on it. Default: as that setting says. If it is not set, the group
-   * begins at the end, and warns if it skips jobs.
+   * the group. Default: the value that an operator has set, or else `earliest`.
    */
   from: startPlace,
   /** How records are acknowledged. Default `implicit`. */
