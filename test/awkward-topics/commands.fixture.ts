@@ -130,7 +130,7 @@ const READERS: readonly FrontEnd[] = [
     name: "consume -g -e",
     isVariant: true,
     covers: ["consume"],
-    takes: `${CONDITIONS} uncommitted`,
+    takes: "uncommitted",
     meaning: "selects",
     ask: (cluster, question) => reader("consume", "-e", "-g", cluster.newName())(cluster, question),
   },
@@ -138,7 +138,7 @@ const READERS: readonly FrontEnd[] = [
     name: "consume -g in two runs",
     isVariant: true,
     covers: ["consume"],
-    takes: "key where uncommitted",
+    takes: "uncommitted",
     accepts: canBeCopied,
     meaning: "selects",
     async ask(cluster, question) {

@@ -140,7 +140,8 @@ test("produce sends tombstones and null markers, and can create the topic", asyn
   await moldau.fails(["produce", topic, "--tombstone"], 2);
   await moldau.fails(["produce", topic, "-k", "gone", "--tombstone", "value"], 2);
   await moldau.ok(["produce", topic, "-k", "gone", "--tombstone", ""]);
-  await moldau.fails(["replay", topic, "missing", "--dry-run"], 3);
+  const { code, stderr } = await moldau.run(["replay", topic, "missing", "--dry-run"]);
+  assert.deepEqual([code, /no topic missing.*--create/.test(stderr)], [0, true]);
 });
 
 test("numbers are encoded and decoded", async () => {

@@ -304,7 +304,7 @@ test("a time whose objects are lost is refused, and after their erasure the plan
     for (const key of backup.keys(".log")) operator.damage(key, () => undefined);
     await operator.fails("backup now", /MLD1021 .*cannot restore orders/);
     await operator.fails(`topic restore orders --at s@${atMs} --replace --yes`, /MLD1021/);
-    await operator.ok(`record delete orders:0 --before ${beforeEnd} --yes`);
+    await operator.ok(`record delete orders:0 --before ${beforeEnd} --yes --allow-no-undo`);
     await operator.ok("backup forget --damaged --yes");
     assert.deepEqual(await restoreAt(operator, atMs, /erased from the backup/), []);
   }));

@@ -156,6 +156,7 @@ const readings: readonly (readonly [kcat: readonly string[], moldau: readonly st
 
 test("-C: consume", async () => {
   const topic = await moldau.topic(1);
+  await moldau.ok(["topic", "alter", topic, "-c", "retention.ms=-1"]);
   const records = [
     { key: "a", value: "one", timestamp: 1000, headers: [{ key: "h", value: "1" }] },
     { key: "b", value: "two", timestamp: 2000 },
@@ -213,6 +214,7 @@ test("-s: consume --decode", async () => {
 
 test("-Q: topic offsets", async () => {
   const topic = await moldau.topic(2);
+  await moldau.ok(["topic", "alter", topic, "-c", "retention.ms=-1"]);
   const input = [1000, 2000, 3000].map((timestamp) => JSON.stringify({ value: "v", timestamp }));
   await moldau.ok(["produce", topic, "-f", "ndjson", "-p", "0"], { input: input.join("\n") });
   for (const timestamp of [1500, 2000]) {

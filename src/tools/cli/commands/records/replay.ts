@@ -252,9 +252,10 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   if (options.create && !isDry) await createTopicLike(cluster, { source, target });
   const [found] = await cluster.metadataOf([target]);
   const isMissing = found?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  const isPlanned = isDry && isMissing && options.create;
-  const { partitions } = await cluster.topic(isPlanned ? source : target);
-  const copyOf = copierOf(options, { topic: target, partitions: partitions.length });
+  if (isDry && isMissing && !options.create)
+    await printWarnings(terminal, [`There is no topic ${target}, so the replay needs --create.`]);
+  const partitions = isDry && isMissing ? 0 : (await cluster.topic(target)).partitions.length;
+  const copyOf = copierOf(options, { topic: target, partitions });
   const hasNewTimes = options["new-timestamps"];
   const retention = await CopyRetention.of(cluster, { source, target, hasNewTimes });
   await printWarnings(terminal, retention.warnings);
