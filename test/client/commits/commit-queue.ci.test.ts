@@ -345,7 +345,7 @@ test("a batch keeps the records of a partition that is replaced while the batch 
 for (const loop of ["poll", "batches"]) {
   test(`a dead letter that fails while the program works is thrown by ${loop}, and is not committed`, async () => {
     await using scene = await startScene();
-    await scene.broker.topic("dead").create({ partitions: 1 });
+    await scene.broker.topic("dead").create({ partitions: 1, config: { "retention.ms": -1 } });
     await scene.broker.topic("t").produce({ value: "1" }, { value: "{" });
     scene.broker.faults.answer("Produce", "TOPIC_AUTHORIZATION_FAILED", { times: Infinity });
     const consumer = scene.kafka.consume(defineTopic("t", { value: json() }), {

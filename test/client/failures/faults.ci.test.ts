@@ -180,7 +180,8 @@ test("a slow batch that is passed singly does not cost the membership", async ()
 
 test("each member gets a partition of the source topic, whatever the dead letter topic has", async () => {
   await using shop = await open("");
-  for (const name of ["wide", "wide-dead"]) await shop.broker.topic(name).create({ partitions: 3 });
+  for (const name of ["wide", "wide-dead"])
+    await shop.broker.topic(name).create({ partitions: 3, config: dead.config });
   const options = { group: "wide", deadLetter: "wide-dead", groupProtocol: "consumer" } as const;
   const members = [1, 2, 3].map(() => shop.kafka.consume("wide", options));
   for (const member of members) void member.forEach(() => undefined).catch(() => undefined);
