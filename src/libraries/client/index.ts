@@ -96,7 +96,7 @@ export type {
   DeadLettersOptions,
   FailingRecord,
 } from "./admin/dead-letters/list-letters.ts";
-export type { WaitingKey } from "../../common/core/done-note.ts";
+export type { WaitingKey } from "../../common/records/done-note.ts";
 export type { FailureNote } from "./failures/commit-note.ts";
 export type { DeadLetterWriter } from "./failures/letter-formats.ts";
 export type { GroupLag, GroupLagOptions, GroupPartitionLag } from "./admin/lag.ts";

@@ -1,4 +1,4 @@
-import { keyHashOf, type WaitingKey } from "../../common/core/done-note.ts";
+import { keyHashOf, type WaitingKey } from "../../common/records/done-note.ts";
 import type { TopicPartition } from "../../common/core/topic-partition.ts";
 import { listGroupOffsets } from "../../libraries/client/admin/group-offsets.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";

@@ -8,7 +8,7 @@ import {
   metadataWithin,
   NOTED_KEYS_MAX,
   withDoneNote,
-} from "../../../src/common/core/done-note.ts";
+} from "../../../src/common/records/done-note.ts";
 import {
   encodeCommitNote,
   failureOfCommit,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keyHashOf, withDoneNote } from "../../../src/common/core/done-note.ts";
+import { keyHashOf, withDoneNote } from "../../../src/common/records/done-note.ts";
 import { runCommand } from "./command.fixture.ts";
 import { group, openShop } from "./shop.fixture.ts";
 

@@ -1,4 +1,4 @@
-import { doneNoteOf, type WaitingKey } from "../../../common/core/done-note.ts";
+import { doneNoteOf, type WaitingKey } from "../../../common/records/done-note.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { doneNoteOf, withDoneNote } from "../../../common/core/done-note.ts";
+import { doneNoteOf, withDoneNote } from "../../../common/records/done-note.ts";
 import { decodeGroupRecord, encodeGroupRecord } from "../../coordinator/group/group-records.ts";
 import type { StoredRecord } from "../../coordinator/runtime/coordinator-machine.ts";
 import { buildBatch, buildControlBatch } from "../../../common/records/build.ts";

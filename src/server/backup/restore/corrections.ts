@@ -1,5 +1,5 @@
 /** Records that a restore adds to `_schemas`, `__consumer_offsets` and `__share_group_state`. */
-import { metadataWithin } from "../../../common/core/done-note.ts";
+import { metadataWithin } from "../../../common/records/done-note.ts";
 import { decodeGroupRecord, encodeGroupRecord } from "../../coordinator/group/group-records.ts";
 import type { StoredRecord } from "../../coordinator/runtime/coordinator-machine.ts";
 import { Timeline } from "../../coordinator/runtime/timeline.ts";

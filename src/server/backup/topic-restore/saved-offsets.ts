@@ -1,4 +1,4 @@
-import { doneNoteOf, metadataWithin } from "../../../common/core/done-note.ts";
+import { doneNoteOf, metadataWithin } from "../../../common/records/done-note.ts";
 import {
   decodeGroupRecord,
   type OffsetCommitRecord,

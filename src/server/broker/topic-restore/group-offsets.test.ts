@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { cappedAt } from "../../backup/topic-restore/saved-offsets.ts";
-import { withDoneNote } from "../../../common/core/done-note.ts";
+import { withDoneNote } from "../../../common/records/done-note.ts";
 import { topicRecords } from "../../backup/points/saved-topics.fixture.ts";
 import { imageOf } from "../../backup/restore/saved-image.fixture.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";

@@ -1,4 +1,4 @@
-import { metadataIn } from "../../../common/core/done-note.ts";
+import { metadataIn } from "../../../common/records/done-note.ts";
 import { isShareGroup, type SavedOffset } from "../../backup/topic-restore/saved-offsets.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";

@@ -1,4 +1,4 @@
-import { doneNoteOf, withDoneNote } from "../../../common/core/done-note.ts";
+import { doneNoteOf, withDoneNote } from "../../../common/records/done-note.ts";
 import { withDeadLetterMarks } from "../../../libraries/client/admin/dead-letters/letter-offsets.ts";
 import { alterGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
 import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
@@ -10,7 +10,12 @@ import { difference, openChanges, type Outcome, type Plan } from "../plan.ts";
 import { internalTopicsOfGroup, withInternalTopics } from "./internal-topics.ts";
 import { planOffsetMoves, type OffsetMove, type WantedOffset } from "./offset-moves.ts";
 import { memberWarnings, movedRanges, moveWarnings, programNames } from "./offset-warnings.ts";
-import { isShareGroup, type FoundGroup, type GroupChange } from "./read-groups.ts";
+import {
+  isShareGroup,
+  type FoundGroup,
+  type GroupChange,
+  type GroupPosition,
+} from "./read-groups.ts";
 import { readLogs } from "./record-tally.ts";
 
 export interface OffsetReset {
@@ -57,22 +62,10 @@ export async function planOffsetReset(
         present.get(move.topic, move.partition)?.isUnstarted ? { ...move, committed: null } : move,
       )
       .map((move) => {
-        const { failure, waiting, metadata } = present.get(move.topic, move.partition) ?? {};
-        const target = targets.get(move.topic, move.partition)?.target;
-        const kept = target?.kind === "current" && doneNoteOf({ offset: move.offset, metadata });
-        const cleared = [
-          ...(clearsFailures && failure ? [difference("attempts", failure.attempts, 0)] : []),
-          ...(waiting && !kept ? [difference("waiting keys", waiting.keys.length, 0)] : []),
-        ];
-        const change = offsetChange(
-          name,
-          kept ? { ...move, metadata: withDoneNote("", kept) } : move,
-          {
-            action,
-            commitsUnchanged: commitsUnchanged || cleared.length > 0,
-          },
-        );
-        return { ...change, differences: [...change.differences, ...cleared] };
+        const { topic, partition } = move;
+        const isCurrent = targets.get(topic, partition)?.target.kind === "current";
+        const notes = { position: present.get(topic, partition), isCurrent, clearsFailures };
+        return changeWithNotes(name, move, notes, { action, commitsUnchanged });
       });
     parts.push({ ...reset, changes });
   }
@@ -108,6 +101,27 @@ export async function planOffsetReset(
     },
   };
   return { ...(await withInternalTopics(cluster, plan, topics)), moves };
+}
+
+/** An offset that stays is committed too, if that removes a note. Only the target `current` keeps the note of the waiting keys. */
+function changeWithNotes(
+  group: string,
+  move: OffsetMove,
+  notes: { position: GroupPosition | undefined; isCurrent: boolean; clearsFailures: boolean },
+  options: OffsetResetOptions,
+): OffsetChange {
+  const { failure, waiting, metadata } = notes.position ?? {};
+  const kept = notes.isCurrent && doneNoteOf({ offset: move.offset, metadata });
+  const cleared = [
+    ...(notes.clearsFailures && failure ? [difference("attempts", failure.attempts, 0)] : []),
+    ...(waiting && !kept ? [difference("waiting keys", waiting.keys.length, 0)] : []),
+  ];
+  const change = offsetChange(
+    group,
+    kept ? { ...move, metadata: withDoneNote("", kept) } : move,
+    cleared.length > 0 ? { ...options, commitsUnchanged: true } : options,
+  );
+  return { ...change, differences: [...change.differences, ...cleared] };
 }
 
 export function offsetChange(

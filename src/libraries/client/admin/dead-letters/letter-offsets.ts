@@ -1,5 +1,5 @@
 /** A group's offsets in its dead letter topic say which requests it has run, so a reset treats them apart. */
-import { doneNoteOf, withDoneNote } from "../../../../common/core/done-note.ts";
+import { doneNoteOf, withDoneNote } from "../../../../common/records/done-note.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { encodeCommitNote } from "../../failures/commit-note.ts";
 import type { CommitReport, OffsetAlteration } from "../group-offsets.ts";
