@@ -138,3 +138,32 @@ test("in the order of keys, a record without a key does not wait for a rerun", a
     ["a", 1],
   ]);
 });
+
+for (const first of [0, 1]) {
+  test(`when two partitions return after a rebalance, each waits for its earlier call (${first} ends first)`, async () => {
+    await using shop = await openShop("a");
+    await shop.fill("b", 1);
+    const options = {
+      group,
+      groupProtocol: "classic",
+      assignors: ["range"],
+      rebalanceTimeoutMs: 8_000,
+      timeoutMs: 600_000,
+    } as const;
+    const slowCalls = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const called: number[] = [];
+    await using _ = shop.kafka.worker(orders, options, async ({ partition }) => {
+      if (called.push(partition) <= 2) await slowCalls[partition]!.promise;
+    });
+    await shop.until(() => called.length === 2);
+    await using _other = shop.kafka.worker(refunds, options, () => undefined);
+    await shop.scene.pause(15_000);
+    const seen = [called.slice(2)];
+    for (const partition of [first, 1 - first]) {
+      slowCalls[partition]!.resolve();
+      await shop.scene.pause(500);
+      seen.push(called.slice(2));
+    }
+    assert.deepEqual(seen, [[], [first], [first, 1 - first]]);
+  });
+}

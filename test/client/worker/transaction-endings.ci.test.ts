@@ -101,3 +101,18 @@ for (const [timeoutMs, transactionMs] of [
     }
   });
 }
+
+test("a call that a stop has aborted is not committed, although its member is still in the group", async () => {
+  await using shop = await openShop("a");
+  let hasSent = false;
+  const worker = shop.kafka.worker(orders, WORKER, async (_, { send, signal }) => {
+    await send(invoices, { value: 1 });
+    hasSent = true;
+    await untilAbort(signal).catch(() => undefined);
+  });
+  await shop.until(() => hasSent);
+  shop.broker.faults.answer("LeaveGroup", "COORDINATOR_LOAD_IN_PROGRESS", { times: 3 });
+  await worker.stop({ drainMs: 1_000 });
+  await finish(shop.kafka);
+  assert.deepEqual(await shop.invoiced(), [1, 2]);
+});
