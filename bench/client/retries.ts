@@ -1,4 +1,4 @@
-/** `npm run bench -- retries`: the CPU time of `forEach` with and without `retry` and `deadLetter`, and of a worker, while nothing fails. */
+/** `npm run bench -- retries`: the CPU time of a worker beside that of `forEach`, while nothing fails. */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -41,12 +41,15 @@ export async function measureRetries(args: string[]): Promise<void> {
   if (!Number.isInteger(rounds) || rounds < 1)
     refuseUsage(`--rounds ${values.rounds} is no count`, "See bench/README.md.");
   const variants: Variant[] = [
-    { label: "without the options", clone: root, options: {} },
-    { label: "with retry and deadLetter", clone: root, options: { deadLetter: "dead" } },
+    { label: "forEach", clone: root, options: {} },
     { label: "worker", clone: root, options: { isWorker: true } },
   ];
   if (baseline !== undefined)
-    variants.push({ label: "baseline", clone: resolve(baseline), options: {} });
+    variants.push({
+      label: "worker of the baseline",
+      clone: resolve(baseline),
+      options: { isWorker: true },
+    });
   const base = join(root, ".cache", "bench");
   mkdirSync(base, { recursive: true });
   const folder = mkdtempSync(join(base, "retries-"));

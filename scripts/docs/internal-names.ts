@@ -23,7 +23,7 @@ export const INTERNAL_MEMBERS: Readonly<Record<string, readonly string[]>> = {
   Consumer: words("committed isAtWork positionsToCommit"),
   ConsumerRecord: words("decoded keyThrough valueThrough"),
   Distribution: words("add"),
-  Kafka: words("connect isAtWork"),
+  Kafka: words("connect extendedWorker isAtWork"),
   Reader: words(`
     claimHeap fail failInt64 failNull failTaggedFieldSize failTruncated heapBytesLeft int64From limitHeap
     readsNullAsEmpty take`),

@@ -26,7 +26,6 @@ interface ServiceOptions {
 class Service implements AsyncDisposable {
   readonly moldau: Session;
   group = "billing";
-  isWorker = false;
   trouble: (offset: number) => unknown = () => undefined;
   readonly #kafka: Kafka;
   readonly #options: ServiceOptions;
@@ -56,14 +55,12 @@ class Service implements AsyncDisposable {
       await this.trouble(offset);
       this.#processed.push(offset);
     };
-    if (this.isWorker) {
-      const worker = this.#kafka.worker("orders", { ...options, timeoutMs: 1_000 }, handle);
-      this.#stop = () => worker.stop();
-    } else {
-      const consumer = this.#kafka.consume("orders", options);
-      const loop = consumer.forEach(handle);
-      this.#stop = () => consumer.close().then(() => loop);
-    }
+    const worker = this.#kafka.worker(
+      "orders",
+      { deadLetter: false, ...options, timeoutMs: 1_000 },
+      handle,
+    );
+    this.#stop = () => worker.stop();
   }
 
   async restart(): Promise<void> {
@@ -177,7 +174,6 @@ for (const [kind, words, trouble] of [
 ] as const) {
   test(`a worker whose call ${kind} continues after either remedy`, async () => {
     await using service = await Service.open(WITH_LETTERS);
-    service.isWorker = true;
     service.trouble = (offset) => (offset === 1 || offset === 3 ? trouble() : undefined);
     service.start();
     await service.follow(await service.remedy(1, words), "To skip");

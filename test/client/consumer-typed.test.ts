@@ -210,7 +210,7 @@ test("every kind of loop waits for asynchronous codecs", async () => {
   assert.deepEqual(byBatch, expected);
   const byCall: string[] = [];
   const third = kafka.consume(letters, options);
-  await third.forEach(({ value }) => byCall.push(value), { concurrency: "key" });
+  await third.forEach(({ value }) => byCall.push(value));
   assert.deepEqual(byCall, expected);
   const strict = kafka.consume(letters, { until: "end" });
   await assert.rejects(

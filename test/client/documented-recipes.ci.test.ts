@@ -115,36 +115,28 @@ test("the recipe for reruns discards an invalid order, and runs the others again
   assert.deepEqual([billed, causes], [[1], []]);
 });
 
-test("the recipe for a transaction with retries writes one invoice for each valid order", async () => {
-  await using shop = await openShop(1, -2, 3);
-  await shop.kafka.admin.ensure([
-    topic("invoices", { partitions: 1 }),
-    topic("billing-dead", { config: { "retention.ms": -1 } }),
-  ]);
-  const invoice = ({ total }: Order): string => (total < 0 ? assert.fail() : `${total}`);
+test("the recipe for a transaction of a batch writes one invoice for each order", async () => {
+  await using shop = await openShop(1, 3);
+  await shop.kafka.admin.ensure([topic("invoices", { partitions: 1 })]);
+  const invoice = ({ total }: Order): string => `${total}`;
   const working = shop.run("retried-transaction", { invoice, process: { env: { INSTANCE: "1" } } });
   await shop.scene.pause(30_000);
   await shop.kafka.close();
   await working;
   const valuesOf = async (name: string): Promise<string> =>
     (await shop.scene.broker.topic(name).records()).map(({ value }) => String(value)).join();
-  assert.deepEqual(
-    [await valuesOf("invoices"), await valuesOf("billing-dead")],
-    ["1,3", '{"total":-2}'],
-  );
+  assert.equal(await valuesOf("invoices"), "1,3");
 });
 
-test("the recipe for a transaction with retries does not wait for the transaction of a crashed process", async () => {
+test("the recipe for a transaction of a batch does not wait for the transaction of a crashed process", async () => {
   await using shop = await openShop(1);
-  await shop.kafka.admin.ensure([
-    topic("invoices", { partitions: 1 }),
-    topic("billing-dead", { config: { "retention.ms": -1 } }),
-  ]);
+  await shop.kafka.admin.ensure([topic("invoices", { partitions: 1 })]);
   const crashed = await shop.scene.connect({ clientId: "crashed" });
   const consumer = crashed.consume(orders, { group: "billing", commit: "manual" });
   const open = await crashed.transactionalProducer("billing-1").begin();
-  assert.equal((await consumer.poll(10_000)).length, 1);
-  await open.commitOffsets(consumer);
+  const records = await consumer.poll(10_000);
+  assert.equal(records.length, 1);
+  await open.commitOffsets(consumer, { records });
   shop.scene.broker.faults.cut({ client: "crashed" });
   const invoiced: number[] = [];
   const invoice = ({ total }: Order): string => `${invoiced.push(total)}`;

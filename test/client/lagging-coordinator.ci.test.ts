@@ -17,11 +17,12 @@ for (const by of ["id", "name"]) {
       const { cluster } = kafka;
       const options = { group: "g", from: "earliest", commit: "manual" } as const;
       await using consumer = (await broker.connect()).consume("orders", options);
-      assert.equal((await consumer.poll(30_000)).length, 1);
+      const records = await consumer.poll(30_000);
+      assert.equal(records.length, 1);
       const { nodeId } = await cluster.coordinatorOf("g", cluster.deadline());
 
       await kafka.transaction("t", async (transaction) => {
-        await transaction.commitOffsets(consumer);
+        await transaction.commitOffsets(consumer, { records });
         const lagging = { broker: nodeId!, client, times: Infinity };
         faults.answer("Metadata", "UNKNOWN_TOPIC_OR_PARTITION", lagging);
         faults.answer("TxnOffsetCommit", "UNKNOWN_TOPIC_ID", lagging);
@@ -30,7 +31,7 @@ for (const by of ["id", "name"]) {
           if (others === "unreachable") faults.cut({ broker: id, client });
         }
         await Promise.all([
-          transaction.commitOffsets(consumer),
+          transaction.commitOffsets(consumer, { records }),
           broker.clock.advance(5000).then(() => faults.heal()),
         ]);
       });

@@ -62,7 +62,9 @@ for (const by of ["id", "name"]) {
   test(`a transaction that commits by ${by} fails with the offsets of a deleted topic`, async (t) => {
     if (by === "name") commitByName(t);
     await using scene = await startScene(5);
-    const committing = scene.kafka.transaction("t", (one) => one.commitOffsets(scene.consumer));
+    const committing = scene.kafka.transaction("t", (one) =>
+      one.commitOffsets(scene.consumer, { records: scene.old }),
+    );
     await assert.rejects(committing, { code: "UNKNOWN_TOPIC_ID", message: /has been deleted/ });
     assert.deepEqual(await scene.committed(), []);
   });

@@ -85,9 +85,7 @@ for (const refusals of [1, 20]) {
     await kafka.admin.createTopic({ name: group, configs: { "retention.ms": "-1" } });
     const reader = await new Gateway(refusals).connect();
     let count = 0;
-    await reader
-      .consume(orders, { ...TO_END, group, deadLetter: group })
-      .forEach(() => void count++);
+    await reader.worker(orders, { ...TO_END, group, deadLetter: group }, () => void count++).done;
     assert.deepEqual([count, (await scene.broker.topic(group).records()).length], [20, refusals]);
   });
 }

@@ -59,7 +59,7 @@ test("records collected for a batch are not delivered after the end", async (t) 
   const consumer = (await broker.connect()).consume(TOPIC);
   const first = consumer.batches({ withinMs: 1000 }).next();
   await broker.clock.advance(500);
-  const closed = consumer.close();
+  const closed = consumer.close({ drainMs: 0 });
   await broker.clock.advance(2000);
   assert.equal((await first).done, true);
   await closed;
@@ -94,18 +94,14 @@ test("a record that waits for another one with its key is not processed after it
   const broker = await started(t, "virtual");
   await broker.topic(TOPIC).create({ partitions: 1 });
   await broker.topic(TOPIC).produce(...numbered(5).map((record) => ({ ...record, key: "same" })));
-  const consumer = (await broker.connect()).consume(TOPIC);
+  const kafka = await broker.connect();
   const begun: number[] = [];
-  let closed: Promise<void> | undefined;
-  await consumer.forEach(
-    async ({ offset }) => {
-      begun.push(offset);
-      await broker.clock.advance(100);
-      closed ??= consumer.close();
-    },
-    { concurrency: "key" },
-  );
-  await closed;
+  const worker = kafka.worker(TOPIC, { group: "g", order: "key" }, async ({ offset }) => {
+    begun.push(offset);
+    await broker.clock.advance(100);
+    await worker.stop();
+  });
+  await worker.done;
   assert.deepEqual(begun, [0]);
 });
 

@@ -3,6 +3,8 @@ import { test, type TestContext } from "node:test";
 import type { Consumer } from "../../src/libraries/client/consumer/consumer.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import type { Transaction } from "../../src/libraries/client/producer/transactions/transaction.ts";
+import type { ConsumerRecord } from "../../src/libraries/client/reading/consumer-record.ts";
+import { SimRandom } from "../../src/common/platform/simulated/random.ts";
 import { silentLogger } from "../../src/common/logging/logger.ts";
 import { testBroker, type TestBroker } from "../../src/testing/index.ts";
 
@@ -173,70 +175,90 @@ const WAYS: Readonly<Record<string, (kafka: Kafka, work: Work) => Promise<void>>
   },
 };
 
-/** The reactions to a failure at record b, each with the committed results and the number of warnings. */
+/** The reactions to a failure at record b, each with the committed results. Only reading on is refused. */
 const REACTIONS = [
-  ["reads on", "acd", 1],
-  ["keeps the record for the next transaction", "abcd", 1],
-  ["commits the record", "acd", 0],
-  ["seeks back", "abcd", 0],
-  ["tries again", "abcd", 0],
+  ["reads on", "a"],
+  ["names the record in the next transaction", "abcd"],
+  ["commits the record", "acd"],
+  ["seeks past it", "acd"],
+  ["seeks back", "abcd"],
+  ["tries again", "abcd"],
 ] as const;
 
 for (const [way, transact] of Object.entries(WAYS)) {
-  test(`with ${way}, a loop gets no duplicates, and a warning if it may skip a record`, async (t) => {
-    const { broker, kafka, warnings, copied } = await start(t);
+  test(`with ${way}, a loop gets no duplicates, and skips no record by accident`, async (t) => {
+    const { broker, kafka, copied } = await start(t);
     const writer = await broker.connect();
-    for (const choosesOffsets of [false, true]) {
-      for (const [reaction, , count] of REACTIONS) {
-        const group = `${reaction} ${choosesOffsets}`;
-        await using consumer = kafka.consume("in", { group, commit: "manual", until: "end" });
-        let calls = 0;
-        let values: string[] = [];
-        for await (const record of consumer) {
-          const { topic, partition, offset, leaderEpoch } = record;
-          const offsets = [{ topic, partition, offset: offset + 1, leaderEpoch }];
-          const work: Work = async (transaction) => {
-            for (const value of values) await transaction.send("out", { value });
-            if (++calls === 2) throw new Error("a bug of the program");
-            await transaction.commitOffsets(
-              choosesOffsets ? { metadata: consumer.groupMetadata(), offsets } : consumer,
-            );
-          };
-          values.push(String(record.value));
-          await transact(writer, work).catch((thrown: unknown) =>
-            assert.match(String(thrown), /a bug/),
-          );
-          if (calls === 2) {
-            if (reaction === "keeps the record for the next transaction") continue;
-            if (reaction === "commits the record") await consumer.commit();
-            if (reaction === "seeks back") consumer.seek(record, offset);
-            if (reaction === "tries again") await transact(writer, work);
-          }
-          values = [];
+    for (const [reaction] of REACTIONS) {
+      await using consumer = kafka.consume("in", {
+        group: reaction,
+        commit: "manual",
+        until: "end",
+      });
+      let calls = 0;
+      let records: ConsumerRecord[] = [];
+      const work: Work = async (transaction) => {
+        for (const { value } of records) await transaction.send("out", { value });
+        if (++calls === 2) throw new Error("a bug of the program");
+        await transaction.commitOffsets(consumer, records.length > 1 ? { records } : {});
+      };
+      for await (const record of consumer) {
+        records.push(record);
+        await transact(writer, work).catch((thrown: unknown) =>
+          assert.match(String(thrown), calls === 2 ? /a bug/ : /in-0@1, which it does not name/),
+        );
+        if (calls === 2) {
+          if (reaction === "names the record in the next transaction") continue;
+          if (reaction === "commits the record") await consumer.commit();
+          if (reaction === "seeks past it") consumer.seek(record, record.offset + 1);
+          if (reaction === "seeks back") consumer.seek(record, record.offset);
+          if (reaction === "tries again") await transact(writer, work);
         }
-        assert.equal(countSkips(warnings), count, group);
+        records = [];
       }
     }
-    assert.equal(
-      (await copied()).join(""),
-      REACTIONS.map(([, results]) => results)
-        .join("")
-        .repeat(2),
-    );
+    assert.equal((await copied()).join(""), REACTIONS.map(([, results]) => results).join(""));
   });
 }
 
-test("a commit outside of transactions warns if it passes the records of a failed one", async (t) => {
-  const { kafka, consumer, copy, warnings } = await start(t);
-  await copy();
-  await consumer.poll(1_000, { max: 1 });
-  await assert.rejects(kafka.transaction("copier", () => assert.fail()));
-  await consumer.poll(1_000, { max: 1 });
-  await consumer.commit();
-  assert.equal(countSkips(warnings), 1);
+test("a transaction commits exactly the records that it names, and refuses any gap", async (t) => {
+  const { kafka } = await start(t);
+  // Each record is followed by the marker of its transaction.
+  for (const value of "efgh") await kafka.transaction("writer", (one) => one.send("in", { value }));
+  for (let seed = 0; seed < 10; seed++) {
+    const random = new SimRandom(seed);
+    const group = `group-${seed}`;
+    await using consumer = kafka.consume("in", { group, commit: "manual" });
+    const all: ConsumerRecord[] = [];
+    while (all.length < 8) all.push(...(await consumer.poll(1_000)));
+    await assert.rejects(
+      kafka.transaction("copier", (one) => one.commitOffsets(consumer)),
+      { remedy: /\{ records \}/ },
+    );
+    for (let done = 0; done < all.length;) {
+      const from = Math.max(0, done + random.pick([0, 0, 0, -1, 1]));
+      const records = all.slice(from, from + random.between(1, 3)).filter(() => random.chance(0.8));
+      const isRight = records.every((record, index) => record === all[done + index]);
+      const committing = kafka.transaction("copier", (one) =>
+        one.commitOffsets(consumer, { records }),
+      );
+      await (isRight ? committing : assert.rejects(committing, { code: "INVALID_ARGUMENT" }));
+      if (isRight) done += records.length;
+      const [stored] = await kafka.admin.groupOffsets(group);
+      assert.equal(stored?.offset ?? 0, (all[done - 1]?.offset ?? -1) + 1);
+    }
+  }
 });
 
-/** Counts the warnings about skipped records since the last call. */
-function countSkips(warnings: string[]): number {
-  return warnings.splice(0).filter((text) => text.includes("earlier records")).length;
-}
+test("after a break, a transaction must name its records", async (t) => {
+  const { kafka, consumer, copy } = await start(t);
+  const readOne = (isNamed: boolean) =>
+    kafka.transaction("copier", async (transaction) => {
+      const records: ConsumerRecord[] = [];
+      for await (const record of consumer) if (records.push(record) === 1) break;
+      await transaction.commitOffsets(consumer, isNamed ? { records } : {});
+    });
+  await assert.rejects(readOne(false), /a loop was left/);
+  await readOne(true);
+  assert.deepEqual(await copy(), [["b", "c"]]);
+});

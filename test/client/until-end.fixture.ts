@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsumeOptions, ConsumerRecord } from "../../src/libraries/client/index.ts";
 import { topicPartitionName, type TopicPartition } from "../../src/common/core/topic-partition.ts";
+import { createMembership } from "../../src/libraries/client/group/create-membership.ts";
+import type { Membership } from "../../src/libraries/client/group/membership.ts";
+import { Worker } from "../../src/libraries/client/worker/worker.ts";
 import { silentLogger } from "../../src/common/logging/logger.ts";
 import { eventually } from "../../src/common/platform/simulated/eventually.fixture.ts";
 import { SimRandom } from "../../src/common/platform/simulated/random.ts";
@@ -154,7 +157,6 @@ class JobGroup {
         : {}),
       ...(name.startsWith("job") ? { until: "end" } : {}),
       ...(isStatic ? { instanceId: name } : {}),
-      ...(way === "deadLetter" ? { deadLetter: `${this.#group}.dead` } : {}),
       ...(way === "commitEach" || way === "commitLast" ? { commit: "manual" } : {}),
     };
   }
@@ -182,8 +184,22 @@ class JobGroup {
       this.#unprocessed.delete(value);
       if (way === "commitEach") await consumer.commit(record);
     };
+    let membership: Membership | undefined;
+    const runWorker = (): Promise<void> => {
+      const { commit: _, ...options } = this.#options(name, way);
+      const more = {
+        group: this.#group,
+        deadLetter: `${this.#group}.dead`,
+        concurrency: 1,
+        from: "earliest",
+        removePredecessors: false,
+      } as const;
+      return new Worker(kafka.cluster, topics, { ...more, ...options, group: this.#group }, work, {
+        createMembership: async (...given) => (membership = await createMembership(...given)),
+      }).done;
+    };
     const read = async (): Promise<void> => {
-      if (way === "deadLetter") await consumer.forEach(work);
+      if (way === "deadLetter") await runWorker();
       else if (way !== "batches") for await (const record of consumer) await work(record);
       else {
         for await (const batch of consumer.batches({ max: 5, withinMs: 600_000 })) {
@@ -196,7 +212,7 @@ class JobGroup {
       await consumer.close();
     };
     const member: Member = {
-      assignment: () => consumer.assignment,
+      assignment: () => membership?.assignment ?? consumer.assignment,
       kill: () => {
         this.#noteOwners();
         this.#live.delete(member);

@@ -117,7 +117,7 @@ for (const transactional of [false, true]) {
         if (one.localAddress === "service" && one.remoteAddress === "node-1") one.hold();
       await scene.write(1, "b");
       await scene.within(90_000, "the call returns", () =>
-        scene.hasWarned(/returned after its timeout/),
+        scene.hasWarned(/a record failed and is retried/),
       );
       assert.equal(scene.hasWarned(WRONG_ADVICE), false, scene.warnings.join("\n"));
       assert.equal(scene.hasWarned(/still waiting for the brokers/), transactional);

@@ -40,7 +40,7 @@ async function sendLetters(kafka: Kafka, offsets: readonly number[]): Promise<vo
 test("the metrics agree with the list of failures in a generated history", () =>
   checkHistory(1, 40));
 
-test("a consumer's outage shows until its letters have run again, and a group without notes has no series", () =>
+test("a worker's outage shows until its letters have run again, and a group without notes has no series", () =>
   MonitoredCluster.run([BOTH], async (cluster) => {
     const kafka = await cluster.startAll();
     for (const name of ["orders", "dead"])
@@ -48,12 +48,15 @@ test("a consumer's outage shows until its letters have run again, and a group wi
     await kafka.admin.alterGroupOffsets("plain", [{ topic: "orders", partition: 0, offset: 0 }]);
     await cluster.untilSums({ kafka_consumergroup_lag: 0, [AGE]: undefined, [LETTERS]: undefined });
     let isDown = true;
-    await using billing = kafka.consume("orders", {
-      group: "billing",
-      deadLetter: "dead",
-      retry: { delayMs: 100 },
-    });
-    void billing.forEach(() => assert.ok(!isDown));
+    await using billing = kafka.worker(
+      "orders",
+      {
+        group: "billing",
+        deadLetter: "dead",
+        retry: { delayMs: 100 },
+      },
+      () => assert.ok(!isDown),
+    );
     await cluster.untilSums({ [AGE]: 0, [LETTERS]: 0 });
     await kafka.producer().sendAll(
       "orders",

@@ -13,8 +13,8 @@ const working = job.options.isWorker
       async ({ value }, { signal }) => signal.aborted || arrivals.addRaw(value),
     ).done
   : kafka
-      .consume("source", { group, until: "end", ...job.options })
-      .forEach(async ({ value }) => arrivals.addRaw(value), { concurrency });
+      .consume("source", { group, until: "end" })
+      .forEach(async ({ value }) => arrivals.addRaw(value));
 await Promise.race([arrivals.done, working]);
 await kafka.close();
 await working;

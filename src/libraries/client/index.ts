@@ -226,8 +226,6 @@ export type { ConsumerCloseOptions } from "./reading/consumer-arguments.ts";
 export { ConsumerRecord, type FirstPosition } from "./reading/consumer-record.ts";
 export { Consumer, type Lag, type PartitionLag } from "./consumer/consumer.ts";
 export { DEAD_LETTER_PREFIX } from "./failures/letter-headers.ts";
-export type { ReadableOptions } from "./consumer/loops/streams.ts";
-export type { ForEachBatchOptions, ForEachOptions } from "./consumer/loops/for-each-options.ts";
 export { RetryLater, Unprocessable, type RetryLaterOptions } from "./failures/handler-errors.ts";
 export type { RetryOptions } from "./failures/retry-policy.ts";
 export { Worker } from "./worker/worker.ts";
@@ -341,6 +339,7 @@ export type {
 } from "./producer/records/producer-record.ts";
 export {
   Transaction,
+  type CommitOffsetsOptions,
   type EndOptions,
   type OffsetSource,
 } from "./producer/transactions/transaction.ts";

@@ -20,6 +20,7 @@ import type { Transaction } from "./producer/transactions/transaction.ts";
 import { ShareConsumer, type TopicsToShare } from "./share/share-consumer.ts";
 import type { ShareOptions } from "./share/share-options.ts";
 import type { WorkerCall, WorkerDeadLetter, WorkerFunction } from "./worker/worker-function.ts";
+import type { WorkerExtension } from "./worker/worker-extension.ts";
 import type { WorkerOptions } from "./worker/worker-options.ts";
 import { Worker } from "./worker/worker.ts";
 
@@ -98,6 +99,16 @@ export class Kafka implements AsyncDisposable {
     work: NoInfer<WorkerFunction<T, Batch, Transactional>>,
   ): Worker {
     return this.#keep(new Worker(this.cluster, topics, options as WorkerOptions, work));
+  }
+
+  /** Starts a worker for a library above the client, which may have its own copy of this package. */
+  extendedWorker(
+    topics: TopicsToRead,
+    options: WorkerOptions,
+    work: (given: never, call: never) => unknown,
+    extension: WorkerExtension,
+  ): Worker {
+    return this.#keep(new Worker(this.cluster, topics, options, work, { extension }));
   }
 
   /**

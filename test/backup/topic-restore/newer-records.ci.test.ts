@@ -211,8 +211,11 @@ test("the manual's recipe bills each order once after a restore, a re-created to
         bootstrap: ["node-1:9092"],
         logger: silentLogger,
       });
-      const consume = (_topic: unknown, options: object): unknown =>
-        client.consume(orders, { ...options, retry: { attempts: 1 }, deadLetter: "billing-dead" });
+      // The recipe's function runs in a worker, so that its failures become letters.
+      const consume = (_topic: unknown, options: { group: string }): unknown => ({
+        forEach: (work: () => unknown) =>
+          client.worker(orders, { ...options, retry: { attempts: 1 } }, work).done,
+      });
       await runWith({ kafka: { consume }, orders, database }, markedBlock("once"));
       return database.prepare("SELECT total FROM revenue").get()?.["total"];
     };

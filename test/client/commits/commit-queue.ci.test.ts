@@ -106,13 +106,13 @@ test("a slow renewal does not undo a transaction that sends its offsets meanwhil
   await using consumer = scene.consume({ from: "latest", commit: "manual" });
   await consumer.ready();
   await scene.produce(2);
-  await consumer.poll(6_000);
+  const records = await consumer.poll(6_000);
   const transaction = await scene.kafka.transactionalProducer("x").begin();
   // This commit makes the consumer save the start of the other partition.
   await consumer.commit([{ ...at(0), partition: 1 }]);
   scene.broker.faults.answer("OffsetCommit", "COORDINATOR_LOAD_IN_PROGRESS", { times: 4 });
   await scene.broker.clock.advance(20);
-  await transaction.commitOffsets(consumer);
+  await transaction.commitOffsets(consumer, { records });
   await transaction.commit();
   await consumer.poll(6_000);
   assert.equal((await scene.committed()).find(({ partition }) => partition === 0)?.offset, 2);
@@ -213,23 +213,6 @@ test("a commit leaves out a batch that is still being collected", async () => {
   await consumer.close({ drainMs: 0 });
 });
 
-for (const concurrency of [1, "partition"] as const) {
-  test(`with the concurrency ${concurrency}, only a commit from the function of forEach includes its record`, async () => {
-    await using scene = await startScene();
-    await scene.produce(1);
-    await using consumer = scene.consume({ commit: "manual", until: "end" });
-    const begun = Promise.withResolvers<void>();
-    const fromOutside = begun.promise.then(() => consumer.positionsToCommit());
-    const work = async (): Promise<void> => {
-      begun.resolve();
-      assert.equal((await fromOutside)[0]?.offset, 0);
-      await scene.kafka.transaction("x", (transaction) => transaction.commitOffsets(consumer));
-    };
-    await consumer.forEach(work, { concurrency });
-    assert.equal((await scene.committed())[0]?.offset, 1);
-  });
-}
-
 test("records that a transaction has committed are not delivered again after a break", async () => {
   await using scene = await startScene();
   await scene.produce(3);
@@ -245,16 +228,6 @@ test("records that a transaction has committed are not delivered again after a b
     });
   }
   assert.deepEqual(seen, [0, 1, 2]);
-});
-
-test("a transaction refuses the positions of a stream", async () => {
-  await using scene = await startScene();
-  await scene.produce(1);
-  await using consumer = scene.consume({ commit: "manual" });
-  const stream = consumer.readableStream().getReader();
-  await stream.read();
-  assert.throws(() => consumer.positionsToCommit(), /a stream is being read/);
-  await stream.cancel();
 });
 
 for (const repeats of [false, true]) {

@@ -106,7 +106,7 @@ const after = (offset: string): string => String(Number(offset) + 1);
 
 export const ways: Readonly<Record<string, Way>> = {
   "automatic commits of records": native("processed", ({ consumer, work }) =>
-    consumer.forEach((record) => work([record]), { concurrency: 3 }),
+    consumer.forEach((record) => work([record])),
   ),
   "automatic commits of batches": native("processed", async ({ consumer, work }) => {
     for await (const batch of consumer.batches({ max: 20, withinMs: 2_000 })) await work(batch);
@@ -144,15 +144,10 @@ export const ways: Readonly<Record<string, Way>> = {
     }),
   ),
   "transactions in forEach": native("manual", ({ kafka, consumer, work, name }) =>
-    consumer.forEach(
-      async (record) => {
-        await work([record]);
-        await kafka.transaction(`${name}-${record.partition}`, (one) =>
-          one.commitOffsets(consumer),
-        );
-      },
-      { concurrency: "partition" },
-    ),
+    consumer.forEach(async (record) => {
+      await work([record]);
+      await kafka.transaction(`${name}-${record.partition}`, (one) => one.commitOffsets(consumer));
+    }),
   ),
   "eachMessage of the drop-in": throughDropIn(({ work }) => ({
     partitionsConsumedConcurrently: 2,

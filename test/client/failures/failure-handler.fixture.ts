@@ -17,8 +17,6 @@ import { TIMEOUT_MS, type FailureWorld, type Way } from "./failure-world.fixture
 /** These exceed a worker's timeout, then also `maxPollIntervalMs`, and then also the wait of a stop. */
 const HANGS_MS = [3_500, 14_000, 30_000];
 
-export class InvalidOrder extends Error {}
-
 function refuse(): never {
   throw new Error("this property cannot be read");
 }
@@ -46,19 +44,15 @@ const THROWN: readonly ((message: string) => unknown)[] = [
 ];
 
 interface HandlerParts {
-  readonly group: string;
   readonly way: Way;
   readonly ledger: FailureLedger;
   readonly watch: MemberWatch;
-  readonly readsSeveralTopics: boolean;
 }
 
 /** The function of a careless program. It changes its records, throws anything, hangs, and may ignore its signal. */
 export class CarelessHandler {
   readonly #world: FailureWorld;
   readonly #parts: HandlerParts;
-  /** The calls that have committed a transaction. */
-  readonly #committed = new WeakSet<Call>();
 
   constructor(world: FailureWorld, parts: HandlerParts) {
     this.#world = world;
@@ -68,13 +62,13 @@ export class CarelessHandler {
   /** Runs `work` for the records, and reports the call. */
   async handle(
     records: SourceRecord[],
-    signal: AbortSignal | undefined,
+    signal: AbortSignal,
     work: (call: Call) => Promise<void>,
   ): Promise<void> {
     const { way, watch } = this.#parts;
     const entries = records.map((record) => this.#entryOf(record));
     const first = records[0]!;
-    const partition = way.api === "worker" && first.isRerun ? undefined : partitionOf(first);
+    const partition = first.isRerun ? undefined : partitionOf(first);
     const call = { entries, partition, signal, attempt: first.attempt, beganMs: this.#world.nowMs };
     watch.check("a batch has one partition", () =>
       assert.ok(records.every((one) => partitionOf(one) === partitionOf(first))),
@@ -88,81 +82,64 @@ export class CarelessHandler {
       watch.onOutcome(call, this.#outcomeOf(call, thrown));
       throw thrown;
     }
-    watch.onOutcome(
-      call,
-      way.api === "worker" && way.commits === "transaction" ? "returned" : "succeeded",
-    );
+    // The worker takes a return after the signal for that signal's error.
+    if (signal.aborted) watch.onOutcome(call, this.#outcomeOf(call, undefined));
+    else watch.onOutcome(call, way.commits === "transaction" ? "returned" : "succeeded");
   }
 
   /** Calls the gateway for the records. */
   async process(entries: readonly Entry[]): Promise<void> {
     const { scene, random } = this.#world;
-    const { way, watch } = this.#parts;
+    const { watch } = this.#parts;
     if (entries.every(({ sent }) => sent.kind === "ignored")) return;
     if (random.chance(0.5)) await scene.pause(random.below(200));
     const { gateway, isRepaired } = this.#world;
-    if (gateway === "busy" && way.api === "worker")
+    if (gateway === "busy")
       throw new RetryLater(
         "the gateway is busy",
-        random.chance(0.5) ? { afterMs: random.pick([500, 3_000, 12_000]) } : {},
+        random.chance(0.5)
+          ? { afterMs: random.pick([500, 3_000, 12_000]), pauseAll: random.chance(0.5) }
+          : {},
       );
     if (gateway !== "up" || watch.isCrashed)
       throw random.pick(THROWN)("the gateway gave no answer within 30 s");
-    const Invalid = way.api === "worker" ? Unprocessable : InvalidOrder;
     for (const { sent } of isRepaired ? [] : entries) {
-      if (sent.kind === "invalid") throw new Invalid(`order ${sent.offset} is invalid`);
+      if (sent.kind === "invalid") throw new Unprocessable(`order ${sent.offset} is invalid`);
       if (sent.kind === "poison") throw random.pick(THROWN)(`order ${sent.offset} has no total`);
     }
   }
 
-  /** The program has committed a transaction with the results of these entries. */
-  onTransaction(call: Call, entries: readonly Entry[]): void {
-    this.#committed.add(call);
-    for (const { place } of call.entries) this.#parts.ledger.note(place, "covered");
-    for (const entry of entries) this.#parts.ledger.onOutcome(entry, "succeeded");
-  }
-
   #outcomeOf(call: Call, thrown: unknown): Outcome {
-    const { watch, way } = this.#parts;
+    const { watch } = this.#parts;
     const { nowMs } = this.#world;
     // The brokers have failed `send`, which says nothing about the record.
-    if (way.api === "worker" && isKafkaError(thrown)) return "postponed";
-    if (this.#committed.has(call)) return call.entries.length > 1 ? "torn" : "succeeded";
-    if (thrown instanceof InvalidOrder || thrown instanceof Unprocessable) return "invalid";
+    if (isKafkaError(thrown)) return "postponed";
+    if (thrown instanceof Unprocessable) return "invalid";
     if (thrown instanceof RetryLater) {
-      watch.pauses.push({ fromMs: nowMs, untilMs: nowMs + (thrown.afterMs ?? 0) });
+      if (this.#parts.way.order !== "key" || thrown.pauseAll)
+        watch.pauses.push({ fromMs: nowMs, untilMs: nowMs + (thrown.afterMs ?? 0) });
       return "postponed";
     }
-    return call.signal?.aborted === true && nowMs - call.beganMs < TIMEOUT_MS - 1
-      ? "postponed"
-      : "failed";
+    return call.signal.aborted && nowMs - call.beganMs < TIMEOUT_MS - 1 ? "postponed" : "failed";
   }
 
   #entryOf(record: SourceRecord): Entry {
-    const { way, watch, group } = this.#parts;
+    const { watch } = this.#parts;
     const sent = this.#world.sent.get(placeOf(record.origin))!;
     watch.check("a call gets the value that was sent", () => checkDecoded(record, sent));
     watch.check("a call gets the bytes that were sent", () => checkBytes(record, sent));
-    if (way.api === "worker") {
-      const { isRerun, timestamp, headers } = record;
-      watch.check("a rerun equals the first delivery", () =>
-        assert.deepEqual(
-          [placeOf(record), timestamp, headers.size],
-          [placeOf(sent), sent.timestamp, 1],
-        ),
-      );
-      return { sent, isRerun, place: isRerun ? rerunPlaceOf(sent) : placeOf(sent) };
-    }
-    const isRerun = record.topic !== sent.topic;
-    if (isRerun)
-      watch.check("a group runs only its own requests", () =>
-        assert.equal(record.headers.text("moldau.deadletter.group"), group),
-      );
-    return { sent, isRerun, place: placeOf(record) };
+    const { isRerun, timestamp, headers } = record;
+    watch.check("a rerun equals the first delivery", () =>
+      assert.deepEqual(
+        [placeOf(record), timestamp, headers.size],
+        [placeOf(sent), sent.timestamp, 1],
+      ),
+    );
+    return { sent, isRerun, place: isRerun ? rerunPlaceOf(sent) : placeOf(sent) };
   }
 
   #change(record: SourceRecord): void {
-    const { watch, readsSeveralTopics } = this.#parts;
+    const { watch } = this.#parts;
     const place = placeOf(record);
     if (this.#world.random.chance(0.3))
       for (const bytes of [record.keyBytes, record.valueBytes, record.headers.get("id")])
@@ -176,13 +153,7 @@ export class CarelessHandler {
         record.value?.reverse();
         return;
     }
-    watch.check("no rerun is dropped silently", () => {
-      const { length } = watch.warnings(/rerun/);
-      assert.ok(
-        length === Number(readsSeveralTopics),
-        `${place} matches no case of the switch, with ${length} warnings`,
-      );
-    });
+    watch.check("no rerun is dropped", () => assert.fail(`${place} matches no case of the switch`));
   }
 
   async #hang({ entries, signal }: Call): Promise<void> {
@@ -194,7 +165,7 @@ export class CarelessHandler {
     if (entry === undefined || isRepaired) return;
     ledger.note(entry.place, "hung");
     const hangMs = random.pick(HANGS_MS);
-    if (signal !== undefined && random.chance(0.3)) {
+    if (random.chance(0.3)) {
       await Promise.race([once(signal, "abort"), scene.pause(hangMs)]);
       signal.throwIfAborted();
       return;

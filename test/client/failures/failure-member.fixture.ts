@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
-import { Consumer } from "../../../src/libraries/client/consumer/consumer.ts";
 import { createMembership } from "../../../src/libraries/client/group/create-membership.ts";
 import type { MembershipListener } from "../../../src/libraries/client/group/membership.ts";
 import type { Kafka } from "../../../src/libraries/client/kafka.ts";
 import type { TransactionalWorkerCall } from "../../../src/libraries/client/worker/worker-function.ts";
 import { Worker } from "../../../src/libraries/client/worker/worker.ts";
 import { silentLogger, type LogFields } from "../../../src/common/logging/logger.ts";
-import { CarelessHandler, InvalidOrder } from "./failure-handler.fixture.ts";
+import { CarelessHandler } from "./failure-handler.fixture.ts";
 import type { FailureLedger } from "./failure-ledger.fixture.ts";
 import {
   dead,
@@ -15,7 +14,7 @@ import {
   type Source,
   type SourceRecord,
 } from "./failure-records.fixture.ts";
-import { MemberWatch, type Call } from "./failure-watch.fixture.ts";
+import { MemberWatch } from "./failure-watch.fixture.ts";
 import {
   ATTEMPTS,
   GIVE_UP_MAX,
@@ -50,24 +49,22 @@ interface MemberSetup {
   readonly way: Way;
 }
 
-/** A consumer or a worker with its own client. It reports what it does to its watch. */
+/** A worker with its own client. It reports what it does to its watch. */
 export class FailureMember {
   readonly name: string;
   readonly way: Way;
   readonly watch: MemberWatch;
-  readonly consumer: Consumer<readonly Source[]> | undefined;
-  readonly worker: Worker | undefined;
+  readonly worker: Worker;
   readonly #world: FailureWorld;
   readonly #group: GroupSetup;
   readonly #kafka: Kafka;
   readonly #handler: CarelessHandler;
   readonly #stopping = new AbortController();
   readonly #loop: Promise<void>;
-  readonly #assignedAtMs = new Map<string, number>();
 
   static async start(world: FailureWorld, setup: MemberSetup): Promise<FailureMember> {
     const { name, group, way } = setup;
-    const watch = new MemberWatch(world, group.ledger, way, `${way.api} ${name} of ${group.name}`);
+    const watch = new MemberWatch(world, group.ledger, way, `${name} of ${group.name}`);
     const warn = (message: string, fields: LogFields = {}): void =>
       watch.onWarning(message, fields);
     const logger = { ...silentLogger, warn, error: warn };
@@ -88,15 +85,12 @@ export class FailureMember {
     this.#kafka = kafka;
     this.#group = group;
     this.#handler = new CarelessHandler(world, {
-      group: group.name,
       ledger: group.ledger,
-      readsSeveralTopics: group.topics.length > 1,
       way,
       watch,
     });
-    if (way.api === "worker") this.worker = this.#createWorker();
-    else this.consumer = this.#createConsumer();
-    this.#loop = (this.worker?.done ?? this.#consume(this.consumer!)).then(
+    this.worker = this.#createWorker();
+    this.#loop = this.worker.done.then(
       () => watch.check("a member runs until it is stopped", () => assert.ok(watch.isStopping)),
       (thrown: unknown) =>
         watch.check("a member survives its function", () => assert.ifError(thrown ?? "nothing")),
@@ -108,9 +102,8 @@ export class FailureMember {
     this.watch.isStopping = true;
     await this.#timed("closing", async () => {
       if (this.#world.random.chance(0.5)) this.#stopping.abort();
-      else await (this.worker?.stop() ?? this.consumer?.close());
+      else await this.worker.stop();
       await this.#loop;
-      await this.consumer?.close();
     });
     this.watch.onStopped();
     await this.#kafka.close();
@@ -120,13 +113,12 @@ export class FailureMember {
     this.watch.isCrashed = true;
     this.#group.ledger.forgetCounts();
     this.#kafka.cluster.close();
-    void (this.worker?.stop() ?? this.consumer?.close({ drainMs: 0 }))?.catch(() => undefined);
+    void this.worker.stop();
   }
 
   probe(): void {
     const { worker, watch } = this;
-    if (worker !== undefined)
-      watch.check("the status is true", () => watch.checkStatus(worker.status()));
+    watch.check("the status is true", () => watch.checkStatus(worker.status()));
   }
 
   get #options() {
@@ -144,11 +136,11 @@ export class FailureMember {
   }
 
   #createWorker(): Worker {
-    const { concurrency, isBatched } = this.way;
+    const { order, isBatched } = this.way;
     const transactional = isTransactional(this.way);
     const options = {
       ...this.#options,
-      order: concurrency === "key" ? "key" : "partition",
+      order,
       concurrency: WORKER_CALLS_MAX,
       maxAtWork: MAX_AT_WORK,
       timeoutMs: TIMEOUT_MS,
@@ -169,49 +161,6 @@ export class FailureMember {
     });
   }
 
-  #createConsumer(): Consumer<readonly Source[]> {
-    const attempts = (error: unknown): number => (error instanceof InvalidOrder ? 1 : ATTEMPTS);
-    const commit = this.way.commits === "automatic" ? "processed" : "manual";
-    const options = { ...this.#options, commit, retry: { ...RETRY, attempts } } as const;
-    return new Consumer(this.#kafka.cluster, this.#group.topics, options, {
-      createMembership: this.#createMembership,
-    });
-  }
-
-  #consume(consumer: Consumer<readonly Source[]>): Promise<void> {
-    const { concurrency, isBatched, commits } = this.way;
-    const work = async (records: SourceRecord[]): Promise<void> => {
-      const given = [...records];
-      const beganMs = this.#world.nowMs;
-      await this.#handler.handle(records, undefined, (call) =>
-        isTransactional(this.way) ? this.#transact(call) : this.#handler.process(call.entries),
-      );
-      // A program may commit any offset of its partitions, so a call from an earlier assignment would move the group back.
-      const isOutdated = this.#assignedAtMs.get(partitionOf(given[0]!))! > beganMs;
-      if (commits === "record" && !isOutdated) await consumer.commit(given);
-    };
-    return isBatched && (concurrency === 1 || concurrency === "partition")
-      ? consumer.forEachBatch(work, { concurrency, max: BATCH_MAX })
-      : consumer.forEach((record) => work([record]), { concurrency, maxAtWork: MAX_AT_WORK });
-  }
-
-  async #transact(call: Call): Promise<void> {
-    const lists =
-      this.way.commits === "transactions" ? call.entries.map((entry) => [entry]) : [call.entries];
-    for (const entries of lists) {
-      await this.#kafka.transaction(`${this.name}-${call.partition}`, async (transaction) => {
-        for (const { place } of entries)
-          await transaction.send(results, { value: `${this.#group.name} ${place}` });
-        await transaction.commitOffsets(this.consumer!);
-        await this.#handler.process(entries);
-      });
-      // A crash may come between the commit and this line.
-      this.#handler.onTransaction(call, entries);
-      if (!this.#world.isRepaired && this.#world.random.chance(0.1))
-        throw new Error("the program fails after its commit");
-    }
-  }
-
   readonly #createMembership: typeof createMembership = async (cluster, options, listener) => {
     const membership = await createMembership(cluster, options, this.#watched(listener));
     const commit = membership.commit.bind(membership);
@@ -230,7 +179,6 @@ export class FailureMember {
       onFailed: (error) => listener.onFailed(error),
       onAssigned: (partitions) => {
         for (const partition of partitions.map(partitionOf)) {
-          this.#assignedAtMs.set(partition, this.#world.nowMs);
           watch.onAssigned(partition);
         }
         return listener.onAssigned(partitions);
@@ -255,7 +203,7 @@ export class FailureMember {
     await work();
     const tookMs = this.#world.nowMs - beganMs;
     const hangMs = Math.max(0, this.watch.hangsUntilMs - beganMs);
-    const waitMs = this.way.api === "worker" ? Math.min(hangMs, STOP_WAIT_MS) : hangMs;
+    const waitMs = Math.min(hangMs, STOP_WAIT_MS);
     this.watch.check("a handover is quick", () =>
       assert.ok(tookMs <= waitMs + HANDOVER_MS_MAX, `${what} took ${tookMs} ms`),
     );

@@ -6,10 +6,8 @@ import { partitionOf, placeOf, type Entry, type Sent } from "./failure-records.f
 import {
   ATTEMPTS,
   GIVE_UP_MAX,
-  isOrdered,
   isTransactional,
   MAX_AT_WORK,
-  MAX_POLL_INTERVAL_MS,
   TIMEOUT_MS,
   WORKER_CALLS_MAX,
   type FailureWorld,
@@ -26,7 +24,7 @@ export interface Call {
   readonly partition: string | undefined;
   readonly attempt: number;
   readonly beganMs: number;
-  readonly signal: AbortSignal | undefined;
+  readonly signal: AbortSignal;
 }
 
 /** What has happened to a record during one {@link Ownership}. */
@@ -44,8 +42,6 @@ interface Progress {
 class Ownership {
   readonly records = new Map<number, Progress>();
   isEnding = false;
-  /** A seek repeats records on purpose, so the rules about repeats end with it. */
-  hasSought = false;
 
   offsets(...states: Progress["last"][]): number[] {
     return [...this.records]
@@ -95,10 +91,6 @@ export class MemberWatch {
   onWarning(message: string, fields: LogFields): void {
     if (this.isCrashed) return;
     this.#warnings.push({ message, fields, atMs: this.#world.nowMs });
-    if (this.#way.commits !== "transactions")
-      this.check("no false alarm", () =>
-        assert.doesNotMatch(message, /transaction has failed|written twice/),
-      );
     if (!message.includes("went to the dead letter topic")) return;
     const { topic, partition, offset } = fields;
     const place = placeOf({
@@ -116,10 +108,6 @@ export class MemberWatch {
     this.#owned.set(partition, new Ownership());
   }
 
-  onSeek(partition: string): void {
-    this.#owned.get(partition)!.hasSought = true;
-  }
-
   onRevoking(partition: string): void {
     const ownership = this.#owned.get(partition);
     if (ownership !== undefined) ownership.isEnding = true;
@@ -130,7 +118,7 @@ export class MemberWatch {
     const ownership = this.#owned.get(partition);
     this.#owned.delete(partition);
     if (ownership === undefined || isTransactional(this.#way)) return;
-    if (!isClean || ownership.hasSought) {
+    if (!isClean) {
       this.#repeats.max += ownership.records.size;
       return;
     }
@@ -167,9 +155,7 @@ export class MemberWatch {
       ),
     );
     for (const { signal } of this.#running.keys())
-      this.check("a stop aborts the remaining calls", () =>
-        assert.notEqual(signal?.aborted, false),
-      );
+      this.check("a stop aborts the remaining calls", () => assert.ok(signal.aborted));
   }
 
   onCall(call: Call): void {
@@ -184,7 +170,7 @@ export class MemberWatch {
     this.#running.set(call, ownership);
     for (const entry of call.entries) this.#ledger.note(entry.place, "began");
     if (isRerun || ownership === undefined) return;
-    if (!ownership.hasSought) this.#checkNeed(call, ownership);
+    this.#checkNeed(call, ownership);
     for (const {
       sent: { offset },
     } of call.entries) {
@@ -259,16 +245,13 @@ export class MemberWatch {
       assert.ok(last !== "postponed", placeOf(sent)),
     );
     // Letters that were counted before a success of another record are acknowledged after it.
-    const slack = isOrdered(this.#way) ? 0 : GIVE_UP_MAX;
+    const slack = this.#way.order === "partition" ? 0 : GIVE_UP_MAX;
     if (last === "failed")
       this.check("an outage makes few letters", () => this.#ledger.countLetter(sent, slack));
   }
 
   #checkLimits({ entries, beganMs }: Call): void {
-    const { api, concurrency } = this.#way;
-    const limit = api === "worker" ? WORKER_CALLS_MAX : concurrency;
-    assert.ok(typeof limit !== "number" || this.#running.size < limit, "too many calls");
-    if (api !== "worker") return;
+    assert.ok(this.#running.size < WORKER_CALLS_MAX, "too many calls");
     const isPaused = this.pauses.some(
       ({ fromMs, untilMs }) => beganMs > fromMs && beganMs < untilMs - 1,
     );
@@ -284,12 +267,10 @@ export class MemberWatch {
 
   /** No record starts before its predecessor in the partition or key is done, or too far past an unfinished one. */
   #checkOrder(sent: Sent): void {
-    const { api, concurrency } = this.#way;
-    if (concurrency === 3) return;
     for (let offset = 0; offset < sent.offset; offset++) {
       const place = placeOf({ ...sent, offset });
-      const isNear = api === "consume" || sent.offset - offset <= MAX_AT_WORK;
-      if (concurrency === "key" && isNear && this.#world.sent.get(place)!.key !== sent.key)
+      const isNear = sent.offset - offset <= MAX_AT_WORK;
+      if (this.#way.order === "key" && isNear && this.#world.sent.get(place)!.key !== sent.key)
         continue;
       assert.ok(this.#ledger.isDone(place), `${placeOf(sent)} overtakes ${place}`);
     }
@@ -327,19 +308,16 @@ export class MemberWatch {
     const tookMs = Math.round(this.#world.nowMs - beganMs);
     const isKept = !this.isStopping && this.#running.get(call)?.isEnding === false;
     this.check("the signal is aborted at the timeout", () => {
-      if (tookMs > TIMEOUT_MS * 1.5)
-        assert.ok(signal?.aborted !== false, `${place} took ${tookMs} ms`);
-      if (tookMs < TIMEOUT_MS && isKept)
-        assert.ok(signal?.aborted !== true, `${place} took ${tookMs} ms`);
+      if (tookMs > TIMEOUT_MS * 1.5) assert.ok(signal.aborted, `${place} took ${tookMs} ms`);
+      if (tookMs < TIMEOUT_MS && isKept) assert.ok(!signal.aborted, `${place} took ${tookMs} ms`);
     });
-    const limitMs = this.#way.api === "worker" ? TIMEOUT_MS : MAX_POLL_INTERVAL_MS;
-    if (tookMs <= limitMs + REPORT_MS || this.isStopping) return;
+    if (tookMs <= TIMEOUT_MS + REPORT_MS || this.isStopping) return;
     this.check("a hanging call is reported", () => {
       assert.ok(
         this.warnings(/has not returned/, beganMs).length > 0,
         `${place} has hung for ${tookMs} ms without a warning`,
       );
-      if (!isKept || isRerun || this.#way.api !== "worker") return;
+      if (!isKept || isRerun) return;
       const noted = this.#ledger.lastCommit(partition!)?.failure?.offset ?? Infinity;
       assert.ok(noted <= sent.offset, `${place} has hung for ${tookMs} ms without a note`);
     });

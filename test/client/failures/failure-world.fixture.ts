@@ -12,20 +12,13 @@ export const SESSION_MS = 10_000;
 
 /** How a member processes records. */
 export interface Way {
-  readonly api: "consume" | "worker";
-  /** `transactions` is one transaction for each record of a batch. */
-  readonly commits: "automatic" | "record" | "transaction" | "transactions";
-  /** For a worker this is its `order`. */
-  readonly concurrency: 1 | 3 | "partition" | "key";
+  readonly commits: "automatic" | "transaction";
+  readonly order: "partition" | "key";
   readonly isBatched: boolean;
 }
 
 export function isTransactional({ commits }: Way): boolean {
-  return commits === "transaction" || commits === "transactions";
-}
-
-export function isOrdered({ concurrency }: Way): boolean {
-  return concurrency === 1 || concurrency === "partition";
+  return commits === "transaction";
 }
 
 /** What the members of a run share. */

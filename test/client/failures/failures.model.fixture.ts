@@ -1,6 +1,6 @@
 /**
- * Two groups of consumers or workers with careless functions share a dead letter topic. They go through poison records, outages, rate
- * limits, refused letters, crashes, rebalances, seeks, and reruns that are interrupted or run at the same time. This file makes the
+ * Two groups of workers with careless functions share a dead letter topic. They go through poison records, outages, rate
+ * limits, refused letters, crashes, rebalances, and reruns that are interrupted or run at the same time. This file makes the
  * steps. The rules are in the watch of each member, in the ledger of each group, and in the check of the end.
  */
 import assert from "node:assert/strict";
@@ -52,31 +52,15 @@ const PARTITIONS = [
   { topic: refunds.name, partition: 0 },
 ];
 
-function waysOf(
-  api: Way["api"],
-  commits: Way["commits"][],
-  concurrencies: Way["concurrency"][],
-  batched: boolean[],
-): Way[] {
-  return commits.flatMap((one) =>
-    concurrencies.flatMap((concurrency) =>
-      batched.map((isBatched) => ({ api, commits: one, concurrency, isBatched })),
-    ),
-  );
-}
-
-const CONSUMERS = [
-  ...waysOf("consume", ["automatic", "record"], ["key", 3], [false]),
-  ...waysOf("consume", ["transactions"], [1, "partition"], [true]),
-  ...waysOf("consume", ["automatic", "record", "transaction"], [1, "partition"], [false, true]),
-];
-const WORKERS = [
-  ...waysOf("worker", ["automatic"], ["key"], [false]),
-  ...waysOf("worker", ["automatic", "transaction"], ["partition"], [false, true]),
+const WAYS: readonly Way[] = [
+  { commits: "automatic", order: "key", isBatched: false },
+  ...(["automatic", "transaction"] as const).flatMap((commits) =>
+    [false, true].map((isBatched) => ({ commits, order: "partition" as const, isBatched })),
+  ),
 ];
 
 /** So many seeds try each way at least once. */
-export const SEEDS_FOR_ALL_WAYS: number = CONSUMERS.length;
+export const SEEDS_FOR_ALL_WAYS: number = 3 * WAYS.length;
 
 interface Group extends GroupSetup {
   /** Each new member takes one of these. */
@@ -101,11 +85,9 @@ class Run implements FailureWorld {
     this.scene = scene;
     this.#kafka = kafka;
     this.random = new SimRandom(seed, "failures");
-    const worker = WORKERS[seed % WORKERS.length]!;
     const ways: Record<string, Way[]> = {
-      billing: [CONSUMERS[seed % CONSUMERS.length]!],
-      // With every third seed, this group moves between workers and consumers.
-      mail: seed % 3 === 2 ? [worker, { ...worker, api: "consume" }] : [worker],
+      billing: [WAYS[seed % WAYS.length]!],
+      mail: [WAYS[Math.floor(seed / 3) % WAYS.length]!],
     };
     this.groups = Object.keys(ways).map((name) => ({
       name,
@@ -144,9 +126,8 @@ class Run implements FailureWorld {
       this.gateway = this.gateway === "up" ? random.pick(["down", "down", "busy"] as const) : "up";
     else if (dice < 0.66) this.#refuse(member);
     else if (dice < 0.75) await this.#close(group, member);
-    else if (dice < 0.78) this.#crash(group, member);
-    else if (dice < 0.85) this.#seekBack(group, member);
-    else if (dice < 0.93)
+    else if (dice < 0.78) this.#remove(group, member).crash();
+    else if (dice < 0.89)
       this.#commands.push(this.#interruptedRerun(group), this.#interruptedRerun(group));
     else for (let round = 0; round < 10; round++) await this.#probeAfter(3_000);
     await this.#probeAfter(random.below(1_500));
@@ -168,7 +149,6 @@ class Run implements FailureWorld {
     for (const group of this.groups) {
       await this.#untilCommitted(group);
       for (const { worker, watch } of group.members) {
-        if (worker === undefined) continue;
         const { ready, lag, oldestFailure } = worker.status();
         watch.check("an idle worker is ready", () =>
           assert.ok(ready && lag === 0 && !oldestFailure, JSON.stringify(worker.status())),
@@ -184,7 +164,7 @@ class Run implements FailureWorld {
     const { faults } = this.scene.broker;
     const group = this.groups.at(-1)!;
     const member = await FailureMember.start(this, { name: "last", group, way: group.ways[0]! });
-    const worker = member.worker!;
+    const worker = member.worker;
     await this.scene.until("the worker is ready", () => worker.status().ready || undefined);
     await this.#send(["valid", "valid", "valid"]);
     await this.scene.pause(this.random.below(100));
@@ -218,12 +198,6 @@ class Run implements FailureWorld {
 
   #remove({ members }: Group, member: FailureMember): FailureMember {
     return members.splice(members.indexOf(member), 1)[0]!;
-  }
-
-  /** A crash between the transactions of a batch loses the rest of it. The consumer can only warn of that. */
-  #crash(group: Group, member: FailureMember): void {
-    if (member.way.commits !== "transactions" || member.consumer?.isAtWork === false)
-      this.#remove(group, member).crash();
   }
 
   /** Often the member is in the middle of a backlog. */
@@ -268,26 +242,13 @@ class Run implements FailureWorld {
     const times = this.random.between(1, 4);
     if (this.random.chance(0.3)) faults.loseAnswer("EndTxn", { client });
     // A missing permission for its results may end a worker.
-    else if (way.api === "worker" && isTransactional(way))
+    else if (isTransactional(way))
       faults.answer(
         this.random.pick(["Produce", "TxnOffsetCommit"] as const),
         "TRANSACTION_ABORTABLE",
         { client, times },
       );
     else faults.answer("Produce", "TOPIC_AUTHORIZATION_FAILED", { client, times });
-  }
-
-  /** A seek repeats the results of transactions on purpose. */
-  #seekBack({ ledger }: Group, { consumer, way, watch }: FailureMember): void {
-    const owned = consumer?.assignment.filter(({ topic }) => topic === orders.name) ?? [];
-    if (consumer === undefined || isTransactional(way) || owned.length === 0) return;
-    const partition = this.random.pick(owned);
-    const position = consumer.position(partition) ?? 0;
-    if (position === 0) return;
-    let offset = 0;
-    while (offset < position && ledger.isDone(placeOf({ ...partition, offset }))) offset++;
-    watch.onSeek(partitionOf(partition));
-    consumer.seek(partition, Math.max(0, offset - this.random.below(3)));
   }
 
   async #interruptedRerun({ name }: Group): Promise<void> {

@@ -2,10 +2,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { failureOfCommit } from "../../../src/libraries/client/failures/commit-note.ts";
-import { topic, type ConsumeOptions, type Kafka } from "../../../src/index.ts";
+import { topic, type Kafka } from "../../../src/index.ts";
 import { silentLogger, type LogFields } from "../../../src/common/logging/logger.ts";
 import type { TestBrokerOptions } from "../../../src/testing/index.ts";
 import { KitScene } from "../kit-scene.fixture.ts";
+import { planWorker, type Changes } from "../worker/planned-worker.fixture.ts";
 
 const orders = topic("orders", { value: "string", partitions: 1 });
 const dead = topic("dead", { partitions: 1, config: { "retention.ms": -1 } });
@@ -40,7 +41,7 @@ async function open(values: string, options: TestBrokerOptions = {}) {
     warnings,
     connect,
     commit,
-    consume: (more: ConsumeOptions = {}) => kafka.consume(orders, { ...GROUP, ...more }),
+    plan: (more: Changes = {}) => planWorker(kafka, orders, { ...GROUP, ...more }),
     letters: async () =>
       (await broker.topic(dead).records()).map(({ value }) => String(value)).join(""),
     failure: () =>
@@ -60,7 +61,7 @@ test("if a letter is refused, its partition waits and only the write is retried"
   await using shop = await open("Xa");
   shop.broker.faults.answer("Produce", "TOPIC_AUTHORIZATION_FAILED", { times: Infinity });
   let calls = "";
-  const running = shop.consume({ retry: { attempts: 1 } }).forEach((record) => {
+  const running = shop.plan({ retry: { attempts: 1 } }).run((record) => {
     calls += record.value;
     failsForX(record);
   });
@@ -75,18 +76,24 @@ test("if a letter is refused, its partition waits and only the write is retried"
 test("a letter that hangs delays a rebalance only briefly, and its record stays unfinished", async () => {
   await using shop = await open("X");
   shop.broker.faults.answer("Produce", "NOT_ENOUGH_REPLICAS", { times: Infinity });
-  const options: ConsumeOptions = {
+  const options: Changes = {
     groupProtocol: "classic",
     assignors: ["range"],
     until: undefined,
   };
-  const first = shop.consume({ ...options, retry: { attempts: 1 } });
-  const running = first.forEach(failsForX);
+  const first = shop.plan({ ...options, retry: { attempts: 1 } });
+  const running = first.run(failsForX);
   await shop.failure();
   const beganMs = shop.broker.clock.nowMs();
-  await shop.consume(options).ready();
+  const second = (await shop.connect()).worker(
+    orders,
+    { ...GROUP, ...options, group: "billing", batch: false, transactional: false },
+    () => assert.fail(),
+  );
+  await shop.scene.until("it has joined", () => second.status().ready || undefined);
+  await second.stop();
   assert.ok(shop.broker.clock.nowMs() - beganMs < 10_000);
-  await first.close();
+  await first.stop();
   await running;
   assert.equal((await shop.commit())?.offset, 0);
 });
@@ -98,15 +105,11 @@ for (const [fault, attempts] of [
   test(`after a commit with an unknown outcome (${fault}), the stable offset decides about a retry`, async () => {
     await using shop = await open("a");
     const results = await shop.broker.topic("results").create();
-    const consumer = shop.consume({ commit: "manual" });
-    shop.broker.faults[fault]("EndTxn", "UNKNOWN_SERVER_ERROR");
+    const worker = shop.plan({ transactional: true });
     let calls = 0;
-    await consumer.forEach(({ value }) => {
-      calls++;
-      return shop.kafka.transaction("billing-1", async (transaction) => {
-        await transaction.send("results", { value });
-        await transaction.commitOffsets(consumer);
-      });
+    await worker.run(({ value }, { send }) => {
+      if (++calls === 1) shop.broker.faults[fault]("EndTxn", "UNKNOWN_SERVER_ERROR");
+      return send("results", { value });
     });
     assert.deepEqual([calls, (await results.records()).length], [attempts, 1]);
   });
@@ -115,7 +118,7 @@ for (const [fault, attempts] of [
 test("a producer that another process has fenced ends the loop", async () => {
   await using shop = await open("a");
   const other = await shop.connect();
-  const running = shop.consume({ commit: "manual" }).forEach(() =>
+  const running = shop.plan().run(() =>
     shop.kafka.transaction("billing-1", async (transaction) => {
       await transaction.send(orders, { value: "b" });
       await other.transaction("billing-1", () => undefined);
@@ -124,27 +127,25 @@ test("a producer that another process has fenced ends the loop", async () => {
   await assert.rejects(running, { code: "PRODUCER_FENCED" });
 });
 
-for (const concurrency of [1, "key"] as const) {
-  test(`a note that the broker refuses fails no commit (concurrency ${concurrency})`, async () => {
+for (const order of ["partition", "key"] as const) {
+  test(`a note that the broker refuses fails no commit (order ${order})`, async () => {
     await using shop = await open("aXb", { settings: { "offset.metadata.max.bytes": 40 } });
-    await shop
-      .consume({ commit: concurrency === 1 ? "processed" : { everyMs: 60_000 } })
-      .forEach(failsForX, { concurrency });
+    await shop.plan().run(failsForX, { order });
     assert.deepEqual([(await shop.commit())?.offset, await shop.letters()], [3, "X"]);
     assert.equal(shop.warnings.filter((text) => text.includes("no longer report")).length, 1);
   });
 
-  test(`a retried function can close its consumer without a wait (concurrency ${concurrency})`, async () => {
+  test(`a retried function can stop its worker without a wait (order ${order})`, async () => {
     await using shop = await open("a");
-    const consumer = shop.consume();
+    const worker = shop.plan();
     let tookMs = Infinity;
     const work = async ({ attempt }: { readonly attempt: number }): Promise<void> => {
       assert.equal(attempt, 2);
       const beganMs = shop.broker.clock.nowMs();
-      await consumer.close();
+      await worker.stop();
       tookMs = shop.broker.clock.nowMs() - beganMs;
     };
-    await consumer.forEach(work, { concurrency });
+    await worker.run(work, { order });
     assert.ok(tookMs < 1_000, `${tookMs} ms`);
   });
 }
@@ -153,27 +154,28 @@ test("a long back-off costs neither the membership nor real time in the test kit
   await using shop = await open("a");
   const kafka = await shop.broker.connect({ logger: "silent" });
   const options = { ...GROUP, maxPollIntervalMs: 5_000, retry: { delayMs: 60_000 } };
-  const consumer = kafka.consume(orders, options);
-  await consumer.ready();
-  const { memberId, generationId } = consumer.groupMetadata();
-  const running = consumer.forEach(({ attempt }) => assert.equal(attempt, 2));
+  const worker = planWorker(kafka, orders, options);
+  const members = async () =>
+    (await kafka.admin.describeGroup("billing")).members.map(({ memberId }) => memberId);
+  const running = worker.run(({ attempt }) => assert.equal(attempt, 2));
   await shop.failure();
+  const before = await members();
   assert.equal(shop.broker.isProgramAtWork, false);
+  await shop.scene.pause(30_000);
+  assert.deepEqual([before.length, await members()], [1, before]);
   await running;
-  const after = consumer.groupMetadata();
-  assert.deepEqual([after.memberId, after.generationId], [memberId, generationId]);
 });
 
-test("a slow batch that is passed singly does not cost the membership", async () => {
+test("a slow batch that is halved does not cost the membership", async () => {
   await using shop = await open("abcdefgh");
-  const consumer = shop.consume({ maxPollIntervalMs: 5_000 });
+  const worker = shop.plan({ maxPollIntervalMs: 5_000 });
   let calls = "";
   const members = new Set<string>();
-  await consumer.forEachBatch(async (records) => {
+  await worker.runBatches(async (records) => {
     await shop.scene.pause(2_000);
     assert.equal(records.length, 1);
     calls += records[0]!.value;
-    members.add(`${consumer.groupMetadata().generationId} ${consumer.assignment.length}`);
+    members.add((await shop.kafka.admin.describeGroup("billing")).members[0]!.memberId);
   });
   assert.deepEqual([calls, members.size], ["abcdefgh", 1]);
 });
@@ -183,30 +185,26 @@ test("each member gets a partition of the source topic, whatever the dead letter
   for (const name of ["wide", "wide-dead"])
     await shop.broker.topic(name).create({ partitions: 3, config: dead.config });
   const options = { group: "wide", deadLetter: "wide-dead", groupProtocol: "consumer" } as const;
-  const members = [1, 2, 3].map(() => shop.kafka.consume("wide", options));
-  for (const member of members) void member.forEach(() => undefined).catch(() => undefined);
+  const ignore = (): void => undefined;
+  for (let count = 0; count < 3; count++) shop.kafka.worker("wide", options, ignore);
   await shop.scene.pause(60_000);
+  const { members } = await shop.kafka.admin.describeGroup("wide");
   const shares = members.map(
-    ({ assignment }) => assignment.filter((one) => one.topic === "wide").length,
+    ({ assignment }) => assignment?.filter((one) => one.topic === "wide").length,
   );
   assert.deepEqual(shares, [1, 1, 1]);
 });
 
-test("a seek of all partitions repeats no request, and a request of an unknown topic becomes a letter again", async () => {
+test("a request of an unknown topic becomes a letter again", async () => {
   await using shop = await open("X");
   const retry = { attempts: 1 };
-  await shop.consume({ retry }).forEach(failsForX);
+  await shop.plan({ retry }).run(failsForX);
   await shop.kafka.admin.rerunDeadLetters("billing", { all: true });
   await shop.broker.topic("payments").create();
-  await shop.kafka
-    .consume("payments", { ...GROUP, onDecodeError: "skip" })
-    .forEach(() => assert.fail());
+  await planWorker(shop.kafka, "payments", { ...GROUP, onDecodeError: "skip" }).run(() =>
+    assert.fail(),
+  );
   assert.equal(await shop.letters(), "XXX");
-  await using consumer = shop.consume();
-  await consumer.seekToBeginning();
-  const topics: string[] = [];
-  await consumer.forEach((record) => topics.push(record.topic));
-  assert.deepEqual(topics, ["orders"]);
 });
 
 test("the permissions of the manual suffice, and each missing one shows", async () => {
@@ -233,28 +231,28 @@ test("the permissions of the manual suffice, and each missing one shows", async 
     shop.warnings.length = 0;
     const kafka = await shop.connect(name);
     const options = { ...GROUP, group: name, retry: { attempts: 1 } };
-    await kafka.consume(orders, options).forEach(failsForX);
+    await planWorker(kafka, orders, options).run(failsForX);
     return shop.warnings.join("; ");
   };
-  assert.equal(await run("complete"), "a record went to the dead letter topic");
+  assert.equal(await run("complete"), "a record went to the dead letter topic: undefined");
   assert.match(await run("blind"), /not known whether the dead letter topic keeps/);
   await assert.rejects(run("writer"), { code: "TOPIC_AUTHORIZATION_FAILED" });
   await assert.rejects(run("stranger"), { code: "TOPIC_AUTHORIZATION_FAILED" });
-  const reader = (await shop.connect("reader")).consume(orders, {
+  const reader = planWorker(await shop.connect("reader"), orders, {
     ...GROUP,
     retry: { attempts: 1 },
   });
-  const waiting = reader.forEach(failsForX);
+  const waiting = reader.run(failsForX);
   await shop.scene.pause(5_000);
-  await reader.close();
+  await reader.stop();
   await waiting;
   assert.match(shop.warnings.join(), /permission Write on the dead letter topic dead/);
 });
 
-test("without the options, a failure causes no request and no note", async () => {
+test("in a consumer, a failure causes no request and no note", async () => {
   await using shop = await open("aX");
-  await shop
-    .consume({ deadLetter: undefined })
+  await shop.kafka
+    .consume(orders, { group: "billing" })
     .forEach(({ offset }) => assert.equal(offset, 0))
     .catch(() => undefined);
   await shop.scene.pause(5_000);
@@ -271,12 +269,7 @@ test("a consumer that is closed at any step of its start leaves no member behind
   for (const groupProtocol of ["consumer", "classic"] as const) {
     for (let steps = 0; steps < 15; steps++) {
       const group = `${groupProtocol} ${steps}`;
-      const consumer = shop.consume({
-        group,
-        groupProtocol,
-        deadLetter: undefined,
-        until: undefined,
-      });
+      const consumer = shop.kafka.consume(orders, { group, groupProtocol });
       const running = consumer.forEach(() => undefined);
       for (let step = 0; step < steps; step++) await Promise.resolve();
       await consumer.close();
@@ -288,19 +281,6 @@ test("a consumer that is closed at any step of its start leaves no member behind
   assert.deepEqual(
     groups.filter(({ state }) => state !== "Empty"),
     [],
-  );
-});
-
-test("a batch that is committed by one transaction for each record causes a warning", async () => {
-  await using shop = await open("ab");
-  const consumer = shop.consume({ commit: "manual" });
-  await consumer.forEachBatch(async (batch) => {
-    for (const _ of batch) await shop.kafka.transaction("t", (one) => one.commitOffsets(consumer));
-  });
-  await consumer.close();
-  assert.match(
-    shop.warnings.join("\n"),
-    /^an earlier transaction has committed the whole batch.*$/,
   );
 });
 

@@ -1,13 +1,11 @@
-/** Which records the calls of `forEach` and `forEachBatch` get, and what is committed between them. */
+/** Which records the calls of a worker get, and what is committed between them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RecordDecodeError, RetryLater } from "../../../src/index.ts";
-import { insideOf } from "../../../src/libraries/client/consumer/consumer.ts";
-import { ForEach } from "../../../src/libraries/client/consumer/loops/for-each.ts";
-import { numbers } from "../kit-scene.fixture.ts";
-import { dead, group, invoices, openShop, orders, withKeyCodec } from "../worker/shop.fixture.ts";
+import { dead, group, openShop, orders, withKeyCodec } from "../worker/shop.fixture.ts";
+import { planWorker } from "../worker/planned-worker.fixture.ts";
 
-const JOB = { group, until: "end" } as const;
+const JOB = { group, until: "end", deadLetter: false } as const;
 const RETRIED = { ...JOB, deadLetter: dead } as const;
 
 async function open(keys: string) {
@@ -16,21 +14,18 @@ async function open(keys: string) {
   return shop;
 }
 
-for (const way of [1, "partition", "key", "batch"] as const) {
+for (const way of ["partition", "key", "batch"] as const) {
   for (const hasLetters of [true, false]) {
-    test(`a record that cannot be decoded ${hasLetters ? "becomes a letter" : "ends the loop"}, and never reaches the function (${way})`, async () => {
+    test(`a record that cannot be decoded ${hasLetters ? "becomes a letter" : "ends the worker"}, and never reaches the function (${way})`, async () => {
       await using shop = await open("abXc");
       const source = withKeyCodec((key) => (assert.notEqual(key, "X"), key));
-      const consumer = shop.kafka.consume(source, hasLetters ? RETRIED : JOB);
+      const worker = planWorker(shop.kafka, source, hasLetters ? RETRIED : JOB);
       const seen: number[] = [];
       const work = (given: { offset: number } | { offset: number }[]) =>
         shop.scene.pause(1).then(() => seen.push(...[given].flat().map(({ offset }) => offset)));
-      const running =
-        way === "batch"
-          ? consumer.forEachBatch(work)
-          : consumer.forEach(work, { concurrency: way });
+      const running = way === "batch" ? worker.runBatches(work) : worker.run(work, { order: way });
       await (hasLetters ? running : assert.rejects(running, RecordDecodeError));
-      await consumer.close();
+      await worker.stop();
       assert.deepEqual(
         [seen, await shop.letters(), await shop.committed()],
         hasLetters ? [[0, 1, 3], [2], 4] : [[0, 1], [], 2],
@@ -40,92 +35,69 @@ for (const way of [1, "partition", "key", "batch"] as const) {
 }
 
 for (const way of ["records", "a failed batch"] as const) {
-  test(`without an interval, each of ${way === "records" ? "the records" : "a failed batch's records"} is committed while the next one runs`, async () => {
+  test(`after an assignment, each of ${way === "records" ? "the records" : "a failed batch's records"} is committed while the next one runs`, async () => {
     await using shop = await open("abc");
-    await using consumer = shop.kafka.consume(orders, { ...RETRIED, commit: { everyMs: 0 } });
+    await using worker = planWorker(shop.kafka, orders, RETRIED);
     const seen: unknown[] = [];
     const work = async (): Promise<void> => {
       await shop.scene.pause(100);
       seen.push((await shop.committed()) ?? 0);
     };
-    if (way === "records") await consumer.forEach(work);
-    else await consumer.forEachBatch((batch) => (assert.equal(batch.length, 1), work()));
+    if (way === "records") await worker.run(work);
+    else await worker.runBatches((batch) => (assert.equal(batch.length, 1), work()));
     assert.deepEqual(seen, [0, 1, 2]);
   });
 }
 
 test("the transaction for one record of a failed batch commits only that record", async () => {
   await using shop = await open("abc");
-  await using consumer = shop.kafka.consume(orders, { ...RETRIED, commit: "manual" });
+  await using worker = planWorker(shop.kafka, orders, { ...RETRIED, transactional: true });
   const seen: unknown[] = [];
-  await consumer.forEachBatch(async (batch) => {
+  await worker.runBatches(async (batch) => {
     assert.equal(batch.length, 1);
-    await shop.kafka.transaction("t", (transaction) => transaction.commitOffsets(consumer));
-    seen.push(await shop.committed());
+    seen.push((await shop.committed()) ?? 0);
   });
-  assert.deepEqual(seen, [1, 2, 3]);
-});
-
-test("a batch of one record does not show that a function uses one transaction for each batch", async () => {
-  await using shop = await open("a");
-  const options = { ...RETRIED, commit: "manual", until: undefined } as const;
-  await using consumer = shop.kafka.consume(orders, options);
-  void consumer.forEachBatch(async (batch) => {
-    await shop.kafka.transaction("t", async (transaction) => {
-      await transaction.send(invoices, { value: batch[0]!.offset });
-      await transaction.commitOffsets(consumer);
-    });
-    assert.equal(batch.length, 1);
-  });
-  await shop.scene.pause(2_000);
-  await shop.fill("bc");
-  await shop.scene.pause(2_000);
-  assert.deepEqual(await shop.letters(), [1, 2]);
+  assert.deepEqual([...seen, await shop.committed()], [0, 1, 2, 3]);
 });
 
 test("the next member passes a record that has failed singly, and the others in batches", async () => {
   await using shop = await open("abXcd");
   const stop = new AbortController();
-  const first = shop.kafka.consume(orders, { ...RETRIED, signal: stop.signal });
-  await first.forEach(({ key }) => {
+  const first = planWorker(shop.kafka, orders, { ...RETRIED, signal: stop.signal });
+  await first.run(({ key }) => {
     if (key !== "X") return;
     void shop.scene.pause(1).then(() => stop.abort());
     throw new Error("failed");
   });
-  await first.close();
-  await using next = shop.kafka.consume(orders, RETRIED);
+  await first.stop();
+  await using next = planWorker(shop.kafka, orders, RETRIED);
   const calls: string[] = [];
-  await next.forEachBatch((batch) => calls.push(batch.map(({ key }) => key).join("")));
+  await next.runBatches((batch) => calls.push(batch.map(({ key }) => key).join("")));
   assert.deepEqual(calls, ["X", "cd"]);
 });
 
-test("a retry does not reach the function if the program seeks while its record is decoded again", async () => {
-  await using shop = await open("ab");
-  const seen: unknown[] = [];
-  const source = withKeyCodec(async (key) => {
-    await shop.scene.pause(10);
-    if (key === "a" && seen.length > 0) consumer.seek({ topic: orders.name, partition: 0 }, 1);
-    return key;
+for (const transactional of [false, true]) {
+  test(`a batch that returns early because of its timeout runs again (transactional: ${transactional})`, async () => {
+    await using shop = await open("abcde");
+    const done = new Set<number>();
+    const options = { ...RETRIED, timeoutMs: 1_000, transactional };
+    await planWorker(shop.kafka, orders, options).runBatches(async (batch, { signal }) => {
+      for (const { offset } of batch) {
+        if (signal.aborted) return;
+        await shop.scene.pause(offset === 4 ? 1_500 : 400);
+        done.add(offset);
+      }
+    });
+    assert.deepEqual([done.size, await shop.letters(), await shop.committed()], [5, [4], 5]);
   });
-  const consumer = shop.kafka.consume(source, RETRIED);
-  await consumer.forEach(({ key }) => assert.notEqual(seen.push(key), 1));
-  await consumer.close();
-  assert.deepEqual(seen, ["a", "b"]);
-});
-
-test("a batch that returns after its timeout causes a warning", async () => {
-  await using shop = await open("ab");
-  const options = { ...JOB, batch: true, timeoutMs: 1_000 } as const;
-  await shop.kafka.worker(orders, options, () => shop.scene.pause(1_500)).done;
-  assert.deepEqual([shop.warned(/after its timeout/).length, await shop.committed()], [1, 2]);
-});
+}
 
 test("a shutdown starts no record behind one that it has given up, because that would run again", async () => {
   await using shop = await open("aabbc");
   const stop = new AbortController();
   const started: number[] = [];
-  const consumer = shop.kafka.consume(orders, { ...RETRIED, signal: stop.signal });
-  await consumer.forEach(
+  const worker = planWorker(shop.kafka, orders, { ...RETRIED, signal: stop.signal });
+  await worker.run(
     async ({ offset }) => {
       started.push(offset);
       await shop.scene.pause([10, 0, 1_000][offset] ?? 0);
@@ -133,26 +105,26 @@ test("a shutdown starts no record behind one that it has given up, because that 
       void shop.scene.pause(1).then(() => stop.abort());
       throw new Error("failed");
     },
-    { concurrency: "key" },
+    { order: "key" },
   );
-  await consumer.close();
+  await worker.stop();
   assert.deepEqual([started, await shop.committed()], [[0, 2, 4, 1], 1]);
 });
 
 test("a shutdown runs the records before a finished one, also after a retry and a wait for a key", async () => {
   await using shop = await open("xabab");
   const stop = new AbortController();
-  const consumer = shop.kafka.consume(orders, { ...RETRIED, signal: stop.signal });
-  await consumer.forEach(
+  const worker = planWorker(shop.kafka, orders, { ...RETRIED, signal: stop.signal });
+  await worker.run(
     async ({ offset, attempt }) => {
       assert.ok(offset > 0 || attempt > 1);
       await shop.scene.pause(offset === 1 ? 3_000 : 10);
       if (offset === 1) void shop.scene.pause(1).then(() => stop.abort());
       await shop.scene.pause(10);
     },
-    { concurrency: "key" },
+    { order: "key" },
   );
-  await consumer.close();
+  await worker.stop();
   assert.equal(await shop.committed(), 5);
 });
 
@@ -160,31 +132,15 @@ test("records that cannot be decoded do not raise the number of calls at a time"
   await using shop = await open("aXaXaa");
   await shop.fill("aXaXaa", 1);
   const source = withKeyCodec((key) => (assert.notEqual(key, "X"), key));
-  await using consumer = shop.kafka.consume(source, RETRIED);
+  await using worker = planWorker(shop.kafka, source, RETRIED);
   let running = 0;
   const counts = new Set<number>();
-  await consumer.forEach(async () => {
+  await worker.run(async () => {
     counts.add(++running);
     await shop.scene.pause(100);
     running--;
   });
   assert.deepEqual([...counts], [1]);
-});
-
-test("a loop keeps the state of as many calls as run at a time, however many keys pass", async () => {
-  await using shop = await openShop(numbers(50));
-  await using consumer = shop.kafka.consume(orders, JOB);
-  let kept = 0;
-  await consumer.forEach(
-    async () => {
-      const { loop } = insideOf(consumer).core;
-      assert.ok(loop instanceof ForEach);
-      kept = loop.watch.all.length;
-      await shop.scene.pause(1);
-    },
-    { concurrency: 3 },
-  );
-  assert.equal(kept, 3);
 });
 
 test("a rate limit that a codec meets before the first call does not cost the membership", async () => {
@@ -195,8 +151,8 @@ test("a rate limit that a codec meets before the first call does not cost the me
     return key;
   });
   const options = { ...RETRIED, until: undefined, maxPollIntervalMs: 8_000 };
-  await using consumer = shop.kafka.consume(source, options);
-  void consumer.forEach(() => undefined);
+  await using worker = planWorker(shop.kafka, source, options);
+  void worker.run(() => undefined);
   await shop.scene.pause(3_000);
   await shop.fill("b", 1);
   await shop.scene.pause(15_000);
@@ -205,9 +161,9 @@ test("a rate limit that a codec meets before the first call does not cost the me
 
 test("a retry gets its record as it arrived, whatever the first call has done to it", async () => {
   await using shop = await open("ab");
-  await using consumer = shop.kafka.consume(orders, RETRIED);
+  await using worker = planWorker(shop.kafka, orders, RETRIED);
   let seen = "";
-  await consumer.forEach((record) => {
+  await worker.run((record) => {
     seen += `${String(record.keyBytes)}${record.value.id}`;
     record.keyBytes?.fill("X");
     record.value.id = 9;
@@ -216,13 +172,13 @@ test("a retry gets its record as it arrived, whatever the first call has done to
   assert.equal(seen, "a0a0b1b1");
 });
 
-test("an error of a codec ends a loop without a dead letter topic, even if a second try would succeed", async () => {
+test("an error of a codec ends a worker without a dead letter topic, even if a second try would succeed", async () => {
   await using shop = await open("ab");
   const failures = new Set(["b"]);
   const source = withKeyCodec((key) => (assert.ok(!failures.delete(key)), key));
-  await using consumer = shop.kafka.consume(source, JOB);
+  await using worker = planWorker(shop.kafka, source, JOB);
   await assert.rejects(
-    consumer.forEach(() => shop.scene.pause(1)),
+    worker.run(() => shop.scene.pause(1)),
     RecordDecodeError,
   );
 });

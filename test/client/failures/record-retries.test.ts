@@ -23,7 +23,7 @@ const declined = new Error("declined");
 const ORIGIN = { topic: "payments", partition: 0, offset: 7, timestamp: 0 };
 
 /** The retries of a group, and two records of the second partition of its topic. */
-async function open(retry: RetryOptions) {
+async function open(retry: RetryOptions, onLetter?: () => Promise<void>) {
   const scene = await KitScene.open();
   const lines: (LogFields & { level: string; message: string })[] = [];
   const log = (level: string) => (message: string, fields?: LogFields) =>
@@ -42,7 +42,7 @@ async function open(retry: RetryOptions) {
   const records: ConsumerRecord[] = [];
   for await (const record of kafka.consume("t", { until: "end" })) records.push(record);
   const policy = retryPolicyOf({ retry, deadLetter: dead })!;
-  const retries = new RecordRetries(kafka.cluster, "g", policy);
+  const retries = new RecordRetries(kafka.cluster, "g", policy, onLetter);
   const failures = new PartitionFailures(policy);
   const stop = new AbortController();
   const writing: boolean[] = [];
@@ -156,10 +156,9 @@ test("closing drops a letter that the broker does not take, without a wait", asy
 });
 
 test("a rerun that no member reads keeps the facts of its former letter", async () => {
-  await using group = await open({});
+  await using group = await open({}, () => assert.fail("the record has not failed again"));
   const failed = group.failed();
   setOrigin(failed.record, ORIGIN);
-  group.retries.onLetter = () => assert.fail("the record has not failed again");
   assert.equal(await group.retries.reject(failed, new UnreadRequest(failed.record)), "dead");
   const [letter] = await group.letters();
   assert.partialDeepStrictEqual(readLetterEntry(letter!.headers), {
@@ -173,11 +172,13 @@ test("a rerun that no member reads keeps the facts of its former letter", async 
 });
 
 test("the letter of an undecodable record is logged with the remedy of its cause, and a revocation waits for the listener", async () => {
-  await using group = await open({});
+  await using group = await open(
+    {},
+    async (): Promise<void> => void seen.push(group.writing.at(-1)),
+  );
   const failed = group.failed();
   const cause = Object.assign(new Error("no schema"), { remedy: "Register the schema." });
   const seen: unknown[] = [];
-  group.retries.onLetter = async () => void seen.push(group.writing.at(-1));
   await group.retries.reject(failed, new RecordDecodeError(failed.record, "value", cause));
   assert.deepEqual([seen, group.writing.at(-1)], [[true], false]);
   assert.partialDeepStrictEqual(group.lines, [

@@ -4,62 +4,7 @@ import { test } from "node:test";
 import { Unprocessable } from "../../../src/index.ts";
 import { brokerError } from "../../../src/libraries/client/errors.ts";
 import { ErrorCode } from "../../../src/common/protocol/error-code.ts";
-import { dead, forever, group, openShop, orders, refunds, withKeyCodec } from "./shop.fixture.ts";
-
-const MANUAL = { group, commit: "manual", until: "end" } as const;
-
-for (const [way, partitions] of [
-  ["one record at a time", 2],
-  ["retries", 1],
-  ["partitions", 1],
-  ["batches", 1],
-] as const) {
-  test(`in a loop with ${way}, the transaction of a call commits ${partitions} of two partitions`, async () => {
-    await using shop = await openShop("a");
-    await shop.fill("b", 1);
-    const retry = way === "retries" ? {} : undefined;
-    await using consumer = shop.kafka.consume(orders, { ...MANUAL, retry });
-    const called: number[] = [];
-    const work = async (given: { partition: number } | { partition: number }[]): Promise<void> => {
-      if (called.push([given].flat()[0]!.partition) === 2)
-        await shop.kafka.transaction("t", (one) => one.commitOffsets(consumer));
-    };
-    if (way === "batches") await consumer.forEachBatch(work);
-    else await consumer.forEach(work, { concurrency: way === "partitions" ? "partition" : 1 });
-    const committed = await shop.kafka.admin.groupOffsets(group);
-    const done = committed.filter(({ offset }) => offset === 1).map(({ partition }) => partition);
-    assert.deepEqual([done.length, done.includes(called[1]!)], [partitions, true]);
-  });
-}
-
-test("a call of one consumer commits the offsets of another one for that one's group", async () => {
-  await using shop = await openShop("ab");
-  await shop.kafka.producer().send(refunds, { value: "r" });
-  await using other = shop.kafka.consume(orders, { group, commit: "manual", retry: {} });
-  let calls = 0;
-  void other.forEach(() => calls++);
-  await shop.until(() => calls === 2);
-  await shop.kafka
-    .consume(refunds, { ...MANUAL, group: "refunding" })
-    .forEach(() => shop.kafka.transaction("t", (one) => one.commitOffsets(other)));
-  assert.equal(await shop.committed(), 2);
-});
-
-for (const concurrency of [2, "key"] as const) {
-  for (const retry of [undefined, {}]) {
-    test(`a transaction ${retry ? "ends" : "continues"} a loop with concurrency ${concurrency} ${retry ? "and" : "but no"} retries`, async () => {
-      await using shop = await openShop("a");
-      await using consumer = shop.kafka.consume(orders, { ...MANUAL, retry });
-      const running = consumer.forEach(
-        () => shop.kafka.transaction("t", (one) => one.commitOffsets(consumer)).catch(() => 0),
-        { concurrency },
-      );
-      const message = new RegExp(`with concurrency ${JSON.stringify(concurrency)}$`);
-      await (retry ? assert.rejects(running, { message }) : running);
-      assert.equal(shop.warned(/leave out records/).length, retry ? 0 : 1);
-    });
-  }
-}
+import { dead, forever, group, openShop, orders, withKeyCodec } from "./shop.fixture.ts";
 
 test("a stop waits for a letter that is being written, commits its record, and then ends at once", async () => {
   await using shop = await openShop("ab");
@@ -99,23 +44,17 @@ test("no commit passes a record that its codec is still decoding, and a worker r
   assert.deepEqual([await shop.committed(), worker.status().stuck], [1, true]);
 });
 
-for (const [way, expected] of [
-  ["worker", ["a", "b"]],
-  ["forEachBatch", ["ab"]],
-] as const) {
-  test(`reruns reach the batches of ${way} as ${expected.join(" and ")}`, async () => {
-    await using shop = await openShop("ab");
-    const job = { group, until: "end", deadLetter: dead } as const;
-    await shop.kafka.worker(orders, job, () => Promise.reject(new Unprocessable("invalid"))).done;
-    await shop.kafka.admin.rerunDeadLetters(group, { all: true });
-    const batches: string[] = [];
-    const work = (batch: { key: unknown }[]): number =>
-      batches.push(batch.map(({ key }) => String(key)).join(""));
-    if (way === "worker") await shop.kafka.worker(orders, { ...job, batch: true }, work).done;
-    else await shop.kafka.consume(orders, job).forEachBatch(work);
-    assert.deepEqual(batches, expected);
-  });
-}
+test("reruns reach a batch function singly", async () => {
+  await using shop = await openShop("ab");
+  const job = { group, until: "end", deadLetter: dead } as const;
+  await shop.kafka.worker(orders, job, () => Promise.reject(new Unprocessable("invalid"))).done;
+  await shop.kafka.admin.rerunDeadLetters(group, { all: true });
+  const batches: string[] = [];
+  await shop.kafka.worker(orders, { ...job, batch: true }, (batch) =>
+    batches.push(batch.map(({ key }) => key).join("")),
+  ).done;
+  assert.deepEqual(batches, ["a", "b"]);
+});
 
 test("a success from before an outage does not let more than giveUpMax letters through", async () => {
   await using shop = await openShop("aaaaaaab");
@@ -128,35 +67,22 @@ test("a success from before an outage does not let more than giveUpMax letters t
   assert.deepEqual(await shop.letters(), [1, 2]);
 });
 
-test("after a seek back, the transaction of an earlier call does not replace a retry", async () => {
-  await using shop = await openShop("ab");
-  await using consumer = shop.kafka.consume(orders, { ...MANUAL, retry: { delayMs: 10 } });
-  const called: number[] = [];
-  await consumer.forEach(async ({ offset }) => {
-    if (called.push(offset) === 3) throw new Error("failed");
-    await shop.kafka.transaction("t", (one) => one.commitOffsets(consumer));
-    if (called.length === 2) consumer.seek({ topic: orders.name, partition: 0 }, 0);
-  });
-  assert.deepEqual(called, [0, 1, 0, 0, 1]);
-});
-
 for (const end of ["close", "failure"] as const) {
   test(`a record that its codec returns after a ${end} gets no call, and is not committed`, async () => {
     await using shop = await openShop("ab");
     const source = withKeyCodec((key) =>
       key === "b" ? shop.scene.pause(2_000).then(() => key) : key,
     );
-    const consumer = shop.kafka.consume(source, { group });
     const called: number[] = [];
     const work = async ({ offset }: { offset: number }): Promise<void> => {
       called.push(offset);
       await shop.scene.pause(end === "close" ? 3_000 : 1_000);
-      if (end === "failure") throw new Error("failed");
+      if (end === "failure") throw brokerError(ErrorCode.FENCED_INSTANCE_ID, {}, "failed");
     };
-    const running = consumer.forEach(work, { concurrency: 2 });
-    if (end === "failure") await assert.rejects(running, /failed/);
+    const worker = shop.kafka.worker(source, { group, order: "key" }, work);
+    if (end === "failure") await assert.rejects(worker.done, /failed/);
     else await shop.until(() => called.length > 0);
-    await consumer.close();
+    await worker.stop();
     assert.deepEqual([called, (await shop.committed()) ?? 0], [[0], end === "close" ? 1 : 0]);
   });
 }

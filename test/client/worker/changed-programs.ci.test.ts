@@ -29,10 +29,9 @@ test("each remedy for a missing topic creates it as it is declared", async () =>
     await kafka.producer().send(positions, { key: "a", value: null }).catch(remedyOf),
     await kafka.consume(positions).ready().catch(remedyOf),
     await kafka.worker(positions, { group: "job", until: "end" }, ignore).done.catch(remedyOf),
-    await kafka.consume(orders, { group: "other", deadLetter: positions }).ready().catch(remedyOf),
     ...shop.warned(/does not exist yet/).map((line) => line["remedy"]),
   ];
-  assert.deepEqual([remedies.length, new Set(remedies).size], [6, 1]);
+  assert.deepEqual([remedies.length, new Set(remedies).size], [5, 1]);
   await runCommand(shop, String(remedies[0]).replace("Create it with: ", ""));
   assert.equal((await kafka.admin.ensure(positions)).result, "unchanged");
 });
@@ -162,25 +161,20 @@ test("a new group is not warned if it has chosen its start, or while the other g
   );
 });
 
-test("only different functions that keep sharing a group and a topic cause a warning", async () => {
+test("a client refuses a second function for the same group and topic", async () => {
   await using shop = await openShop("");
   const { kafka } = shop;
-  const seen: unknown[] = [];
-  const note = (record: unknown): number => seen.push(record);
-  for (const name of ["a", "b"]) kafka.worker(orders, { group: "copies" }, () => seen.push(name));
-  kafka.worker(orders, { group: "topics" }, ignore);
-  kafka.worker(refunds, { group: "topics" }, note);
-  const replaced = kafka.worker(orders, { group: "replaced" }, ignore);
-  kafka.worker(orders, { group: "replaced" }, note);
-  kafka.worker([refunds, orders], { group: "split" }, ignore);
-  kafka.worker(/^ord/, { group: "split" }, note);
-  await replaced.stop();
-  await shop.scene.pause(15_000);
-  assert.deepEqual(
-    shop.warned(/./).map((line) => [line["group"], line["topic"]]),
-    [["split", "orders"]],
-  );
-  await kafka.close();
+  const first = kafka.worker([orders, "refunds"], { group }, ignore);
+  for (const topics of [orders, /^ref/])
+    assert.throws(() => kafka.worker(topics, { group }, () => undefined), {
+      code: "INVALID_ARGUMENT",
+      remedy: /its own group/,
+    });
+  await using _same = kafka.worker(orders, { group }, ignore);
+  await using _otherGroup = kafka.worker(orders, { group: "mail" }, () => undefined);
+  await using _otherTopic = kafka.worker("invoices", { group }, () => undefined);
+  void first.stop();
+  await using _successor = kafka.worker("refunds", { group }, () => undefined);
 });
 
 function commandsIn(remedy: unknown): string[] {

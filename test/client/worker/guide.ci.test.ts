@@ -167,7 +167,7 @@ test("after the two advised commands, a worker that may not create topics writes
 });
 
 for (const protocol of ["consumer", "classic"] as const) {
-  test(`a group with open letters rolls from consume to a worker and back (${protocol} protocol)`, async () => {
+  test(`a group with open letters rolls from one release to the next (${protocol} protocol)`, async () => {
     await using shop = await openShop("abc");
     const { kafka, scene } = shop;
     const deadLetter = "failed-orders";
@@ -180,10 +180,9 @@ for (const protocol of ["consumer", "classic"] as const) {
         calls.push(`${name} ${isRerun ? "reruns" : "refuses"} ${key}`);
         if (!isRerun) throw new Unprocessable(key === "a" ? "early" : "late");
       };
-    const consume = (name: string): (() => Promise<void>) => {
-      const consumer = kafka.consume(orders, options);
-      const loop = consumer.forEach(handler(name));
-      return () => consumer.close().then(() => loop);
+    const start = async (name: string): Promise<() => Promise<void>> => {
+      const one = (await shop.connect(name)).worker(orders, options, handler(name));
+      return () => one.stop();
     };
     const causes = async () => (await kafka.admin.deadLetters({ group })).causes;
     const untilBothAreMembers = () =>
@@ -192,7 +191,7 @@ for (const protocol of ["consumer", "classic"] as const) {
         return (state === "Stable" && members.length === 2) || undefined;
       });
 
-    const stopFirst = consume("first");
+    const stopFirst = await start("first");
     await shop.until(() => calls.length >= 3);
     const worker = kafka.worker(orders, options, handler("worker"));
     await untilBothAreMembers();
@@ -203,7 +202,7 @@ for (const protocol of ["consumer", "classic"] as const) {
     await kafka.admin.rerunDeadLetters(group, { cause: early.id });
     await shop.until(() => calls.length >= 5);
 
-    const stopLast = consume("last");
+    const stopLast = await start("last");
     await untilBothAreMembers();
     await worker.stop();
     await kafka.admin.rerunDeadLetters(group, { all: true });

@@ -68,14 +68,12 @@ for (const attempt of [1, 2]) {
   });
 }
 
-test("a wrapped rate limit holds although its record is no longer wanted", async () => {
-  await using shop = await openShop("ab");
-  await using consumer = shop.kafka.consume(orders, { ...JOB, retry: {} });
+test("a wrapped rate limit holds up the other partitions", async () => {
+  await using shop = await openShop("a");
+  await shop.fill("b", 1);
   const times: number[] = [];
-  await consumer.forEach(() => {
-    if (times.push(shop.nowMs()) > 1) return;
-    consumer.seek({ topic: orders.name, partition: 0 }, 1);
-    throw wrap(new RetryLater("busy", { afterMs: 10_000 }));
-  });
+  await shop.kafka.worker(orders, { ...JOB, concurrency: 1 }, () => {
+    if (times.push(shop.nowMs()) === 1) throw wrap(new RetryLater("busy", { afterMs: 10_000 }));
+  }).done;
   assert.ok(times[1]! - times[0]! >= 10_000);
 });

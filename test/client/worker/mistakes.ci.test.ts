@@ -57,8 +57,8 @@ for (const delayMs of [0, 30_000]) {
     await assert.rejects(worker.done, /after the call for orders-0@0/);
     assert.equal(shop.warned(/after the call for orders-0@0/).length, 1);
     assert.deepEqual(
-      [await shop.invoiced(), await shop.committed()],
-      [[], delayMs === 0 ? undefined : 1],
+      [await shop.invoiced(), (await shop.committed()) ?? 0],
+      [[], delayMs === 0 ? 0 : 1],
     );
   });
 }
@@ -85,7 +85,6 @@ for (const batch of [false, true]) {
 test("a pattern without a match causes a warning", async () => {
   await using shop = await openShop("");
   for (const [name, topics] of [
-    ["a", orders],
     ["a", orders],
     ["b", orders],
     ["b", refunds],

@@ -19,7 +19,8 @@ for (const [timeoutMs, stuckMs, message] of [
     const stuck: boolean[] = [];
     const beginnings: number[] = [];
     const options = { group, timeoutMs, maxPollIntervalMs: 20_000, until: "end" } as const;
-    const worker: Worker = shop.kafka.worker(orders, options, async () => {
+    const worker: Worker = shop.kafka.worker(orders, options, async ({ offset }) => {
+      if (beginnings.length > offset) return;
       beginnings.push(shop.nowMs());
       for (const waitMs of [stuckMs - 50, 100 + Math.min(timeoutMs, 1_000)]) {
         await shop.scene.pause(waitMs);
@@ -39,27 +40,6 @@ for (const [timeoutMs, stuckMs, message] of [
     ]);
     assert.equal(Math.round(Number(reports[0]!["runningMs"]) / 100) * 100, stuckMs);
     assert.match(String(reports[0]!["remedy"]), /--topic=orders:0 --to=1/);
-  });
-}
-
-for (const options of [{}, { group }]) {
-  test(`forEach reports a call after maxPollIntervalMs (${JSON.stringify(options)})`, async () => {
-    await using shop = await openShop("a");
-    const consumer = shop.kafka.consume(orders, { ...options, maxPollIntervalMs: 2_000 });
-    const counts: number[] = [];
-    consumer
-      .forEach(async () => {
-        for (const waitMs of [1_900, 700, 5_000]) {
-          await shop.scene.pause(waitMs);
-          counts.push(shop.warned(/has not returned/).length);
-        }
-        await forever();
-      })
-      .catch(() => undefined);
-    await shop.until(() => counts.length === 3);
-    const { message, remedy } = shop.warned(/has not returned/)[0]!;
-    assert.deepEqual([counts, message], [[0, 1, 1], NO_RETURN]);
-    assert.match(String(remedy), "group" in options ? /group reset/ : /^Give everything/);
   });
 }
 
@@ -98,11 +78,13 @@ for (const [callMs, staysMember] of [
 }
 
 for (const outage of ["before", "during"] as const) {
-  test(`a late call gets ${outage === "during" ? "no " : ""}advice to raise timeoutMs if a broker was silent ${outage} it`, async () => {
+  test(`a late call uses up ${outage === "during" ? "no" : "an"} attempt if a broker was silent ${outage} it`, async () => {
     await using shop = await openShop("ab");
     const session = { groupProtocol: "classic", sessionTimeoutMs: 120_000 } as const;
     const options = { group, ...session, timeoutMs: 50_000, until: "end" } as const;
-    await shop.kafka.worker(orders, options, async ({ key }, { signal }) => {
+    const attempts: number[] = [];
+    await shop.kafka.worker(orders, options, async ({ key, attempt }, { signal }) => {
+      if (key === "b" && attempts.push(attempt) > 1) return;
       if (key === (outage === "before" ? "a" : "b")) {
         shop.broker.faults.cut({ client: "root" });
         await shop.scene.pause(35_000);
@@ -110,14 +92,7 @@ for (const outage of ["before", "during"] as const) {
       }
       await (key === "a" ? shop.scene.pause(1) : untilAbort(signal).catch(() => undefined));
     }).done;
-    const warnings = shop.warned(/after its timeout|still waiting/);
-    assert.partialDeepStrictEqual([warnings.length, warnings], [1, [{ ...PLACE, offset: 1 }]]);
-    assert.match(
-      String(warnings[0]!["remedy"]),
-      outage === "before"
-        ? /^Raise timeoutMs.*throwIfAborted/
-        : /^A broker did not.*cluster health/,
-    );
+    assert.deepEqual(attempts, [1, outage === "before" ? 2 : 1]);
   });
 }
 
@@ -129,7 +104,8 @@ for (const [name, afterMs, isStuck] of [
     await using shop = await openShop("a");
     const options = { group, transactional: true, timeoutMs: 3_000, until: "end" } as const;
     const stuck: boolean[] = [];
-    const worker = shop.kafka.worker(orders, options, async (_, { send }) => {
+    const worker = shop.kafka.worker(orders, options, async ({ attempt }, { send }) => {
+      if (stuck.length > 0) return void stuck.push(attempt > 1);
       shop.broker.faults.answer("Produce", "NOT_ENOUGH_REPLICAS", { times: Infinity });
       void shop.scene.pause(12_000).then(() => shop.broker.faults.heal());
       await send(invoices, { value: 1 });
@@ -139,11 +115,10 @@ for (const [name, afterMs, isStuck] of [
       }
     });
     await worker.done;
-    assert.deepEqual(stuck, [false, isStuck]);
+    assert.deepEqual(stuck, [false, isStuck, false]);
     const waits = shop.warned(/still waiting for the brokers/);
     assert.partialDeepStrictEqual([waits.length, waits], [1, [PLACE]]);
     assert.match(String(waits[0]!["remedy"]), /cluster health/);
-    assert.match(String(shop.warned(/after its timeout/)[0]!["remedy"]), /^A broker did not/);
   });
 }
 
@@ -152,6 +127,7 @@ test("a wait for the brokers before the timeout does not move the timeout", asyn
   const options = { group, transactional: true, timeoutMs: 8_300, until: "end" } as const;
   let tookMs = 0;
   await shop.kafka.worker(orders, options, async (_, { send, signal }) => {
+    if (tookMs > 0) return;
     const beganMs = shop.nowMs();
     shop.broker.faults.answer("Produce", "NOT_ENOUGH_REPLICAS", { times: Infinity });
     void shop.scene.pause(3_000).then(() => shop.broker.faults.heal());
@@ -172,14 +148,14 @@ test("a rebalance aborts only the call whose partition it takes away", async () 
     return untilAbort(signal).catch(() => undefined);
   });
   await shop.until(() => signals.length === 2);
-  await using _other = shop.kafka.worker(orders, options, () => undefined);
+  await using _other = (await shop.connect("other")).worker(orders, options, () => undefined);
   await shop.until(() => signals.some(({ aborted }) => aborted));
   const reasons = signals.filter(({ aborted }) => aborted).map(({ reason }) => String(reason));
   assert.deepEqual(reasons, ["CancelledError: the group has taken the partition away"]);
 });
 
 for (const end of ["stop", "loss of its partition"] as const) {
-  test(`an overdue call that returns after the ${end} is not said to count as processed`, async () => {
+  test(`an overdue call that returns after the ${end} uses up no attempt`, async () => {
     await using shop = await openShop("a");
     const call = Promise.withResolvers<void>();
     let calls = 0;
@@ -189,7 +165,7 @@ for (const end of ["stop", "loss of its partition"] as const) {
     await (end === "stop" ? worker.stop({ drainMs: 0 }) : shop.scene.pause(10_000));
     call.resolve();
     await shop.scene.pause(3_000);
-    assert.deepEqual([calls, shop.warned(/after its timeout/)], [end === "stop" ? 1 : 2, []]);
+    assert.deepEqual([calls, shop.warned(/a record failed/)], [end === "stop" ? 1 : 2, []]);
   });
 }
 
@@ -219,8 +195,8 @@ for (const [name, keys, callMs, timeoutMs, warnedAfterS] of [
     await using shop = await openShop(keys);
     const options = { group, order: "key", maxAtWork: 4, timeoutMs, until: "end" } as const;
     let seenS: number | undefined;
-    await shop.kafka.worker(orders, options, async ({ offset }) => {
-      for (let second = 0; offset === 0 && second * 1_000 < callMs; second++) {
+    await shop.kafka.worker(orders, options, async ({ offset, attempt }) => {
+      for (let second = 0; offset === 0 && attempt === 1 && second * 1_000 < callMs; second++) {
         await shop.scene.pause(second === 0 ? 500 : 1_000);
         if (shop.warned(/maxAtWork/).length > 0) seenS ??= second;
       }

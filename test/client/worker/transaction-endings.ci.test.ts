@@ -58,13 +58,13 @@ test("results that reach the broker only after a stop has given their record bac
   assert.deepEqual(await shop.invoiced(), [1, 2]);
 });
 
-test("a function that returns after its timeout has its results committed", async () => {
+test("a function that returns after its timeout commits none of its results", async () => {
   await using shop = await openShop("a");
   await shop.kafka.worker(orders, { ...JOB, timeoutMs: 2_000 }, async ({ attempt }, { send }) => {
-    await shop.scene.pause(3_000);
+    await shop.scene.pause(attempt === 1 ? 3_000 : 0);
     await send(invoices, { value: attempt });
   }).done;
-  assert.deepEqual([await shop.invoiced(), await shop.letters()], [[1], []]);
+  assert.deepEqual([await shop.invoiced(), await shop.letters()], [[2], []]);
 });
 
 test("a function that hangs after its send is reported as stuck, and the brokers are not blamed", async () => {

@@ -60,26 +60,24 @@ for (const batch of [false, true]) {
   });
 }
 
-test("a copy of a retry or rerun goes by its key only if that is new", async () => {
+test("a copy of a retry or rerun goes by its key", async () => {
   await using shop = await openShop("a");
   await shop.fill("a", 1);
   const copies = topic("copies", { key: json<string>(), value: json(), partitions: 2 });
   await shop.kafka.admin.ensure(copies);
   const partitions = new Set<number>();
-  const kept: boolean[] = [];
   for (let round = 0; round < 2; round++) {
     await shop.kafka.worker(orders, { ...JOB, retry: { attempts: 2 } }, async (record) => {
       for (const headers of [record.headers, {}]) {
         const send = (key: string) =>
           shop.kafka.producer().send(copies, { ...(record as { value: unknown }), key, headers });
-        partitions.add((await send("new")).partition);
-        kept.push((await send("a")).partition === record.partition);
+        partitions.add((await send("a")).partition);
       }
       throw new Error("again");
     }).done;
     await shop.kafka.admin.rerunDeadLetters(group, { all: true });
   }
-  assert.deepEqual([partitions.size, kept, shop.warned(/copy/)], [1, Array(16).fill(true), []]);
+  assert.deepEqual([partitions.size, shop.warned(/copy/)], [1, []]);
 });
 
 test("the error decides between a letter at once, five attempts, and none", async () => {
@@ -114,7 +112,7 @@ for (const options of [{}, { order: "key" }, { batch: { max: 2 } }] as const) {
       await shop.scene.pause(count === 3 ? 30 : 1_000);
       if (count !== 3) return;
       refusedMs = shop.nowMs();
-      throw new RetryLater("busy", { afterMs: 20_000 });
+      throw new RetryLater("busy", { afterMs: 20_000, pauseAll: "order" in options });
     }).done;
     assert.deepEqual(
       starts.filter((ms) => ms > refusedMs && ms < refusedMs + 20_000),
@@ -124,7 +122,7 @@ for (const options of [{}, { order: "key" }, { batch: { max: 2 } }] as const) {
   });
 }
 
-test("a call that takes too long fails, and one that succeeds late has succeeded", async () => {
+test("a call that takes too long fails, even if it returns", async () => {
   await using shop = await openShop("ab");
   const waits: number[] = [];
   await shop.kafka.worker(
@@ -138,11 +136,7 @@ test("a call that takes too long fails, and one that succeeds late has succeeded
   ).done;
   assert.deepEqual(
     [waits, await shop.letters(), await shop.committed()],
-    [[250, 250, 250], [0], 2],
-  );
-  assert.deepEqual(
-    shop.warned(/after its timeout/).map(({ offset }) => offset),
-    [1],
+    [[250, 250, 250, 250], [0, 1], 2],
   );
 });
 
@@ -174,7 +168,7 @@ test("a call that ignores its signal holds its key, bounds its partition, and sh
   );
   await shop.until(() => !worker.status().alive);
   hanging.resolve();
-  await shop.until(() => keys.length === 8);
+  await shop.until(() => keys.length === 9);
   assert.deepEqual(worker.status(), {
     ready: true,
     alive: true,

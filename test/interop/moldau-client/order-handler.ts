@@ -30,20 +30,25 @@ if (mode === "rerun") {
     },
   });
 } else {
-  const consumer = kafka.consume("orders", {
-    group,
-    ...(group === "shipping" && {
-      groupProtocol: "classic",
-      sessionTimeoutMs: 6_000,
-      heartbeatIntervalMs: 500,
-    }),
-    retry: {
-      attempts: (error) => (error instanceof GatewayError ? 2 : 1),
-      delayMs: 50,
-      delayMaxMs: 500,
+  const worker = kafka.worker(
+    "orders",
+    {
+      group,
+      concurrency: 1,
+      ...(group === "shipping" && {
+        groupProtocol: "classic",
+        sessionTimeoutMs: 6_000,
+        heartbeatIntervalMs: 500,
+      }),
+      retry: {
+        attempts: (error) => (error instanceof GatewayError ? 2 : 1),
+        delayMs: 50,
+        delayMaxMs: 500,
+      },
+      deadLetter: "orders-dead",
     },
-    deadLetter: "orders-dead",
-  });
-  await consumer.forEach(({ value, topic }) => handle(String(value), topic));
+    ({ value, topic, isRerun }) => handle(String(value), isRerun ? "orders-dead" : topic),
+  );
+  await worker.done;
 }
 await kafka.close();

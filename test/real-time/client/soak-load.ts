@@ -96,7 +96,7 @@ export class SoakLoad {
     const byKey = kafka.consume(jsonTopic, { ...inGroup, group: `${group}-key` });
     this.#consumers.push(...records, batches, byKey);
     for (const consumer of records) this.#loops.push(this.#readRecords(consumer));
-    this.#loops.push(this.#readBatches(batches), this.#readByKey(byKey));
+    this.#loops.push(this.#readBatches(batches), this.#readEach(byKey));
   }
 
   async #post(producer: Producer): Promise<void> {
@@ -149,7 +149,7 @@ export class SoakLoad {
   }
 
   /** A second reader of the same records, which is not counted. */
-  async #readByKey(consumer: Consumer<typeof jsonTopic>): Promise<void> {
-    await consumer.forEach(() => Promise.resolve(), { concurrency: "key" });
+  async #readEach(consumer: Consumer<typeof jsonTopic>): Promise<void> {
+    await consumer.forEach(() => Promise.resolve());
   }
 }

@@ -74,7 +74,7 @@ export class Copier {
           ).offset;
         }),
       );
-      await transaction.commitOffsets(consumer);
+      await transaction.commitOffsets(consumer, { records });
       await scene.sleep(random.below(random.pick([10, 1000])));
       if (!scene.isOver && random.chance(0.1)) return transaction.abort();
       for (const write of writes) write.outcome = "unknown";

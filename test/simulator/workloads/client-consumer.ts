@@ -31,8 +31,8 @@ const commitErrors = [
   "CONNECTION_CLOSED",
 ] as const;
 
-/** The ways to consume records. "by key" has no order within a partition. */
-const loopKinds = ["records", "batches", "for each", "by key", "poll"] as const;
+/** The ways to consume records. */
+const loopKinds = ["records", "batches", "for each", "poll"] as const;
 type LoopKind = (typeof loopKinds)[number];
 
 interface Reading {
@@ -109,7 +109,7 @@ export class ClientConsumer extends ClientActor {
     if (reading === undefined) return;
     const { random } = this;
     const { consumer } = reading;
-    const maySeek = this.group === undefined && reading.kind !== "by key";
+    const maySeek = this.group === undefined;
     if (maySeek && random.chance(SEEK_PROBABILITY)) this.#seek(reading);
     else if (random.chance(0.05)) {
       const some = consumer.assignment.filter(() => random.chance(0.5));
@@ -217,8 +217,7 @@ export class ClientConsumer extends ClientActor {
         break;
       }
     } else if (kind !== "poll") {
-      const concurrency = kind === "by key" ? "key" : random.pick(["partition", 1, 4] as const);
-      await consumer.forEach((record) => this.#workOn(reading, record), { concurrency });
+      await consumer.forEach((record) => this.#workOn(reading, record));
     } else {
       for (let polls = random.between(1, 20); polls > 0 && !consumer.isClosed; polls--) {
         const records = await consumer.poll(random.pick([10, 500]), { max: random.between(1, 20) });
@@ -259,11 +258,10 @@ export class ClientConsumer extends ClientActor {
     const { topic, offset, value } = record;
     const partition = this.#partitionOf(topic, record.partition);
     const isAssigned = consumer.assignment.some((one) => isSame(one, record));
-    const isOrdered = reading.kind !== "by key";
-    if (group !== undefined && isOrdered && !reader.partitions.has(partition)) {
+    if (group !== undefined && !reader.partitions.has(partition)) {
       scene.checkers.groupProgress.begins(group, partition, offset);
     }
-    scene.checkers.polls.delivered(reader, { partition, offset, isAssigned, isOrdered });
+    scene.checkers.polls.delivered(reader, { partition, offset, isAssigned, isOrdered: true });
     scene.world.trace.note("client reads", reader.name, partition.name, offset);
     scene.history.emit({ kind: "record seen", partition, offset, id: readRecordId({ value }) });
   }

@@ -88,7 +88,7 @@ export class ClientCopier extends ClientActor {
           // At the end of a run it only catches up.
           if (!scene.isOver && random.chance(0.2))
             await this.sleepIn(session, random.fraction() * 1000);
-          await transaction.commitOffsets(consumer);
+          await transaction.commitOffsets(consumer, { records });
           if (!scene.isOver && random.chance(ABORT_PROBABILITY)) throw new AbortedByProgram();
         });
         trace.note("client copied", this.name, copied);

@@ -115,7 +115,6 @@ test("every kind of reader refuses a dead letter topic that would lose letters",
   const ignore = (): void => undefined;
   const readers: ((deadLetter: string) => Promise<unknown>)[] = [
     (deadLetter) => kafka.consume(input, { until, onDecodeError: { deadLetter } }).forEach(ignore),
-    (deadLetter) => kafka.consume(output, { until, group: deadLetter, deadLetter }).forEach(ignore),
     (deadLetter) => kafka.worker(output, { until, group: deadLetter, deadLetter }, ignore).done,
     async (deadLetter) => {
       await using share = kafka.share(output, { group: deadLetter, deadLetter });

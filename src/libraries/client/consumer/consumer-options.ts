@@ -1,11 +1,5 @@
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
-import {
-  deadLetterOption,
-  groupRetryOptions,
-  retryPolicyOf,
-  withTopicName,
-  type RetryPolicy,
-} from "../failures/retry-policy.ts";
+import { deadLetterOption, withTopicName, type RetryPolicy } from "../failures/retry-policy.ts";
 import type { MembershipOptions } from "../group/membership.ts";
 import type { Kind, Named, TypeOf } from "../options/kind.ts";
 import {
@@ -133,19 +127,8 @@ export const consumeOptions = declareOptions({
   isolation: oneOf("read_committed", "read_uncommitted").or("read_committed"),
   /** Closes the consumer when aborted. Its loops end normally. */
   signal: abortSignal(),
-  /** What to do with records that their codecs cannot decode. Default: they go to `deadLetter`; without it `throw`. */
+  /** What to do with records that their codecs cannot decode. Default: `throw`, but a worker sends them to its `deadLetter`. */
   onDecodeError: decodeErrorPolicy,
-  /**
-   * Retries a record after a growing delay if the function of `forEach` or `forEachBatch` throws, which then does not end the
-   * loop. Only the record's partition or key waits. Other loops refuse this option. Default: with `deadLetter` `{}`, and
-   * otherwise no retries.
-   */
-  retry: groupRetryOptions,
-  /**
-   * An existing topic for records that have failed in all attempts of `retry`. Headers describe the origin and the error. The
-   * group also reads this topic, to run the letters again that an operator has chosen.
-   */
-  deadLetter: deadLetterOption,
 
   /** The number of bytes that the broker waits for before it responds. Default 1. */
   fetchMinBytes: wireBytes().or(1),
@@ -185,8 +168,8 @@ export const consumeOptions = declareOptions({
    * assignors.
    */
   assignors,
-  /** The assignor for the new protocol: `uniform` or `range`. Default: the broker's first assignor, or `range` for one topic
-   * with `deadLetter`, so that no member gets only dead letters. */
+  /** The assignor for the new protocol: `uniform` or `range`. Default: the broker's first assignor, or `range` for a worker
+   * of one topic, so that no member gets only dead letters. */
   remoteAssignor: text(),
   /** The session timeout in the classic protocol. Default 45,000. */
   sessionTimeoutMs: wireDuration().or(45_000),
@@ -213,17 +196,20 @@ export interface ResolvedOptions extends GivenOptions {
   readonly readCommitted: boolean;
   readonly rack: string;
   readonly onDecodeError: "throw" | "skip" | { readonly deadLetter: string };
-  /** Set with the option `retry` or `deadLetter`. */
+  /** Set for a worker, and for the drop-in with `failures`. */
   readonly retryPolicy: RetryPolicy | undefined;
 }
 
 type GivenOptions = ReturnType<typeof consumeOptions.read>;
 
 /** Throws a `KafkaError` `INVALID_ARGUMENT` for options that are invalid or contradict each other. */
-export function resolveOptions(options: ConsumeOptions, rack: string | undefined): ResolvedOptions {
+export function resolveOptions(
+  options: ConsumeOptions,
+  rack: string | undefined,
+  retryPolicy?: RetryPolicy,
+): ResolvedOptions {
   const given = consumeOptions.read(options);
   checkTogether(options);
-  const retryPolicy = retryPolicyOf(given);
   const deadLetter = retryPolicy?.deadLetter;
   const { onDecodeError = deadLetter === undefined ? "throw" : { deadLetter } } = given;
   return {
@@ -261,15 +247,7 @@ function checkTogether(options: ConsumeOptions): void {
     const remedy = "Give it one; it may come from an environment variable that is empty.";
     throw invalidArgument({ message: "a group needs a name", remedy });
   }
-  const inGroup = [
-    "commit",
-    "instanceId",
-    "groupProtocol",
-    "assignors",
-    "remoteAssignor",
-    "retry",
-    "deadLetter",
-  ] as const;
+  const inGroup = ["commit", "instanceId", "groupProtocol", "assignors", "remoteAssignor"] as const;
   for (const name of inGroup) {
     if (group !== undefined || options[name] === undefined) continue;
     throw invalidArgument({

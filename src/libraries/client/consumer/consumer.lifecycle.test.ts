@@ -82,9 +82,8 @@ testConsumer("lag and position are unknown until a broker has answered", async (
     partitions: [{ ...FIRST, position: 2, end: 6, lag: 4 }],
   });
   const { id: topicId } = scene.model.topics.get("t")!;
-  assert.deepEqual(consumer.positionsToCommit(), [
-    { ...FIRST, topicId, offset: 2, leaderEpoch: 0 },
-  ]);
+  await consumer.commit();
+  assert.deepEqual(scene.member.commits.at(-1), [{ ...FIRST, topicId, offset: 2, leaderEpoch: 0 }]);
   consumer.seek(FIRST, 6);
   assert.equal(consumer.atEnd, false);
 });
@@ -206,8 +205,7 @@ testConsumer(
   "the loss of a partition whose records a transaction has committed is harmless",
   async (scene) => {
     const consumer = scene.consume(MANUAL);
-    await polled(consumer);
-    consumer.committed(consumer.positionsToCommit());
+    consumer.committed(consumer.positionsToCommit(await consumer.poll(10)));
     await scene.member.revoke([FIRST, SECOND], "lost");
     assert.deepEqual(consumer.positionsToCommit(), []);
   },

@@ -79,20 +79,17 @@ class Run {
     }
   }
 
-  /** Processes one record of each partition at a time, until `count` were started. */
+  /** Processes one record at a time, until `count` were started. */
   async #workOnEach(count: number): Promise<void> {
     const enough = new Error("enough");
     let begun = 0;
-    const working = this.consumer.forEach(
-      async (record) => {
-        this.#note(record);
-        if (this.random.chance(0.3)) await this.#work();
-        if (++begun < count && !this.isOver) return;
-        this.#leaveAt([record]);
-        throw enough;
-      },
-      { concurrency: "partition" },
-    );
+    const working = this.consumer.forEach(async (record) => {
+      this.#note(record);
+      if (this.random.chance(0.3)) await this.#work();
+      if (++begun < count && !this.isOver) return;
+      this.#leaveAt([record]);
+      throw enough;
+    });
     await working.catch((thrown: unknown) => {
       if (thrown !== enough) throw thrown;
     });

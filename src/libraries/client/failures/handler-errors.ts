@@ -9,10 +9,12 @@ const SEARCHED_MAX = 1_000;
 /** Options of {@link RetryLater}. */
 export interface RetryLaterOptions {
   /**
-   * How long the worker starts no call, at most an hour. If it is not a positive number, only this record waits, with the delays
-   * of `retry`.
+   * How long the worker starts no call, at most an hour. With `order: "key"`, only the record's key waits. If it is not a positive
+   * number, the record waits with the delays of `retry`.
    */
   readonly afterMs?: number | undefined;
+  /** With `order: "key"`, whether `afterMs` holds for all keys, as for a rate limit that they share. Default false. */
+  readonly pauseAll?: boolean | undefined;
   /** The error behind this one. */
   readonly cause?: unknown;
 }
@@ -20,13 +22,16 @@ export interface RetryLaterOptions {
 /** Throw this for an outage or a rate limit. The record runs again, uses up no attempt, and never becomes a dead letter. */
 export class RetryLater extends Error {
   override readonly name: string = "RetryLater";
-  /** How long the worker starts no call. */
+  /** How long the worker, or the record's key, waits. */
   readonly afterMs: number | undefined;
+  /** Whether `afterMs` holds for all keys. */
+  readonly pauseAll: boolean;
 
   constructor(message?: string, options: RetryLaterOptions = {}) {
     super(message, options);
     const { afterMs = 0 } = options;
     this.afterMs = afterMs > 0 ? Math.min(afterMs, AFTER_MS_MAX) : undefined;
+    this.pauseAll = options.pauseAll === true;
   }
 }
 

@@ -46,16 +46,17 @@ export interface WrittenLetter {
 /** The record is unfinished until this resolves. It never rejects. */
 export type LetterListener = (letter: WrittenLetter) => Promise<void>;
 
-/** Applies the options `retry` and `deadLetter` to the records of a consumer group. It knows neither loops nor commits. */
+/** Applies the options `retry` and `deadLetter` to failed records. It knows neither loops nor commits. */
 export class RecordRetries {
-  /** Set by a worker, whose letters are logged as errors. */
-  onLetter: LetterListener | undefined;
+  /** Set for a worker, whose letters are logged as errors. */
+  readonly #onLetter: LetterListener | undefined;
   readonly #cluster: Cluster;
   readonly #group: string;
   readonly #policy: RetryPolicy;
   readonly #deadLetters: DeadLetterTopic | undefined;
 
-  constructor(cluster: Cluster, group: string, policy: RetryPolicy) {
+  constructor(cluster: Cluster, group: string, policy: RetryPolicy, onLetter?: LetterListener) {
+    this.#onLetter = onLetter;
     this.#cluster = cluster;
     this.#group = group;
     this.#policy = policy;
@@ -161,11 +162,11 @@ export class RecordRetries {
       : "a record went to the dead letter topic";
     // The remedy of a RecordDecodeError itself is to use a dead letter topic.
     const remedy = letterRemedy(this.#group, isUndecodable ? thrown.cause : thrown);
-    const level = this.onLetter === undefined ? "warn" : "error";
+    const level = this.#onLetter === undefined ? "warn" : "error";
     logger[level](message, { ...fields, error: loggable(thrown), remedy });
-    if (this.onLetter === undefined) return "dead";
+    if (this.#onLetter === undefined) return "dead";
     onWriting(true);
-    await this.onLetter({ record, error: thrown, attempts: note.attempts });
+    await this.#onLetter({ record, error: thrown, attempts: note.attempts });
     onWriting(false);
     return "dead";
   }

@@ -1,7 +1,9 @@
+import { encodeHeaderList } from "../../../common/records/encoded-headers.ts";
+import { copyRecord } from "../reading/record-copy.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
-import { setOrigin, type ConsumerRecord } from "../reading/consumer-record.ts";
+import { setAttempt, setOrigin, type ConsumerRecord } from "../reading/consumer-record.ts";
 import { RecordDecodeError, type RecordDecoder } from "../reading/topic-decoder.ts";
-import { canRunAgain, readLetterEntry } from "./letter-headers.ts";
+import { canRunAgain, readLetterEntry, splitLetterHeaders } from "./letter-headers.ts";
 
 /** A request for a topic that this member does not read. It says nothing about the record, so it must not become a letter's cause. */
 export class UnreadRequest extends RecordDecodeError {
@@ -43,4 +45,13 @@ export function rerunDecoder(sources: SourceTopics): RecordDecoder {
       throw new UnreadRequest(record);
     },
   };
+}
+
+/** The record of a request in the dead letter topic, with its first position and without the headers of its letter. */
+export function asFirstDelivered(request: ConsumerRecord): ConsumerRecord {
+  const headerBytes = encodeHeaderList(splitLetterHeaders(request.headers).own);
+  const record = copyRecord(request, { position: request.origin, headerBytes });
+  record.decoded(request.key, request.value, request.header);
+  setAttempt(record, request.attempt);
+  return record;
 }

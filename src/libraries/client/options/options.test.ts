@@ -5,7 +5,7 @@ import { clusterOptions } from "../cluster/cluster-options.ts";
 import { connectOptions } from "../connect.ts";
 import { batchesOptions } from "../reading/batch-loop.ts";
 import { consumeOptions } from "../consumer/consumer-options.ts";
-import { forEachOptions } from "../consumer/loops/for-each-options.ts";
+import { workerOptions } from "../worker/worker-options.ts";
 import { isKafkaError } from "../errors.ts";
 import { producerOptions } from "../producer/producer-options.ts";
 import {
@@ -157,7 +157,7 @@ test("every alias from another client names an existing option", () => {
     clusterOptions,
     connectOptions,
     consumeOptions,
-    forEachOptions,
+    workerOptions,
     batchesOptions,
     producerOptions,
     transactionOptions,

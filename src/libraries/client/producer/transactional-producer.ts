@@ -8,12 +8,8 @@ import { abortSignal, callback, count, text, wireDuration } from "../options/kin
 import { checkArgument, declareOptions, without } from "../options/options.ts";
 import { closeOptions, ProducerEngine, type CloseOptions } from "./engine/engine.ts";
 import { producerOptions, resolveOptions, type ResolvedOptions } from "./producer-options.ts";
-import {
-  countingFailure,
-  failedTransactions,
-  offsetWatchers,
-} from "../reading/failed-transactions.ts";
-import { TransactionReads } from "../reading/transaction-reads.ts";
+import type { AnyRecord } from "../reading/topic-decoder.ts";
+import { chosenOffsetListeners, TransactionReads } from "../reading/transaction-reads.ts";
 import { errorOf, invalidOption } from "./records/producer-error.ts";
 import {
   endOptions,
@@ -61,9 +57,6 @@ const worthAnotherTry: ReadonlySet<string> = new Set([
   "INVALID_TXN_STATE",
 ]);
 
-/** For each client, the ids with a transaction of `begin` that has not ended. A program may abandon one for a new producer. */
-const begunIds = new WeakMap<Cluster, Set<string>>();
-
 /** For stream programs and the outbox, which wait for acknowledgements within a transaction, and give a producer up without an abort. */
 export let engineOf: (
   producer: TransactionalProducer,
@@ -93,8 +86,6 @@ export class TransactionalProducer implements AsyncDisposable {
   #aborted: Transaction | undefined;
   /** Called after a commit, for the consumers whose offsets are in the transaction. */
   readonly #withOffsets: (() => void)[] = [];
-  /** The number of records in the present transaction, which is known when its commit begins. */
-  #written = { before: 0, records: 0 };
   /** Resolves at the end of the last requested transaction. */
   #turn: Promise<unknown> = Promise.resolve();
   #isClosed = false;
@@ -171,7 +162,7 @@ export class TransactionalProducer implements AsyncDisposable {
     checkArgument(transactionBody, run, "run");
     const read = transactionOptions.read(options);
     const done = this.#turn.then(() => this.#runWhole(run, read));
-    this.#turn = done.catch(() => failedTransactions.count++);
+    this.#turn = done.catch(() => undefined);
     return await done;
   }
 
@@ -189,7 +180,6 @@ export class TransactionalProducer implements AsyncDisposable {
       try {
         const result = await reads.during(() => run(transaction));
         if (!transaction.isOver) await transaction.commit({ signal });
-        if (this.#aborted === transaction) failedTransactions.count++;
         return result;
       } catch (reason) {
         thrown = reason;
@@ -234,26 +224,15 @@ export class TransactionalProducer implements AsyncDisposable {
       const { transactionalId } = this;
       const message = `transactional id ${transactionalId}: another transaction is open`;
       const context = { transactionalId };
-      failedTransactions.count++;
       throw kafkaError(message, { code: "INVALID_TXN_STATE", context });
     }
-    const transaction = await countingFailure(this.#begin(1, bounds));
-    const ids = begunIds.get(this.#cluster) ?? new Set();
-    begunIds.set(this.#cluster, ids.add(this.transactionalId));
-    return transaction;
-  }
-
-  /** Counts an open transaction of {@link begin} as failed. */
-  #failBegun(): void {
-    if (begunIds.get(this.#cluster)?.delete(this.transactionalId) === true)
-      failedTransactions.count++;
+    return await this.#begin(1, bounds);
   }
 
   async #begin(attempt: number, options: EndOptions): Promise<Transaction> {
     if (this.#isClosed) {
       throw clientError("CLOSED", `transactional id ${this.transactionalId}: it was closed`);
     }
-    this.#failBegun();
     await this.#manager.init(this.#deadline(options));
     this.#manager.begin();
     return this.#newTransaction(attempt);
@@ -261,12 +240,11 @@ export class TransactionalProducer implements AsyncDisposable {
 
   #newTransaction(attempt: number): Transaction {
     this.#withOffsets.length = 0;
-    this.#written = { before: this.metrics.recordsSent, records: 0 };
     const transaction = new Transaction(
       {
         engine: this.#engine,
         manager: this.#manager,
-        commitOffsets: (source, end) => this.#commitOffsets(source, end),
+        commitOffsets: (source, records, end) => this.#commitOffsets(source, records, end),
         commit: (end) => this.#commit(end),
         abort: (end) => this.#abort(end),
       },
@@ -276,34 +254,34 @@ export class TransactionalProducer implements AsyncDisposable {
     return transaction;
   }
 
-  async #commitOffsets(source: OffsetSource, options: EndOptions): Promise<void> {
+  async #commitOffsets(
+    source: OffsetSource,
+    records: readonly AnyRecord[] | undefined,
+    options: EndOptions,
+  ): Promise<void> {
     const isConsumer = "groupMetadata" in source;
     const metadata = isConsumer ? source.groupMetadata() : source.metadata;
-    const offsets = isConsumer ? source.positionsToCommit() : source.offsets;
+    const offsets = isConsumer ? source.positionsToCommit(records) : source.offsets;
     if (offsets.length === 0) return;
-    const onCommitted = offsetWatchers.get(metadata)?.(offsets, this.#written);
     const deadline = this.#deadline(options);
     const send = (): Promise<void> => this.#manager.commitOffsets(metadata, offsets, deadline);
     await (renewalLocks.get(metadata)?.send(send) ?? send());
-    if (onCommitted !== undefined) this.#withOffsets.push(onCommitted);
     if (isConsumer) this.#withOffsets.push(() => source.committed?.(offsets));
+    else this.#withOffsets.push(() => chosenOffsetListeners.get(metadata)?.(offsets));
   }
 
   async #commit(options: EndOptions): Promise<void> {
     this.#manager.beginCommit();
     const deadline = this.#deadline(options);
     await this.#engine.drain();
-    this.#written.records = this.metrics.recordsSent - this.#written.before;
     await this.#manager.end(true, deadline);
     this.#open = undefined;
-    begunIds.get(this.#cluster)?.delete(this.transactionalId);
     for (const tell of this.#withOffsets.splice(0)) tell();
   }
 
   async #abort(options: EndOptions): Promise<void> {
     this.#withOffsets.length = 0;
     this.#aborted = this.#open;
-    this.#failBegun();
     const { cause } = this.#manager;
     this.#manager.beginAbort();
     const deadline = this.#deadline(options);
@@ -323,7 +301,6 @@ export class TransactionalProducer implements AsyncDisposable {
     if (this.#isClosed) return;
     this.#isClosed = true;
     const open = this.#open;
-    if (open !== undefined) this.#failBegun();
     try {
       if (open !== undefined && !open.isOver && this.#manager.fatal === undefined) {
         await open.abort({ signal: bounds.signal });

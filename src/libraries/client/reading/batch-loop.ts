@@ -2,7 +2,6 @@ import { activeTracing, type ProcessSpan } from "../diagnostics/open-telemetry.t
 import type { Named, TypeOf } from "../options/kind.ts";
 import { bytes, count, duration } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
-import { callerLocation } from "./call-stack.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 import type { RecordLoop } from "./reading-core.ts";
 import { RecordTaker, type LoopOwner, type TakenFrom } from "./record-taker.ts";
@@ -31,8 +30,6 @@ const DONE: IteratorReturnResult<undefined> = { done: true, value: undefined };
 export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
   implements AsyncIterableIterator<R[]>, RecordLoop<P>
 {
-  readonly isConcurrent = false;
-  bodyLocation = "";
   protected readonly owner: LoopOwner<P, R>;
   protected readonly taker: RecordTaker<P, R>;
   protected isOpen = true;
@@ -41,6 +38,7 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
   protected readonly max: number;
   readonly #withinMs: number;
   readonly #maxBytes: number;
+  readonly #hasSpans: boolean;
   #gatheredBytes = 0;
   #hasBegun = false;
   /** Whether the program has a batch. */
@@ -51,11 +49,13 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
   /** An error that comes after the records of this batch: the next call throws it. */
   #failure: { readonly thrown: unknown } | undefined;
 
-  constructor(owner: LoopOwner<P, R>, options: BatchesOptions) {
+  /** `hasSpans` is false if the caller starts a span for each batch. */
+  constructor(owner: LoopOwner<P, R>, options: BatchesOptions, { hasSpans = true } = {}) {
     const { max, maxBytes, withinMs } = batchesOptions.read(options);
     this.owner = owner;
     this.taker = new RecordTaker(owner);
     this.max = max;
+    this.#hasSpans = hasSpans;
     this.#maxBytes = maxBytes ?? Infinity;
     this.#withinMs = withinMs;
   }
@@ -87,8 +87,6 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
   }
 
   next(): Promise<IteratorResult<R[], undefined>> {
-    // oxlint-disable-next-line typescript/unbound-method -- it marks a stack frame and is not called
-    if (this.bodyLocation === "") this.bodyLocation = callerLocation(this.next);
     const next = this.#tail.then(() => this.#next());
     this.#tail = next.catch(() => this.#fail());
     return next;
@@ -132,7 +130,7 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
       return DONE;
     }
     this.#hasBatch = true;
-    this.#startSpan(batch);
+    if (this.#hasSpans) this.#startSpan(batch);
     return { done: false, value: batch };
   }
 

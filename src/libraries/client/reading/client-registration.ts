@@ -15,7 +15,7 @@ interface RegisteredCore {
  */
 export class ClientRegistration {
   readonly #core: RegisteredCore;
-  readonly #consumer: Closable;
+  readonly #consumer: Closable | undefined;
   readonly #kept: KeptConsumers | undefined;
   readonly #onAbort: () => void;
   #isSuspended = false;
@@ -23,7 +23,7 @@ export class ClientRegistration {
   /** `onAbort` is called when the signal is aborted, from {@link listen} on. */
   constructor(
     core: RegisteredCore,
-    consumer: Closable,
+    consumer: Closable | undefined,
     kept: KeptConsumers | undefined,
     onAbort: () => void,
   ) {
@@ -48,14 +48,14 @@ export class ClientRegistration {
     this.#isSuspended = true;
     this.ignoreSignal();
     this.#core.cluster.metrics.remove(this.#core.metrics);
-    this.#kept?.delete(this.#consumer);
+    if (this.#consumer !== undefined) this.#kept?.delete(this.#consumer);
   }
 
   /** The consumer is used again. Does nothing if it was not suspended. */
   resume(): void {
     if (!this.#isSuspended) return;
     this.#isSuspended = false;
-    this.#kept?.add(this.#consumer);
+    if (this.#consumer !== undefined) this.#kept?.add(this.#consumer);
     this.#core.cluster.metrics.restore(this.#core.metrics);
     this.#core.reactivate();
     this.listen();

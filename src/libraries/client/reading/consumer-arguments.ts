@@ -1,7 +1,9 @@
 import type { Named, TypeOf } from "../options/kind.ts";
-import { callback, duration, offset } from "../options/kinds.ts";
-import { checkArgument, declareOptions } from "../options/options.ts";
+import { callback, duration, isObject, offset } from "../options/kinds.ts";
+import { checkArgument, declareOptions, invalidArgument } from "../options/options.ts";
 import { topicPartition, topicPartitions } from "../options/topic-partition.ts";
+
+const WORKER_OPTIONS = ["concurrency", "maxAtWork", "retry", "deadLetter"];
 
 const offsetToRead = offset();
 const recordWork = callback();
@@ -22,10 +24,21 @@ export function checkWork(work: unknown): void {
   checkArgument(recordWork, work, "work");
 }
 
+/** Throws `INVALID_ARGUMENT` if this method of a consumer has got an option that only a worker has. */
+export function refuseWorkerOptions(options: unknown, method: string): void {
+  const name = WORKER_OPTIONS.find((one) => isObject(options) && options[one] !== undefined);
+  if (name === undefined) return;
+  throw invalidArgument({
+    message: `${method} has no option ${name}, because a consumer only reads`,
+    remedy:
+      'Use kafka.worker(topics, { group, retry, deadLetter }, fn) with the same group and deadLetter. For a concurrency that is a number or "key", add order: "key".',
+  });
+}
+
 export const consumerCloseOptions = declareOptions({
   /**
-   * How long to wait for records that loops are processing; records that take longer are read again. Without it the
-   * consumer waits for 5,000 ms, or not at all if the body of the loop itself waits for this call.
+   * How long to wait for records that loops are processing; records that take longer are read again. Without it a
+   * consumer waits for 5,000 ms, and a worker for 20,000 ms.
    */
   drainMs: duration(),
 });

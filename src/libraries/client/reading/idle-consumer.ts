@@ -48,24 +48,20 @@ export class IdleConsumer {
     return this.#isIdle;
   }
 
-  /**
-   * A loop has ended. With records that the program still has to commit, the member stays in the group until another
-   * one of this client joins.
-   */
-  loopEnded(isToCommit: boolean, keptMs = KEPT_MS): void {
+  /** A loop has ended. */
+  loopEnded(keptMs = KEPT_MS): void {
     this.#isIdle = true;
     let others = idleConsumers.get(this.#cluster);
     if (others === undefined) idleConsumers.set(this.#cluster, (others = new Set()));
     others.add(this);
     this.#timer?.cancel();
-    if (isToCommit) return;
     const { clock } = this.#cluster.platform;
     this.#timer = clock.setTimer(keptMs, () => void this.#leaveNow());
   }
 
   /** The program used the consumer without a loop: the time starts again. */
-  used(isToCommit: boolean): void {
-    if (this.#isIdle) this.loopEnded(isToCommit);
+  used(): void {
+    if (this.#isIdle) this.loopEnded();
   }
 
   /** A loop starts, or the consumer is closed. */

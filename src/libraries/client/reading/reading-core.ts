@@ -2,7 +2,6 @@ import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { ConsumerMetrics } from "../diagnostics/client-metrics.ts";
 import type { Membership } from "../group/membership.ts";
-import { callerLocations } from "./call-stack.ts";
 
 /** A loop that takes records. It tracks which of them the program is processing. */
 export interface RecordLoop<P> {
@@ -14,20 +13,11 @@ export interface RecordLoop<P> {
    */
   firstExcluded?(partition: P): number | undefined;
   /** Whether records may still be in process when the program starts another loop. */
-  readonly isConcurrent: boolean;
-  /**
-   * For loops that leave commits to the program: the first offset that it has not committed. Automatic commits stop
-   * there.
-   */
-  firstUncommitted?(partition: P): number | undefined;
-  /** Whether the program still has to commit records of this loop, even after its end. */
-  readonly awaitsCommit?: boolean;
+  readonly isConcurrent?: boolean;
   /** Whether the program is processing records of this loop. */
   readonly isAtWork: boolean;
   /** Whether the program is processing records of the partition. Without this method, all records that are not processed count. */
   isAtWorkOn?(partition: P): boolean;
-  /** The source position of the loop's body, from `callerLocations`; empty if it is not known. */
-  readonly bodyLocation: string;
   /** Whether the program calls `poll`: then only its next call shows that records are processed. */
   readonly isPolled?: boolean;
   /** How many more records the program can start on now, for loops over several at a time. */
@@ -147,7 +137,7 @@ export abstract class ReadingCore<P> {
   }
 
   get #isBusy(): boolean {
-    return this.loop?.isAtWork === true || this.loop?.awaitsCommit === true;
+    return this.loop?.isAtWork === true;
   }
 
   /** Gives loops no more records. Calls `idle` when the program has processed those that it has. */
@@ -163,12 +153,9 @@ export abstract class ReadingCore<P> {
     callWhenIdle();
   }
 
-  /** How long `close` waits by default: not at all if the body of the loop itself waits for `close`. */
-  drainMsOf(close: (...values: never[]) => unknown): number {
-    const { loop } = this;
-    if (loop?.isAtWork !== true || loop.isPolled === true) return 0;
-    const isWithin = loop.bodyLocation !== "" && callerLocations(close).includes(loop.bodyLocation);
-    return isWithin ? 0 : CLOSE_DRAIN_MS;
+  /** How long `close` waits by default. Only the next `poll` would show that its records are processed. */
+  get drainMs(): number {
+    return this.loop?.isPolled === true ? 0 : CLOSE_DRAIN_MS;
   }
 
   /** Resolves when the program has processed its records, at the latest after the time. */

@@ -1,6 +1,5 @@
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { activeTracing, type ProcessSpan, type Tracing } from "../diagnostics/open-telemetry.ts";
-import { callerLocation } from "./call-stack.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 import { RecordTaker, type LoopOwner, type TakenFrom } from "./record-taker.ts";
 import type { RecordLoop } from "./reading-core.ts";
@@ -14,10 +13,9 @@ const DONE: IteratorReturnResult<undefined> = { done: true, value: undefined };
 export class RecordIterator<P extends TakenFrom & TopicPartition, R extends ConsumerRecord>
   implements AsyncIterableIterator<R>, RecordLoop<P>
 {
-  readonly isConcurrent = false;
-  bodyLocation = "";
   readonly #owner: LoopOwner<P, R>;
   readonly #taker: RecordTaker<P, R>;
+  readonly #hasSpans: boolean;
   #current: R | undefined;
   /** The partition of the current record, and its `seeks` when the record was taken. */
   #from: P | undefined;
@@ -30,7 +28,9 @@ export class RecordIterator<P extends TakenFrom & TopicPartition, R extends Cons
   #tracing: Tracing | undefined;
   #span: ProcessSpan | undefined;
 
-  constructor(owner: LoopOwner<P, R>) {
+  /** `hasSpans` is false if the caller starts a span for each record. */
+  constructor(owner: LoopOwner<P, R>, { hasSpans = true } = {}) {
+    this.#hasSpans = hasSpans;
     this.#owner = owner;
     this.#taker = new RecordTaker(owner);
   }
@@ -52,6 +52,10 @@ export class RecordIterator<P extends TakenFrom & TopicPartition, R extends Cons
     return isOfIt ? current.offset : this.#taker.firstUndone(partition);
   }
 
+  currentOffset(partition: P): number | undefined {
+    return this.#from === partition ? this.#current?.offset : undefined;
+  }
+
   abandon(): void {
     this.#taker.abandon();
   }
@@ -62,8 +66,6 @@ export class RecordIterator<P extends TakenFrom & TopicPartition, R extends Cons
 
   next(): Promise<IteratorResult<R, undefined>> {
     const isOurs = this.#owner.core.loop === this;
-    // oxlint-disable-next-line typescript/unbound-method -- it marks a stack frame and is not called
-    if (!this.#hasBegun && this.bodyLocation === "") this.bodyLocation = callerLocation(this.next);
     if (this.#busy > 0 || !isOurs || !this.#hasBegun) return this.#nextInTurn();
     this.#finishCurrent();
     this.#taker.joinTransaction();
@@ -131,7 +133,7 @@ export class RecordIterator<P extends TakenFrom & TopicPartition, R extends Cons
       if (record === undefined) return await this.#end();
       this.#taker.acknowledge(this);
       this.#hold(record);
-      this.#tracing = activeTracing(this.#owner.core.cluster);
+      if (this.#hasSpans) this.#tracing = activeTracing(this.#owner.core.cluster);
       if (this.#tracing !== undefined) this.#startSpan(record);
       return { done: false, value: record };
     } catch (thrown) {

@@ -36,6 +36,8 @@ export interface RecordSource<P, R> extends ReadingCore<P>, Partial<Rereader<P>>
   readonly isFinished: boolean;
   /** Whether such a consumer has read its own partitions. It may still wait for its group. */
   readonly isAssignmentRead?: boolean;
+  /** Asked before the program gets a record. False means that the member has just lost its partitions. */
+  confirmSession?(): boolean;
   /** Puts a record back that has not reached the program. */
   putBack(from: P, offset: number): void;
   /** The program left the loop at this record. `seeks` is the value when the record was taken. */
@@ -104,7 +106,7 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
     this.joinTransaction();
     const before = core.loop;
     if (before !== undefined && before !== loop) {
-      if (before.isConcurrent && before.isAtWork) {
+      if (before.isConcurrent === true && before.isAtWork) {
         const message =
           "another loop still processes records of this consumer; it has to end first";
         throw clientError("INVALID_ARGUMENT", message);
@@ -155,12 +157,10 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
 
   /** The next record of any partition or of this one, if it is buffered and the event loop need not run before. Throws the error of a partition. */
   takeNow(only?: P): R | undefined {
-    return this.#turnLeft > 0 ? this.takeMore(only) : undefined;
-  }
-
-  /** The program has become slow, so {@link takeNow} returns nothing before the next {@link take}. */
-  endTurnEarly(): void {
-    this.#turnLeft = Math.min(this.#turnLeft, 0);
+    const record = this.#turnLeft > 0 ? this.takeMore(only) : undefined;
+    if (record === undefined || this.#core.confirmSession?.() !== false) return record;
+    this.#core.putBack(only ?? this.#core.buffer.takenFrom!, record.offset);
+    return undefined;
   }
 
   /** The same, but without regard to the event loop: for more records of a batch. */
@@ -249,6 +249,7 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
     if (late === undefined) return undefined;
     try {
       const isWanted = await late.isWanted;
+      this.#core.confirmSession?.();
       const { isGone = true, seeks } = this.#latePartition ?? {};
       // The program may have moved the position, or the group revoked the partition.
       const isStillThere = !isGone && seeks === this.#lateSeeks;

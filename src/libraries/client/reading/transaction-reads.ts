@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { sharedByCopies } from "../../../common/core/package-copies.ts";
+import type { GroupMetadata, OffsetToCommit } from "../group/membership.ts";
 
 /** A consumer that can read records again. */
 export interface Rereader<P> {
@@ -19,6 +20,9 @@ const running = sharedByCopies("transaction-reads", new AsyncLocalStorage<Transa
 export class TransactionReads {
   readonly #undo = new Map<unknown, { offset: number; undo: (isOutcomeKnown: boolean) => void }>();
 
+  /** Whether the function has left a loop, which puts a record back that the function may or may not have processed. */
+  hasLeftLoop = false;
+
   /** The reads of the calling transaction function; `undefined` outside of transactions. */
   static get current(): TransactionReads | undefined {
     return running.getStore();
@@ -37,6 +41,11 @@ export class TransactionReads {
     this.#undo.set(partition, { offset, undo });
   }
 
+  /** A loop was left at a record of this partition. */
+  left(partition: unknown): void {
+    this.hasLeftLoop ||= this.has(partition);
+  }
+
   /** Whether the function got records of this partition. */
   has(partition: unknown): boolean {
     return this.#undo.has(partition);
@@ -53,3 +62,9 @@ export class TransactionReads {
     this.#undo.clear();
   }
 }
+
+/** Tells the consumer that has given out this metadata of offsets that the program has chosen, and a transaction has committed. */
+export const chosenOffsetListeners = sharedByCopies(
+  "chosen-offset-listeners",
+  new WeakMap<GroupMetadata, (offsets: readonly OffsetToCommit[]) => void>(),
+);

@@ -112,7 +112,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
       },
       ended: () => {
         core.loopEnded();
-        if (this.#closing === undefined) this.#idle.loopEnded(false, keptMsOf(core));
+        if (this.#closing === undefined) this.#idle.loopEnded(keptMsOf(core));
       },
       finish: () => (core.isStopping ? this.close() : Promise.resolve()),
       done: (record) => {
@@ -192,16 +192,14 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
 
   /**
    * Ends loops, sends acknowledgements, releases records and leaves the group. Waits up to `drainMs` for records
-   * that a loop is processing (default 5,000; 0 if the body of the loop itself waits for this call); after that
+   * that a loop is processing (default 5,000); after that
    * they are delivered again. When the option `signal` closes the consumer, it waits as long as necessary. Records
    * that are already acquired still reach the loop for up to a second.
    */
   close(options: ConsumerCloseOptions = {}): Promise<void> {
     try {
       const { drainMs } = consumerCloseOptions.read(options);
-      // oxlint-disable-next-line typescript/unbound-method -- it marks a stack frame and is not called
-      const byDefaultMs = this.isAtWork ? this.#core.drainMsOf(this.close) : CLOSE_DRAIN_MS;
-      this.#closing ??= this.#close(drainMs ?? byDefaultMs);
+      this.#closing ??= this.#close(drainMs ?? this.#core.drainMs);
       return this.#closing;
     } catch (thrown) {
       return Promise.reject(thrown);

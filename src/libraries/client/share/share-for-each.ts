@@ -1,6 +1,5 @@
 import { errorMessageOf } from "../failures/cause.ts";
 import { RecordTaker, type LoopOwner } from "../reading/record-taker.ts";
-import { callerLocation } from "../reading/call-stack.ts";
 import { CompletionSignal } from "../reading/completion-signal.ts";
 import { callInSpan, type RecordWork } from "../reading/record-work.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
@@ -26,7 +25,6 @@ export interface ShareForEachOptions extends TypeOf<typeof forEachOptions>, Name
  */
 export class ShareForEach implements RecordLoop<AcquiredChunk> {
   readonly isConcurrent = true;
-  bodyLocation = "";
   readonly #core: ShareCore;
   readonly #owner: LoopOwner<AcquiredChunk, ShareRecord>;
   readonly #taker: RecordTaker<AcquiredChunk, ShareRecord>;
@@ -94,7 +92,6 @@ export class ShareForEach implements RecordLoop<AcquiredChunk> {
   /** Never rejects. */
   async #workOn(record: ShareRecord): Promise<void> {
     const { core, done, left } = this.#owner;
-    if (this.bodyLocation === "") this.bodyLocation = callerLocation();
     try {
       await callInSpan(core, this.#work, record);
       done?.(record);

@@ -1,14 +1,12 @@
 import { sharedByCopies } from "../../../common/core/package-copies.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
+import { invalidArgument } from "../options/options.ts";
 
-/** A program that replaces a worker has stopped the former one by then. */
-const OVERLAP_MS = 5_000;
-
-/** The source text of the function of each running worker. Closures of one function are alike in it. */
+/** The function of each running worker. */
 const running = sharedByCopies(
   "running-workers",
-  new WeakMap<Cluster, Map<ConsumerCore, string>>(),
+  new WeakMap<Cluster, Map<ConsumerCore, unknown>>(),
 );
 
 /** Whether this client has a worker of the group for the topic. */
@@ -19,35 +17,25 @@ export function hasWorker(cluster: Cluster, group: string, topic: string): boole
   );
 }
 
-/** Two members of a group divide the records of a topic, although their program may expect each function to get all. Never rejects. */
-export async function warnOfOtherFunction(core: ConsumerCore, work: unknown): Promise<void> {
+/** Notes a running worker. Throws `INVALID_ARGUMENT` if another function of this client would get a part of its records. */
+export function registerWorker(core: ConsumerCore, work: unknown): void {
   const { cluster, options, selection, closing: signal } = core;
-  const workers = running.get(cluster) ?? new Map<ConsumerCore, string>();
-  const source = String(work);
-  const rivals = [...workers].filter(
-    ([other, text]) => other.options.group === options.group && text !== source,
-  );
-  running.set(cluster, workers.set(core, source));
+  const workers = running.get(cluster) ?? new Map<ConsumerCore, unknown>();
+  for (const [other, otherWork] of workers) {
+    if (other.options.group !== options.group || other.isStopping || otherWork === work) continue;
+    const topic = (selection.names ?? other.selection.names)?.find(
+      (name) => selection.includes(name, false) && other.selection.includes(name, false),
+    );
+    if (topic === undefined) continue;
+    cluster.metrics.remove(core.metrics);
+    throw invalidArgument({
+      message: `this client already has a worker of group ${options.group} for topic ${topic}, so each function would get only a part of the records`,
+      remedy:
+        "Give each function its own group. For more calls at a time, raise concurrency. To replace a worker, stop it first.",
+    });
+  }
+  running.set(cluster, workers.set(core, work));
   signal.addEventListener("abort", () => workers.delete(core));
-  if (rivals.length === 0) return;
-  await cluster.deadline({ timeoutMs: Infinity, signal }).wait(OVERLAP_MS);
-  const topic = rivals
-    .filter(([other]) => !other.isStopping)
-    .flatMap(([{ selection: other }]) =>
-      [...(selection.names ?? other.names ?? [])].filter(
-        (name) => selection.includes(name, false) && other.includes(name, false),
-      ),
-    )
-    .at(0);
-  if (topic === undefined || core.isStopping) return;
-  cluster.logger.warn(
-    "two workers with different functions share a group and a topic, so each gets only a part of the records",
-    {
-      group: options.group,
-      topic,
-      remedy: "If both functions need every record, call them from one worker.",
-    },
-  );
 }
 
 /** The consumer itself warns only of missing names. Never rejects. */

@@ -1,23 +1,31 @@
 import { Semaphore } from "../../../common/core/semaphore.ts";
-import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
+import type { Cluster } from "../cluster/cluster.ts";
 import { isRerun } from "../failures/dead-letter-topic.ts";
 import { loggable, type WrittenLetter } from "../failures/record-retries.ts";
+import { asFirstDelivered } from "../failures/rerun-decoder.ts";
 import type { ConsumerRecord } from "../reading/consumer-record.ts";
 import { copyRecord } from "../reading/record-copy.ts";
 import { RecordDecodeError } from "../reading/topic-decoder.ts";
-import { asFirstDelivered } from "./worker-calls.ts";
+import type { TopicSelection } from "../reading/topic-selection.ts";
 import type { WorkerDeadLetter } from "./worker-function.ts";
 import type { WorkerSettings } from "./worker-options.ts";
+
+interface LetterContext {
+  readonly cluster: Cluster;
+  readonly selection: TopicSelection;
+  /** Aborted when the worker has stopped. */
+  readonly closing: AbortSignal;
+}
 
 /** Counts the dead letters of a worker, and calls `onDeadLetter` for each. */
 export class WorkerLetters {
   count = 0;
-  readonly #core: ConsumerCore;
+  readonly #context: LetterContext;
   readonly #settings: WorkerSettings;
   readonly #turns: Semaphore;
 
-  constructor(core: ConsumerCore, settings: WorkerSettings) {
-    this.#core = core;
+  constructor(context: LetterContext, settings: WorkerSettings) {
+    this.#context = context;
     this.#settings = settings;
     this.#turns = new Semaphore(settings.concurrency);
   }
@@ -33,9 +41,9 @@ export class WorkerLetters {
   }
 
   async #report(written: WrittenLetter): Promise<void> {
-    const { cluster, closing } = this.#core;
+    const { cluster, closing } = this.#context;
     const { group, timeoutMs } = this.#settings;
-    if (this.#core.isDrained) return;
+    if (closing.aborted) return;
     const controller = new AbortController();
     try {
       await cluster
@@ -74,7 +82,7 @@ export class WorkerLetters {
   }
 
   async #decode(copy: ConsumerRecord): Promise<boolean> {
-    const decoder = this.#core.selection.decoderOf(copy.topic);
+    const decoder = this.#context.selection.decoderOf(copy.topic);
     try {
       if (decoder === undefined) copy.decoded(copy.keyBytes, copy.valueBytes, undefined);
       else await decoder.decode(copy);

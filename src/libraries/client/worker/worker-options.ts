@@ -1,6 +1,11 @@
 import { consumeOptions, type ConsumeOptions } from "../consumer/consumer-options.ts";
-import type { BatchLimits } from "../consumer/loops/batch-gatherer.ts";
-import { deadLetterOption, groupRetryOptions } from "../failures/retry-policy.ts";
+import type { BatchLimits } from "./group/batch-gatherer.ts";
+import {
+  deadLetterOption,
+  groupRetryOptions,
+  retryPolicyOf,
+  type RetryPolicy,
+} from "../failures/retry-policy.ts";
 import { kind, type Kind, type Named, type TypeOf } from "../options/kind.ts";
 import {
   abortSignal,
@@ -46,7 +51,7 @@ export const workerOptions = declareOptions({
    * or takes longer than `timeoutMs`, the worker logs that and continues.
    */
   onDeadLetter: callback<(letter: WorkerDeadLetter, call: WorkerCall) => unknown>(),
-  /** Gives the function a list of records of one partition. After an error, it gets these records again in lists of one. */
+  /** Gives the function a list of records of one partition. After an error, it gets each half of the list again. */
   batch: anyOf(flag(), batchesOptions),
   /** Gives the function `send`, whose records are committed together with the offset. Default false. */
   transactional: flag().or(false),
@@ -68,8 +73,6 @@ export const workerOptions = declareOptions({
     "partitions",
     "commit",
     "signal",
-    "retry",
-    "deadLetter",
     "heartbeatIntervalMs",
   ),
   /** The interval between heartbeats in the classic protocol. Default 1,000. */
@@ -93,7 +96,9 @@ export interface WorkerSettings extends Pick<
   | "removePredecessors"
   | "signal"
   | "onDeadLetter"
+  | "maxPollIntervalMs"
 > {
+  readonly retryPolicy: RetryPolicy;
   readonly batches: BatchLimits | undefined;
   /** Whether the program has set `from`, and so knows where a new group begins. */
   readonly hasChosenStart: boolean;
@@ -118,9 +123,11 @@ export function workerSettingsOf(options: WorkerOptions): WorkerSettings {
     signal,
     onDeadLetter,
     batch = false,
+    retry = {},
+    deadLetter = defaultDeadLetterOf(given.group),
     ...rest
   } = given;
-  const { group, retry = {}, deadLetter = defaultDeadLetterOf(group) } = rest;
+  const { group, maxPollIntervalMs } = rest;
   if (order === "key" && (transactional || batch !== false)) {
     throw invalidArgument({
       message: transactional
@@ -139,13 +146,13 @@ export function workerSettingsOf(options: WorkerOptions): WorkerSettings {
     removePredecessors,
     signal,
     onDeadLetter,
-    hasChosenStart: options.from !== undefined,
-    batches: batch === false ? undefined : batchesOptions.read(batch === true ? {} : batch),
-    consume: {
-      ...rest,
+    maxPollIntervalMs,
+    retryPolicy: retryPolicyOf({
       retry,
       deadLetter: deadLetter === false ? undefined : deadLetter,
-      commit: transactional ? "manual" : "processed",
-    },
+    })!,
+    hasChosenStart: options.from !== undefined,
+    batches: batch === false ? undefined : batchesOptions.read(batch === true ? {} : batch),
+    consume: { ...rest, commit: transactional ? "manual" : "processed" },
   };
 }

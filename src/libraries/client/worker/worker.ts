@@ -3,35 +3,35 @@ import { backoffMs } from "../../../common/wire/backoff.ts";
 import { checkRetention } from "../admin/declared-retention.ts";
 import { TopicMismatch } from "../admin/ensure.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { Consumer, insideOf, type ConsumerParts } from "../consumer/consumer.ts";
-import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
-import type { ForEach } from "../consumer/loops/for-each.ts";
+import type { ConsumerParts } from "../consumer/consumer-session.ts";
 import { Gauges } from "../diagnostics/gauges.ts";
 import { isRetriableError } from "../errors.ts";
 import { createDeadLetterTopic } from "../failures/create-dead-letter-topic.ts";
-import { loggable } from "../failures/record-retries.ts";
-import { InstanceLock } from "../group/epoch/instance-lock.ts";
+import { loggable, RecordRetries, type LetterListener } from "../failures/record-retries.ts";
 import { consumerCloseOptions, type ConsumerCloseOptions } from "../reading/consumer-arguments.ts";
 import type { TopicsToRead } from "../reading/topic-selection.ts";
 import type { AnyTopic } from "../topics/topic.ts";
-import { CodecWatch } from "./codec-watch.ts";
+import type { Work } from "./engine/call.ts";
+import { runCalls, type Running } from "./engine/run-calls.ts";
+import { GroupReading } from "./group/group-reading.ts";
 import { checkWorkerFunction, guardedWork } from "./guarded-work.ts";
-import { warnOfReplay } from "./replay-warning.ts";
-import { warnIfNothingMatches, warnOfOtherFunction } from "./topic-warnings.ts";
-import { WorkerCalls } from "./worker-calls.ts";
-import { workerExtensions, type WorkerExtension } from "./worker-extension.ts";
+import type { Reading } from "./reading.ts";
+import type { WorkerExtension } from "./worker-extension.ts";
 import { workerGauges } from "./worker-gauges.ts";
-import { workerMembership } from "./worker-membership.ts";
 import { WorkerLetters } from "./worker-letters.ts";
 import { workerSettingsOf, type WorkerOptions, type WorkerSettings } from "./worker-options.ts";
-import { WorkerBacklog, type WorkerStatus } from "./worker-status.ts";
-import { WorkerTransactions } from "./worker-transactions.ts";
+import type { WorkerStatus } from "./worker-status.ts";
 
 /** How long a stop waits for calls, and then for the brokers. Kubernetes kills a pod after 30 seconds. */
 const DRAIN_MS = 20_000;
 const LAST_COMMIT_MS = 5_000;
 const REFRESH_MS = 10_000;
 const RESTART_BACKOFF = { firstMs: 1_000, maxMs: 30_000 };
+
+/** Parts that a library above the client, or a test, passes in. */
+export interface WorkerParts extends Pick<ConsumerParts, "createMembership"> {
+  readonly extension?: WorkerExtension | undefined;
+}
 
 /**
  * Calls a function for each record of some topics, with retries, dead letters and a timeout. `kafka.worker` creates and starts it.
@@ -44,24 +44,21 @@ export class Worker implements AsyncDisposable {
    */
   readonly done: Promise<void>;
   readonly #settings: WorkerSettings;
-  readonly #consumer: Consumer;
-  readonly #core: ConsumerCore;
-  readonly #calls: WorkerCalls;
-  readonly #transactions: WorkerTransactions | undefined;
-  readonly #backlog: WorkerBacklog;
+  readonly #cluster: Cluster;
+  readonly #work: Work;
+  readonly #reading: Reading;
+  readonly #retries: RecordRetries;
   readonly #letters: WorkerLetters;
-  readonly #codecs: CodecWatch;
+  /** Resolves when the last call has returned. */
+  readonly #ended = Promise.withResolvers<void>();
+  readonly #closed = new AbortController();
   readonly #stopRequest = new AbortController();
   readonly #stopped = Promise.withResolvers<void>();
   readonly #onSignal = (): void => this.#beginStop(DRAIN_MS);
   readonly #extension: WorkerExtension | undefined;
   /** The declared topics whose retention is unknown, because they are missing or the brokers have not answered. */
   readonly #unchecked: Set<AnyTopic>;
-  #loop: ForEach | undefined;
-  /** Never rejects. */
-  #partsClosed: Promise<void> | undefined;
-  #hasJoined = false;
-  #isClosed = false;
+  #running: Running | undefined;
   #failure: { readonly thrown: unknown } | undefined;
 
   /** Throws `INVALID_ARGUMENT` for invalid topics and options. */
@@ -70,62 +67,51 @@ export class Worker implements AsyncDisposable {
     topics: TopicsToRead,
     options: WorkerOptions,
     work: (given: never, call: never) => unknown,
-    parts: ConsumerParts = {},
+    { extension, createMembership }: WorkerParts = {},
   ) {
     const settings = workerSettingsOf(options);
     checkWorkerFunction(work);
     this.#settings = settings;
-    const { locks } = cluster.platform;
-    const lock =
-      settings.removePredecessors && locks ? new InstanceLock(locks, cluster.logger) : undefined;
-    this.#extension = workerExtensions.get(work);
-    this.#consumer = new Consumer(cluster, topics, settings.consume, {
-      ...parts,
-      createMembership: workerMembership(parts, lock),
-      rules: this.#extension?.readingRules,
+    this.#cluster = cluster;
+    this.#work = guardedWork(work);
+    this.#extension = extension;
+    const onLetter: LetterListener = (letter) => this.#letters.written(letter);
+    this.#reading = new GroupReading(cluster, topics, settings, {
+      createMembership,
+      rules: extension?.readingRules,
+      work,
+      onLetter,
+      onFatal: (error) => this.#fail(error),
     });
-    const { core, decoding, retries } = insideOf(this.#consumer);
-    decoding.warnsOfRerun = false;
-    core.history.expectsCommits = true;
-    this.#core = core;
-    this.#unchecked = new Set(core.selection.declared);
-    this.#transactions = settings.transactional
-      ? new WorkerTransactions(this.#consumer, core, settings, (error) => this.#fail(error))
-      : undefined;
-    this.#calls = new WorkerCalls(core, settings, guardedWork(core, work), this.#transactions);
-    this.#extension?.attach((error) => this.#fail(error));
-    this.#calls.isExtended = this.#extension !== undefined;
-    this.#backlog = new WorkerBacklog(core);
-    this.#letters = new WorkerLetters(core, settings);
-    decoding.onLetter = (letter) => this.#letters.written(letter);
-    if (retries !== undefined) retries.onLetter = decoding.onLetter;
-    this.#codecs = new CodecWatch(core, settings.timeoutMs);
+    const { selection } = this.#reading;
+    this.#unchecked = new Set(selection.declared);
+    this.#retries = new RecordRetries(cluster, settings.group, settings.retryPolicy, onLetter);
+    this.#letters = new WorkerLetters(
+      { cluster, selection, closing: this.#closed.signal },
+      settings,
+    );
     this.done = this.#stopped.promise.then(() => {
       if (this.#failure !== undefined) throw this.#failure.thrown;
     });
-    void warnOfOtherFunction(core, work);
     settings.signal?.addEventListener("abort", this.#onSignal);
     if (settings.signal?.aborted === true) this.#onSignal();
-    void this.#followRebalances();
     void this.#refreshStatus();
-    // A stop may give up on a call or on the brokers, but the lock must outlast both the calls and the membership.
-    void this.#run()
-      .then(() => this.#partsClosed)
-      .then(() => lock?.release());
+    this.#ended.resolve(this.#run());
   }
 
   /** Answers a probe, without a request to the brokers. */
   status(): WorkerStatus {
-    const stuckAgeMs = Math.max(this.#loop?.watch.stuckAgeMs ?? -1, this.#codecs.stuckAgeMs);
+    const stuckAgeMs = Math.max(this.#running?.stuckAgeMs ?? -1, this.#reading.stuckAgeMs);
+    const hasJoined = this.#running !== undefined;
     const isStandingBy = this.#extension?.isStandingBy === true;
-    const ready = (this.#hasJoined || isStandingBy) && !this.#stopRequest.signal.aborted;
+    const ready = (hasJoined || isStandingBy) && !this.#stopRequest.signal.aborted;
     return {
       ready,
       // In an outage, a call without the signal is stuck until its library gives up. A producer takes two minutes for that.
-      alive: stuckAgeMs < this.#core.options.maxPollIntervalMs && this.#failure === undefined,
+      alive: stuckAgeMs < this.#settings.maxPollIntervalMs && this.#failure === undefined,
       stuck: stuckAgeMs >= 0,
-      lag: ready && this.#hasJoined ? this.#backlog.lag : undefined,
-      oldestFailure: this.#backlog.oldestFailure,
+      lag: ready && hasJoined ? this.#reading.lag : undefined,
+      oldestFailure: this.#reading.oldestFailure,
       deadLetters: this.#letters.count,
     };
   }
@@ -136,8 +122,7 @@ export class Worker implements AsyncDisposable {
    */
   stop(options: ConsumerCloseOptions = {}): Promise<void> {
     const { drainMs = DRAIN_MS } = consumerCloseOptions.read(options);
-    // oxlint-disable-next-line typescript/unbound-method -- it marks a stack frame and is not called
-    const isWithinCall = this.isAtWork && this.#core.drainMsOf(this.stop) === 0;
+    const isWithinCall = this.#running?.isWithinCall === true;
     this.#beginStop(drainMs);
     return isWithinCall ? Promise.resolve() : this.#stopped.promise;
   }
@@ -149,12 +134,12 @@ export class Worker implements AsyncDisposable {
 
   /** Whether the worker has stopped. */
   get isClosed(): boolean {
-    return this.#isClosed;
+    return this.#closed.signal.aborted;
   }
 
   /** Whether a call is running. */
   get isAtWork(): boolean {
-    return !this.#isClosed && this.#consumer.isAtWork;
+    return !this.isClosed && this.#running?.isAtWork === true;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -163,7 +148,7 @@ export class Worker implements AsyncDisposable {
 
   /** Starts again after transient errors, such as an outage of the brokers during the start. */
   async #run(): Promise<void> {
-    const { logger, platform } = this.#core.cluster;
+    const { logger, platform } = this.#cluster;
     const { signal } = this.#stopRequest;
     for (let failures = 1; !signal.aborted; failures++) {
       try {
@@ -180,51 +165,45 @@ export class Worker implements AsyncDisposable {
   }
 
   async #consume(): Promise<void> {
-    const { order, concurrency, maxAtWork, batches, timeoutMs, consume } = this.#settings;
+    const settings = this.#settings;
+    const { signal } = this.#stopRequest;
     await this.#checkTopics();
-    if (this.#stopRequest.signal.aborted) return;
-    await this.#extension?.prepare(this.#stopRequest.signal);
-    if (this.#stopRequest.signal.aborted) return;
-    const { cluster, selection, closing: signal } = this.#core;
-    if (consume.deadLetter !== undefined)
-      await createDeadLetterTopic(cluster, consume.deadLetter, selection.names ?? [], { signal });
-    if (this.#loop === undefined && !this.#settings.hasChosenStart)
-      await warnOfReplay(this.#core, this.#settings.group);
-    this.#loop = insideOf(this.#consumer).loop({
-      order,
-      slots: concurrency,
-      maxAtWork,
-      isAlwaysLimited: true,
-      batches,
-      handlerFor: (calls) => this.#calls.handlerFor(calls),
-      worker: {
-        timeoutMs,
-        onJoined: () => (this.#hasJoined = true),
-        onError: (thrown) => this.#failIfLasting(thrown),
-      },
-    });
-    this.#calls.all = this.#loop.watch.all;
-    await this.#loop.run();
+    if (signal.aborted) return;
+    await this.#extension?.prepare(signal, (error) => this.#fail(error));
+    if (signal.aborted) return;
+    if (this.#running === undefined) await this.#prepareLetters();
+    const source = await this.#reading.open();
+    if (signal.aborted) return;
+    const plan = {
+      ...settings,
+      cluster: this.#cluster,
+      isBatched: settings.batches !== undefined,
+      pausesAll: settings.order !== "key",
+      retries: this.#retries,
+      around: this.#extension?.around ?? this.#reading.around,
+      onError: (thrown: unknown) => this.#failIfLasting(thrown),
+    };
+    this.#running = runCalls(source, plan, this.#work);
+    await this.#running.done;
   }
 
-  async #followRebalances(): Promise<void> {
-    for await (const rebalance of this.#consumer.rebalances()) {
-      this.#calls.onRebalance();
-      if (!this.#core.isStopping) this.#transactions?.onRebalance(rebalance);
-    }
+  async #prepareLetters(): Promise<void> {
+    const { deadLetter, declaredDeadLetter = deadLetter } = this.#settings.retryPolicy;
+    if (declaredDeadLetter === undefined) return;
+    const { signal } = this.#stopRequest;
+    const sources = this.#reading.selection.names ?? [];
+    await createDeadLetterTopic(this.#cluster, declaredDeadLetter, sources, { signal });
+    await this.#retries.prepare(signal);
   }
 
   async #refreshStatus(): Promise<void> {
-    const { clock } = this.#core.cluster.platform;
+    const { clock } = this.#cluster.platform;
     const { signal } = this.#stopRequest;
     const attributes = { "messaging.consumer.group.name": this.#settings.group };
     const gauges = new Gauges(workerGauges(clock), attributes, () => this.status());
     for (let round = 0; !signal.aborted; round++) {
       gauges.register();
-      if (this.#loop !== undefined) this.#codecs.check(this.#loop.decodings);
-      // By then, a topic that is created at the same time exists.
-      if (round === 1) await warnIfNothingMatches(this.#core);
-      await this.#backlog.refreshEnds();
+      await this.#reading.refresh(round);
       if (round > 0) await this.#checkTopics();
       await sleep(clock, REFRESH_MS, signal);
     }
@@ -236,7 +215,7 @@ export class Worker implements AsyncDisposable {
     const { signal } = this.#stopRequest;
     const checks = [...this.#unchecked].map(async (topic) => {
       try {
-        await checkRetention(this.#core.cluster, topic, { signal });
+        await checkRetention(this.#cluster, topic, { signal });
         this.#unchecked.delete(topic);
       } catch (thrown) {
         if (thrown instanceof TopicMismatch) this.#fail(thrown);
@@ -263,27 +242,18 @@ export class Worker implements AsyncDisposable {
   }
 
   async #close(drainMs: number): Promise<void> {
-    const core = this.#core;
-    const closing = this.#closeParts(drainMs);
-    this.#partsClosed = closing.catch(() => undefined);
+    this.#reading.stop();
+    await this.#running?.stop(drainMs);
+    const closing = Promise.all([this.#reading.close(this.#ended.promise), this.#retries.close()]);
     try {
-      await Promise.race([closing, core.drained(drainMs)]);
-      await core.cluster.deadline({ timeoutMs: LAST_COMMIT_MS }).within(closing);
+      await this.#cluster.deadline({ timeoutMs: LAST_COMMIT_MS }).within(closing);
     } catch (thrown) {
       const fields = { group: this.#settings.group, error: loggable(thrown) };
-      core.cluster.logger.warn(
+      this.#cluster.logger.warn(
         "a worker has stopped without its last commit, so some records may run again",
         fields,
       );
     }
-    this.#isClosed = true;
-  }
-
-  async #closeParts(drainMs: number): Promise<void> {
-    try {
-      await this.#consumer.close({ drainMs });
-    } finally {
-      await this.#transactions?.close();
-    }
+    this.#closed.abort();
   }
 }

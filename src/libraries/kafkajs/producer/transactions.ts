@@ -5,7 +5,6 @@ import {
   type TransactionalProducer,
 } from "../../client/producer/transactional-producer.ts";
 import type { Transaction as ClientTransaction } from "../../client/producer/transactions/transaction.ts";
-import { countingFailure, failedTransactions } from "../../client/reading/failed-transactions.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
 import type { SentOffsets } from "../sent-offsets.ts";
@@ -67,9 +66,6 @@ export class Transactions {
         }),
       );
       return this.#last.methods();
-    } catch (thrown) {
-      failedTransactions.count++;
-      throw thrown;
     } finally {
       this.#isBeginning = false;
     }
@@ -141,14 +137,10 @@ class OpenTransaction {
       sendBatch: (batch) => this.#add(() => this.#send(batch)),
       sendOffsets: (offsets) => this.#add(() => this.#sendOffsets(offsets)),
       commit: async () => {
-        await countingFailure(this.#end(() => this.#commit()));
+        await this.#end(() => this.#commit());
         for (const onCommitted of this.#offsetListeners) onCommitted();
       },
-      abort: () => {
-        // After a disconnect or a fatal error, the client's producer does not count the abort.
-        if (this.#state !== "ended") failedTransactions.count++;
-        return this.#end(() => this.#transaction.abort());
-      },
+      abort: () => this.#end(() => this.#transaction.abort()),
       isActive: () => this.#state === "open" && this.isOngoing,
     };
   }

@@ -2,8 +2,8 @@ import { errorMessageOf } from "../../client/failures/cause.ts";
 import { RetryLater, Unprocessable } from "../../client/failures/handler-errors.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import type { TopicSelection } from "../../client/reading/topic-selection.ts";
-import type { Given } from "../../client/worker/guarded-work.ts";
-import type { ExtendedCall, WorkerExtension } from "../../client/worker/worker-extension.ts";
+import type { Around, Call, Given, Work } from "../../client/worker/engine/call.ts";
+import type { WorkerExtension } from "../../client/worker/worker-extension.ts";
 import { reportable } from "../tables/database.ts";
 import { ASSIGNED_ID, type OpenTransaction } from "../writing/open-transaction.ts";
 import { claim, type Claim } from "./claim.ts";
@@ -11,22 +11,25 @@ import { GroupStart, type IdPlace } from "./group-start.ts";
 import { recordIdOf, type RecordId } from "./record-id.ts";
 import { verdictOn, type FailedCall, type Verdict } from "./verdict.ts";
 import type { WorkerContext } from "./worker-context.ts";
-import { outboxWorkerOptions, type OutboxWorkerOptions } from "./worker-options.ts";
+import {
+  outboxWorkerOptions,
+  type OutboxCall,
+  type OutboxWorkerOptions,
+} from "./worker-options.ts";
 
 /** A worker that has skipped this many records, and processed none, says why. */
 const SKIPS_TO_WARN = 10;
 
-/** Calls the program's function with the calls of a transaction. */
-type Work = (given: Given, open: OpenTransaction, signal: AbortSignal) => unknown;
+/** Gives `run` the calls of a transaction. */
+type Within = (open: OpenTransaction, run: (calls: OutboxCall) => unknown) => unknown;
 
 /** Runs each call of a worker in a transaction of the database, which first claims the ids of the call's records. */
 export class DatabaseWorker implements WorkerExtension {
-  isAttached = false;
   readonly #context: WorkerContext;
   readonly #options: OutboxWorkerOptions;
   readonly #timeoutMs: number;
   readonly #start: GroupStart;
-  readonly #work: Work;
+  readonly #within: Within;
   /** The skipped records since the start, or infinity after a new record or the warning. */
   #skipCount = 0;
   #fail: (error: unknown) => void = () => undefined;
@@ -35,13 +38,13 @@ export class DatabaseWorker implements WorkerExtension {
     context: WorkerContext,
     selection: TopicSelection,
     options: OutboxWorkerOptions,
-    work: Work,
+    within: Within,
   ) {
     this.#context = context;
     this.#options = options;
     this.#timeoutMs = outboxWorkerOptions.read(options).timeoutMs;
     this.#start = new GroupStart(context, selection, options);
-    this.#work = work;
+    this.#within = within;
   }
 
   get isStandingBy(): boolean {
@@ -52,30 +55,25 @@ export class DatabaseWorker implements WorkerExtension {
     return this.#start;
   }
 
-  attach(fail: (error: unknown) => void): void {
-    this.isAttached = true;
-    this.#fail = fail;
-  }
-
-  prepare(signal: AbortSignal): Promise<void> {
+  prepare(signal: AbortSignal, fail: (error: unknown) => void): Promise<void> {
     const { relay } = this.#context;
-    relay.listeners.add(this.#fail);
-    signal.addEventListener("abort", () => relay.listeners.delete(this.#fail));
+    this.#fail = fail;
+    relay.listeners.add(fail);
+    signal.addEventListener("abort", () => relay.listeners.delete(fail));
     relay.start();
     return this.#start.wait(signal);
   }
 
-  /** The function of the client's worker. */
-  async run(given: Given, call: ExtendedCall): Promise<void> {
+  readonly around: Around = async (given, call, next) => {
     const ids = [given].flat().map((record) => recordIdOf(record, this.#options.id));
     call.pauseTimeout();
     await this.#context.connections.hold(call.signal, () => {
       call.restartTimeout();
-      return this.#transact(given, ids, call);
+      return this.#transact(given, ids, call, next);
     });
-  }
+  };
 
-  async #transact(given: Given, ids: readonly RecordId[], call: ExtendedCall): Promise<void> {
+  async #transact(given: Given, ids: readonly RecordId[], call: Call, next: Work): Promise<void> {
     const { signal } = call;
     const records = [given].flat();
     let stage: FailedCall["stage"] = "before";
@@ -89,13 +87,16 @@ export class DatabaseWorker implements WorkerExtension {
         const fresh = await this.#claimFresh(open, records, ids, places);
         if (fresh.length === 0) return this.#countSkips(records.length);
         this.#skipCount = Infinity;
-        call.checkSession?.();
+        call.cancelIfLost();
         signal.throwIfAborted();
         call.restartTimeout();
         open.onLateCall = this.#onLateCall(fresh[0]!);
         try {
           const passed = Array.isArray(given) ? fresh : given;
-          await open.complete(() => this.#work(passed, open, signal), signal);
+          await open.complete(
+            () => this.#within(open, (calls) => next(passed, { ...calls, signal })),
+            signal,
+          );
         } catch (thrown) {
           verdict = verdictOn({ thrown, stage: "function", isTimedOut: signal.aborted });
           if (verdict === "askTransaction") verdict = (await open.answers()) ? "attempt" : "later";

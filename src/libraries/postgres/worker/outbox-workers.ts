@@ -3,8 +3,7 @@ import type { Kafka } from "../../client/kafka.ts";
 import { checkArgument } from "../../client/options/options.ts";
 import { invalidOption } from "../../client/producer/records/producer-error.ts";
 import { TopicSelection, type TopicsToRead } from "../../client/reading/topic-selection.ts";
-import { checkWorkerFunction, settleList, type Given } from "../../client/worker/guarded-work.ts";
-import { workerExtensions, type ExtendedCall } from "../../client/worker/worker-extension.ts";
+import { checkWorkerFunction, settleList } from "../../client/worker/guarded-work.ts";
 import type { Worker } from "../../client/worker/worker.ts";
 import { storedName, type OutboxSettings, type OutboxTransaction } from "../outbox-options.ts";
 import type { Database } from "../tables/database.ts";
@@ -72,27 +71,19 @@ export class OutboxWorkers {
     const names = Object.keys(outboxWorkerOptions.fields);
     const options = { ...given };
     for (const name of names) Reflect.set(options, name, Reflect.get(given, name));
-    const extension = new DatabaseWorker(
-      this.#context,
-      new TopicSelection(topics),
-      options,
-      (records, open, signal) =>
-        enclose(this.#settings.name, open, async () =>
-          settleList(await work(records, { ...this.#callsOf(open), signal })),
-        ),
-    );
-    const run = (records: Given, call: ExtendedCall): unknown => extension.run(records, call);
-    // The client compares the functions of two workers that share a group and a topic.
-    run.toString = () => String(work);
-    workerExtensions.set(run, extension);
-    const { id: _id, idsOf: _idsOf, ...others } = options;
-    const worker = kafka.worker(topics, others, run as never);
-    if (!extension.isAttached) {
-      void worker.stop({ drainMs: 0 });
+    if (typeof kafka.extendedWorker !== "function") {
       throw clientError("INVALID_ARGUMENT", "the client is older than the outbox's worker", {
         remedy: "Install the same version of all packages of Moldau.",
       });
     }
+    const extension = new DatabaseWorker(
+      this.#context,
+      new TopicSelection(topics),
+      options,
+      (open, run) => enclose(this.#settings.name, open, async () => await run(this.#callsOf(open))),
+    );
+    const { id: _id, idsOf: _idsOf, ...others } = options;
+    const worker = kafka.extendedWorker(topics, others, work, extension);
     if (!this.#hasWorker) this.#warnOfSmallPool();
     this.#hasWorker = true;
     return worker;

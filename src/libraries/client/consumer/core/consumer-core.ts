@@ -9,6 +9,9 @@ import type { ConsumerMetrics } from "../../diagnostics/client-metrics.ts";
 import { brokerError, clientError, kafkaError } from "../../errors.ts";
 import { PartitionFailures } from "../../failures/partition-failures.ts";
 import { rerunDecoder } from "../../failures/rerun-decoder.ts";
+import type { OffsetToCommit } from "../../group/membership.ts";
+import { TransactionReads } from "../../reading/transaction-reads.ts";
+import { DeliveredRecords } from "../state/delivered-records.ts";
 import { AssignedPartition } from "../state/assigned-partition.ts";
 import type { ResolvedOptions, StartPlace } from "../consumer-options.ts";
 import { Fetcher } from "../fetching/fetcher.ts";
@@ -27,27 +30,15 @@ import { GroupEnd } from "./group-end.ts";
 import { knowsLag } from "./known-lag.ts";
 import { TOPIC_EPOCH_GAP } from "../../../../common/core/restored-topic.ts";
 
-/** A call of the program's function, as a commit from within it sees it. */
-export interface CommittingCall {
-  readonly partition: AssignedPartition;
-  /** The offset of the next record that the loop has taken of the partition; `Infinity` without one. */
-  readonly endOffset: number;
-}
+/** Records that follow each other within this time count as one poll, which saves reading the clock again. */
+const POLL_STEP_MS = 100;
 
 /** A loop over the records of a consumer. */
 export interface ConsumerLoop extends RecordLoop<AssignedPartition> {
-  /** Whether records of one partition may finish out of order. */
-  readonly isUnordered?: boolean;
-  /** The offset of a record that was taken, and of which the partition's progress does not know yet. */
-  firstNotBegun?(partition: AssignedPartition): number | undefined;
-  /** The call from which the program is committing, if a transaction is to commit only the records of that call. */
-  readonly caller?: CommittingCall | undefined;
-  /** Throws, and ends the loop, if no transaction can commit the offsets of its records. */
-  checkTransaction?(): void;
+  /** The offset of the loop's single current record, if that is of this partition. */
+  currentOffset?(partition: AssignedPartition): number | undefined;
   /** Records of the partition that wait for a retry stay unfinished, because of a seek or a revocation. */
   cancelWaits?(partition: AssignedPartition): void;
-  /** The consumer begins to close, and waits this long for the records in process. */
-  stop?(drainMs: number): void;
   /** The consumer waits no longer, and is about to commit for the last time. */
   drained?(): void;
 }
@@ -87,6 +78,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   readonly #historySweep = new HistorySweep();
   readonly #fetcher: Fetcher;
   readonly #positioner: Positioner;
+  #polledMs = -Infinity;
 
   constructor(
     cluster: Cluster,
@@ -179,6 +171,8 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
       const { retryPolicy } = this.options;
       const failures = retryPolicy && new PartitionFailures(retryPolicy);
       const added = new AssignedPartition({ topic, partition }, decoder, startsAt, failures);
+      if (this.options.commit === "manual" && retryPolicy === undefined)
+        added.progress.delivered = new DeliveredRecords();
       added.topicId = topicIdOf(this.cluster, topic);
       added.reads = this.history.open(name);
       added.resetsTo = isDeadLetter ? "earliest" : this.rules.startOf?.(topic);
@@ -238,17 +232,34 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
 
   /** The offset up to which the program has processed a partition. */
   doneOffset(partition: AssignedPartition): number {
-    const { loop } = this;
-    const undone = loop?.firstUncommitted?.(partition) ?? loop?.firstUndone(partition);
-    return partition.progress.committable(undone);
+    return partition.progress.committable(this.loop?.firstUndone(partition));
   }
 
-  /** The offset for a commit that the program asks for. */
-  handedOutOffset(partition: AssignedPartition): number {
-    const { loop } = this;
-    if (loop?.firstExcluded !== undefined)
-      return Math.min(partition.position, loop.firstExcluded(partition) ?? Infinity);
-    return loop?.isConcurrent === true ? this.doneOffset(partition) : partition.position;
+  /** The offsets for a commit that the program asks for. */
+  handedOutOffsets(): OffsetToCommit[] {
+    return [...this.partitions.values()].flatMap((partition) => {
+      if (partition.wanted?.kind === "start") return [];
+      // The group revokes a deleted topic only after a while. Until then it would fail the commits of the other topics.
+      const isMissing = this.cluster.knownTopic(partition.topic) === undefined;
+      if (isMissing && !partition.progress.hasMoved) return [];
+      const excluded = this.loop?.firstExcluded?.(partition);
+      return partition.offsetToCommit(partition.progress.committable(excluded));
+    });
+  }
+
+  /**
+   * **The program gets no record after the member's session may have ended**, because another member may be running later ones. After a
+   * freeze, the program can run before the session's timer does. Returns false if the partitions are lost, and otherwise counts as a poll.
+   */
+  confirmSession(): boolean {
+    const { membership } = this;
+    if (membership === undefined) return true;
+    const nowMs = this.cluster.platform.clock.monotonicMs();
+    if (membership.loseIfExpired(nowMs)) return false;
+    if (nowMs - this.#polledMs < POLL_STEP_MS) return true;
+    this.#polledMs = nowMs;
+    membership.polled();
+    return true;
   }
 
   isReplaced(partition: AssignedPartition): boolean {
@@ -321,6 +332,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   leaveAt(partition: AssignedPartition, offset: number, seeks: number): void {
     if (partition.seeks !== seeks) return;
     this.putBack(partition, partition.progress.resumeOffset(offset));
+    TransactionReads.current?.left(partition);
   }
 
   pause(partition: AssignedPartition): void {
@@ -334,7 +346,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     this.#fetcher.wake();
   }
 
-  /** Leaves the records of a partition in the buffer while `forEach` processes one of them. */
+  /** Leaves the records of a partition in the buffer while a call processes one of them. */
   hold(partition: AssignedPartition): void {
     partition.isHeld = true;
     this.buffer.setAside(partition);

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ZERO_UUID, type Uuid } from "../../../../common/core/uuid.ts";
 import { parseCommitNote } from "../../failures/commit-note.ts";
-import { failedTransactions } from "../../reading/failed-transactions.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import { at, FORMER_ID, QueueScene, refusalOf, REQUEST_MS } from "./queue-scene.fixture.ts";
 
@@ -10,8 +9,6 @@ const AUTOMATIC = { commit: "processed" } as const;
 const RETRIED = { retry: {} } as const;
 const NOT_COMMITTED = "an offset of a deleted topic was not committed to the re-created topic";
 const POSTPONED = "the notes of commits are updated later";
-const SKIPPING =
-  "a transaction has failed, and the next commit includes earlier records; if only the failed one had their results, these are lost";
 
 function fail(partition: AssignedPartition, offset = 20): AssignedPartition {
   partition.progress.failures?.failed(offset, new Error("declined"), 0);
@@ -77,20 +74,6 @@ test("the starts of a program that may never commit are saved after its first tr
     scene.queue.storedByTransaction([at(15)]);
     assert.deepEqual(await scene.requestsAfter(), ["fetch 1", "commit 1@20"]);
   }));
-
-for (const usesTransactions of [true, false]) {
-  test(`after a failed transaction, a commit of a program ${usesTransactions ? "with transactions warns" : "without them does not warn"}`, () =>
-    QueueScene.run({}, async (scene) => {
-      scene.own(0, { uncommittedFrom: 10 });
-      if (usesTransactions) await scene.queue.lock.send(async () => undefined);
-      failedTransactions.count++;
-      await scene.commit(at(15, 1), at(25));
-      assert.deepEqual(
-        scene.member.logged(SKIPPING).map((fields) => (fields as { toOffset: number }).toOffset),
-        usesTransactions ? [20] : [],
-      );
-    }));
-}
 
 type IdName = "cached" | "former" | "none";
 

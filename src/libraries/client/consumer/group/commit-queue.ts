@@ -15,7 +15,6 @@ import type { ConsumerCore } from "../core/consumer-core.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import { NO_COMMIT, type StoredCommit } from "../state/partition-progress.ts";
 import { CommitNotes } from "./commit-notes.ts";
-import { warnIfSkipping } from "./skipped-records.ts";
 
 /** A crash has no last commit, so offsets are renewed at this age. Brokers keep them for a week by default. */
 const RENEWAL_AGE_MS = 3_600_000;
@@ -70,7 +69,6 @@ export class CommitQueue {
       const isManual = this.#core.options.commit === "manual";
       if (offsets.length === 0 && isManual) return offsets;
       this.#mayCommitElsewhere = false;
-      if (this.lock.isUsed) this.#warnIfSkipping(offsets);
       await this.#sendWithNotes(isManual ? offsets : this.#withStarts(offsets), deadlineOf());
       if (isManual) this.saveStarts();
       return offsets;
@@ -231,16 +229,6 @@ export class CommitQueue {
         (expires && this.#isOlder(one, HANDOVER_AGE_MS)),
     );
     return this.#renew(due, deadlineOf);
-  }
-
-  /** A program that commits in transactions may also commit outside of them, for example before it exits. */
-  #warnIfSkipping(offsets: readonly OffsetToCommit[]): void {
-    const core = this.#core;
-    for (const { topic, partition, offset } of offsets) {
-      const known = core.find(topic, partition);
-      if (known !== undefined)
-        warnIfSkipping(core, known, Math.min(offset, core.doneOffset(known)));
-    }
   }
 
   #withTopicId(offset: OffsetToCommit, readId: Uuid | undefined): OffsetToCommit | undefined {

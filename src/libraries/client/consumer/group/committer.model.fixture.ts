@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
-import { PassThrough, pipeline } from "node:stream";
 import { test } from "node:test";
 import { SimWorld } from "../../../../common/platform/simulated/platform.ts";
 import { SimRandom } from "../../../../common/platform/simulated/random.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
 import { topic } from "../../topics/topic.ts";
-import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import { Consumer } from "../consumer.ts";
 import { FakeMembership } from "../fake-membership.fixture.ts";
 import { ModelCluster } from "../model-cluster.fixture.ts";
@@ -117,7 +115,7 @@ class Lives {
         if (way === 0) await this.#iterate(consumer, life);
         else if (way === 1) await this.#readBatches(consumer, life);
         else if (way === 2) await this.#each(consumer, life);
-        else if (way === 3) await this.#stream(consumer, life);
+        else if (way === 3) await this.#each(consumer, life, true);
         else {
           const records = await consumer.poll(100, { max: 5 });
           await this.#pause();
@@ -149,38 +147,25 @@ class Lives {
     }
   }
 
-  async #each(consumer: Consumer, life: { readonly isOver: boolean }): Promise<void> {
+  async #each(
+    consumer: Consumer,
+    life: { readonly isOver: boolean },
+    isBatched = false,
+  ): Promise<void> {
     const enough = new Error("enough");
     let left = this.random.between(1, 20);
-    const concurrency = this.random.pick([1, 4, "partition", "key"] as const);
     const work = async (record: Place): Promise<void> => {
       if (this.random.chance(0.5)) await this.#pause();
       this.#finish(record);
       if (--left <= 0 || life.isOver) throw enough;
     };
-    await consumer.forEach(work, { concurrency }).catch((thrown: unknown) => {
+    const workAll = async (records: Place[]): Promise<void> => {
+      for (const record of records) await work(record);
+    };
+    const working = isBatched ? consumer.forEachBatch(workAll, { max: 4 }) : consumer.forEach(work);
+    await working.catch((thrown: unknown) => {
       if (thrown !== enough) throw thrown;
     });
-  }
-
-  async #stream(consumer: Consumer, life: { readonly isOver: boolean }): Promise<void> {
-    let left = this.random.between(1, 20);
-    const isPiped = this.random.chance(0.5);
-    const commit = isPiped ? "manual" : "read";
-    const stream = consumer.readable({ highWaterMark: 3, commit });
-    // Buffered records are dropped when the program leaves the loop.
-    const held = new PassThrough({ objectMode: true });
-    const records = isPiped ? pipeline(stream, held, () => undefined) : stream;
-    try {
-      for await (const record of records as AsyncIterable<ConsumerRecord>) {
-        if (this.random.chance(0.3)) await this.#pause();
-        this.#finish(record);
-        if (isPiped && this.random.chance(0.3)) await consumer.commit(record);
-        if (--left === 0 || life.isOver) break;
-      }
-    } finally {
-      stream.destroy();
-    }
   }
 
   #pause(): Promise<void> {

@@ -29,7 +29,7 @@ export class Committer {
     this.#core = core;
     this.queue = new CommitQueue(core);
     core.onStartToSave = () =>
-      this.#everyMs === undefined ? this.queue.saveStarts() : this.#flushSoon();
+      this.#everyMs === undefined ? this.queue.saveStarts() : this.flushSoon();
     this.#everyMs = core.options.commitEveryMs;
   }
 
@@ -39,7 +39,7 @@ export class Committer {
     if (this.#everyMs === undefined || this.#isStarted) return;
     this.#isStarted = true;
     if (this.#everyMs > 0) this.#schedule(this.#everyMs);
-    else this.#stopWatching = this.#core.onProgress(() => this.#flushSoon());
+    else this.#stopWatching = this.#core.onProgress(() => this.flushSoon());
   }
 
   stop(): void {
@@ -139,7 +139,8 @@ export class Committer {
     this.#timer = timer;
   }
 
-  #flushSoon(): void {
+  /** Like {@link flush}, but without a wait. It sends one commit at a time, and an error ends the loop. */
+  flushSoon(): void {
     this.#isFlushWanted = true;
     if (this.#isFlushing) return;
     this.#isFlushing = true;

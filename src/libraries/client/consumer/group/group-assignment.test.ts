@@ -272,9 +272,9 @@ test("members offer only the cooperative assignor by default", async () => {
 test("a transaction commits the records of a partition that is being revoked", async () => {
   const { model, clock, consumer, member, end } = await start({ commit: "manual" }, 1);
   for (let i = 0; i < 3; i++) model.log("t", 0).append([`a${i}`]);
-  await clock.wait(consumer.poll(1_000, { max: 2 }));
+  const records = await clock.wait(consumer.poll(1_000, { max: 2 }));
   const revoked = member().revoke([place(0)], "rebalance");
-  const [offset] = consumer.positionsToCommit();
+  const [offset] = consumer.positionsToCommit(records);
   assert.equal(offset?.offset, 2);
   consumer.committed([offset]);
   const next = consumer.poll(100);
@@ -287,16 +287,19 @@ test("a transaction commits the records of a partition that is being revoked", a
 test("a transaction with records of a partition that was taken away cannot be committed", async () => {
   const { model, clock, consumer, member, end } = await start({ commit: "manual" });
   for (const partition of [0, 1]) model.log("t", partition).append(["a", "b"]);
-  await clock.wait(consumer.poll(1_000));
+  const records = await clock.wait(consumer.poll(1_000));
   await clock.wait(member().revoke([place(0)], "lost"));
-  assert.throws(() => consumer.positionsToCommit(), {
-    code: "TRANSACTION_ABORTED",
-    retriable: false,
-    message: /t-0/,
-  });
+  for (let attempt = 0; attempt < 2; attempt++)
+    assert.throws(() => consumer.positionsToCommit(records), {
+      code: "TRANSACTION_ABORTED",
+      retriable: false,
+      message: /t-0/,
+    });
   // The program knows now, and continues with the other partition.
   assert.deepEqual(
-    consumer.positionsToCommit().map(({ partition }) => partition),
+    consumer
+      .positionsToCommit(records.filter(({ partition }) => partition === 1))
+      .map(({ partition }) => partition),
     [1],
   );
   await end();

@@ -3,6 +3,7 @@ import { silentLogger } from "../../../../common/logging/logger.ts";
 import { sleep } from "../../../../common/platform/waiting.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import { PartitionFailures } from "../../failures/partition-failures.ts";
+import { retryPolicyOf } from "../../failures/retry-policy.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import { TopicSelection } from "../../reading/topic-selection.ts";
 import { resolveOptions, type ConsumeOptions } from "../consumer-options.ts";
@@ -14,6 +15,8 @@ import { Committer } from "./committer.ts";
 
 /** How long the coordinator takes for a commit. */
 export const COMMIT_MS = 10;
+
+export type MemberOptions = ConsumeOptions & Parameters<typeof retryPolicyOf>[0];
 
 type CommitMode = NonNullable<ConsumeOptions["commit"]>;
 
@@ -27,8 +30,16 @@ export class MemberScene {
   readonly refusals: Error[] = [];
   readonly #lines: unknown[][];
 
-  private constructor(cluster: Cluster, given: ConsumeOptions, lines: unknown[][]) {
-    const options = resolveOptions({ group: "g", ...given }, undefined);
+  private constructor(
+    cluster: Cluster,
+    { retry, deadLetter, ...given }: MemberOptions,
+    lines: unknown[][],
+  ) {
+    const options = resolveOptions(
+      { group: "g", ...given },
+      undefined,
+      retryPolicyOf({ retry, deadLetter }),
+    );
     const metrics = cluster.metrics.addConsumer("g", undefined);
     this.core = new ConsumerCore(cluster, new TopicSelection("t"), options, metrics);
     this.#lines = lines;
@@ -45,7 +56,7 @@ export class MemberScene {
   static run(
     commit: CommitMode,
     work: (scene: MemberScene) => Promise<void> | void,
-    options: ConsumeOptions = {},
+    options: MemberOptions = {},
   ): Promise<void> {
     const world = new SimWorld({ seed: 1, network: { delayMs: [0, 0], splitProbability: 0 } });
     const whole = async (): Promise<void> => {
@@ -88,8 +99,6 @@ export class MemberScene {
     this.core.loop = {
       firstUndone: ({ partition }) => undone.get(partition),
       isAtWork,
-      isConcurrent: true,
-      bodyLocation: "",
       abandon: () => undefined,
     };
   }

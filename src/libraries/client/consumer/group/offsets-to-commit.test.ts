@@ -5,8 +5,7 @@ import { buildBatch } from "../../../../common/records/build.ts";
 import { measureChunk } from "../../reading/record-chunk.ts";
 import { AssignedPartition } from "../state/assigned-partition.ts";
 import { FetchedChunk } from "../state/fetched-chunk.ts";
-import { MemberScene } from "./member-scene.fixture.ts";
-import { limitedByLoop, offsetsToCommit, type Done } from "./offsets-to-commit.ts";
+import { offsetsToCommit, type Done } from "./offsets-to-commit.ts";
 
 const t0 = { topic: "t", partition: 0 };
 
@@ -81,38 +80,3 @@ test("the offsets of a deleted and of a re-created topic keep their ids, so that
     [done[1]],
   );
 });
-
-for (const [name, done, expected] of [
-  ["a record stops at an unfinished one", [recordAt(15)], [12]],
-  ["a record is committed if the unfinished one is named too", [recordAt(12), recordAt(15)], [16]],
-  ["a position is committed as it is", [at(16)], [16]],
-  ["a position after a record is committed as it is", [recordAt(14), at(16)], [16]],
-  ["a position does not finish the record that it names", [at(12), recordAt(15)], [12]],
-  ["a record before the committed offset commits nothing", [recordAt(5)], []],
-  [
-    "a record of another member is left to the commit",
-    [Object.assign(recordAt(15), { partition: 1 })],
-    [16],
-  ],
-  ["a record of a deleted topic is left to the commit", [recordOfFormerTopic(15)], [16]],
-  [
-    "a record commits nothing before the start is known",
-    [Object.assign(recordAt(15), { partition: 2 })],
-    [],
-  ],
-] satisfies [string, Done, number[]][]) {
-  test(`while records finish in any order, ${name}`, () =>
-    MemberScene.run("manual", (scene) => {
-      const { core } = scene;
-      const limited = () => limitedByLoop(core, done, offsetsToCommit(done));
-      scene.own(0, { topicId: PRESENT_ID }).progress.began(12);
-      scene.own(2, { wanted: { kind: "start" } });
-      scene.work(new Map());
-      assert.deepEqual(limited(), offsetsToCommit(done));
-      core.loop = { ...core.loop!, isUnordered: true };
-      assert.deepEqual(
-        limited().map(({ offset }) => offset),
-        expected,
-      );
-    }));
-}

@@ -4,7 +4,6 @@ import {
 } from "../../../../common/core/topic-partition.ts";
 import { clientError } from "../../errors.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
-import type { ConsumerCore } from "../core/consumer-core.ts";
 import type { Position } from "../consumer-options.ts";
 import { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { AnyRecord } from "../../reading/topic-decoder.ts";
@@ -32,35 +31,6 @@ export function offsetsToCommit(
     (offset) => `${nameOf(offset)} ${offset.topicId ?? ""} ${offset.leaderEpoch}`,
   );
   return highestBy(select(ofEachLog), nameOf);
-}
-
-/** Lowers the offsets after records as far as a concurrent loop has unfinished ones. Positions stay as the program has chosen them. */
-export function limitedByLoop(
-  core: ConsumerCore,
-  done: Done,
-  offsets: OffsetToCommit[],
-): OffsetToCommit[] {
-  const { loop } = core;
-  if (loop?.isUnordered !== true) return offsets;
-  const given: readonly (AnyRecord | Position)[] = Array.isArray(done) ? done : [done];
-  const byName = Map.groupBy(given, nameOf);
-  return offsets.flatMap((highest) => {
-    const named = byName.get(nameOf(highest)) ?? [];
-    const records = named.filter((one) => one instanceof ConsumerRecord);
-    const partition = core.find(highest.topic, highest.partition);
-    const isChosen = named.some(
-      (one) => !(one instanceof ConsumerRecord) && one.offset >= highest.offset,
-    );
-    if (isChosen || partition?.isOfOtherTopic(highest.topicId) !== false) return highest;
-    if (partition.wanted?.kind === "start") return [];
-    const offset = partition.progress.committableWith(
-      records.map((record) => record.offset),
-      highest.offset,
-      loop.firstNotBegun?.(partition),
-    );
-    if (offset === undefined) return [];
-    return offset === highest.offset ? highest : partition.offsetToCommit(offset);
-  });
 }
 
 function offsetAfter({

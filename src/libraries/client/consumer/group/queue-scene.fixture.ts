@@ -4,12 +4,11 @@ import { brokerError } from "../../errors.ts";
 import { OffsetCommitError } from "../../group/group-offsets.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import { topicIdOf } from "../../reading/leaders.ts";
-import type { ConsumeOptions } from "../consumer-options.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { PartitionState } from "../state/partition-state.fixture.ts";
 import { CommitQueue } from "./commit-queue.ts";
-import { MemberScene } from "./member-scene.fixture.ts";
+import { MemberScene, type MemberOptions } from "./member-scene.fixture.ts";
 
 /** How long the coordinator takes for a request. */
 export const REQUEST_MS = 10;
@@ -25,7 +24,7 @@ export function refusalOf(code: keyof typeof ErrorCode): OffsetCommitError {
   return new OffsetCommitError("g", [{ ...at(0), error }], false);
 }
 
-interface QueueOptions extends ConsumeOptions {
+interface QueueOptions extends MemberOptions {
   readonly protocol?: Membership["protocol"];
 }
 

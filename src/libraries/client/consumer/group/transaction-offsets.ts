@@ -1,23 +1,19 @@
 import { backoffMs, RETRY_BACKOFF } from "../../../../common/wire/backoff.ts";
+import { smallest } from "../../../../common/core/lists.ts";
+import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
+import { clientError, type KafkaError } from "../../errors.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
-import { failedTransactions } from "../../reading/failed-transactions.ts";
+import type { AnyRecord } from "../../reading/topic-decoder.ts";
 import { TransactionReads } from "../../reading/transaction-reads.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
-import type { TransactionOffer } from "../state/partition-progress.ts";
 import type { CommitQueue } from "./commit-queue.ts";
-import { checkChosenOffset, warnIfSkipping } from "./skipped-records.ts";
+import { offsetsToCommit } from "./offsets-to-commit.ts";
 
-/** What is known of a transaction that has got the offset after a whole batch. */
-interface BatchOffer {
-  /** Whether an earlier transaction of the same call has committed that offset. */
-  readonly isRepeated: boolean;
-  readonly written: { readonly records: number };
-  /** The count of failed transactions at its commit. */
-  failures: number;
-}
+const NAME_THEM =
+  "Pass the records of this transaction: commitOffsets(consumer, { records }). Include those that you have skipped, and repeat a transaction that has failed.";
 
-/** Gives a consumer's positions to transactions, and keeps the consumer from delivering records that a transaction has committed. */
+/** Gives a consumer's offsets to transactions, and keeps the consumer from delivering records that a transaction has committed. */
 export class TransactionOffsets {
   readonly #core: ConsumerCore;
   readonly #queue: CommitQueue;
@@ -26,14 +22,70 @@ export class TransactionOffsets {
     OffsetToCommit,
     { partition: AssignedPartition; seeks: number }
   >();
-  readonly #batchOffers = new WeakMap<TransactionOffer, BatchOffer>();
-  /** How many transactions the program has been seen to run for a batch. */
-  #transactionsPerBatch: "one" | "several" | undefined;
-  #hasWarned = false;
 
   constructor(core: ConsumerCore, queue: CommitQueue) {
     this.#core = core;
     this.#queue = queue;
+  }
+
+  /**
+   * **A transaction commits only the records that it names.** Without `records`, it names those that its function has read, or else the
+   * loop's single current record.
+   */
+  offsetsOf(records: readonly AnyRecord[] | undefined): OffsetToCommit[] {
+    if (this.#core.options.commit !== "manual") {
+      throw clientError(
+        "INVALID_ARGUMENT",
+        "offsets of a transaction must not be committed outside of it as well",
+        { remedy: 'Consume with { commit: "manual" }.' },
+      );
+    }
+    const lost = [...this.#core.lost.values()];
+    this.#core.lost.clear();
+    if (lost.length > 0) {
+      const reads = TransactionReads.current;
+      const isReadAgain = lost.every((partition) => reads?.has(partition) === true);
+      throw takenAway(lost.map(({ name }) => name).join(", "), isReadAgain);
+    }
+    return this.offer(records === undefined ? this.#afterReads() : this.#after(records));
+  }
+
+  #afterReads(): OffsetToCommit[] {
+    const core = this.#core;
+    const reads = TransactionReads.current;
+    if (reads?.hasLeftLoop === true) {
+      const message =
+        "a loop was left before commitOffsets, so it is unknown whether its last record was processed";
+      throw clientError("INVALID_ARGUMENT", message, { remedy: NAME_THEM });
+    }
+    const offsets = core.handedOutOffsets();
+    for (const position of offsets) {
+      const partition = core.assigned(position);
+      const first = reads?.firstOf(partition) ?? core.loop?.currentOffset?.(partition);
+      checkNamed(partition, Math.min(first ?? Infinity, position.offset));
+    }
+    return offsets;
+  }
+
+  #after(records: readonly AnyRecord[]): OffsetToCommit[] {
+    const offsets = offsetsToCommit(records, (all) => this.#queue.identify(all));
+    const byName = Map.groupBy(records, (one) => topicPartitionName(one.topic, one.partition));
+    for (const { topic, partition: index, offset: end } of offsets) {
+      const name = topicPartitionName(topic, index);
+      const partition = this.#core.partitions.get(name);
+      if (partition === undefined || partition.wanted?.kind === "start")
+        throw takenAway(name, false);
+      const named = new Set(byName.get(name)?.map(({ offset }) => offset));
+      const first = smallest([...named], Infinity);
+      if (!partition.progress.allowsCommit(first + 1)) {
+        const message = `${name}@${first} is already committed, so the transaction would repeat its results`;
+        throw clientError("INVALID_ARGUMENT", message, {
+          remedy: "Name each record in one transaction.",
+        });
+      }
+      checkNamed(partition, end, named);
+    }
+    return offsets;
   }
 
   offer(positions: readonly OffsetToCommit[]): OffsetToCommit[] {
@@ -41,8 +93,6 @@ export class TransactionOffsets {
     for (const offset of offsets) {
       const partition = this.#core.assigned(offset);
       this.#offered.set(offset, { partition, seeks: partition.seeks });
-      this.#warnIfBehind(partition, offset.offset);
-      warnIfSkipping(this.#core, partition, this.#doneOffset(partition));
     }
     return offsets;
   }
@@ -61,52 +111,6 @@ export class TransactionOffsets {
       // A `break` before the end of the transaction has put the records back.
       if (partition.position < stored.offset) this.#core.seek(partition, stored.offset);
     }
-  }
-
-  /** Checks offsets that the program has chosen. Returns the function to call when they are committed. */
-  watch(offsets: readonly OffsetToCommit[], written = { records: Infinity }): () => void {
-    const core = this.#core;
-    const offers = new Map<AssignedPartition, TransactionOffer>();
-    for (const chosen of offsets) {
-      const partition = core.find(chosen.topic, chosen.partition);
-      if (partition === undefined) continue;
-      const isRepeated = this.#checkRepeated(partition, chosen.offset);
-      const offer = partition.progress.offer(chosen);
-      offers.set(partition, offer);
-      if (this.#offered.has(chosen))
-        this.#batchOffers.set(offer, { isRepeated, written, failures: Infinity });
-      else {
-        const doneOffset = this.#doneOffset(partition);
-        checkChosenOffset(core, partition, { offset: chosen.offset, doneOffset });
-      }
-    }
-    return () => {
-      for (const [partition, offer] of offers) {
-        partition.progress.offerCommitted(offer);
-        const batchOffer = this.#batchOffers.get(offer);
-        if (batchOffer !== undefined) batchOffer.failures = failedTransactions.count;
-      }
-    };
-  }
-
-  /** A call with several records has returned. */
-  batchSucceeded({ progress }: AssignedPartition): void {
-    if (progress.lastOffer?.isCommitted === true) this.#transactionsPerBatch ??= "one";
-  }
-
-  /**
-   * A call with `count` records has thrown. Says whether a transaction has committed their offset, although it had the results of
-   * only some. If the very first transaction is followed by the error, the program has not yet shown how many it runs.
-   */
-  hasPassedRecords({ progress }: AssignedPartition, count: number): "yes" | "perhaps" | "no" {
-    const { lastOffer } = progress;
-    const offer = lastOffer && this.#batchOffers.get(lastOffer);
-    if (offer === undefined || (lastOffer?.isCommitted !== true && !offer.isRepeated)) return "no";
-    if (this.#transactionsPerBatch === "several") return "yes";
-    const looksPartial = this.#transactionsPerBatch !== "one" && offer.written.records < count;
-    const hasFailedSince = failedTransactions.count > offer.failures;
-    if (looksPartial && hasFailedSince) return "yes";
-    return looksPartial || hasFailedSince ? "perhaps" : "no";
   }
 
   /**
@@ -140,45 +144,18 @@ export class TransactionOffsets {
     }
     return undefined;
   }
+}
 
-  /** Where the records of the calling transaction begin. */
-  #doneOffset(partition: AssignedPartition): number {
-    return TransactionReads.current?.firstOf(partition) ?? this.#core.doneOffset(partition);
-  }
+/** Throws if a commit of `end` would pass a delivered record that is not named. */
+function checkNamed(partition: AssignedPartition, end: number, named?: ReadonlySet<number>): void {
+  const omitted = partition.progress.delivered?.firstOmitted(end, named);
+  if (omitted === undefined) return;
+  const message = `the transaction would also commit ${partition.name}@${omitted}, which it does not name`;
+  throw clientError("INVALID_ARGUMENT", message, { remedy: NAME_THEM });
+}
 
-  /** This shows the mistake in the first batch of a program, before a failure makes it repeat results. */
-  #checkRepeated(partition: AssignedPartition, offset: number): boolean {
-    const { lastOffer } = partition.progress;
-    const isRepeated = lastOffer?.isCommitted === true && lastOffer.offset.offset === offset;
-    if (!isRepeated || this.#core.loop?.caller?.partition !== partition) return false;
-    this.#transactionsPerBatch = "several";
-    this.#core.cluster.logger.warn(
-      "an earlier transaction has committed the whole batch or record of this call, so a crash would not run the rest again",
-      {
-        group: this.#core.options.group,
-        partition: partition.name,
-        remedy: "Use one transaction for each batch, or forEach with one for each record.",
-      },
-    );
-    return true;
-  }
-
-  #warnIfBehind(partition: AssignedPartition, offset: number): void {
-    const { loop, cluster, options } = this.#core;
-    const isInProcess =
-      loop?.isConcurrent === true &&
-      offset < partition.position &&
-      offset !== loop.caller?.endOffset;
-    const isPutBack = offset <= (TransactionReads.current?.firstOf(partition) ?? -1);
-    if (this.#hasWarned || (!isInProcess && !isPutBack)) return;
-    this.#hasWarned = true;
-    cluster.logger.warn(
-      "the offsets of a transaction leave out records that the program has got; if it has their results, these will be written twice",
-      {
-        group: options.group,
-        remedy:
-          "Process one record or batch of a partition at a time, and call commitOffsets before you leave the loop.",
-      },
-    );
-  }
+/** The next owner reads uncommitted records again, so their results must not be committed here. */
+function takenAway(names: string, retriable: boolean): KafkaError {
+  const message = `the group took ${names} away while records were processed; another member reads them again, unless their topic was deleted`;
+  return clientError("TRANSACTION_ABORTED", message, { retriable });
 }

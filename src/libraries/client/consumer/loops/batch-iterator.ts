@@ -1,3 +1,4 @@
+import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
 import { BatchLoop } from "../../reading/batch-loop.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
@@ -9,6 +10,8 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
   readonly #undone = new Map<AssignedPartition, number>();
   /** `seeks` of these partitions when their first record was taken. */
   readonly #seeks = new Map<AssignedPartition, number>();
+  /** The partitions of the batch that {@link byPartition} has not handed out. */
+  readonly #withheld = new Set<AssignedPartition>();
   readonly #byName = new Map<string, AssignedPartition>();
   /** Where the last record came from: consecutive records mostly come from the same partition. */
   #last: AssignedPartition | undefined;
@@ -21,6 +24,29 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
 
   firstUndone(partition: AssignedPartition): number | undefined {
     return this.#undone.get(partition) ?? this.taker.firstUndone(partition);
+  }
+
+  override firstExcluded(partition: AssignedPartition): number | undefined {
+    return this.#withheld.has(partition)
+      ? this.#undone.get(partition)
+      : super.firstExcluded(partition);
+  }
+
+  /** Hands out the present batch in lists of one partition. Each counts as processed when the next is asked for. */
+  *byPartition(batch: readonly ConsumerRecord[]): Generator<ConsumerRecord[]> {
+    const { core } = this.owner;
+    const lists = Map.groupBy(batch, (one) => topicPartitionName(one.topic, one.partition));
+    for (const partition of this.#undone.keys()) this.#withheld.add(partition);
+    for (const partition of this.#withheld) {
+      this.#withheld.delete(partition);
+      core.confirmSession?.();
+      const seeks = this.#seeks.get(partition)!;
+      if (core.isStopping) core.leaveAt(partition, this.#undone.get(partition)!, seeks);
+      else if (!partition.isGone && partition.seeks === seeks)
+        yield lists.get(partition.name) ?? [];
+      this.#undone.delete(partition);
+      if (core.watchesProgress) core.progressed();
+    }
   }
 
   protected add(record: ConsumerRecord): void {
@@ -50,6 +76,7 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
   }
 
   protected gathered(): ConsumerRecord[] {
+    this.owner.core.confirmSession?.();
     for (const [partition, seeks] of this.#seeks) {
       if (!partition.isGone && partition.seeks === seeks) continue;
       this.#undone.delete(partition);

@@ -15,23 +15,25 @@ import type { AssignedPartition } from "../state/assigned-partition.ts";
 
 /** Applies `onDecodeError` of a consumer. After an error the next loop begins with the record. */
 export class ConsumerDecoding extends RecordDecoding<AssignedPartition, ConsumerRecord> {
-  /** Whether the next rerun causes a warning. */
-  warnsOfRerun: boolean;
-  /** Set by a worker. It gets the letters in a topic that only `onDecodeError` names. */
-  onLetter: LetterListener | undefined;
   /** The copies that an asynchronous codec is decoding. */
   readonly pendingCopies = new Map<ConsumerRecord, Promise<unknown>>();
   readonly #core: ConsumerCore;
+  /** Set for a worker. It gets the letters in a topic that only `onDecodeError` names. */
+  readonly #onLetter: LetterListener | undefined;
   readonly #handover: RerunHandover;
   readonly #deadLetters: DeadLetterTopic | undefined;
   /** The errors of records for the topic `deadLetter`. The loop writes their letters, so that only their partitions wait. */
   #errors: WeakMap<ConsumerRecord, RecordDecodeError> | undefined;
 
-  constructor(core: ConsumerCore, deadLetters: DeadLetterTopic | undefined) {
+  constructor(
+    core: ConsumerCore,
+    deadLetters: DeadLetterTopic | undefined,
+    onLetter?: LetterListener,
+  ) {
     super(core);
     this.#core = core;
     this.#handover = new RerunHandover(core);
-    this.warnsOfRerun = core.selection.names?.length !== 1;
+    this.#onLetter = onLetter;
     this.#deadLetters = deadLetters;
   }
 
@@ -48,7 +50,6 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
       return false;
     }
     if (this.#handover.holds(partition, record)) return false;
-    if (this.warnsOfRerun) this.#warnOfRerun(record);
     return super.decode(partition, record);
   }
 
@@ -73,20 +74,6 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
   #track(copy: ConsumerRecord, decoding: Promise<void> | undefined): Promise<void> | undefined {
     if (decoding !== undefined) this.pendingCopies.set(copy, decoding);
     return decoding?.finally(() => this.pendingCopies.delete(copy));
-  }
-
-  #warnOfRerun({ topic, origin }: ConsumerRecord): void {
-    this.warnsOfRerun = false;
-    this.#core.cluster.logger.warn(
-      "a rerun has the name of the dead letter topic, so a function that chooses by record.topic drops it",
-      {
-        group: this.#core.options.group,
-        topic,
-        origin: `${origin.topic}-${origin.partition}@${origin.offset}`,
-        remedy:
-          "Use kafka.worker, whose reruns keep their topic, or choose by record.origin.topic.",
-      },
-    );
   }
 
   /** The error of a record that the loop has got although it cannot be decoded. */
@@ -130,7 +117,7 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
       this.#core.putBack(partition, record.offset);
       throw thrown;
     }
-    const isOfWorker = this.onLetter !== undefined && onDecodeError !== "skip";
+    const isOfWorker = this.#onLetter !== undefined && onDecodeError !== "skip";
     this.#core.cluster.logger[isOfWorker ? "error" : "warn"]("a record cannot be decoded", {
       topic: partition.topic,
       partition: partition.partition,
@@ -140,8 +127,9 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
       goesTo: onDecodeError === "skip" ? "nowhere" : onDecodeError.deadLetter,
       ...(isOfWorker && { remedy: remedyIn(thrown.cause) }),
     });
-    if (onDecodeError === "skip" || this.#deadLetters === undefined) return false;
-    return this.#sendTo(this.#deadLetters, partition, thrown);
+    if (this.#deadLetters !== undefined) return this.#sendTo(this.#deadLetters, partition, thrown);
+    partition.progress.passedOver(record.offset);
+    return false;
   }
 
   async #sendTo(
@@ -155,7 +143,8 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
       this.#core.putBack(partition, error.offset);
       throw thrown;
     }
-    await this.onLetter?.({ record: error.record, error, attempts: 1 });
+    await this.#onLetter?.({ record: error.record, error, attempts: 1 });
+    if (partition.position > error.offset) partition.progress.passedOver(error.offset);
     return false;
   }
 }

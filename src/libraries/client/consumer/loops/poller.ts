@@ -26,9 +26,7 @@ const maxWait = duration();
 
 /** Implements `poll`. Records count as processed with the next call. */
 export class Poller implements ConsumerLoop {
-  readonly isConcurrent = false;
   readonly isPolled = true;
-  readonly bodyLocation = "";
   readonly #owner: ConsumerLoopOwner;
   readonly #taker: ConsumerRecordTaker;
   readonly #undone = new Map<AssignedPartition, number>();

@@ -98,7 +98,7 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   bufferedBytes = 0;
   /** Whether it is in the buffer's queue of partitions with records. */
   isQueued = false;
-  /** Whether `forEach` is processing a record of it, and takes no other. */
+  /** Whether a call is processing a record of it, so that no other is taken. */
   isHeld = false;
   /** Whether it is held because a record waits for a retry. Like a paused partition, it then leaves the buffer to others. */
   isBlocked = false;

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { PartitionFailures } from "../../failures/partition-failures.ts";
 import { retryPolicyOf } from "../../failures/retry-policy.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
+import { DeliveredRecords } from "./delivered-records.ts";
 import type { PartitionProgress } from "./partition-progress.ts";
 import type { Ticket } from "./unfinished-records.ts";
 
@@ -12,8 +13,6 @@ const at = (offset: number) => ({ topic: "t", partition: 0, offset, leaderEpoch:
 class Story {
   readonly partition = new AssignedPartition(at(0), undefined);
   readonly progress: PartitionProgress = this.partition.progress;
-  /** The offset of the last `commit(record)`. */
-  committed: number | undefined;
   readonly #tickets = new Map<number, Ticket>();
 
   readonly #steps: Readonly<Record<string, (offset: number) => unknown>> = {
@@ -25,9 +24,7 @@ class Story {
     },
     succeed: (offset) => (this.progress.succeeded(offset), this.#end(offset)),
     letter: (offset) => (this.progress.passedOver(offset), this.#end(offset)),
-    fail: (offset) => this.progress.failed(offset),
     leave: (offset) => this.progress.left(this.#tickets.get(offset)!),
-    commit: (offset) => (this.committed = this.progress.committableWith([offset], offset + 1)),
     store: (offset) => this.progress.stored(at(offset), 0, false),
     storeTruncated: (offset) => this.progress.stored(at(offset), 0, true),
     find: (offset) => this.progress.found(at(offset)),
@@ -39,6 +36,7 @@ class Story {
 
   /** The steps are separated by commas, and each is a verb with its offsets. */
   constructor(steps: string) {
+    this.progress.delivered = new DeliveredRecords();
     for (const step of steps.split(", ").filter(Boolean)) {
       const [verb = "", ...offsets] = step.split(" ");
       for (const offset of offsets.length > 0 ? offsets : [0]) this.#steps[verb]!(Number(offset));
@@ -69,23 +67,6 @@ table(
     ["take 0 1, leave 0, endLoop, take 0 1, succeed 0 1", 2],
   ],
 );
-
-table("commit(record) passes only finished and named records", ({ committed }) => committed, [
-  ["take 0 1 2, commit 0", 1],
-  ["take 0 1 2, commit 1", 0],
-  ["take 0 1 2, commit 1 0", 2],
-  ["take 0 1 2, commit 2, succeed 2 1, commit 0", 3],
-  ["take 0 1 2, commit 1, fail 1, commit 2 0", 1],
-  ["take 0 1 2, succeed 1 2, commit 0", 1],
-  ["inherit 1, take 1 2, commit 2", undefined],
-  // A record that was named before a seek or the end of a loop is a new one afterwards.
-  ["take 0 1, commit 0, succeed 0 1, seek 0, take 0 1, commit 1", 0],
-  ["take 0 1, succeed 0 1, commit 0, seek 0, take 0 1, commit 1", 0],
-  ["take 0 1, commit 0, endLoop, take 0 1, commit 1", 0],
-  ["take 0, seek 0, take 0, commit 0", 0],
-  ["take 0 1 2, succeed 0 1 2, commit 2, seek 0, take 0 1 2, succeed 0 1 2, commit 0", 1],
-  ["take 0 1 2, succeed 0 1 2, seek 0, commit 2, take 0 1 2, succeed 0 1 2, commit 0", 1],
-]);
 
 table(
   "a commit goes back only after a seek back or a loss of records",
@@ -123,7 +104,6 @@ table(
     ["take 0, succeed 0, store 1", true],
     ["take 0 1, succeed 0 1, store 1", false],
     ["take 0 1, succeed 1 0, store 1", false],
-    ["take 0 1, commit 1, succeed 1", true],
     ["take 0 1, succeed 0 1, transact 2", true],
     ["take 0 1, succeed 0 1, transact 1", false],
     ["take 0, succeed 0, transact 5, take 1, succeed 1", false],
@@ -167,18 +147,16 @@ table(
 );
 
 table(
-  "the records whose results a failed transaction would lose are counted",
-  ({ progress }) => progress.pending?.countBefore(9),
+  "the delivered records that are not committed are known",
+  ({ progress }) => progress.delivered?.firstOmitted(9, new Set([5])),
   [
-    ["take 4 5 7", 3],
-    ["take 4 5 6, store 3", 3],
-    ["take 4 5 6, store 5", 2],
+    ["take 4 5 7", 4],
+    ["take 4 5 7, store 5", 7],
     ["take 4 5 6, store 7", undefined],
-    ["take 4 5 6, transact 6", 1],
-    ["take 4 5 6, letter 4", 2],
-    ["take 4 5 6, letter 5", 3],
+    ["take 4, letter 4, take 5 6", 6],
     ["take 4 5 6, seek 4", undefined],
-    ["take 4 5 6, seek 5, take 5", 2],
+    ["take 4 5 6, seek 5, take 5", 4],
+    ["take 4, seek 5, take 5 6", 6],
   ],
 );
 
@@ -195,10 +173,10 @@ test("a member that has left its group without a loop continues with its former 
       [
         progress.mayCommitBack,
         progress.start,
-        progress.pending?.countBefore(9),
+        progress.delivered?.firstOmitted(9),
         progress.isHandledCommitted(4),
       ],
-      [mayCommitBack, at(2), 1, false],
+      [mayCommitBack, at(2), 4, false],
     );
   }
 });
@@ -238,11 +216,10 @@ test("a seek forgets the failures that it skips", () => {
   assert.equal(failures.report(0).failure?.offset, 2);
 });
 
-test("an offer counts as committed only after its transaction, and one that passes no record leaves them pending", () => {
+test("an offer counts as committed only after its transaction", () => {
   const { progress } = new Story("take 4 5");
-  const { pending } = progress;
   const offer = progress.offer(at(4));
   assert.equal(offer.isCommitted, false);
   progress.offerCommitted(offer);
-  assert.ok(offer.isCommitted && progress.pending === pending);
+  assert.ok(offer.isCommitted);
 });

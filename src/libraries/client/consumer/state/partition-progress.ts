@@ -1,7 +1,7 @@
 import { parseCommitNote } from "../../failures/commit-note.ts";
 import type { PartitionFailures } from "../../failures/partition-failures.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
-import { PendingRecords } from "./pending-records.ts";
+import type { DeliveredRecords } from "./delivered-records.ts";
 import { UnfinishedRecords, type Ticket } from "./unfinished-records.ts";
 
 /** A commit as the coordinator has it. The offset is -1 without one. */
@@ -28,15 +28,15 @@ export interface TransactionOffer {
  * 4. When the loop ends, the position returns to the offset of {@link giveBack}, so that the first reason applies again.
  */
 export class PartitionProgress {
-  /** Set with the option `retry` or `deadLetter`. */
+  /** Set if failed records are retried. */
   readonly failures: PartitionFailures | undefined;
+  /** Set if the program may commit in transactions of its own. */
+  delivered: DeliveredRecords | undefined;
   readonly #reader: { readonly position: number };
 
   readonly #unfinished = new UnfinishedRecords();
   readonly #leftTickets: Ticket[] = [];
   #firstLeft = Infinity;
-  /** The unfinished offsets that the program has passed to `commit`. */
-  #named: Set<number> | undefined;
   #handledEnd = -1;
   #passedEnd = -1;
   /** The log has no record for the program between this offset and the position. */
@@ -46,8 +46,7 @@ export class PartitionProgress {
   #committedAtMs = -Infinity;
   #mayCommitBack = false;
   #uncommittedFrom = -1;
-  #pending: PendingRecords | undefined;
-  /** The highest offset that the program has asked to commit, in a transaction or among unfinished records. */
+  /** The offset that the last transaction has committed. */
   #askedEnd = -1;
   #lastOffer: TransactionOffer | undefined;
   #start: OffsetToCommit | undefined;
@@ -63,27 +62,6 @@ export class PartitionProgress {
   /** The offset before which all records are done. `undoneInLoop` is the first unfinished offset that only the loop knows. */
   committable(undoneInLoop = Infinity): number {
     return Math.min(this.#reader.position, this.#unfinished.lowest, undoneInLoop);
-  }
-
-  /**
-   * **`commit(record)` never passes an unfinished record.** The named records count as finished. The commit stops at the first other
-   * one, and a later commit makes up for that. Returns `undefined` if there is nothing new to commit.
-   */
-  committableWith(
-    named: readonly number[],
-    end: number,
-    undoneInLoop = Infinity,
-  ): number | undefined {
-    const { position } = this.#reader;
-    if (end <= position) this.#askedEnd = Math.max(this.#askedEnd, end);
-    const all = (this.#named ??= new Set());
-    const offsets = this.#unfinished.offsets();
-    for (const offset of named) if (offsets.includes(offset)) all.add(offset);
-    // An offset that a seek has repeated stands for two records.
-    const first = offsets.find((one, index) => !all.has(one) || one === offsets[index + 1]);
-    const limit = Math.min(first ?? Infinity, undoneInLoop, position);
-    const offset = Math.min(Math.max(end, this.#askedEnd), limit);
-    return this.allowsCommit(offset) ? offset : undefined;
   }
 
   /** Only a seek or a reset moves a committed offset back. Otherwise the group would lose its progress, and repeat records. */
@@ -112,8 +90,7 @@ export class PartitionProgress {
   taken(offset: number): void {
     this.#emptyFrom = offset + 1;
     if (this.#uncommittedFrom < 0) this.#uncommittedFrom = offset;
-    if (this.#pending === undefined) this.#pending = new PendingRecords(offset);
-    else this.#pending.add(offset);
+    this.delivered?.add(offset);
   }
 
   /** The record, or the batch that it begins, is unfinished. Returns the ticket for {@link ended} or {@link left}. */
@@ -137,20 +114,14 @@ export class PartitionProgress {
     this.#handledEnd = end;
   }
 
-  /** The record has failed, even if the program has passed it to `commit`. */
-  failed(offset: number): void {
-    this.#named?.delete(offset);
-  }
-
   /** The record is done without the program: it has a dead letter, or is an entry of the dead letter topic for others. */
   passedOver(offset: number): void {
     this.#passedEnd = Math.max(this.#passedEnd, offset + 1);
-    if (this.#pending?.countBefore(offset) === 0) this.#endPending(offset + 1);
+    this.delivered?.dropFrom(offset);
   }
 
   /** Commits may pass the record. */
   ended(ticket: Ticket): void {
-    this.#named?.delete(ticket.offset);
     this.#unfinished.delete(ticket);
   }
 
@@ -165,7 +136,6 @@ export class PartitionProgress {
     const { lowest } = this.#unfinished;
     this.#forgetLeft();
     this.#unfinished.clear();
-    this.#named = undefined;
     return lowest;
   }
 
@@ -206,12 +176,13 @@ export class PartitionProgress {
     this.#forgetLeft();
     this.failures?.forgetBefore(offset);
     if (offset < this.#reader.position) this.#mayCommitBack = true;
+    else this.delivered?.dropBefore(offset);
   }
 
   movedTo(offset: number): void {
     this.#emptyFrom = offset;
     if (offset <= this.#uncommittedFrom) this.#uncommittedFrom = -1;
-    if (offset <= (this.#pending?.fromOffset ?? -1)) this.#pending = undefined;
+    this.delivered?.dropFrom(offset);
     this.#askedEnd = Math.min(this.#askedEnd, offset);
     this.#handledEnd = Math.min(this.#handledEnd, offset);
     this.#passedEnd = Math.min(this.#passedEnd, offset);
@@ -225,7 +196,7 @@ export class PartitionProgress {
   /** The member has the partition again, after it has left its group because no loop was running. */
   continueFrom(before: PartitionProgress, wasMoved: boolean): void {
     this.#start = before.#start;
-    this.#pending = before.#pending;
+    this.delivered = before.delivered;
     this.#handledEnd = before.#handledEnd;
     this.#mayCommitBack = before.#mayCommitBack || wasMoved;
   }
@@ -268,7 +239,7 @@ export class PartitionProgress {
     this.renewed(nowMs);
     if (offset > this.#uncommittedFrom)
       this.#uncommittedFrom = offset < this.#reader.position ? offset : -1;
-    this.#endPending(offset);
+    this.delivered?.dropBefore(offset);
   }
 
   renewed(nowMs: number): void {
@@ -314,7 +285,6 @@ export class PartitionProgress {
     const { offset } = offer.offset;
     offer.isCommitted = true;
     this.#askedEnd = Math.min(offset, this.#reader.position);
-    this.#endPending(offset);
   }
 
   /** A new call of the program's function begins, or the outcome of the last one is known. */
@@ -325,16 +295,6 @@ export class PartitionProgress {
   /** The last offset that a transaction got since {@link forgetOffer}. */
   get lastOffer(): TransactionOffer | undefined {
     return this.#lastOffer;
-  }
-
-  /** Unlike {@link uncommittedFrom}, this also follows the offsets that the program chooses for transactions. */
-  get pending(): PendingRecords | undefined {
-    return this.#pending;
-  }
-
-  #endPending(offset: number): void {
-    if (this.#pending === undefined || offset <= this.#pending.fromOffset) return;
-    this.#pending = offset < this.#reader.position ? this.#pending.from(offset) : undefined;
   }
 
   #forgetLeft(): void {

@@ -1,7 +1,8 @@
 import { sendOptions, type ProducerEngine, type SendOptions } from "../engine/engine.ts";
 import type { GroupMetadata, OffsetToCommit } from "../../group/membership.ts";
-import type { Named, TypeOf } from "../../options/kind.ts";
-import { duration, abortSignal } from "../../options/kinds.ts";
+import { kind, type Kind, type Named, type TypeOf } from "../../options/kind.ts";
+import { duration, abortSignal, isObject, listOf, wrongType } from "../../options/kinds.ts";
+import type { AnyRecord } from "../../reading/topic-decoder.ts";
 import { declareOptions } from "../../options/options.ts";
 import { errorOf } from "../records/producer-error.ts";
 import type {
@@ -16,8 +17,8 @@ import type { TransactionManager } from "./transaction-manager.ts";
 export type OffsetSource =
   | {
       groupMetadata(): GroupMetadata;
-      /** The offsets after the last records that the program got, by partition. */
-      positionsToCommit(): readonly OffsetToCommit[];
+      /** The offsets after the records that the transaction names, by partition. */
+      positionsToCommit(records?: readonly AnyRecord[]): readonly OffsetToCommit[];
       /** Called after the transaction was committed. */
       committed?(offsets: readonly OffsetToCommit[]): void;
     }
@@ -33,11 +34,33 @@ export const endOptions = declareOptions({
 /** The timeout and abort signal for ending a transaction. */
 export interface EndOptions extends TypeOf<typeof endOptions>, Named {}
 
+const consumedRecord: Kind<AnyRecord> = kind("a consumed record", (value, path) =>
+  isObject(value) && "valueBytes" in value
+    ? undefined
+    : wrongType(path, value, "a consumed record"),
+);
+
+export const commitOffsetsOptions = declareOptions({
+  /**
+   * The consumer's records that this transaction finishes, including those that it skips. Default: those that the transaction's
+   * function has read, or else the single current record of a loop.
+   */
+  records: listOf(consumedRecord),
+  ...endOptions.fields,
+});
+
+/** The records whose offsets a transaction commits, and the bounds of the wait. */
+export interface CommitOffsetsOptions extends TypeOf<typeof commitOffsetsOptions>, Named {}
+
 /** The producer, as its transactions see it. */
 export interface TransactionOwner {
   readonly engine: ProducerEngine;
   readonly manager: TransactionManager;
-  commitOffsets(source: OffsetSource, options: EndOptions): Promise<void>;
+  commitOffsets(
+    source: OffsetSource,
+    records: readonly AnyRecord[] | undefined,
+    options: EndOptions,
+  ): Promise<void>;
   commit(options: EndOptions): Promise<void>;
   abort(options: EndOptions): Promise<void>;
 }
@@ -131,12 +154,13 @@ export class Transaction {
 
   /**
    * Commits the offsets of a group with the transaction (KIP-447). The consumer must not commit them itself. Rejects if
-   * the group has moved on without the consumer; then the transaction can only be aborted.
+   * the group has moved on without the consumer; then the transaction can only be aborted. Rejects with `INVALID_ARGUMENT` if the
+   * consumer has delivered an earlier record that is neither committed nor among the `records`.
    */
-  async commitOffsets(source: OffsetSource, options?: EndOptions): Promise<void> {
-    const bounds = endOptions.read(options);
+  async commitOffsets(source: OffsetSource, options?: CommitOffsetsOptions): Promise<void> {
+    const { records, ...bounds } = commitOffsetsOptions.read(options);
     this.#checkOpen();
-    await this.#owner.commitOffsets(source, bounds);
+    await this.#owner.commitOffsets(source, records, bounds);
   }
 
   /** Sends remaining records and makes everything visible. Rejects if any of it failed; then abort. */

@@ -45,9 +45,7 @@ export class Dispatcher {
     run.core.loop = {
       firstUndone: (partition) => ledger.firstUndone(partition),
       isAtWorkOn: ({ name }) => this.#hasSlot(name),
-      isConcurrent: true,
       isAtWork: false,
-      bodyLocation: "",
       abandon: () => undefined,
     };
   }

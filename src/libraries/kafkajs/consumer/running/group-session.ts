@@ -3,6 +3,7 @@ import { resolveOptions } from "../../../client/consumer/consumer-options.ts";
 import { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
 import type { ReadHistory } from "../../../client/consumer/state/read-history.ts";
 import { RecordRetries } from "../../../client/failures/record-retries.ts";
+import { retryPolicyOf } from "../../../client/failures/retry-policy.ts";
 import { ClassicMember } from "../../../client/group/classic/classic-member.ts";
 import type {
   JoinedGeneration,
@@ -125,9 +126,9 @@ export class GroupSession implements MembershipListener, RawAssignors {
         fetchMaxBytes,
         fetchPartitionMaxBytes,
         prefetchMaxBytes: Math.max(BUFFER_BYTES, fetchMaxBytes),
-        ...consumer.failures,
       },
       cluster.rack,
+      retryPolicyOf(consumer.failures ?? {}),
     );
     // The core needs a selection only for codecs. A list could not be empty, as a subscription of kafkajs can.
     const selection = TopicSelection.forConsumer(/.*/, cluster);

@@ -94,13 +94,13 @@ export class HandlerCall {
     if (isWatched) instrumentation.emit(events.START_BATCH_PROCESS, batch.summary());
     if (isEmpty) this.#ledger.resolve(this.#entry, batch.end);
     else if (eachMessage) await this.#eachMessage(eachMessage);
-    else if (eachBatch) await this.#eachBatch(eachBatch);
+    else if (eachBatch && core.confirmSession()) await this.#eachBatch(eachBatch);
     const duration = Math.round(this.#nowMs() - beganMs);
     if (isWatched) instrumentation.emit(events.END_BATCH_PROCESS, { ...batch.summary(), duration });
   }
 
   async #eachMessage(handler: EachMessageHandler): Promise<void> {
-    const { controls, settings } = this.#run;
+    const { core, controls, settings } = this.#run;
     const assigned = this.#partition;
     const { topic, partition, name } = assigned;
     const batch = this.#batch;
@@ -108,7 +108,8 @@ export class HandlerCall {
     const heartbeat = this.#heartbeat;
     const pause = this.#pause;
     for (let message = batch.next(); message !== undefined; message = batch.next()) {
-      if (!controls.isRunning || assigned.isRevoked || assigned.isGone) return;
+      if (!core.confirmSession() || !controls.isRunning || assigned.isRevoked || assigned.isGone)
+        return;
       if (controls.seeks.has(name) || controls.pauses.has(assigned)) return;
       this.#hasRecords = true;
       // The handler may change the message.

@@ -1,7 +1,6 @@
 import type { Deadline } from "../../../client/cluster/deadline.ts";
 import { CommitQueue, isTransient } from "../../../client/consumer/group/commit-queue.ts";
 import { TransactionOffsets } from "../../../client/consumer/group/transaction-offsets.ts";
-import { checkChosenOffset } from "../../../client/consumer/group/skipped-records.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import { KafkaError } from "../../../client/errors.ts";
 import { OffsetCommitError } from "../../../client/group/group-offsets.ts";
@@ -293,11 +292,6 @@ export class OffsetLedger {
       const known = this.#run.core.find(topic, partition);
       if (known?.isOfOtherTopic(topicId) !== false) continue;
       if (this.#run.retries !== undefined) this.#noteOffer(known, sent);
-      // A running handler may resolve its records before their transaction, so they do not count as done.
-      checkChosenOffset(this.#run.core, known, {
-        offset,
-        doneOffset: known.isHeld ? 0 : known.position,
-      });
       this.#noteCommitted(known, offset);
     }
   }

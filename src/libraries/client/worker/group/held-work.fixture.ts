@@ -1,37 +1,60 @@
 import { BatchBuilder, buildBatch } from "../../../../common/records/build.ts";
 import { RetryLater } from "../../failures/handler-errors.ts";
-import type { ConsumeOptions } from "../consumer-options.ts";
-import type { ConsumerScene } from "../consumer-scene.fixture.ts";
-import type { Consumer } from "../consumer.ts";
-import type { ForEachOptions } from "./for-each-options.ts";
+import type { ConsumerScene } from "../../consumer/consumer-scene.fixture.ts";
+import type { WorkerOptions } from "../worker-options.ts";
+import { Worker } from "../worker.ts";
 
-/** A `forEach` of a member, whose calls end when the test says so. */
+export type Changes = Partial<WorkerOptions>;
+
+/** Starts a worker without a dead letter topic. By default it makes one call at a time in the order of partitions. */
+export function startWorker(
+  scene: ConsumerScene,
+  options: Changes,
+  work: (given: never) => unknown,
+): Worker {
+  const all = {
+    group: "g",
+    from: "earliest",
+    deadLetter: false,
+    removePredecessors: false,
+  } as const;
+  const concurrency = options.order === "key" ? 100 : 1;
+  return new Worker(
+    scene.cluster,
+    "t",
+    { ...all, concurrency, ...options },
+    work,
+    scene.memberships,
+  );
+}
+
+/** A worker whose calls end when the test says so. */
 export class HeldWork {
-  readonly consumer: Consumer;
-  /** Resolves with the message of the error that ends the loop. */
+  readonly worker: Worker;
+  /** Resolves with the message of the error that ends the worker. */
   readonly ended: Promise<string | void>;
   /** The values of the records for which work has started. */
   started = "";
   readonly #scene: ConsumerScene;
   readonly #calls: PromiseWithResolvers<void>[] = [];
 
-  private constructor(scene: ConsumerScene, options: ForEachOptions, consume: ConsumeOptions) {
+  private constructor(scene: ConsumerScene, options: Changes, more: Changes) {
     this.#scene = scene;
-    this.consumer = scene.consume({ group: "g", ...consume });
     const work = ({ value }: { value: unknown }): Promise<void> => {
       this.started += String(value);
       this.#calls.push(Promise.withResolvers());
       return this.#calls.at(-1)!.promise;
     };
-    this.ended = this.consumer.forEach(work, options).catch(({ message }: Error) => message);
+    this.worker = startWorker(scene, { ...options, ...more }, work);
+    this.ended = this.worker.done.catch(({ message }: Error) => message);
   }
 
   static async start(
     scene: ConsumerScene,
-    options: ForEachOptions,
-    consume: ConsumeOptions = {},
+    options: Changes,
+    more: Changes = {},
   ): Promise<HeldWork> {
-    const work = new HeldWork(scene, options, consume);
+    const work = new HeldWork(scene, options, more);
     await scene.pass();
     return work;
   }
@@ -52,13 +75,13 @@ export class HeldWork {
   }
 
   /** Fails a call with a request to start no call for this time. */
-  async postpone(call: number, afterMs: number): Promise<void> {
-    this.#calls[call]!.reject(new RetryLater("busy", { afterMs }));
+  async postpone(call: number, afterMs: number, pauseAll = true): Promise<void> {
+    this.#calls[call]!.reject(new RetryLater("busy", { afterMs, pauseAll }));
     await this.#scene.pass();
   }
 
   async commit(): Promise<number> {
-    await this.consumer.commit();
+    await this.#scene.pass(1_100);
     return this.#scene.committed;
   }
 }

@@ -1,5 +1,5 @@
-import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
-import type { ConsumerRecord } from "../reading/consumer-record.ts";
+import type { ConsumerCore } from "../../consumer/core/consumer-core.ts";
+import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 
 /** Reports an asynchronous codec that does not return. It only takes samples, so that a healthy record needs no timer. */
 export class CodecWatch {

@@ -1,10 +1,10 @@
-import { shellWord } from "../../../common/core/shell-word.ts";
-import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
-import type { Consumer } from "../consumer/consumer.ts";
-import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
-import type { Rebalance } from "../consumer/group/rebalance-events.ts";
-import type { SupervisedCall } from "../consumer/loops/handler-calls.ts";
-import type { AssignedPartition } from "../consumer/state/assigned-partition.ts";
+import { shellWord } from "../../../../common/core/shell-word.ts";
+import {
+  topicPartitionName,
+  type TopicPartition,
+} from "../../../../common/core/topic-partition.ts";
+import type { ConsumerSession } from "../../consumer/consumer-session.ts";
+import type { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
 import {
   AuthorizationError,
   clientError,
@@ -12,15 +12,15 @@ import {
   kafkaError,
   TransactionError,
   UnsupportedError,
-} from "../errors.ts";
-import { RetryLater } from "../failures/handler-errors.ts";
-import { isWorthAnotherTry, TransactionalProducer } from "../producer/transactional-producer.ts";
-import { TransactionalProducers } from "../producer/transactional-producers.ts";
-import type { Transaction } from "../producer/transactions/transaction.ts";
-import type { ConsumerRecord } from "../reading/consumer-record.ts";
-import { abortIfSessionEnded } from "./ended-session.ts";
-import type { TransactionalWorkerCall } from "./worker-function.ts";
-import type { WorkerSettings } from "./worker-options.ts";
+} from "../../errors.ts";
+import { RetryLater } from "../../failures/handler-errors.ts";
+import { isWorthAnotherTry, TransactionalProducer } from "../../producer/transactional-producer.ts";
+import { TransactionalProducers } from "../../producer/transactional-producers.ts";
+import type { OffsetSource, Transaction } from "../../producer/transactions/transaction.ts";
+import type { ConsumerRecord } from "../../reading/consumer-record.ts";
+import type { Call, Given, Work } from "../engine/call.ts";
+import type { TransactionalWorkerCall } from "../worker-function.ts";
+import type { WorkerSettings } from "../worker-options.ts";
 
 /** A transaction may last this much longer than its call, up to the brokers' default of `transaction.max.timeout.ms`. */
 const COMMIT_MS = 30_000;
@@ -31,90 +31,113 @@ const TRANSACTION_MS_MAX = 900_000;
  * owner aborts what a killed one has left open. Until then the coordinator would withhold the partition's offset.
  */
 export class WorkerTransactions {
-  readonly #consumer: Consumer;
-  readonly #core: ConsumerCore;
+  readonly #session: ConsumerSession;
   readonly #group: string;
   readonly #producers: TransactionalProducers;
   readonly #onFatal: (error: Error) => void;
   #lateSend: Error | undefined;
 
   constructor(
-    consumer: Consumer,
-    core: ConsumerCore,
+    session: ConsumerSession,
     { group, timeoutMs }: WorkerSettings,
     onFatal: (error: Error) => void,
   ) {
     const transactionTimeoutMs = Math.min(Math.ceil(timeoutMs) + COMMIT_MS, TRANSACTION_MS_MAX);
-    this.#consumer = consumer;
-    this.#core = core;
+    this.#session = session;
     this.#group = group;
     this.#onFatal = onFatal;
     this.#producers = new TransactionalProducers(
-      (id) => new TransactionalProducer(core.cluster, id, { transactionTimeoutMs }),
+      (id) => new TransactionalProducer(session.core.cluster, id, { transactionTimeoutMs }),
       // A producer is closed with its partition. Under any limit, busy partitions would evict each other's in turn.
       Infinity,
     );
+    void this.#followRebalances();
   }
 
-  onRebalance({ kind, partitions }: Rebalance): void {
-    for (const id of partitions.map((partition) => this.#idOf(partition))) {
-      if (kind !== "assigned") void this.#producers.close(id);
-      // After a transient error, the broker aborts the former transaction at its timeout.
-      else
-        this.#producers
-          .transaction(id, () => undefined)
-          .catch((thrown: unknown) => this.#retryLater(thrown));
+  async #followRebalances(): Promise<void> {
+    for await (const { kind, partitions } of this.#session.events.subscribe()) {
+      if (this.#session.core.isStopping) continue;
+      for (const id of partitions.map((partition) => this.#idOf(partition))) {
+        if (kind !== "assigned") void this.#producers.close(id);
+        // After a transient error, the broker aborts the former transaction at its timeout.
+        else
+          this.#producers
+            .transaction(id, () => undefined)
+            .catch((thrown: unknown) => this.#retryLater(thrown));
+      }
     }
   }
 
-  async run(
-    partition: AssignedPartition,
-    supervised: SupervisedCall,
-    work: (call: TransactionalWorkerCall) => unknown,
-  ): Promise<void> {
-    const { signal } = supervised.controller;
+  /** The engine's `Around`. */
+  async run(given: Given, call: Call, work: Work): Promise<void> {
+    const { signal, delivery } = call;
+    const partition = this.#session.core.assigned(delivery.partition);
+    partition.progress.forgetOffer();
     // Before and after the function, only the brokers can take time.
-    supervised.brokerWaits = 1;
+    call.brokerWaits = 1;
     let own: { readonly thrown: unknown } | undefined;
     let refused: { readonly thrown: unknown } | undefined;
     const transact = async (transaction: Transaction): Promise<void> => {
       let hasReturned = false;
       const sends: Promise<unknown>[] = [];
       const send: Transaction["send"] = (topic, record, options) => {
-        if (hasReturned) return this.#refuseLate(supervised.record);
+        if (hasReturned) return this.#refuseLate(call.record);
         const sending = transaction.send(topic, record, options);
         const settled = sending.catch((thrown: unknown) => (refused ??= { thrown }));
-        supervised.brokerWaits++;
-        sends.push(settled.then(() => supervised.brokerWaits--));
+        call.brokerWaits++;
+        sends.push(settled.then(() => call.brokerWaits--));
         return sending;
       };
-      abortIfSessionEnded(this.#core, supervised.controller);
+      call.cancelIfLost();
       // The time has gone into the wait for the coordinator.
       if (signal.aborted) throw new RetryLater("the transaction could not begin in time");
-      supervised.brokerWaits--;
+      call.brokerWaits--;
       try {
-        await work({ signal, send });
+        const calls: TransactionalWorkerCall = { signal, send };
+        await work(given, calls);
+        call.checkReturn();
       } catch (thrown) {
         own = { thrown };
         throw thrown;
       } finally {
-        supervised.brokerWaits++;
+        call.brokerWaits++;
       }
       hasReturned = true;
       await Promise.all(sends);
-      // The function may have returned early because of its signal.
-      if (partition.isGone || this.#core.isDrained) signal.throwIfAborted();
-      await transaction.commitOffsets(this.#consumer);
+      if (call.isCancelled) signal.throwIfAborted();
+      await transaction.commitOffsets(this.#offsetsOf(partition, call));
       if (this.#lateSend !== undefined) throw this.#lateSend;
     };
     try {
-      // The loop repeats the call, because each attempt needs a fresh record.
+      // The engine repeats the call, because each attempt needs a fresh record.
       await this.#producers.transaction(this.#idOf(partition), transact, { attemptsMax: 1 });
     } catch (thrown) {
+      // A retry would repeat the results of a transaction whose outcome only seemed to be a failure.
+      const committed = await this.#session.transactions.committedByLastCall(
+        partition,
+        delivery.waits,
+      );
+      if (committed !== undefined && committed > delivery.offset) return;
       if (own === undefined && refused === undefined) throw this.#retryLater(thrown);
       if (own !== undefined && own.thrown !== refused?.thrown) throw own.thrown;
       throw isOfCluster(refused?.thrown) ? this.#retryLater(refused?.thrown) : refused?.thrown;
     }
+  }
+
+  /** The offset after the call's records. The position is also past the markers that follow them. */
+  #offsetsOf(partition: AssignedPartition, { delivery, count }: Call): OffsetSource {
+    const { transactions } = this.#session;
+    const end = Math.min(partition.position, delivery.records[count]?.offset ?? Infinity);
+    const offsets = transactions.offer([partition.offsetToCommit(end)]);
+    const offer = offsets[0] && partition.progress.offer(offsets[0]);
+    return {
+      groupMetadata: () => this.#session.groupMetadata(),
+      positionsToCommit: () => offsets,
+      committed: () => {
+        if (offer !== undefined) partition.progress.offerCommitted(offer);
+        transactions.committed(offsets);
+      },
+    };
   }
 
   close(): Promise<void> {
@@ -131,7 +154,7 @@ export class WorkerTransactions {
       remedy,
       context: { topic, partition, offset },
     });
-    this.#core.cluster.logger.error(message, { group: this.#group, remedy });
+    this.#session.core.cluster.logger.error(message, { group: this.#group, remedy });
     this.#onFatal((this.#lateSend ??= error));
     const refusal = Promise.reject(error);
     refusal.catch(() => undefined);

@@ -2,19 +2,24 @@ import assert from "node:assert/strict";
 import { queryObjects } from "node:v8";
 import { SimRandom } from "../../../../common/platform/simulated/random.ts";
 import { RetryLater } from "../../failures/handler-errors.ts";
-import { FIRST, SECOND, testConsumer, type ConsumerScene } from "../consumer-scene.fixture.ts";
-import { AssignedPartition } from "../state/assigned-partition.ts";
-import { appendKeys, HeldWork, setKeys } from "./held-work.fixture.ts";
+import {
+  FIRST,
+  SECOND,
+  testConsumer,
+  type ConsumerScene,
+} from "../../consumer/consumer-scene.fixture.ts";
+import { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
+import { appendKeys, HeldWork, setKeys, startWorker } from "./held-work.fixture.ts";
 
 type Given = { readonly partition: number; readonly offset: number; readonly key: unknown };
 
-const BY_KEY = { concurrency: "key" } as const;
+const BY_KEY = { order: "key" } as const;
 /** A retry comes after 800 to 1,200 ms. */
 const RETRIED = { retry: { delayMs: 1_000 } } as const;
 
 testConsumer("a rebalance waits for the calls of its own partitions only", async (scene) => {
   scene.append(1, "x", "y");
-  const work = await HeldWork.start(scene, { concurrency: "partition" });
+  const work = await HeldWork.start(scene, { concurrency: 10 });
   let isRevoked = false;
   void scene.member.revoke([FIRST], "rebalance").then(() => (isRevoked = true));
   await scene.pass(100);
@@ -25,7 +30,7 @@ testConsumer("a rebalance waits for the calls of its own partitions only", async
 
 for (const end of ["rebalance", "close"] as const) {
   const begin = (scene: ConsumerScene, work: HeldWork): Promise<void> =>
-    end === "close" ? work.consumer.close() : scene.member.revoke([FIRST], "rebalance");
+    end === "close" ? work.worker.stop() : scene.member.revoke([FIRST], "rebalance");
 
   testConsumer(`a ${end} starts only the records before one that has started`, async (scene) => {
     setKeys(scene, "aabbaa");
@@ -34,20 +39,6 @@ for (const end of ["rebalance", "close"] as const) {
     await work.finish(1, 0, 2);
     await ending;
     assert.deepEqual([work.started, scene.committed], ["021", 3]);
-  });
-
-  testConsumer(`a ${end} after a seek ignores what had started before it`, async (scene) => {
-    setKeys(scene, "aaaaab");
-    const work = await HeldWork.start(scene, BY_KEY);
-    await work.finish(1);
-    setKeys(scene, "aaaaaa");
-    work.consumer.seek(FIRST, 1);
-    await scene.pass(500);
-    await work.finish(0);
-    const ending = begin(scene, work);
-    await work.finish(2);
-    await ending;
-    assert.deepEqual([work.started, scene.committed], ["051", 2]);
   });
 
   testConsumer(
@@ -74,7 +65,7 @@ for (const [afterMs, started] of [
     async (scene) => {
       setKeys(scene, "aabbbb");
       const work = await HeldWork.start(scene, BY_KEY);
-      void work.consumer.close({ drainMs: 10_000 });
+      void work.worker.stop({ drainMs: 10_000 });
       await scene.pass(afterMs);
       await work.finish(0);
       assert.equal(work.started, started);
@@ -87,33 +78,12 @@ for (const when of ["before", "during"] as const) {
     setKeys(scene, "aabbbb");
     const work = await HeldWork.start(scene, BY_KEY, RETRIED);
     if (when === "before") await work.postpone(1, 60_000);
-    void work.consumer.close();
+    void work.worker.stop();
     if (when === "during") await work.postpone(1, 60_000);
     await work.finish(0);
     await scene.pass(10);
     assert.deepEqual([work.started, scene.member.hasLeft, scene.committed], ["02", true, 1]);
   });
-}
-
-for (const [options, consume, whilePaused] of [
-  [{}, {}, "0"],
-  [BY_KEY, {}, "01"],
-  [BY_KEY, RETRIED, "0"],
-] as const) {
-  testConsumer(
-    `with ${JSON.stringify({ ...options, ...consume })}, a pause of the partition lets ${whilePaused} start`,
-    async (scene) => {
-      setKeys(scene, "aaaaaa");
-      const work = await HeldWork.start(scene, options, consume);
-      work.consumer.pause([FIRST]);
-      await work.finish(0);
-      await scene.pass(1_000);
-      assert.equal(work.started, whilePaused);
-      work.consumer.resume([FIRST]);
-      await scene.pass(110);
-      assert.equal(work.started, "01");
-    },
-  );
 }
 
 testConsumer(
@@ -124,20 +94,6 @@ testConsumer(
     await work.fail(0);
     await scene.pass(1_500);
     assert.equal(work.started, "0x");
-  },
-);
-
-testConsumer(
-  "a record that waits for its key frees its slot when its turn comes",
-  async (scene) => {
-    setKeys(scene, "aaabcd");
-    const work = await HeldWork.start(scene, { ...BY_KEY, maxAtWork: 3 });
-    const started = [work.started];
-    for (const call of [0, 1]) {
-      await work.finish(call);
-      started.push(work.started.split("").sort().join(""));
-    }
-    assert.deepEqual(started, ["0", "013", "01234"]);
   },
 );
 
@@ -154,22 +110,10 @@ testConsumer(
     assert.partialDeepStrictEqual(scene.logged(/maxAtWork/), [
       { ...FIRST, offset: 0, maxAtWork: 2 },
     ]);
-    await work.finish(3, 4, 5, 6);
+    await work.finish(1, 3, 4, 5, 6);
     assert.deepEqual([work.started, scene.logged(/maxAtWork/).length], ["01002345", 1]);
   },
 );
-
-testConsumer("a seek ends the wait for a retry, and later retries wait as usual", async (scene) => {
-  const work = await HeldWork.start(scene, {}, { retry: { delayMs: 5_000 } });
-  await work.fail(0);
-  work.consumer.seek(FIRST, 4);
-  await scene.pass(600);
-  await work.fail(1);
-  await scene.pass(3_000);
-  assert.equal(work.started, "04");
-  await scene.pass(3_000);
-  assert.equal(work.started, "044");
-});
 
 testConsumer("a retry outlasts the loss of another partition", async (scene) => {
   const work = await HeldWork.start(scene, {}, RETRIED);
@@ -181,16 +125,14 @@ testConsumer("a retry outlasts the loss of another partition", async (scene) => 
 
 for (const [options, slots] of [
   [{}, 1],
-  [{ concurrency: 3 }, 3],
-  [{ concurrency: "partition" }, 2],
-  [{ ...BY_KEY, maxAtWork: 5 }, 5],
+  [{ concurrency: 10 }, 2],
+  [{ ...BY_KEY, concurrency: 5, maxAtWork: 5 }, 5],
 ] as const) {
   for (const seed of [1, 2, 3]) {
     testConsumer(
       `failures and pauses cost no record, order or slot (${JSON.stringify(options)}, seed ${seed})`,
       async (scene) => {
         const random = new SimRandom(seed);
-        const consumer = scene.consume({ group: "g", retry: { delayMs: 30, delayMaxMs: 60 } });
         const lastDone = new Map<string, number>();
         const counts = { running: 0, most: 0, done: 0, unordered: 0 };
         let isCalm = false;
@@ -201,17 +143,15 @@ for (const [options, slots] of [
           if (!isCalm && random.chance(0.3))
             throw random.chance(0.2) ? new RetryLater("busy", { afterMs: 20 }) : new Error("no");
           const lane = `${partition} ${slots === 5 ? (key === null ? offset : String(key)) : ""}`;
-          if (slots !== 3 && offset <= (lastDone.get(lane) ?? -1)) counts.unordered++;
+          if (offset <= (lastDone.get(lane) ?? -1)) counts.unordered++;
           lastDone.set(lane, offset);
           counts.done++;
         };
-        void consumer.forEach(work, options);
+        startWorker(scene, { ...options, retry: { delayMs: 30, delayMaxMs: 60 } }, work);
         await scene.pass();
         for (let round = 0; round < 30; round++) {
           appendKeys(scene, random.below(2), random.pick(["aa", "ab", "ba", "ca"]));
-          if (random.chance(0.2)) consumer.pause([FIRST]);
           await scene.pass(random.below(150));
-          consumer.resume([FIRST]);
         }
         await scene.pass(5_000);
         assert.deepEqual([counts.done, counts.unordered, counts.most <= slots], [66, 0, true]);
@@ -248,16 +188,6 @@ testConsumer("records behind a failing key leave the slots to other partitions",
 });
 
 testConsumer(
-  "a failure with a numeric concurrency holds its partition, whatever maxAtWork is",
-  async (scene) => {
-    const work = await HeldWork.start(scene, { concurrency: 3, maxAtWork: 2 }, RETRIED);
-    await work.fail(0);
-    await work.finish(1, 2);
-    assert.deepEqual([work.started, scene.logged(/maxAtWork/)], ["012", []]);
-  },
-);
-
-testConsumer(
   "a rate limit holds up the records of other keys, until its time is over",
   async (scene) => {
     setKeys(scene, "aabbbb");
@@ -271,7 +201,7 @@ testConsumer(
   },
 );
 
-for (const end of ["close", "seek", "rebalance"] as const) {
+for (const end of ["close", "rebalance"] as const) {
   for (const when of ["before", "after"] as const) {
     testConsumer(`a ${end} ends the wait of all records that fail ${when} it`, async (scene) => {
       scene.append(0, ..."6789ab".split(""));
@@ -279,11 +209,10 @@ for (const end of ["close", "seek", "rebalance"] as const) {
       const work = await HeldWork.start(scene, BY_KEY, consume);
       const calls = Array.from({ length: 12 }, (__, call) => call);
       if (when === "before") await work.fail(...calls);
-      if (end === "close") void work.consumer.close();
-      else if (end === "seek") work.consumer.seek(FIRST, 12);
+      if (end === "close") void work.worker.stop();
       else void scene.member.revoke([FIRST], "rebalance");
       if (when === "after") await work.fail(...calls);
-      if (end === "rebalance") void work.consumer.close();
+      if (end === "rebalance") void work.worker.stop();
       await work.ended;
       assert.deepEqual([work.started.length, scene.nowMs < 5_000], [12, true]);
     });
@@ -295,78 +224,22 @@ testConsumer(
   async (scene) => {
     const work = await HeldWork.start(scene, {}, RETRIED);
     await work.postpone(0, 60_000);
-    await Promise.all([work.consumer.close(), work.ended]);
+    await Promise.all([work.worker.stop(), work.ended]);
     assert.ok(scene.nowMs < 1_000);
   },
 );
 
-testConsumer(
-  "a record that waits for the only slot is not passed after a pause of its partition",
-  async (scene) => {
-    const work = await HeldWork.start(scene, {}, RETRIED);
-    await work.fail(0);
-    await scene.pass(1_200);
-    scene.append(1, "x", "y");
-    await scene.pass(600);
-    work.consumer.pause([FIRST, SECOND]);
-    await work.finish(1);
-    work.consumer.resume([SECOND]);
-    await scene.pass(600);
-    assert.equal(work.started, "00x");
-  },
-);
-
-testConsumer(
-  "after a key has recovered, records pass a slow one without a limit",
-  async (scene) => {
-    setKeys(scene, "aaabcd");
-    const work = await HeldWork.start(scene, { ...BY_KEY, maxAtWork: 3 }, RETRIED);
-    await work.fail(0);
-    await scene.pass(1_200);
-    await work.finish(1, 2);
-    scene.append(0, "6", "7", "8");
-    await scene.pass(600);
-    for (let call = 4; call < work.started.length; call++) await work.finish(call);
-    assert.equal(work.started.split("").sort().join(""), "0012345678");
-  },
-);
-
 for (const end of ["rebalance", "close"] as const) {
-  for (const reason of ["has failed", "is paused"] as const) {
-    testConsumer(`a ${end} does not start an earlier record that ${reason}`, async (scene) => {
-      setKeys(scene, "aabbbb");
-      const work = await HeldWork.start(scene, BY_KEY, RETRIED);
-      if (reason === "is paused") work.consumer.pause([FIRST]);
-      void (end === "close" ? work.consumer.close() : scene.member.revoke([FIRST], "rebalance"));
-      await scene.pass();
-      await (reason === "is paused" ? work.finish(0) : work.fail(0));
-      await scene.pass(2_000);
-      assert.equal(work.started, "02");
-    });
-  }
+  testConsumer(`a ${end} does not start an earlier record that has failed`, async (scene) => {
+    setKeys(scene, "aabbbb");
+    const work = await HeldWork.start(scene, BY_KEY, RETRIED);
+    void (end === "close" ? work.worker.stop() : scene.member.revoke([FIRST], "rebalance"));
+    await scene.pass();
+    await work.fail(0);
+    await scene.pass(2_000);
+    assert.equal(work.started, "02");
+  });
 }
-
-testConsumer("after an error, no other partition continues with its next record", async (scene) => {
-  scene.append(1, "x");
-  const work = await HeldWork.start(scene, { concurrency: "partition" });
-  await work.fail(1);
-  await work.finish(0);
-  assert.deepEqual([work.started, await work.ended], ["0x", "call 1"]);
-});
-
-testConsumer("a retry waits for a renewal of its offset, and no longer", async (scene) => {
-  await scene.consume({ group: "g", until: "end" }).forEach(() => undefined);
-  scene.append(0, "6");
-  const work = await HeldWork.start(scene, {}, { commit: "manual", retry: { delayMs: 20_000 } });
-  const answer = Promise.withResolvers<void>();
-  scene.member.fetchCommitted = () => answer.promise.then(() => scene.member.stored);
-  await work.fail(0);
-  await scene.pass(30_050);
-  assert.equal(work.started, "6");
-  answer.resolve();
-  await scene.pass();
-  assert.equal(work.started, "66");
-});
 
 testConsumer("a retry that gets the slot of another one counts as polling", async (scene) => {
   scene.append(1, "x");
@@ -375,19 +248,20 @@ testConsumer("a retry that gets the slot of another one counts as polling", asyn
   await scene.pass(1_300);
   const { polls } = scene.member;
   await work.fail(2);
+  await scene.pass(1_000);
   assert.deepEqual([work.started.length, scene.member.polls > polls], [4, true]);
 });
 
 testConsumer("partitions that the group has taken away do not pile up in memory", async (scene) => {
   const before = queryObjects(AssignedPartition, { format: "count" });
-  const consumer = scene.consume({ group: "g", commit: "manual" });
   let calls = 0;
-  void consumer.forEachBatch(() => calls++, { max: 4, withinMs: 2_000 });
+  startWorker(scene, { batch: { max: 4, withinMs: 2_000 } }, () => calls++);
   await scene.pass(600);
   for (let round = 0; round < 60; round++) {
     // The last two records still wait for their batch to fill.
     await scene.member.revoke([FIRST], "lost");
     await scene.pass(2_000);
+    scene.append(0, "a", "b", "c", "d");
     await scene.member.assign([FIRST]);
     await scene.pass(600);
   }
@@ -402,8 +276,7 @@ for (const reason of ["rebalance", "lost"] as const) {
     `partitions with a failing record do not pile up in memory (${reason})`,
     async (scene) => {
       const before = queryObjects(AssignedPartition, { format: "count" });
-      const consumer = scene.consume({ group: "g", retry: { delayMs: 60_000 } });
-      void consumer.forEach(() => Promise.reject(new Error("failed")));
+      startWorker(scene, { retry: { delayMs: 60_000 } }, () => Promise.reject(new Error("failed")));
       for (let round = 0; round < 100; round++) {
         await scene.pass(600);
         await scene.member.revoke([FIRST], reason);
@@ -413,4 +286,31 @@ for (const reason of ["rebalance", "lost"] as const) {
       assert.ok(kept <= 20, `${kept} partitions`);
     },
   );
+}
+
+testConsumer("in the order of keys, afterMs holds up only its key", async (scene) => {
+  setKeys(scene, "aabbbb");
+  const work = await HeldWork.start(scene, BY_KEY, RETRIED);
+  await work.postpone(1, 5_000, false);
+  await work.finish(0);
+  await scene.pass(4_900);
+  assert.equal(work.started, "021");
+  await scene.pass(200);
+  assert.equal(work.started, "0212");
+});
+
+for (const [concurrency, retries] of [
+  [1, 1],
+  [4, 2],
+  [5, 3],
+] as const) {
+  testConsumer(`retries that hang take ${retries} of ${concurrency} slots`, async (scene) => {
+    const work = await HeldWork.start(scene, { ...BY_KEY, concurrency }, RETRIED);
+    await work.fail(0, 1, 2, 3, 4, 5);
+    await scene.pass(2_000);
+    assert.equal(work.started.length, 6 + retries);
+    scene.append(1, ..."vwxyz".split(""));
+    await scene.pass(600);
+    assert.equal(work.started.length, 6 + concurrency);
+  });
 }

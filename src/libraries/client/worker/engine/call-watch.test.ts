@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
-import { IDLE_MS, testConsumer, type ConsumerScene } from "../consumer-scene.fixture.ts";
-import { HeldWork } from "./held-work.fixture.ts";
+import {
+  IDLE_MS,
+  testConsumer,
+  type ConsumerScene,
+} from "../../consumer/consumer-scene.fixture.ts";
+import { HeldWork, startWorker } from "../group/held-work.fixture.ts";
 
 /** Counts the timers that the client sets from now on, and those of them that fire. */
 function countTimers({ cluster }: ConsumerScene): { set: number; fired: number } {
@@ -17,17 +21,17 @@ function countTimers({ cluster }: ConsumerScene): { set: number; fired: number }
 testConsumer("a hundred running calls cost only a few timers a second", async (scene) => {
   scene.append(0, ...Array<string>(94).fill("x"));
   const timers = countTimers(scene);
-  const work = await HeldWork.start(scene, { concurrency: 100 });
+  const work = await HeldWork.start(scene, { order: "key" });
   await scene.pass(5_000);
   assert.equal(work.started.length, 100);
   assert.ok(timers.set < 100, `${timers.set} timers`);
 });
 
 testConsumer(
-  "a loop that has ended leaves no timer that keeps the process alive",
+  "a worker that has ended leaves no timer that keeps the process alive",
   async (scene) => {
     const timers = countTimers(scene);
-    await scene.consume({ until: "end" }).forEach(() => undefined);
+    await startWorker(scene, { until: "end" }, () => undefined).done;
     scene.cluster.close();
     await scene.pass(IDLE_MS);
     const { fired } = timers;
@@ -36,13 +40,9 @@ testConsumer(
   },
 );
 
-testConsumer("after a slow call, the event loop runs before the next one", async (scene) => {
-  const events: unknown[] = [];
-  await scene.consume({ until: "end" }).forEach(async ({ offset }) => {
-    events.push(offset);
-    if (offset !== 1) return;
-    await scene.pass(1_500);
-    scene.cluster.platform.clock.defer(() => events.push("other work"));
-  });
-  assert.deepEqual(events, [0, 1, "other work", 2, 3, 4, 5]);
+testConsumer("a call that has returned is not reported as stuck", async (scene) => {
+  const work = await HeldWork.start(scene, {}, { timeoutMs: 500 });
+  await work.finish(0, 1, 2, 3, 4, 5);
+  await scene.pass(3_000);
+  assert.deepEqual(scene.logged(/has not returned/), []);
 });

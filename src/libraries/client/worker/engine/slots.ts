@@ -1,0 +1,81 @@
+import type { Clock, Timer } from "../../../../common/platform/clock.ts";
+
+/** Limits how many calls run at a time. Callers get free slots in the order in which they asked. */
+export class Slots {
+  readonly #clock: Clock;
+  readonly #max: number;
+  /** The function that gives each waiting caller its slot, and whether the caller needs all. */
+  readonly #waiting = new Map<() => void, boolean>();
+  #used = 0;
+  #isExclusive = false;
+  #pause: { readonly timer: Timer; readonly untilMs: number } | undefined;
+
+  constructor(clock: Clock, max: number) {
+    this.#clock = clock;
+    this.#max = max;
+  }
+
+  get isPaused(): boolean {
+    return this.#pause !== undefined;
+  }
+
+  /** Takes a slot if one is free, and nobody waits for it. */
+  tryTake(isExclusive = false): boolean {
+    return this.#waiting.size === 0 && this.#takeFree(isExclusive);
+  }
+
+  /** Waits for a slot, or until all are free. Resolves with false, and without a slot, if the signal is aborted first. */
+  take(signal?: AbortSignal, isExclusive = false): Promise<boolean> {
+    if (signal?.aborted === true) return Promise.resolve(false);
+    if (this.tryTake(isExclusive)) return Promise.resolve(true);
+    return new Promise((resolve) => {
+      const cancel = (): void => {
+        this.#waiting.delete(give);
+        resolve(false);
+        if (isExclusive) this.#giveOut();
+      };
+      const give = (): void => {
+        signal?.removeEventListener("abort", cancel);
+        resolve(true);
+      };
+      this.#waiting.set(give, isExclusive);
+      signal?.addEventListener("abort", cancel, { once: true });
+    });
+  }
+
+  release(): void {
+    this.#used--;
+    this.#isExclusive = false;
+    if (this.#waiting.size > 0) this.#giveOut();
+  }
+
+  /** Gives out no slot for at least this time. */
+  pause(durationMs: number): void {
+    const untilMs = this.#clock.monotonicMs() + durationMs;
+    if (untilMs <= (this.#pause?.untilMs ?? -Infinity)) return;
+    this.#pause?.timer.cancel();
+    this.#pause = { untilMs, timer: this.#clock.setTimer(durationMs, () => this.resume()) };
+  }
+
+  resume(): void {
+    this.#pause?.timer.cancel();
+    this.#pause = undefined;
+    this.#giveOut();
+  }
+
+  #giveOut(): void {
+    for (const [give, isExclusive] of this.#waiting) {
+      if (!this.#takeFree(isExclusive)) return;
+      this.#waiting.delete(give);
+      give();
+    }
+  }
+
+  #takeFree(isExclusive: boolean): boolean {
+    if (this.#isExclusive || this.isPaused || this.#used >= (isExclusive ? 1 : this.#max))
+      return false;
+    this.#used++;
+    this.#isExclusive = isExclusive;
+    return true;
+  }
+}

@@ -1,0 +1,157 @@
+import type { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
+import type { Ticket } from "../../consumer/state/unfinished-records.ts";
+import type { PartitionFailures } from "../../failures/partition-failures.ts";
+import type { ConsumerRecord } from "../../reading/consumer-record.ts";
+import { keepOriginal, originalOf } from "../../reading/record-copy.ts";
+import type { Delivery } from "../engine/source.ts";
+import type { PartitionWork } from "./partition-work.ts";
+
+const NO_RECORDS: ConsumerRecord[] = [];
+
+/** Records that a member of a consumer group has taken. No commit passes those that are not done. */
+export class GroupDelivery implements Delivery {
+  records: ConsumerRecord[];
+  readonly work: PartitionWork<GroupDelivery>;
+  readonly partition: AssignedPartition;
+  readonly runsAlone = false;
+  /** The key of its lane. It is empty in the order of partitions. */
+  key: string | undefined = "";
+  /** The next delivery of its key. */
+  following: GroupDelivery | undefined;
+  readonly #seeks: number;
+  #ticket: Ticket;
+  /** The function has had this many of the `records`, so it gets copies of them. */
+  #called = 0;
+  /** The offsets of the records in a call that has got no copies, and may change any field. */
+  #exposed: readonly number[] | undefined;
+  #isFailing = false;
+  #beganMs = 0;
+
+  constructor(work: PartitionWork<GroupDelivery>, records: ConsumerRecord[]) {
+    this.work = work;
+    this.partition = work.partition;
+    this.records = records;
+    this.#seeks = work.partition.seeks;
+    this.#ticket = work.partition.progress.began(records[0]!.offset);
+  }
+
+  get offset(): number {
+    return this.#ticket.offset;
+  }
+
+  get failures(): PartitionFailures {
+    return this.partition.progress.failures!;
+  }
+
+  get signal(): AbortSignal {
+    return this.work.lost.signal;
+  }
+
+  get waits(): AbortSignal {
+    return this.isStale ? AbortSignal.abort() : this.work.waits;
+  }
+
+  /** It does not depend on the function's record, which the function may change. */
+  get orderName(): string | undefined {
+    const first = this.records[0]!;
+    const { topic, partition } = first.isRerun ? first.origin : this.partition;
+    return this.key === undefined ? undefined : `${partition} ${topic} ${this.key}`;
+  }
+
+  /** Whether the position was moved since the records were taken, or the partition is gone. */
+  get isStale(): boolean {
+    return this.partition.isGone || this.partition.seeks !== this.#seeks;
+  }
+
+  errorOf(record: ConsumerRecord): Error | undefined {
+    return this.work.context.decoding.errorOf(record);
+  }
+
+  /** **No call begins after the member's session may have ended**, because another member may be running later records. */
+  isLost(nowMs: number): boolean {
+    return this.work.context.core.membership?.loseIfExpired(nowMs) === true;
+  }
+
+  /** **A stop or a revocation begins only the records without which finished ones would run again**, and a stop not for long. */
+  isWanted(nowMs: number): boolean {
+    const { work } = this;
+    if (this.isStale) return false;
+    if (work.isEnding && (nowMs >= work.context.catchUpUntilMs || !work.lanes.closesGap(this)))
+      return false;
+    this.#beganMs = nowMs;
+    work.lanes.onBegin?.(this);
+    return true;
+  }
+
+  handOut(count: number): ConsumerRecord[] | Promise<ConsumerRecord[]> {
+    const given = this.records.slice(0, count);
+    // A record with an error has met an outage of its codec, so it is decoded again.
+    const needsCopies = this.#called > 0 || this.errorOf(given[0]!) !== undefined;
+    this.#called = Math.max(this.#called, count);
+    if (needsCopies) return this.work.context.decoding.decodeCopies(this.partition, given);
+    for (const record of given) keepOriginal(record);
+    this.#exposed = given.map(offsetOf);
+    return given;
+  }
+
+  failed(): void {
+    const { records, work } = this;
+    for (const [index, offset] of this.#exposed?.entries() ?? [])
+      records[index] = originalOf(records[index]!, offset);
+    this.#exposed = undefined;
+    if (!this.#isFailing) work.failing++;
+    this.#isFailing = true;
+    work.updateHold();
+  }
+
+  done(count: number, outcome: "success" | "letter"): void {
+    const { records, offset, work } = this;
+    const { progress } = this.partition;
+    // A batch that is postponed or stuck is reported by its first record.
+    if (count > 1) this.failures.forget(offset);
+    if (outcome === "success")
+      progress.succeeded(this.#exposed?.[count - 1] ?? records[count - 1]!.offset);
+    else if (!this.isStale) progress.passedOver(offset);
+    progress.ended(this.#ticket);
+    this.#exposed = undefined;
+    this.#called = Math.max(0, this.#called - count);
+    this.records = count === records.length ? NO_RECORDS : records.slice(count);
+    if (count < records.length) this.#ticket = progress.began(records[count]!.offset);
+    if (this.#beganMs < work.eagerUntilMs) work.context.commitSoon();
+  }
+
+  running(ageMs: number, isOverdue: boolean): void {
+    this.work.lanes.onRunning?.(this, ageMs, isOverdue);
+  }
+
+  setAtWork(isAtWork: boolean): void {
+    const { core } = this.work.context;
+    this.work.atWork += isAtWork ? 1 : -1;
+    if (!isAtWork && core.watchesProgress) core.progressed();
+  }
+
+  end(): GroupDelivery | undefined {
+    const { work } = this;
+    if (this.records.length > 0) this.leave();
+    if (this.#isFailing) work.failing--;
+    const next = work.lanes.next(this);
+    work.updateHold();
+    if (next === undefined) work.context.onLaneClosed();
+    return next;
+  }
+
+  /** The remaining records stay unfinished. After a seek, only the position decides where the next commit begins. */
+  leave(): void {
+    if (this.isStale) this.drop();
+    else this.partition.progress.left(this.#ticket);
+  }
+
+  /** The remaining records are no longer wanted, or belong to another delivery. */
+  drop(): void {
+    this.partition.progress.ended(this.#ticket);
+  }
+}
+
+function offsetOf({ offset }: ConsumerRecord): number {
+  return offset;
+}

@@ -1,0 +1,243 @@
+import type { ConsumerSession } from "../../consumer/consumer-session.ts";
+import type {
+  ConsumerCore,
+  ConsumerLoop,
+  ConsumerRecordTaker,
+} from "../../consumer/core/consumer-core.ts";
+import type { ConsumerDecoding } from "../../consumer/loops/consumer-decoding.ts";
+import type { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
+import type { ConsumerRecord } from "../../reading/consumer-record.ts";
+import { POLLED_MS, RecordTaker } from "../../reading/record-taker.ts";
+import type { Source } from "../engine/source.ts";
+import type { WorkerSettings } from "../worker-options.ts";
+import { BatchGatherer, type BatchLimits } from "./batch-gatherer.ts";
+import { foreignLetterTest } from "./foreign-letters.ts";
+import { GroupDelivery } from "./group-delivery.ts";
+import { KeyLanes } from "./key-lanes.ts";
+import { PartitionLane } from "./partition-lane.ts";
+import { PartitionWork, type GroupContext } from "./partition-work.ts";
+
+/** The records of a consumer group, for the engine. It is the loop of its consumer, and keeps taking records while others wait. */
+export class GroupSource implements Source, ConsumerLoop, GroupContext {
+  readonly core: ConsumerCore;
+  readonly decoding: ConsumerDecoding;
+  isEnding = false;
+  catchUpUntilMs = Infinity;
+  readonly #session: ConsumerSession;
+  readonly #settings: WorkerSettings;
+  readonly #taker: ConsumerRecordTaker;
+  readonly #isForeignLetter: (record: ConsumerRecord) => boolean;
+  readonly #partitions = new Map<AssignedPartition, PartitionWork<GroupDelivery>>();
+  /** Deliveries that have opened a lane, and that the engine has not taken. */
+  readonly #ready: GroupDelivery[] = [];
+  #openLanes = 0;
+  /** An error that `take` throws after the deliveries before it. */
+  #failure: { readonly thrown: unknown } | undefined;
+  #hasWarnedOfStop = false;
+
+  constructor(session: ConsumerSession, settings: WorkerSettings) {
+    this.core = session.core;
+    this.decoding = session.decoding;
+    this.#session = session;
+    this.#settings = settings;
+    this.#taker = new RecordTaker(session);
+    this.#isForeignLetter = foreignLetterTest(session.core);
+  }
+
+  /** Joins the group. */
+  open(): Promise<void> {
+    return this.#taker.begin(this);
+  }
+
+  /** The records that were given to an asynchronous codec, and have not reached the function. */
+  get decodings(): ReadonlyMap<ConsumerRecord, Promise<unknown>> {
+    const all = new Map(this.decoding.pendingCopies);
+    const { late } = this.#taker;
+    return late === undefined ? all : all.set(late.record, late.isWanted);
+  }
+
+  // Taking records
+
+  take(): GroupDelivery | Promise<GroupDelivery | undefined> {
+    const { batches } = this.#settings;
+    while (batches === undefined && this.#ready.length === 0 && this.#isTaking) {
+      const record = this.#taker.takeNow();
+      if (record === undefined) break;
+      this.#add(record);
+    }
+    return this.#ready.shift() ?? this.#wait();
+  }
+
+  get #isTaking(): boolean {
+    return !this.isEnding && this.#failure === undefined;
+  }
+
+  /** Resolves like `take`. The buffer is read further only when the engine asks again, because its slot may be taken by then. */
+  async #wait(): Promise<GroupDelivery | undefined> {
+    const { core } = this;
+    const { batches } = this.#settings;
+    while (this.#ready.length === 0 && this.#isTaking) {
+      const record = this.#taker.takeNow() ?? (await this.#taker.take());
+      if (record !== undefined && batches !== undefined) await this.#gather(record, batches);
+      else if (record !== undefined) this.#add(record);
+      else if (core.isStopping || (this.#openLanes === 0 && this.#isTaking)) return undefined;
+      else if (this.#isTaking) {
+        // All records up to the end were taken, and some are unfinished. A rebalance may bring more.
+        core.throwFailure();
+        this.keepAlive();
+        await core.waitForChange(POLLED_MS);
+      }
+    }
+    if (this.#ready.length === 0 && this.#failure !== undefined) throw this.#failure.thrown;
+    return this.#ready.shift();
+  }
+
+  #add(record: ConsumerRecord): void {
+    const work = this.#accept(record);
+    if (work !== undefined) this.#addToLane(new GroupDelivery(work, [record]));
+  }
+
+  #addToLane(delivery: GroupDelivery): void {
+    if (delivery.work.lanes.add(delivery)) {
+      this.#openLanes++;
+      this.#ready.push(delivery);
+    }
+    delivery.work.updateHold();
+  }
+
+  /** Collects records until one batch is full or the time has passed. */
+  async #gather(first: ConsumerRecord, limits: BatchLimits): Promise<void> {
+    const { clock } = this.core.cluster.platform;
+    const untilMs = clock.monotonicMs() + limits.withinMs;
+    const gatherer = new BatchGatherer(limits);
+    try {
+      for (let record: ConsumerRecord | undefined = first; record !== undefined;) {
+        const work = this.#accept(record);
+        if (work !== undefined && gatherer.add(work, record)) break;
+        record =
+          this.#taker.takeMore() ??
+          (await this.#taker.take(Math.max(0, untilMs - clock.monotonicMs())));
+      }
+    } catch (thrown) {
+      // The records before an error get their turn too, or the next start would meet the same error before it processes them.
+      this.#failure ??= { thrown };
+    }
+    for (const delivery of gatherer.deliveries) this.#addToLane(delivery);
+  }
+
+  /** The work on the partition of a record that was just taken, or `undefined` if the record is skipped. */
+  #accept(record: ConsumerRecord): PartitionWork<GroupDelivery> | undefined {
+    const partition = this.core.buffer.takenFrom!;
+    this.#taker.acknowledge(this);
+    if (this.#skips(partition, record)) return undefined;
+    const known = this.#partitions.get(partition);
+    if (known !== undefined) return known;
+    const { order, maxAtWork } = this.#settings;
+    const lanes =
+      order === "key"
+        ? new KeyLanes(this.core, partition, maxAtWork)
+        : new PartitionLane(this.#takeNext);
+    const work = new PartitionWork<GroupDelivery>(this, partition, lanes);
+    if (!partition.isGone) this.#partitions.set(partition, work);
+    return work;
+  }
+
+  #skips(partition: AssignedPartition, record: ConsumerRecord): boolean {
+    const isSkipped = this.#isForeignLetter(record);
+    if (isSkipped) partition.progress.passedOver(record.offset);
+    return isSkipped;
+  }
+
+  readonly #takeNext = ({ work, partition }: GroupDelivery): GroupDelivery | undefined => {
+    if (this.#settings.batches !== undefined || work.isEnding || !this.#isTaking) return undefined;
+    try {
+      const record = this.#taker.takeNow(partition);
+      if (record === undefined || this.#skips(partition, record)) return undefined;
+      return new GroupDelivery(work, [record]);
+    } catch (thrown) {
+      this.#failure = { thrown };
+      this.#taker.interrupt();
+      return undefined;
+    }
+  };
+
+  // What the engine and the deliveries ask
+
+  keepAlive(): void {
+    this.core.membership?.polled();
+  }
+
+  commitSoon(): void {
+    this.#session.committer.flushSoon();
+  }
+
+  onLaneClosed(): void {
+    if (--this.#openLanes === 0 && this.core.options.untilEnd) this.core.wakeLoop();
+  }
+
+  end(catchUpMs: number): void {
+    const untilMs = this.core.cluster.platform.clock.monotonicMs() + catchUpMs;
+    this.catchUpUntilMs = Math.min(this.catchUpUntilMs, untilMs);
+    this.isEnding = true;
+    this.#taker.interrupt();
+    for (const work of this.#partitions.values()) work.cancelWaits();
+  }
+
+  /** The next source begins with the first record that is not done. */
+  async close(isComplete: boolean): Promise<void> {
+    const { core } = this;
+    if (core.isStopping) this.drained();
+    for (const delivery of this.#ready.splice(0)) delivery.end();
+    this.abandon();
+    for (const partition of core.partitions.values())
+      core.leaveAt(partition, partition.progress.giveBack(), partition.seeks);
+    for (const work of this.#partitions.values()) work.updateHold();
+    this.#session.ended();
+    if (isComplete) await this.#session.finish();
+  }
+
+  // What the consumer asks of its loop
+
+  get isAtWork(): boolean {
+    return [...this.#partitions.values()].some(({ atWork }) => atWork > 0);
+  }
+
+  isAtWorkOn(partition: AssignedPartition): boolean {
+    return (this.#partitions.get(partition)?.atWork ?? 0) > 0;
+  }
+
+  firstUndone(partition: AssignedPartition): number | undefined {
+    return this.#taker.firstUndone(partition);
+  }
+
+  abandon(): void {
+    this.#taker.abandon();
+  }
+
+  cancelWaits(partition: AssignedPartition): void {
+    const work = this.#partitions.get(partition);
+    work?.cancelWaits();
+    if (!partition.isGone) return;
+    this.#partitions.delete(partition);
+    if (!this.#hasWarnedOfStop) this.#warnOfRepeats([partition]);
+    work?.lost.abort();
+  }
+
+  drained(): void {
+    if (!this.#hasWarnedOfStop) this.#warnOfRepeats([...this.core.partitions.values()]);
+    this.#hasWarnedOfStop = true;
+  }
+
+  #warnOfRepeats(partitions: readonly AssignedPartition[]): void {
+    const { cluster, options } = this.core;
+    const behind = partitions.filter(({ progress }) => progress.finishedAhead > 0);
+    if (behind.length === 0) return;
+    cluster.logger.warn("finished records will run again, because an earlier one is unfinished", {
+      group: options.group,
+      records: behind.reduce((sum, { progress }) => sum + progress.finishedAhead, 0),
+      unfinished: behind
+        .map(({ name, progress }) => `${name}@${progress.firstUnfinished}`)
+        .join(" "),
+    });
+  }
+}

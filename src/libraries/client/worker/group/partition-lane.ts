@@ -1,0 +1,28 @@
+import type { GroupDelivery } from "./group-delivery.ts";
+import type { Lanes } from "./partition-work.ts";
+
+/** The only lane of a partition whose records run one after another. Its later records stay in the buffer. */
+export class PartitionLane implements Lanes<GroupDelivery> {
+  isFull = false;
+  readonly #takeNext: (ended: GroupDelivery) => GroupDelivery | undefined;
+
+  /** `takeNext` takes the partition's next record out of the buffer, which saves a lane for each. */
+  constructor(takeNext: (ended: GroupDelivery) => GroupDelivery | undefined) {
+    this.#takeNext = takeNext;
+  }
+
+  add(): boolean {
+    this.isFull = true;
+    return true;
+  }
+
+  next(ended: GroupDelivery): GroupDelivery | undefined {
+    const next = ended.records.length === 0 ? this.#takeNext(ended) : undefined;
+    this.isFull = next !== undefined;
+    return next;
+  }
+
+  closesGap(): boolean {
+    return false;
+  }
+}

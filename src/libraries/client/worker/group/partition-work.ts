@@ -1,0 +1,90 @@
+import { setMaxListeners } from "node:events";
+import type { ConsumerCore } from "../../consumer/core/consumer-core.ts";
+import type { ConsumerDecoding } from "../../consumer/loops/consumer-decoding.ts";
+import type { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
+import type { Delivery } from "../engine/source.ts";
+
+/** Decides which deliveries of one partition run one after another. */
+export interface Lanes<D extends Delivery> {
+  /** Whether the source must take no further record of the partition. */
+  readonly isFull: boolean;
+  /** Returns whether the delivery opens a lane. Otherwise it waits for {@link next}. */
+  add(delivery: D): boolean;
+  /** The delivery has ended. Returns the next one of its lane, or closes the lane. */
+  next(ended: D): D | undefined;
+  /** Whether a stop or a revocation should still begin this delivery. */
+  closesGap(delivery: D): boolean;
+  onBegin?(delivery: D): void;
+  /** A call has been running for this long. */
+  onRunning?(delivery: D, ageMs: number, isOverdue: boolean): void;
+  /** The lanes have become full while one of them fails. */
+  onBlocked?(): void;
+}
+
+/** What the partitions of a source share. */
+export interface GroupContext {
+  readonly core: ConsumerCore;
+  readonly decoding: ConsumerDecoding;
+  readonly isEnding: boolean;
+  /** Until this time of the monotonic clock, a stop or a revocation still closes gaps. */
+  readonly catchUpUntilMs: number;
+  /** Commits what is done, without a wait for the interval. */
+  commitSoon(): void;
+  onLaneClosed(): void;
+}
+
+/** After an assignment, each call is committed for this long. A record that kills its process would otherwise stop all partitions. */
+const EAGER_COMMITS_MS = 10_000;
+
+/** The work of a source on one partition, from its assignment to its revocation. */
+export class PartitionWork<D extends Delivery> {
+  readonly context: GroupContext;
+  readonly partition: AssignedPartition;
+  readonly lanes: Lanes<D>;
+  readonly lost = new AbortController();
+  readonly eagerUntilMs: number;
+  /** The number of lanes that have a slot or write a letter. */
+  atWork = 0;
+  /** The number of lanes whose delivery has failed. */
+  failing = 0;
+  #waits: AbortController | undefined;
+
+  constructor(context: GroupContext, partition: AssignedPartition, lanes: Lanes<D>) {
+    this.context = context;
+    this.partition = partition;
+    this.lanes = lanes;
+    this.eagerUntilMs = context.core.cluster.platform.clock.monotonicMs() + EAGER_COMMITS_MS;
+  }
+
+  get isEnding(): boolean {
+    return this.context.isEnding || this.partition.isRevoked || this.partition.isGone;
+  }
+
+  get waits(): AbortSignal {
+    if (this.isEnding) return AbortSignal.abort();
+    if (this.#waits === undefined) {
+      this.#waits = new AbortController();
+      setMaxListeners(0, this.#waits.signal);
+    }
+    return this.#waits.signal;
+  }
+
+  cancelWaits(): void {
+    this.#waits?.abort();
+    this.#waits = undefined;
+  }
+
+  /** Leaves the partition's records in the buffer while its lanes are full. */
+  updateHold(): void {
+    const { partition } = this;
+    const { core } = this.context;
+    const isHeld = this.lanes.isFull;
+    if (isHeld && !partition.isHeld) core.hold(partition);
+    else if (!isHeld && partition.isHeld) core.endHold(partition);
+    const isBlocked = isHeld && this.failing > 0;
+    if (partition.isBlocked === isBlocked) return;
+    partition.isBlocked = isBlocked;
+    if (isBlocked) this.lanes.onBlocked?.();
+    core.requestRecords();
+  }
+}
