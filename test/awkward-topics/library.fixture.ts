@@ -147,6 +147,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   {
     name: "kafka.worker",
     isVariant: true,
+    isConsumer: true,
     covers: ["worker()"],
     takes: "from.offset from.minute",
     accepts: (question) => isInLog(question) && canBeCopied(question),

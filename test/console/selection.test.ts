@@ -44,12 +44,12 @@ test("at an open transaction, lists say that it holds records back, and files, c
     ["messages.ndjson"],
     ["messages.csv?from=oldest"],
     ["count"],
-    ["search?search=a"],
     ["replay", jsonRequest("POST", { target: "copy", from: "earliest", to: "end" })],
   ] as const) {
     const text = await (await client.fetch(`${ORDERS}/${path}`, request)).text();
     assert.match(text, /the transaction import is open from offset 6 on/);
   }
+  assert.deepEqual((await client.get<{ notes: string[] }>(`${ORDERS}/search`)).notes, [HELD]);
   assert.ok((await features.kafka.admin.listTopics()).every(({ name }) => name !== "copy"));
   assert.equal((await linesOf(client, "messages.csv?to=offset:5")).length, 3);
   assert.equal(

@@ -5,9 +5,10 @@ import { Turns } from "../../common/platform/turns.ts";
 import { decimalOf, formatDecimal, numberOf, type Decimal } from "./decimal.ts";
 import { countedText, FieldReader } from "./field-reader.ts";
 import type { Field } from "./field.ts";
+import type { ResolveOptions } from "./partition-ranges.ts";
 import { partsOf, UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
 import type { LeftOutRecords } from "./record-filter.ts";
-import { SelectionScan, type ScanOptions, type ScanProgress } from "./selection-scan.ts";
+import { SelectionScan, type ScanProgress } from "./selection-scan.ts";
 import { selectionRefusal } from "./refusal.ts";
 import type { SelectableRecord, Selection } from "./selection.ts";
 import { TimeSeries } from "./time-series.ts";
@@ -30,9 +31,8 @@ export interface CountRequest extends Selection {
 }
 
 /** How a question about records is answered. */
-export interface QuestionOptions extends Pick<ScanOptions, "transactionWaitMs" | "mustBeComplete"> {
+export interface QuestionOptions extends ResolveOptions {
   readonly decoder: RecordDecoder;
-  readonly signal?: AbortSignal | undefined;
   /** Is called after each batch. */
   readonly onProgress?: ((progress: ScanProgress) => void | Promise<void>) | undefined;
 }

@@ -53,6 +53,10 @@ export class SelectionScan {
     this.#filter = new RecordFilter(selection, options.decoder);
   }
 
+  get ranges(): readonly PartitionRange[] {
+    return this.#selected.ranges;
+  }
+
   get progress(): ScanProgress {
     const progress = { read: 0, total: 0 };
     for (const { from, next, until } of this.#selected.ranges) {

@@ -11,6 +11,7 @@ import type { LeftOutRecords } from "../../selection/record-filter.ts";
 import type { SelectableRecord } from "../../selection/selection.ts";
 import { problemIn, type Condition } from "../shared/conditions.ts";
 import type { LeftOut, SearchAnswer, SearchProgress } from "../shared/search-api.ts";
+import { heldBackNotes } from "./topic-bounds.ts";
 
 /** The bars of a histogram. */
 export interface Bars {
@@ -19,7 +20,7 @@ export interface Bars {
   readonly count: number;
 }
 
-interface SearchOptions extends Pick<QuestionOptions, "decoder" | "signal" | "transactionWaitMs"> {
+interface SearchOptions extends Pick<QuestionOptions, "decoder" | "signal"> {
   readonly bars: Bars;
   readonly report?: (progress: SearchProgress) => void;
 }
@@ -42,7 +43,7 @@ export async function search(
       bars: { matches: matches.counts, searched: searched.counts },
       matchesOutside: matches.outside,
       leftOut: leftOutBy(counter),
-      notes: counter.scan.notes(),
+      notes: [...heldBackNotes(counter.scan.ranges), ...counter.scan.notes()],
     };
   };
   const counter: RecordCounter = new RecordCounter(
@@ -50,6 +51,8 @@ export async function search(
     { ...request, countsLeftOut: true },
     {
       ...options,
+      // The numbers belong to the list.
+      endsAtTransaction: true,
       onChecked: searched.add,
       onCounted: matches.add,
       onProgress: () => report?.(progress()),
@@ -64,7 +67,12 @@ export async function search(
     const conditions = request.by === undefined ? readable : [where(request.by, test), ...readable];
     return conditions.some(problemIn) ? row : { ...row, conditions };
   });
-  return { ...progress(), ...counted, rows };
+  return {
+    ...progress(),
+    ...counted,
+    notes: [...heldBackNotes(counter.scan.ranges), ...counted.notes],
+    rows,
+  };
 }
 
 /** Whether a comparison of `other` already leaves out the records in which the field cannot be read. */

@@ -6,7 +6,6 @@ import { problemOf } from "../http/problem.ts";
 import { BARS_MAX, histogramOf } from "../messages/histogram.ts";
 import { search, type Bars } from "../messages/search.ts";
 import { conditionsOf, queryOf, rangeOf, readRecordChoice } from "../messages/selection-query.ts";
-import { PAGE_WAIT_MS } from "../messages/topic-bounds.ts";
 import { BadRequest } from "../shared/checks.ts";
 import { NOT_APPLIED } from "../shared/conditions.ts";
 import type { SearchProgress } from "../shared/search-api.ts";
@@ -42,11 +41,7 @@ export function searchRoutes(app: Hono, state: ConsoleState): void {
       text ? parseField(text) : undefined,
     );
     const request = { ...choice, ...rangeOf(context.req.param("name"), choice), by, sum };
-    const options = {
-      decoder: state.reader.decoder(),
-      bars: readBars(query["bars"]),
-      transactionWaitMs: PAGE_WAIT_MS,
-    };
+    const options = { decoder: state.reader.decoder(), bars: readBars(query["bars"]) };
     if (context.req.header("accept") !== "text/event-stream")
       return context.json(
         await search(cluster, request, { ...options, signal: context.req.raw.signal }),

@@ -40,7 +40,7 @@ export interface SearchProgress {
   /** The matches from before the first bar or after the last one. These two bars include them. */
   readonly matchesOutside: number;
   readonly leftOut: readonly LeftOut[];
-  /** Says what else the answer lacks, such as hidden fields and unavailable partitions. */
+  /** Says what else the answer lacks, such as hidden fields, open transactions and unavailable partitions. */
   readonly notes: readonly string[];
 }
 
