@@ -15,7 +15,7 @@ const SELECTIONS = 40;
 const RECORDS = 240;
 /** A lookup by time also finds the markers of transactions, which kcat does not print. So all records are later than those. */
 const BEGAN_MS = Date.now() + 1_800_000;
-/** `payments` has transactions, of which the last stays open. The first records of `orders-0` are deleted. */
+/** `payments` has committed and aborted transactions. The first records of `orders-0` are deleted. */
 const TOPICS = ["orders", "payments"] as const;
 const KEYS = ["ada", "it's $HOME", "-7"];
 const REGIONS = ["north", "North East", "south", "Zürich"];
@@ -51,11 +51,11 @@ async function prepare(): Promise<void> {
     }));
   await kafka.producer().sendAll("orders", records);
   await kafka.admin.deleteRecords([{ topic: "orders", partition: 0, before: 12 }]);
-  const producer = kafka.transactionalProducer("pay", { transactionTimeoutMs: 900_000 });
+  const producer = kafka.transactionalProducer("pay");
   for (let first = 0; first < RECORDS; first += 10) {
     const transaction = await producer.begin();
     await transaction.sendAll("payments", records.slice(first, first + 10));
-    if (first + 10 < RECORDS) await transaction[first % 30 === 10 ? "abort" : "commit"]();
+    await transaction[first % 30 === 10 ? "abort" : "commit"]();
   }
 }
 
