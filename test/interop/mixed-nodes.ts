@@ -191,8 +191,10 @@ export class MixedNodes {
       "controller.listener.names": "CONTROLLER",
       ...quorum,
       // Kafka's defaults, so that a topic is the same whichever product creates it.
-      "default.replication.factor": "1",
-      "min.insync.replicas": "1",
+      ...(roles.includes("controller") && {
+        "default.replication.factor": "1",
+        "min.insync.replicas": "1",
+      }),
       ...this.#settings,
       ...this.#options.ofNode?.[id],
     };

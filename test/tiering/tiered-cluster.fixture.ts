@@ -39,6 +39,7 @@ const WAIT_MS_MAX = 600_000;
 const SETTINGS = [
   `rsm.config.tier=${BUCKET}`,
   "rsm.config.backup.enable=false",
+  "min.insync.replicas=1",
   "rlmm.config.remote.log.metadata.topic.num.partitions=3",
   "remote.log.manager.task.interval.ms=1000",
   "broker.heartbeat.interval.ms=1000",
