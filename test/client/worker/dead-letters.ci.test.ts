@@ -119,3 +119,38 @@ test("a letter is logged as an error, with the remedy of its cause", async () =>
   }).done;
   assert.deepEqual(remedies, ["Send an id. List the letters with: moldau group failures billing"]);
 });
+
+for (const policy of ["compact", "delete"]) {
+  test(`a rerun of all letters ${policy === "compact" ? "leaves out" : "includes"} those whose key has a newer record (${policy})`, async () => {
+    await using shop = await openShop("");
+    const { admin } = shop.kafka;
+    await admin.createTopic({
+      name: "addresses",
+      partitions: 1,
+      config: { "cleanup.policy": policy },
+    });
+    // Capital values fail. The key c has two letters, and d is deleted.
+    const records = ["aX", "bX", "cX", "dX", "an", "cY", "d"].map(([key, value]) => ({
+      key: key!,
+      value: value ?? null,
+    }));
+    await shop.kafka.producer().sendAll("addresses", records);
+    const reruns: number[] = [];
+    const run = () =>
+      shop.kafka.worker("addresses", { group, until: "end" }, ({ value, offset, isRerun }) => {
+        if (isRerun) reruns.push(offset);
+        else if (/[XY]/.test(String(value))) throw new Unprocessable("a bug");
+      }).done;
+    await run();
+    const { superseded } = await admin.rerunDeadLetters(group, { all: true });
+    await run();
+    await admin.rerunDeadLetters(group, {
+      record: { topic: "addresses", partition: 0, offset: 0 },
+    });
+    await run();
+    assert.deepEqual(
+      [superseded, reruns],
+      policy === "compact" ? [3, [1, 5, 0]] : [undefined, [0, 1, 2, 3, 5]],
+    );
+  });
+}

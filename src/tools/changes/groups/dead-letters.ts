@@ -61,15 +61,19 @@ export async function letterWarnings(
   { action, group }: LetterAction,
   result: RerunResult,
 ): Promise<string[]> {
-  const { letters, shortened, tooLarge, ends } = result;
+  const { letters, shortened, tooLarge, superseded = 0, ends } = result;
   const warnings: string[] = [];
-  if (letters + shortened + tooLarge === 0)
+  if (letters + shortened + tooLarge + superseded === 0)
     warnings.push(
       "No dead letter matches. Letters that are queued, done or discarded do not count.",
     );
   if (shortened > 0)
     warnings.push(
       `${countText(shortened, "letter")} cannot run again, because the record's content is missing. You can discard such letters.`,
+    );
+  if (superseded > 0)
+    warnings.push(
+      `${countText(superseded, "letter")} would overwrite a newer record of the same key in a compacted topic. Such letters stay dead: discard them, or name one with --record to run it.`,
     );
   if (tooLarge > 0)
     warnings.push(

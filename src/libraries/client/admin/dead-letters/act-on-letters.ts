@@ -22,6 +22,7 @@ import { LetterScan, type OpenEntry } from "./letter-scan.ts";
 import { visibleBounds, wholeBounds, type PartitionBounds } from "./letter-topics.ts";
 import { requestProgressOf, type RequestProgress } from "./request-progress.ts";
 import { ONE_TURN, rerunTurnsOf, type RerunTurn } from "./rerun-turns.ts";
+import { SupersededLetters } from "./superseded-letters.ts";
 
 /** A transaction has at most this many entries, and the bytes of one fetch. */
 const ENTRIES_PER_TRANSACTION_MAX = 500;
@@ -64,6 +65,8 @@ export interface RerunCounts {
   readonly shortened: number;
   /** The letters whose request the topic refused because of `max.message.bytes`. They stay dead. */
   readonly tooLarge: number;
+  /** The letters whose key has a newer record in a compacted source topic. They stay dead unless `record` names one. Missing if there are none. */
+  readonly superseded?: number;
 }
 
 /** The state of a rerun or a discard. */
@@ -152,7 +155,7 @@ function chooseTopics(
     context: { group },
     remedy: isShareGroup
       ? "If its workers have the option deadLetter, name that topic with --topic. Other dead letters return with `moldau replay --cause`."
-      : "Start a consumer of the group with the option deadLetter. Other dead letters return with `moldau replay --cause`.",
+      : "Start a worker of the group. Other dead letters return with `moldau replay --cause`.",
   });
 }
 
@@ -182,7 +185,17 @@ interface Run extends LetterAction {
 async function act(cluster: Cluster, run: Run, options: RerunOptions): Promise<RerunResult> {
   const { action, bounds, writer } = run;
   const call = { timeoutMs: options.timeoutMs, signal: options.signal };
-  const counts = { letters: 0, shortened: 0, tooLarge: 0 };
+  const counts: { -readonly [Name in keyof RerunCounts]: number } = {
+    letters: 0,
+    shortened: 0,
+    tooLarge: 0,
+  };
+  const scan = () =>
+    entriesInTurns(cluster, { ...run, turns: ONE_TURN }, { call, onProgress: () => undefined });
+  const superseded =
+    action === "rerun" && options.record === undefined
+      ? new SupersededLetters(cluster, call, scan)
+      : undefined;
   let messages: readonly DeadLetterMessage[] = [];
   let share = 0;
   const onProgress = (now: number): void =>
@@ -195,8 +208,11 @@ async function act(cluster: Cluster, run: Run, options: RerunOptions): Promise<R
         (before === undefined || offset < (before.get(topic, partition)?.offset ?? 0)) &&
         isChosen(letter, options),
     );
-    const usable = chosen.filter(({ letter }) => action === "discard" || !letter?.isShortened);
-    counts.shortened += chosen.length - usable.length;
+    const whole = chosen.filter(({ letter }) => action === "discard" || !letter?.isShortened);
+    const usable = (await superseded?.without(whole)) ?? whole;
+    counts.shortened += chosen.length - whole.length;
+    if (usable.length < whole.length)
+      counts.superseded = (counts.superseded ?? 0) + whole.length - usable.length;
     for (const { letter } of usable) messages = withMessage(messages, letter?.message ?? "");
     for (let at = 0; at < usable.length; at += ENTRIES_PER_TRANSACTION_MAX) {
       cluster.deadline({ ...call, timeoutMs: Infinity }).check();

@@ -147,7 +147,7 @@ async function call(run: Run, options: RerunOptions): Promise<RerunResult> {
     const result = await namingMissingGroup(cluster, group, acting).finally(() =>
       drawProgress(terminal, ""),
     );
-    if (result.letters + result.shortened + result.tooLarge === 0)
+    if (result.letters + result.shortened + result.tooLarge + (result.superseded ?? 0) === 0)
       await warnIfFailing(run, options);
     return result;
   } catch (thrown) {
@@ -193,7 +193,8 @@ async function apply(run: Run, change: () => Promise<RerunResult>): Promise<Exit
     { changes: [letterChange(run, run.counts)] },
     [{ error }],
   );
-  return error !== undefined || run.counts.shortened + run.counts.tooLarge > 0
+  return error !== undefined ||
+    run.counts.shortened + run.counts.tooLarge + (run.counts.superseded ?? 0) > 0
     ? ExitCode.partial
     : code;
 }
