@@ -259,13 +259,9 @@ describe("failures", () => {
 test("a client of a version without extensions is refused before it processes a record", async () => {
   await using scene = await openScene();
   const { kafka } = await withOrders(scene);
-  let started: Worker | undefined;
-  const worker: Kafka["worker"] = (topics, options, work) =>
-    (started = kafka.worker(topics, options, work.bind(undefined)));
-  const older = { cluster: kafka.cluster, worker } as Kafka;
+  const older = { cluster: kafka.cluster } as Kafka;
   const outbox = postgresOutbox(older, { name: "shop.outbox", ...fromPglite(database) });
   assert.throws(() => outbox.worker(orders, ONCE, paying), /the client is older/);
-  await finished(scene, started!);
   assert.deepEqual([await payments(), scene.warnings], [[], []]);
 });
 

@@ -13,6 +13,9 @@ import {
   type Sent,
 } from "./failure-records.fixture.ts";
 import { ATTEMPTS, GIVE_UP_MAX, type FailureWorld } from "./failure-world.fixture.ts";
+import { identifyCause } from "../../../src/libraries/client/failures/cause-id.ts";
+
+const BUSY = identifyCause({ name: "RetryLater", message: "the gateway is busy" }).id;
 
 /**
  * How a call has ended for a record.
@@ -177,8 +180,7 @@ function checkNote(
   assert.ok(failure.attempts <= count(events, ATTEMPT, step), text);
   const reasons: Happening[] = failure.name === "StuckCall" ? ["began"] : [...ATTEMPT, "postponed"];
   // A worker itself postpones a record that waits for an earlier call or for its transaction.
-  const isOfWorker =
-    failure.name === "RetryLater" && /earlier call|transaction/.test(failure.message ?? "");
+  const isOfWorker = failure.name === "RetryLater" && failure.cause !== BUSY;
   assert.ok(isOfWorker || count(events, reasons, step) > 0, text);
-  assert.doesNotMatch(failure.message ?? "", /\d/);
+  assert.equal(failure.message, undefined);
 }

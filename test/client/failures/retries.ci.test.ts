@@ -120,21 +120,26 @@ test("a commit says why a record fails, and the next owner continues the count",
   const work = handler();
   const first = scene.plan({ retry: { delayMs: 600_000 } });
   const running = first.run(work);
-  const { sinceMs, ...failure } = await scene.failure();
+  const { sinceMs, cause, ...failure } = await scene.failure();
   assert.deepEqual(failure, {
     offset: 1,
     attempts: 1,
     name: "TypeError",
-    message: "card … of … is declined",
   });
   await until("the other partition continues", () => work.calls.includes("cd"));
   assert.equal(first.isAtWork, false);
   await first.stop();
   await running;
 
-  const second = scene.plan({ retry: { delayMs: 600_000, reportMessage: false } });
+  const second = scene.plan({ retry: { delayMs: 600_000 } });
   const next = second.run(work);
-  assert.deepEqual(await scene.failure(2), { offset: 1, attempts: 2, sinceMs, name: "TypeError" });
+  assert.deepEqual(await scene.failure(2), {
+    offset: 1,
+    attempts: 2,
+    sinceMs,
+    name: "TypeError",
+    cause,
+  });
   await second.stop();
   await next;
   await scene.plan().run(() => undefined);
@@ -269,7 +274,7 @@ async function readAll<T>(records: AsyncIterable<T>): Promise<T[]> {
   return all;
 }
 
-test("letters and notes have the messages of an error's causes", async () => {
+test("letters have the messages of an error's causes, and notes only the id of their cause", async () => {
   const scene = await open("a");
   const refused = new Error("connect ECONNREFUSED ::1:80");
   const error = new TypeError("fetch failed", { cause: new AggregateError([refused]) });
@@ -277,8 +282,10 @@ test("letters and notes have the messages of an error's causes", async () => {
   const running = scene.plan({ retry: { attempts: 2, delayMs: 2_000 } }).run(() => {
     throw error;
   });
-  assert.match((await scene.failure()).message ?? "", /^fetch failed: connect ECONNREFUSED \D*$/);
+  const { message, cause } = await scene.failure();
   await running;
+  const { causes } = await kafka.admin.deadLetters({ group: scene.group });
+  assert.deepEqual([message, cause], [undefined, causes[0]?.id]);
   const letter = readLetterEntry((await scene.entries())[0]!.headers);
   assert.equal(letter?.error, "fetch failed: connect ECONNREFUSED ::1:80");
 });

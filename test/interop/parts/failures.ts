@@ -64,7 +64,7 @@ class Shop {
     const described = await this.#moldau("group", "describe", "billing", "-o", "table");
     assert.match(
       described,
-      /orders-0@\d+ has failed \d+ times since .*GatewayError: timeout.*giveUpMax/,
+      /orders-0@\d+ has failed \d+ times since .*GatewayError \(cause \w+\).*giveUpMax/,
     );
   }
 

@@ -51,7 +51,7 @@ test("the service outlasts outages, sets bad orders aside, answers probes and ex
   );
   const failures = () => kafka.admin.deadLetters({ group: "billing" });
   await eventually(nodeClock, "the group reports the refused connection", async () => {
-    assert.match((await failures()).failing[0]?.message ?? "", /unreachable.*ECONNREFUSED/);
+    assert.equal((await failures()).failing[0]?.name, "RetryLater");
     return true;
   });
   for (const path of ["ready", "alive"])

@@ -16,8 +16,10 @@ export interface FailureNote {
   readonly sinceMs: number;
   /** The name of the last error. */
   readonly name: string;
-  /** The message of the last error, without numbers, ids and quoted strings. `retry.reportMessage: false` leaves it out. */
+  /** The message of the last error, without numbers, ids and quoted strings. Only the member itself, and commits of Moldau 0.6.0 and earlier, have it. */
   readonly message?: string | undefined;
+  /** The id that the dead letters with this error have as their cause. */
+  readonly cause?: string | undefined;
   /**
    * Why the record is no dead letter although its attempts are used up. `giveUpMax`: the partition has reached that limit.
    * `deadLetter`: the letter cannot be written.
@@ -94,7 +96,7 @@ export function failureOfCommit(commit: {
 
 function parseFailure(value: unknown): FailureNote | undefined {
   if (!isObject(value)) return undefined;
-  const { offset, attempts, sinceMs, name, message, heldBy } = value;
+  const { offset, attempts, sinceMs, name, message, cause, heldBy } = value;
   if (!isCount(offset) || !isCount(attempts) || !isCount(sinceMs)) return undefined;
   if (sinceMs > TIME_MS_MAX || typeof name !== "string") return undefined;
   return {
@@ -103,6 +105,7 @@ function parseFailure(value: unknown): FailureNote | undefined {
     sinceMs,
     name: asLine(name, CAUSE_NAME_LENGTH_MAX),
     ...(typeof message === "string" && { message: asLine(message, CAUSE_MESSAGE_LENGTH_MAX) }),
+    ...(typeof cause === "string" && { cause: asLine(cause, CAUSE_NAME_LENGTH_MAX) }),
     ...((heldBy === "giveUpMax" || heldBy === "deadLetter") && { heldBy }),
   };
 }

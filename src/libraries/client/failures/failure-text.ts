@@ -35,7 +35,8 @@ export function failureText(failure: TopicPartition & FailureNote, nowMs: number
   const record = recordName(failure);
   const time = new Date(sinceMs).toISOString().slice(0, 16).replace("T", " ");
   const since = `${time} UTC (${durationText(Math.max(0, nowMs - sinceMs))} ago)`;
-  const error = errorText(failure).replace(/\.$/, "");
+  const cause = failure.cause === undefined ? "" : ` (cause ${failure.cause})`;
+  const error = errorText(failure).replace(/\.$/, "") + cause;
   const state = STATES[failureKindOf(failure)] ?? `has failed ${countText(attempts, "time")}`;
   const text = `${record} ${state} since ${since}: ${error}.`;
   return heldBy === undefined ? text : `${text} ${HELD_BY[heldBy]}`;

@@ -74,17 +74,6 @@ test("the next owner continues the counts of the first commit that it finds", ()
   );
 });
 
-for (const reportMessage of [true, false]) {
-  test(`with reportMessage ${reportMessage}, own and inherited failures are reported ${reportMessage ? "with" : "without"} their message`, () => {
-    const failures = new PartitionFailures(retryPolicyOf({ retry: { reportMessage } })!);
-    const failure = { offset: 5, attempts: 1, sinceMs: 0, name: "Error", message: ERROR.message };
-    failures.inherit({ failure });
-    failures.failed(6, ERROR, 0);
-    for (const offset of [5, 6])
-      assert.equal(failures.report(offset).failure?.message, reportMessage ? "failed" : undefined);
-  });
-}
-
 for (const [name, end] of Object.entries<(failures: PartitionFailures) => void>({
   "has succeeded": (failures) => failures.succeeded(5),
   "has a letter that does not count": (failures) => failures.forget(5),

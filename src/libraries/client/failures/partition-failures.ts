@@ -1,3 +1,4 @@
+import { identifyCause } from "./cause-id.ts";
 import { causeOf, type Cause } from "./cause.ts";
 import type { CommitNote, FailureNote } from "./commit-note.ts";
 import { retryLaterIn } from "./handler-errors.ts";
@@ -46,8 +47,7 @@ export class PartitionFailures {
     this.#hasInherited = true;
     this.#earlierLetters = givenUp;
     if (failure === undefined) return;
-    const message = this.#policy.reportMessage ? failure.message : undefined;
-    this.#failures.set(failure.offset, { ...failure, message });
+    this.#failures.set(failure.offset, failure);
     this.#suspects.set(failure.offset, false);
   }
 
@@ -143,7 +143,8 @@ export class PartitionFailures {
       attempts,
       sinceMs: this.#failures.get(offset)?.sinceMs ?? Math.floor(nowMs),
       name,
-      message: this.#policy.reportMessage ? message : undefined,
+      message,
+      cause: identifyCause({ name, message }).id,
     };
     this.#failures.set(offset, note);
     return note;

@@ -1,7 +1,7 @@
 import { backoffMs } from "../../../common/wire/backoff.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { kind, type Kind, type Named, type TypeOf } from "../options/kind.ts";
-import { anyOf, callback, count, flag, wireDuration, wrongType } from "../options/kinds.ts";
+import { anyOf, callback, count, wireDuration, wrongType } from "../options/kinds.ts";
 import { declareOptions, invalidArgument } from "../options/options.ts";
 import { checkTopicName, isTypedTopic, type AnyTopic } from "../topics/topic.ts";
 import { errorMessageOf } from "./cause.ts";
@@ -39,23 +39,17 @@ export const groupRetryOptions = declareOptions({
    * count. Default 3.
    */
   giveUpMax: count().or(3),
-  /**
-   * Whether commits report the last error's message, without numbers, ids and quoted strings. Everybody who may describe the
-   * group and the topic can read it. Default true.
-   */
-  reportMessage: flag().or(true),
 });
 
-/** How a consumer retries records whose function throws. Times are in milliseconds. */
+/** How a worker retries records whose function throws. Times are in milliseconds. */
 export interface RetryOptions extends TypeOf<typeof groupRetryOptions>, Named {}
 
-/** The options `retry` and `deadLetter` with defaults. Share groups ignore `giveUpMax` and `reportMessage`. */
+/** The options `retry` and `deadLetter` with defaults. Share groups ignore `giveUpMax`. */
 export interface RetryPolicy {
   readonly attempts: number | ((error: unknown) => number);
   readonly delayMs: number;
   readonly delayMaxMs: number;
   readonly giveUpMax: number;
-  readonly reportMessage: boolean;
   readonly deadLetter: string | undefined;
   /** Set if the option `deadLetter` is a declaration. */
   readonly declaredDeadLetter?: AnyTopic;

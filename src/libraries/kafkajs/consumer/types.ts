@@ -55,8 +55,6 @@ export interface ConsumerFailures {
     delayMaxMs?: number;
     /** After this many dead letters without a success, a partition retries without a limit until a record succeeds. Default 3. */
     giveUpMax?: number;
-    /** Whether commits report the last error's message, without numbers, ids and quoted strings. Default true. */
-    reportMessage?: boolean;
   };
   /** An existing topic for records that have failed in all attempts. The group also reads it, for reruns. */
   deadLetter?: string;

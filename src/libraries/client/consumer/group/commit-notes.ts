@@ -35,7 +35,9 @@ export class CommitNotes {
     if (failures === undefined) return offset;
     const note = offset.metadata === undefined ? {} : parseCommitNote(offset.metadata);
     if (note === undefined) return offset;
-    const report = this.#isRefused ? NO_FAILURES : failures.report(offset.offset);
+    const { givenUp, failure } = this.#isRefused ? NO_FAILURES : failures.report(offset.offset);
+    // A message may quote its record, and the permission to describe a group is enough to read its commits.
+    const report = { givenUp, failure: failure && { ...failure, message: undefined } };
     return { ...offset, metadata: encodeCommitNote({ ...note, ...report }) };
   }
 

@@ -149,7 +149,7 @@ function positionText({ topic, partition, offset }: Position): string {
 function failingRow(group: string | undefined, failure: FailingRecord): FailureRow {
   return {
     kind: "failing",
-    cause: null,
+    cause: failure.cause ?? null,
     group: group ?? null,
     name: failure.name,
     message: failure.message ?? null,
