@@ -207,8 +207,9 @@ const billing = kafka.consume(orders, { group: "billing", commit: "manual" });`,
   rerun: (code, other) =>
     inShop(BILLING + other("retries"), "console.log(causes.map(({ name }) => name));")(code, other),
   "retried-transaction": inShop(
-    `${BILLING} await write("invoices"); await write("billing-dead");`,
-    `${BILLED} await print("invoices");`,
+    `${BILLING} await write("invoices");
+await kafka.admin.ensure(topic("billing-dead", { partitions: 1, config: { "retention.ms": -1 } }));`,
+    `await print("billing-dead"); await printOffsets("billing"); await print("invoices");`,
   ),
   shutdown: inShop(
     `const process = new EventEmitter();

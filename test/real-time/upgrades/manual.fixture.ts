@@ -81,4 +81,34 @@ export interface Break {
 }
 
 /** An example may fail only if the changelog has its upgrade step. */
-export const BREAKS: readonly Break[] = [];
+export const BREAKS: readonly Break[] = [
+  {
+    blocks: /^retention$/,
+    step: "Pass `--yes` in scripts.",
+    upgrade: (script) => `${script} --yes`,
+  },
+  {
+    blocks: /^(retries|rerun)$/,
+    step: "Use `kafka.worker` with the same `group` and `deadLetter`.",
+    upgrade: (program) =>
+      program
+        .replace("kafka.consume(orders, {", 'kafka.worker(orders, { order: "key",')
+        .replace(
+          /\}\);\nawait billing\.forEach\((.*), \{ concurrency.*/,
+          "}, $1);\nawait billing.done;",
+        ),
+  },
+  {
+    blocks: /^retried-transaction$/,
+    step: "Use `kafka.worker` with the same `group` and `deadLetter`.",
+    upgrade: (program) =>
+      program.replace(
+        /const billing = kafka\.consume[^]*\n\);/,
+        `const options = { group: "billing", deadLetter: "billing-dead", transactional: true, batch: true };
+const billing = kafka.worker(orders, options, async (batch, { send }) => {
+  for (const order of batch) await send("invoices", { value: await invoice(order.value) });
+});
+await billing.done;`,
+      ),
+  },
+];
