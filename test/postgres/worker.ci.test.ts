@@ -3,12 +3,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { readFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { rerunRequestFor } from "../../src/libraries/client/failures/letter-headers.ts";
-import {
-  RetryLater,
-  type ConsumerRecord,
-  type Kafka,
-  type Worker,
-} from "../../src/libraries/client/index.ts";
+import { RetryLater, type ConsumerRecord, type Kafka } from "../../src/libraries/client/index.ts";
 import { SimNetwork } from "../../src/common/platform/simulated/network.ts";
 import { sleep } from "../../src/common/platform/waiting.ts";
 import {

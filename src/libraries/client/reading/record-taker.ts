@@ -72,6 +72,7 @@ export interface LoopOwner<P, R> {
 export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
   readonly #owner: LoopOwner<P, R>;
   readonly #core: RecordSource<P, R>;
+  readonly #checksSession: boolean;
   readonly #decoding: LoopOwner<P, R>["decoding"];
   /** A record that an asynchronous codec decodes, or that is sent to a dead letter topic. Later records wait for it. */
   #late: { readonly record: R; readonly isWanted: Promise<boolean> } | undefined;
@@ -91,7 +92,9 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
   #turnBeganMs = 0;
   #handedOutMs = -1;
 
-  constructor(owner: LoopOwner<P, R>) {
+  /** `checksSession` is false if the caller checks it before each record. */
+  constructor(owner: LoopOwner<P, R>, { checksSession = true } = {}) {
+    this.#checksSession = checksSession;
     this.#owner = owner;
     this.#core = owner.core;
     this.#decoding = owner.decoding;
@@ -158,7 +161,8 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
   /** The next record of any partition or of this one, if it is buffered and the event loop need not run before. Throws the error of a partition. */
   takeNow(only?: P): R | undefined {
     const record = this.#turnLeft > 0 ? this.takeMore(only) : undefined;
-    if (record === undefined || this.#core.confirmSession?.() !== false) return record;
+    if (record === undefined || !this.#checksSession || this.#core.confirmSession?.() !== false)
+      return record;
     this.#core.putBack(only ?? this.#core.buffer.takenFrom!, record.offset);
     return undefined;
   }

@@ -19,7 +19,7 @@ export interface WatchPlan {
 /** Aborts and reports the calls that take too long. One timer serves all calls, and runs only while there are some. */
 export class CallWatch {
   /** The running calls, in the order of their beginning. */
-  readonly calls = new Set<Call>();
+  readonly calls: Call[] = [];
   readonly #plan: WatchPlan;
   readonly #clock: Clock;
   readonly #stuckMs: number;
@@ -53,6 +53,13 @@ export class CallWatch {
   /** A call or a pause has begun. */
   wake(): void {
     if (this.#timer === undefined) this.#schedule(this.#checkMs);
+  }
+
+  /** A `Set` or `splice` would allocate for each call. */
+  remove(call: Call): void {
+    const { calls } = this;
+    for (let at = calls.indexOf(call) + 1; at < calls.length; at++) calls[at - 1] = calls[at]!;
+    calls.pop();
   }
 
   stop(): void {

@@ -6,13 +6,14 @@ import { LOST, type Call } from "./call.ts";
  * lane of its own, and a call can outlast its delivery, whose records the source then delivers again.
  */
 export class OverlappingCalls {
-  readonly #calls: ReadonlySet<Call>;
+  readonly #calls: readonly Call[];
   readonly #waiting = new Set<() => void>();
   readonly #watched = new WeakSet<AbortSignal>();
+  #last: AbortSignal | undefined;
   /** Whether a rerun, or the call of a lost delivery, may be running. */
   #mayOverlap = false;
 
-  constructor(calls: ReadonlySet<Call>) {
+  constructor(calls: readonly Call[]) {
     this.#calls = calls;
   }
 
@@ -20,7 +21,8 @@ export class OverlappingCalls {
   admit(call: Call): Promise<void> | undefined {
     const { signal } = call.delivery;
     // A listener for each call would cost more than the rest of it.
-    if (!this.#watched.has(signal)) this.#watch(signal);
+    if (signal !== this.#last && !this.#watched.has(signal)) this.#watch(signal);
+    this.#last = signal;
     this.#mayOverlap ||= call.record.isRerun;
     return this.#mayOverlap && this.#mustWait(call) ? this.#wait(call) : undefined;
   }
@@ -38,7 +40,7 @@ export class OverlappingCalls {
   }
 
   #mustWait(call: Call): boolean {
-    const calls = [...this.#calls];
+    const calls = this.#calls;
     this.#mayOverlap = calls.some(({ isCancelled, record }) => isCancelled || record.isRerun);
     const name = call.delivery.orderName;
     const earlier = calls.slice(0, calls.indexOf(call));

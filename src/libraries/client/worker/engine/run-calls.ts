@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { Clock } from "../../../../common/platform/clock.ts";
+import { activeTracing } from "../../diagnostics/open-telemetry.ts";
 import { isKafkaError } from "../../errors.ts";
 import { retryLaterIn } from "../../failures/handler-errors.ts";
 import { loggable, type FailedRecord, type RecordRetries } from "../../failures/record-retries.ts";
@@ -19,7 +20,8 @@ const CATCH_UP_SHARE = 0.8;
 /** After these errors, a retry would fence the process that has taken over. */
 const FENCED: ReadonlySet<string> = new Set(["PRODUCER_FENCED", "FENCED_INSTANCE_ID"]);
 
-const caller = new AsyncLocalStorage<Call>();
+/** The engine whose call has led to the running code. A context for each call would cost a third of its time. */
+const caller = new AsyncLocalStorage<Running>();
 
 export interface Plan extends WatchPlan {
   readonly concurrency: number;
@@ -38,7 +40,7 @@ export interface Running {
   readonly done: Promise<void>;
   /** Whether a call is running, or a letter is being written. */
   readonly isAtWork: boolean;
-  /** Whether the code that asks belongs to a running call. */
+  /** Whether the code that asks comes from the function, while a call is running. */
   readonly isWithinCall: boolean;
   /** The age of the oldest call that was reported as stuck, or -1. */
   readonly stuckAgeMs: number;
@@ -88,7 +90,7 @@ class Engine implements Running, TurnContext {
       () => source.keepAlive(),
     );
     this.#overlaps = new OverlappingCalls(this.#watch.calls);
-    this.done = this.#run();
+    this.done = caller.run(this, () => this.#run());
   }
 
   get isAtWork(): boolean {
@@ -96,8 +98,7 @@ class Engine implements Running, TurnContext {
   }
 
   get isWithinCall(): boolean {
-    const call = caller.getStore();
-    return call !== undefined && this.#watch.calls.has(call);
+    return this.isAtWork && caller.getStore() === this;
   }
 
   get stuckAgeMs(): number {
@@ -207,26 +208,37 @@ class Engine implements Running, TurnContext {
     if (!failures.isClean) setAttempt(records[0]!, failures.attemptsOf(delivery.offset) + 1);
     if (records[0]!.isRerun) records[0] = asFirstDelivered(records[0]!);
     const call = new Call(this.#plan.cluster, delivery, records, nowMs);
-    this.#watch.calls.add(call);
+    this.#watch.calls.push(call);
     this.#watch.wake();
     return call;
   }
 
   #call(call: Call, records: ConsumerRecord[]): unknown {
-    const { around, isBatched } = this.#plan;
+    const { cluster, isBatched } = this.#plan;
     const waiting = this.#overlaps.admit(call);
-    const now = (given: Given): unknown =>
-      around === undefined
-        ? caller.run(call, this.#work, given, { signal: call.signal })
-        : caller.run(call, around, given, call, this.#work);
-    const run = waiting === undefined ? now : (given: Given) => waiting.then(() => now(given));
-    return isBatched
+    if (waiting === undefined && activeTracing(cluster) === undefined)
+      return this.#callNow(call, isBatched ? records : records[0]!);
+    return this.#callInSpan(call, records, waiting);
+  }
+
+  #callInSpan(call: Call, records: ConsumerRecord[], waiting: Promise<void> | undefined): unknown {
+    const run = (given: Given): unknown =>
+      waiting === undefined
+        ? this.#callNow(call, given)
+        : waiting.then(() => this.#callNow(call, given));
+    return this.#plan.isBatched
       ? callBatchInSpan(this.#tracing, run, records)
       : callInSpan(this.#tracing, run, records[0]!);
   }
 
+  #callNow(call: Call, given: Given): unknown {
+    const { around } = this.#plan;
+    const work = this.#work;
+    return around === undefined ? work(given, { signal: call.signal }) : around(given, call, work);
+  }
+
   #ended(call: Call): void {
-    this.#watch.calls.delete(call);
+    this.#watch.remove(call);
     this.#overlaps.onCallEnded();
   }
 

@@ -84,13 +84,13 @@ export class GroupDelivery implements Delivery {
   }
 
   handOut(count: number): ConsumerRecord[] | Promise<ConsumerRecord[]> {
-    const given = this.records.slice(0, count);
+    const given = count === 1 ? [this.records[0]!] : this.records.slice(0, count);
     // A record with an error has met an outage of its codec, so it is decoded again.
     const needsCopies = this.#called > 0 || this.errorOf(given[0]!) !== undefined;
     this.#called = Math.max(this.#called, count);
     if (needsCopies) return this.work.context.decoding.decodeCopies(this.partition, given);
     for (const record of given) keepOriginal(record);
-    this.#exposed = given.map(offsetOf);
+    this.#exposed = count === 1 ? [this.offset] : given.map(offsetOf);
     return given;
   }
 
@@ -117,7 +117,7 @@ export class GroupDelivery implements Delivery {
     this.#called = Math.max(0, this.#called - count);
     this.records = count === records.length ? NO_RECORDS : records.slice(count);
     if (count < records.length) this.#ticket = progress.began(records[count]!.offset);
-    if (this.#beganMs < work.eagerUntilMs) work.context.commitSoon();
+    work.onDone(this.#beganMs);
   }
 
   running(ageMs: number, isOverdue: boolean): void {

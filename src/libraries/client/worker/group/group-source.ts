@@ -40,7 +40,7 @@ export class GroupSource implements Source, ConsumerLoop, GroupContext {
     this.decoding = session.decoding;
     this.#session = session;
     this.#settings = settings;
-    this.#taker = new RecordTaker(session);
+    this.#taker = new RecordTaker(session, { checksSession: false });
     this.#isForeignLetter = foreignLetterTest(session.core);
   }
 

@@ -35,6 +35,8 @@ export interface GroupContext {
 
 /** After an assignment, each call is committed for this long. A record that kills its process would otherwise stop all partitions. */
 const EAGER_COMMITS_MS = 10_000;
+/** It ends after this many calls, because by then the partition has advanced, and commits would only cost time. */
+const EAGER_CALLS_MAX = 1_000;
 
 /** The work of a source on one partition, from its assignment to its revocation. */
 export class PartitionWork<D extends Delivery> {
@@ -42,7 +44,8 @@ export class PartitionWork<D extends Delivery> {
   readonly partition: AssignedPartition;
   readonly lanes: Lanes<D>;
   readonly lost = new AbortController();
-  readonly eagerUntilMs: number;
+  readonly #eagerUntilMs: number;
+  #eagerCalls = 0;
   /** The number of lanes that have a slot or write a letter. */
   atWork = 0;
   /** The number of lanes whose delivery has failed. */
@@ -53,7 +56,7 @@ export class PartitionWork<D extends Delivery> {
     this.context = context;
     this.partition = partition;
     this.lanes = lanes;
-    this.eagerUntilMs = context.core.cluster.platform.clock.monotonicMs() + EAGER_COMMITS_MS;
+    this.#eagerUntilMs = context.core.cluster.platform.clock.monotonicMs() + EAGER_COMMITS_MS;
   }
 
   get isEnding(): boolean {
@@ -67,6 +70,13 @@ export class PartitionWork<D extends Delivery> {
       setMaxListeners(0, this.#waits.signal);
     }
     return this.#waits.signal;
+  }
+
+  /** A call that began at this time has finished its records. */
+  onDone(beganMs: number): void {
+    if (this.#eagerCalls >= EAGER_CALLS_MAX || beganMs >= this.#eagerUntilMs) return;
+    this.#eagerCalls++;
+    this.context.commitSoon();
   }
 
   cancelWaits(): void {
