@@ -114,7 +114,7 @@ export async function runJob(kafka: Kafka, name: string): Promise<void> {
   const readers = [
     kafka.consume(name, { group: name }),
     kafka.consume(name, { group: `${name}-classic`, groupProtocol: "classic" }),
-    kafka.share(name, { group: `${name}-share` }),
+    kafka.share(name, { group: `${name}-share`, deadLetter: false }),
   ];
   await Promise.all(
     readers.map(async (reader) => {

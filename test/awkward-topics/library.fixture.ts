@@ -178,7 +178,7 @@ export const LIBRARY: readonly FrontEnd[] = [
       // The broker subtracts the duration when the group has joined, and the time must still be before the record.
       const durationMs = from && Math.ceil(clock.nowMs() - asNumber(from)) + JOIN_MS;
       const start = durationMs === undefined ? ("earliest" as const) : { durationMs };
-      const jobs = kafka.share(topic, { group: cluster.newName(), from: start });
+      const jobs = kafka.share(topic, { group: cluster.newName(), from: start, deadLetter: false });
       const taking = placesIn(jobs);
       await broker.clock.advance(SHARE_WAIT_MS);
       await jobs.close();

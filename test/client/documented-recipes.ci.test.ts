@@ -172,25 +172,6 @@ test("the outbox for other databases keeps refused rows, and gives each event it
   assert.equal(new Set(sent.map((one) => one.headers.text("id"))).size, 3);
 });
 
-test("the recipe for a job queue tries a job five times, and then sets it aside", async () => {
-  await using shop = await openShop(1, 2, 3);
-  const tries: number[] = [];
-  const sendMail = ({ total }: Order): void => {
-    tries.push(total);
-    if (total === 2) throw new Error("no answer");
-  };
-  const working = shop.run("jobs", { sendMail });
-  await shop.scene.untilDone(await shop.scene.connect(), "mail");
-  await shop.kafka.close();
-  await working;
-  const letters = await shop.scene.broker.topic("mail-dead").records();
-  assert.deepEqual(tries, [1, 2, 3, 2, 2, 2, 2]);
-  assert.deepEqual(
-    letters.map(({ headers }) => headers.text("moldau.deadletter.error")),
-    ["no answer"],
-  );
-});
-
 test("the recipe for tombstones deletes keys", async () => {
   await using shop = await openShop();
   const prices = await shop.scene.broker.topic("prices").create({ partitions: 1 });

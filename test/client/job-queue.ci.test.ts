@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
-import type { ShareOptions } from "../../src/libraries/client/share/share-options.ts";
 import type { ShareRecord } from "../../src/libraries/client/share/share-record.ts";
 import { KitScene, numbers, sorted } from "./kit-scene.fixture.ts";
 
@@ -16,7 +15,7 @@ before(async () => {
 
 after(() => scene[Symbol.asyncDispose]());
 
-function jobOf(record: ShareRecord): number {
+function jobOf(record: { readonly value: unknown }): number {
   return Number(String(record.value));
 }
 
@@ -52,7 +51,7 @@ const loops = {
   "for await": async (share, work) => {
     for await (const record of share) await work(record);
   },
-  forEach: (share, work) => share.forEach(work, { concurrency: 3 }),
+  forEach: (share, work) => share.forEach(work),
   batches: async (share, work) => {
     for await (const batch of share.batches({ max: 2 })) for (const one of batch) await work(one);
   },
@@ -142,15 +141,15 @@ for (const ending of endings) {
         throw new Error("no");
       }
     };
-    if (ending === "next loop") {
-      await assert.rejects(loops["for await"](share, async (record) => work(record)));
+    if (ending === "next loop" || ending === "error of forEach") {
+      const loop = loops[ending === "next loop" ? "for await" : "forEach"];
+      await assert.rejects(loop(share, async (record) => work(record)));
       await scene.pause(1_000);
       const working = share.forEach(work);
       await scene.untilDone(kafka, name);
       stop.abort();
       await Promise.all([closed, working]);
-    } else if (ending === "error of forEach") await assert.rejects(share.forEach(work));
-    else await share.forEach(work);
+    } else await share.forEach(work);
     asked.resolve();
     await closing;
     assert.ok(runs.jobs.length > 801, "jobs were acquired ahead");
@@ -219,22 +218,18 @@ async function deadLettersOf(topic: string): Promise<string[]> {
 
 test("a failed job is tried again after growing delays, beyond the delivery limit, while others go on", async () => {
   await scene.queue(kafka, "retried", { jobs: 3, configs: LOCK });
-  const share = kafka.share("retried", {
-    group: "retried",
-    retry: { delayMs: 100, delayMaxMs: 3_000 },
-  });
+  const retry = { attempts: 8, delayMs: 100, delayMaxMs: 3_000 };
   const runs: string[] = [];
   const times: number[] = [];
-  const working = share.forEach((record) => {
-    runs.push(`${jobOf(record)}:${record.attempt}:${record.deliveryCount}`);
+  const worker = kafka.worker("retried", { group: "retried", order: "none", retry }, (record) => {
+    runs.push(`${jobOf(record)}:${record.attempt}`);
     if (jobOf(record) !== 0) return;
     times.push(scene.clock.monotonicMs());
     if (record.attempt < 8) throw new Error("no");
   });
   await scene.untilDone(kafka, "retried");
-  await share.close();
-  await working;
-  assert.deepEqual(runs, ["0:1:1", "1:1:1", "2:1:1", ...numbers(7).map((n) => `0:${n + 2}:1`)]);
+  await worker.stop();
+  assert.deepEqual(runs, ["0:1", "1:1", "2:1", ...numbers(7).map((n) => `0:${n + 2}`)]);
   for (const [index, wantedMs] of [100, 200, 400, 800, 1_600, 3_000, 3_000].entries()) {
     const delayMs = times[index + 1]! - times[index]!;
     assert.ok(delayMs >= 0.8 * wantedMs && delayMs <= 1.2 * wantedMs + 1, `${delayMs} ms`);
@@ -242,23 +237,25 @@ test("a failed job is tried again after growing delays, beyond the delivery limi
 });
 
 for (const acknowledge of ["implicit", "explicit"] as const) {
-  test(`rejected jobs and those without attempts left become dead letters, with ${acknowledge} acknowledgement`, async () => {
-    const [name, deadLetter] = [`failing-${acknowledge}`, `dead-${acknowledge}`];
-    await scene.queue(kafka, name, { jobs: 4, configs: { "share.delivery.count.limit": 2 } });
-    await kafka.admin.createTopic({ name: deadLetter, config: { "retention.ms": -1 } });
-    const retry = { attempts: 3, delayMs: 10 };
-    const share = kafka.share(name, { group: name, acknowledge, retry, deadLetter });
+  test(`rejected jobs and those without deliveries left become dead letters, with ${acknowledge} acknowledgement`, async () => {
+    const name = `failing-${acknowledge}`;
+    await scene.queue(kafka, name, { jobs: 4 });
+    const share = kafka.share(name, { group: name, acknowledge });
     const working = share.forEach(async (record) => {
-      if (jobOf(record) === 0) throw new Error("thrown");
-      if (jobOf(record) === 1) await record.release(new Error("released"));
+      if (jobOf(record) === 0) await record.release();
+      else if (jobOf(record) === 1) await record.release(new Error("released"));
       else if (jobOf(record) === 2) await record.reject("invalid");
       else await record.accept();
     });
     await scene.untilDone(kafka, name);
     await share.close();
     await working;
-    const letters = await deadLettersOf(deadLetter);
-    assert.deepEqual(letters.toSorted(), ["0,3,thrown", "1,3,released", "2,1,invalid"]);
+    const letters = await deadLettersOf(`${name}-dead`);
+    assert.deepEqual(letters.toSorted(), [
+      "0,5,it was delivered 5 times, which is the limit of the group",
+      "1,4,released",
+      "2,1,invalid",
+    ]);
   });
 }
 
@@ -310,24 +307,40 @@ test("a job stays locked while its dead letter cannot be written", async () => {
   assert.deepEqual(await deadLettersOf("refusing"), ["0,1,it was rejected"]);
 });
 
-test("a job that waits for its next attempt goes to another member when its consumer closes", async () => {
+test("a job that waits for its next attempt goes to another member when its worker stops", async () => {
   await scene.queue(kafka, "waiting", { jobs: 1 });
-  const share = kafka.share("waiting", { group: "waiting", retry: { delayMs: 600_000 } });
   const runs = new Runs();
-  const working = share.forEach((record) => record.release(runs.note(record)));
+  const options = { group: "waiting", order: "none", retry: { delayMs: 600_000 } } as const;
+  const worker = kafka.worker("waiting", options, (record) => {
+    throw new Error(`${runs.jobs.push(jobOf(record))}`);
+  });
   await scene.until("it has failed", () => runs.jobs.length === 1);
-  await share.close();
-  await working;
+  await worker.stop();
   await runs.finish("waiting");
   assert.deepEqual(runs.jobs, [0, 0]);
 });
 
-test("options that would lose jobs are refused before the first job", async () => {
-  await scene.queue(kafka, "careful");
-  const share = (options: Partial<ShareOptions>) =>
-    kafka.share("careful", { group: "careful", ...options });
-  assert.throws(() => share({ retry: { attempts: 3 } }), /lost after 3 attempts/);
+test("a job whose loop fails at each start becomes a dead letter with its error", async () => {
+  await scene.queue(kafka, "thrown", { jobs: 1 });
+  for (const _ of numbers(4)) {
+    await using share = kafka.share("thrown", { group: "thrown" });
+    await assert.rejects(
+      share.forEach(() => Promise.reject(new Error("down"))),
+      /down/,
+    );
+  }
+  await scene.untilDone(kafka, "thrown");
+  assert.deepEqual(await deadLettersOf("thrown-dead"), ["0,4,down"]);
+});
+
+test("the options of a worker are refused with the way to a worker", async () => {
+  const share = (options: object) => kafka.share("careful", { group: "careful", ...options });
+  const refusal = { code: "INVALID_ARGUMENT", remedy: /kafka\.worker.*order: "none"/ };
+  assert.throws(() => share({ retry: { attempts: 3 } }), refusal);
   assert.throws(() => share({ deadLetter: "careful" }), /its own dead letter topic/);
-  await using missing = share({ deadLetter: "missing" });
-  await assert.rejects(missing.ready(), /the dead letter topic missing does not exist/);
+  await using member: { forEach(...all: unknown[]): Promise<void> } & AsyncDisposable = share({});
+  await assert.rejects(
+    member.forEach(() => undefined, { concurrency: 2 }),
+    refusal,
+  );
 });

@@ -38,6 +38,7 @@ const readers: Record<string, (name: string, deadLetter: string) => Promise<void
   "share-decoder": (group, deadLetter) => {
     const share = kafka.share(topic(group, { value: json() }), {
       group,
+      deadLetter: false,
       onDecodeError: { deadLetter },
     });
     return work(
@@ -47,12 +48,11 @@ const readers: Record<string, (name: string, deadLetter: string) => Promise<void
     );
   },
   worker: (group, deadLetter) => {
-    const share = kafka.share(group, { group, retry: { attempts: 1 }, deadLetter });
-    return work(
-      group,
-      share,
-      share.forEach(() => Promise.reject(new Error("no ".repeat(1000)))),
+    const options = { group, order: "none", retry: { attempts: 1 }, deadLetter } as const;
+    const worker = kafka.worker(group, options, () =>
+      Promise.reject(new Error("no ".repeat(1000))),
     );
+    return work(group, worker, worker.done);
   },
 };
 

@@ -17,7 +17,7 @@ async function writeJobs(kafka: Kafka, leader: number): Promise<void> {
 }
 
 async function firstJob(kafka: Kafka, group: string): Promise<string | undefined> {
-  await using worker = kafka.share("jobs", { group });
+  await using worker = kafka.share("jobs", { group, deadLetter: false });
   for await (const { value } of worker) return String(value);
   return undefined;
 }

@@ -65,10 +65,13 @@ test("a worker that may not set from fails instead of skipping jobs", async () =
     configs: { "share.isolation.level": "read_committed" },
   });
   for (const options of [{ group: "mail" }, { group: "jobs", from: "latest" }] as const) {
-    await assert.rejects(worker.share("jobs", options).ready(), {
+    await assert.rejects(worker.share("jobs", { ...options, deadLetter: false }).ready(), {
       code: "GROUP_AUTHORIZATION_FAILED",
       remedy: new RegExp(`AlterConfigs on the group ${options.group}`),
     });
   }
-  assert.deepEqual(await jobsOf(scene, worker, { group: "jobs", from: "earliest" }), ["0"]);
+  assert.deepEqual(
+    await jobsOf(scene, worker, { group: "jobs", from: "earliest", deadLetter: false }),
+    ["0"],
+  );
 });

@@ -86,14 +86,11 @@ for (const members of [1, 2, 4]) {
     );
     await Promise.all(shares.map((share) => share.ready()));
     const reading = shares.map((share) =>
-      share.forEach(
-        async (record) => {
-          seen.push(textOf(record));
-          assert.equal(record.deliveryCount, 1);
-          await record.accept();
-        },
-        { concurrency: 3 },
-      ),
+      share.forEach(async (record) => {
+        seen.push(textOf(record));
+        assert.equal(record.deliveryCount, 1);
+        await record.accept();
+      }),
     );
     await eventually(scene.clock, "all have partitions", () =>
       shares.every((one) => one.assignment.length > 0),
@@ -172,10 +169,10 @@ test("released records are delivered again, rejected ones are not, and each is a
   await share.close();
 });
 
-test("a record beyond the delivery limit is not delivered again", async () => {
+test("a record on its last delivery becomes a dead letter, and is not delivered again", async () => {
   const topic = await scene.makeTopic();
   await scene.produce(topic, 2);
-  const group = await makeGroup({ "share.delivery.count.limit": 2 });
+  const group = await makeGroup({ "share.delivery.count.limit": 3 });
   const share = scene.kafka.share(topic, { group });
   const seen: string[] = [];
   for await (const record of share) {
@@ -186,6 +183,7 @@ test("a record beyond the delivery limit is not delivered again", async () => {
   }
   assert.deepEqual(seen, ["v0 1", "v0 2", "v1 1"]);
   await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
+  assert.deepEqual(await scene.readAll(`${group}-dead`), ["v0"]);
   await share.close();
 });
 
@@ -200,7 +198,7 @@ test("records that are given up go to the dead letter queue of the group", async
     "share.delivery.count.limit": 2,
   });
   await scene.produce(topic, 3);
-  const share = (await newClient()).share(topic, { group });
+  const share = (await newClient()).share(topic, { group, deadLetter: false });
   const counts = new Map<string, number>();
   const reading = share.forEach(async (record) => {
     const text = textOf(record);
@@ -284,18 +282,17 @@ test("a job may take longer than its lock, and one that fails is tried again and
   await scene.produce(topic, 4, { partitions: 2 });
   const group = await makeGroup({ "share.record.lock.duration.ms": 4 * lockMs });
   const retry = { attempts: 2, delayMs: 6 * lockMs };
-  const share = (await newClient()).share(topic, { group, retry, deadLetter });
   const runs: string[] = [];
-  const working = share.forEach(async (record) => {
-    runs.push(`${textOf(record)} ${record.deliveryCount}`);
+  const options = { group, order: "none", retry, deadLetter } as const;
+  const worker = (await newClient()).worker(topic, options, async (record) => {
+    runs.push(`${textOf(record)} ${record.attempt}`);
     if (textOf(record) === "v0") throw new Error("no");
     if (textOf(record) === "v1") await sleep(scene.clock, 6 * lockMs);
   });
   await eventually(scene.clock, "all have run", () => runs.length >= 5);
   await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
-  await share.close();
-  await working;
-  assert.deepEqual(runs.toSorted(), ["v0 1", "v0 1", "v1 1", "v2 1", "v3 1"]);
+  await worker.stop();
+  assert.deepEqual(runs.toSorted(), ["v0 1", "v0 2", "v1 1", "v2 1", "v3 1"]);
   assert.deepEqual(await scene.readAll(deadLetter), ["v0"]);
 });
 
@@ -522,7 +519,7 @@ async function makeOrders() {
 
 test("an error of a record that cannot be decoded has the record, to be acknowledged", async () => {
   const group = await makeGroup();
-  const share = scene.kafka.share(await makeOrders(), { group });
+  const share = scene.kafka.share(await makeOrders(), { group, onDecodeError: "throw" });
   const seen: number[] = [];
   const errors: RecordDecodeError[] = [];
   while (errors.length < 2) {

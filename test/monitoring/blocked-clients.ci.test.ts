@@ -435,7 +435,11 @@ test("dead letters that wait for their topic are reported until they are written
       await kafka.producer().send("orders", { value: "job" });
       cluster.kill(1);
       await scene.passMinutes(0.3);
-      await using worker = kafka.share("orders", { group: "mail", fetchWaitMs: 20_000 });
+      await using worker = kafka.share("orders", {
+        group: "mail",
+        deadLetter: false,
+        fetchWaitMs: 20_000,
+      });
       void worker.forEach((job) => job.reject());
       await scene.passMinutes(6);
       await scene.assertWarnings(/dead letters for dlq.mail, .*has no leader.*Start the brokers/);

@@ -84,12 +84,11 @@ test("the letters of a share group count under its own name", () =>
     );
     const options = {
       group: "mail",
-      from: "earliest",
+      order: "none",
       deadLetter: "dead",
       retry: { attempts: 1 },
     } as const;
-    await using failing = kafka.share("jobs", options);
-    void failing.forEach(() => assert.fail("declined"));
+    await using failing = kafka.worker("jobs", options, () => assert.fail("declined"));
     await cluster.untilSums({ [`${LETTERS} "mail"`]: 3, [QUEUED]: 0, [AGE]: undefined });
     await failing.close();
     await kafka.admin.discardDeadLetters("mail", {
@@ -97,8 +96,7 @@ test("the letters of a share group count under its own name", () =>
     });
     await kafka.admin.rerunDeadLetters("mail", { all: true });
     await cluster.untilSums({ [DEAD]: 0, [QUEUED]: 2 });
-    await using fixed = kafka.share("jobs", options);
-    void fixed.forEach(() => undefined);
+    await using _fixed = kafka.worker("jobs", options, () => undefined);
     await cluster.untilSums({ [LETTERS]: 0 });
   }));
 

@@ -18,7 +18,7 @@ export const LATER_PARTS: Readonly<Record<string, RegExp>> = {
   producing: /^src\/libraries\/(?:client|kafkajs)\/producer\/|^src\/common\/records\/build\.ts$/,
   consuming:
     /^src\/libraries\/(?:client|kafkajs)\/(?:consumer|group|reading)\/|^src\/common\/records\/(?:legacy|wide-timestamps)\.ts$/,
-  "share-groups": /^src\/libraries\/client\/share\//,
+  "share-groups": /^src\/libraries\/client\/(?:share|worker\/queue)\//,
   administration: /^src\/libraries\/(?:client|kafkajs)\/admin\//,
 };
 

@@ -350,13 +350,11 @@ export {
 } from "./producer/transactional-producer.ts";
 export { ShareConsumer, type ShareRecordOf, type TopicsToShare } from "./share/share-consumer.ts";
 export type { RefusedAcknowledgement } from "./share/share-core.ts";
-export type { ShareForEachOptions } from "./share/share-for-each.ts";
 export type {
   AcknowledgeMode,
   AcquireMode,
   ShareDecodeErrorPolicy,
   ShareOptions,
-  ShareRetryOptions,
   ShareStartPlace,
 } from "./share/share-options.ts";
 export { ShareLease } from "./share/share-lease.ts";

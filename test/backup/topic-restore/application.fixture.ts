@@ -50,7 +50,11 @@ export class Application {
   /** Takes jobs in a share group up to the last one, and leaves some of them unfinished. */
   async work(unfinished: readonly number[]): Promise<number[]> {
     await using kafka = await this.operator.connect();
-    await using queue = kafka.share(jobs, { group: "workers", acknowledge: "explicit" });
+    await using queue = kafka.share(jobs, {
+      group: "workers",
+      deadLetter: false,
+      acknowledge: "explicit",
+    });
     const values: number[] = [];
     for await (const job of queue) {
       values.push(job.value);

@@ -42,7 +42,7 @@ function startShareGroup({ admin }: Kafka, group: string): Promise<unknown> {
 
 async function joinShareGroup(kafka: Kafka, group: string): Promise<AsyncDisposable> {
   await startShareGroup(kafka, group);
-  const member = kafka.share("orders", { group });
+  const member = kafka.share("orders", { group, deadLetter: false });
   await join(member);
   return member;
 }

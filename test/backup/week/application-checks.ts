@@ -92,7 +92,11 @@ export async function catchUp(
     return last.every((wanted) => delivered.has(wanted));
   };
   if (group === SHARE_GROUP) {
-    for await (const record of kafka.share(topic, { group, acknowledge: "explicit" })) {
+    for await (const record of kafka.share(topic, {
+      group,
+      deadLetter: false,
+      acknowledge: "explicit",
+    })) {
       await record.accept();
       if (receive(record)) break;
     }

@@ -126,7 +126,7 @@ export class Application {
   /** Some jobs stay unfinished, so that the state of the group has gaps. */
   async #work(kafka: Kafka): Promise<void> {
     const group = SHARE_GROUP;
-    const consumer = kafka.share(JOBS, { group, acknowledge: "explicit" });
+    const consumer = kafka.share(JOBS, { group, deadLetter: false, acknowledge: "explicit" });
     const accept = async (): Promise<void> => {
       for await (const record of consumer) {
         if (record.deliveryCount === 1 && this.#random.chance(0.4)) continue;

@@ -293,13 +293,12 @@ test("a share group takes a declared topic, and a limit for each error", async (
     deadLetter: dead,
     retry: { attempts },
   } as const;
-  const share = shop.kafka.share(orders, { ...options, onDecodeError: { deadLetter: dead } });
-  const running = share.forEach(({ value }) =>
-    Promise.reject(value === "X" ? new TypeError() : new RangeError()),
+  await using _worker = shop.kafka.worker(
+    orders,
+    { ...options, order: "none", onDecodeError: { deadLetter: dead } },
+    ({ value }) => Promise.reject(value === "X" ? new TypeError() : new RangeError()),
   );
   await shop.scene.untilDone(shop.kafka, "mail");
-  await share.close();
-  await running;
   const letters = await shop.broker.topic(dead).records();
   const facts = letters.map(({ headers }) =>
     ["attempts", "error.name"].map((name) => headers.text(`moldau.deadletter.${name}`)),

@@ -1,8 +1,9 @@
 /**
- * Two share groups with careless handlers read two topics and have one dead letter topic. In each round an operator runs letters again or
+ * A worker and a share consumer, in two groups and with careless handlers, read two topics and have one dead letter topic. In each round an operator runs letters again or
  * discards them. The model knows what was written, how often each job must run, and which letters must be listed.
  */
 import assert from "node:assert/strict";
+import type { ConsumerRecord } from "../../../src/libraries/client/reading/consumer-record.ts";
 import type { ShareRecord } from "../../../src/libraries/client/share/share-record.ts";
 import { json, topic, type Kafka } from "../../../src/index.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
@@ -21,7 +22,7 @@ const THROWN: readonly unknown[] = [
   Object.create(null),
 ];
 
-type AnyJob = ShareRecord<unknown, unknown, unknown>;
+type AnyJob = ConsumerRecord<unknown, unknown, unknown>;
 
 interface Job {
   readonly position: Pick<AnyJob, "topic" | "partition" | "offset">;
@@ -82,6 +83,7 @@ class Group {
   readonly #expected: string[] = [];
   readonly #faults: unknown[] = [];
   readonly #members: (() => Promise<unknown>)[] = [];
+  readonly #isWorker: boolean;
   #round = 0;
 
   constructor(kafka: Kafka, seed: number, names: { run: string; group: string }, jobs: Job[]) {
@@ -90,6 +92,7 @@ class Group {
     this.#name = names.run;
     this.#group = `${names.run}-${names.group}`;
     this.#jobs = jobs;
+    this.#isWorker = names.group === "a";
   }
 
   async run(): Promise<void> {
@@ -120,7 +123,8 @@ class Group {
   async #work(jobs: readonly Job[]): Promise<Job[]> {
     const dead = jobs.filter(({ curedIn }) => curedIn > this.#round);
     for (const job of jobs) {
-      const calls = job.content === undefined ? 0 : dead.includes(job) ? ATTEMPTS : 1;
+      const calls =
+        job.content === undefined ? 0 : dead.includes(job) && this.#isWorker ? ATTEMPTS : 1;
       for (let attempt = 1; attempt <= calls; attempt++)
         this.#expected.push(`${this.#round} ${this.#round > 0} ${attempt} ${job.content}`);
     }
@@ -133,17 +137,24 @@ class Group {
 
   #start(): void {
     const random = this.#random;
-    const share = this.#kafka.share(topicsOf(this.#name), {
-      group: this.#group,
-      from: "earliest",
-      retry: { attempts: ATTEMPTS, delayMs: 20 },
-      deadLetter: `${this.#name}-dead`,
-      acquireMode: random.pick(["record_limit", "batch_optimized"]),
-    });
-    const handle = (job: AnyJob): Promise<void> =>
-      this.#handle(job).catch((thrown: unknown) => job.release(thrown));
+    const options = { group: this.#group, deadLetter: `${this.#name}-dead` };
+    if (this.#isWorker) {
+      const retry = { attempts: ATTEMPTS, delayMs: 20, giveUpMax: Infinity };
+      const worker = this.#kafka.worker(
+        topicsOf(this.#name),
+        { ...options, order: "none", retry, concurrency: random.between(1, 4) },
+        (job) => this.#handle(job),
+      );
+      worker.done.catch((thrown: unknown) => this.#faults.push(thrown));
+      this.#members.push(() => worker.stop());
+      return;
+    }
+    const acquireMode = random.pick(["record_limit", "batch_optimized"] as const);
+    const share = this.#kafka.share(topicsOf(this.#name), { ...options, acquireMode });
+    const handle = (job: ShareRecord<unknown, unknown, unknown>): Promise<void> =>
+      this.#handle(job).catch((thrown: unknown) => job.reject(thrown));
     const loop = random.pick([
-      () => share.forEach((job) => this.#handle(job), { concurrency: random.between(1, 4) }),
+      () => share.forEach(handle),
       async () => {
         for await (const job of share) await handle(job);
       },

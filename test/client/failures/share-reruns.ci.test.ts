@@ -11,7 +11,7 @@ import {
 } from "../../../src/libraries/client/failures/handler-errors.ts";
 import type { ShareOptions } from "../../../src/libraries/client/share/share-options.ts";
 import type { ShareRecord } from "../../../src/libraries/client/share/share-record.ts";
-import { json, topic, type Kafka } from "../../../src/index.ts";
+import { json, topic, type Kafka, type WorkerOptions } from "../../../src/index.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
 import { letter, type LetterFacts } from "../dead-letters.fixture.ts";
 import { KitScene, numbers } from "../kit-scene.fixture.ts";
@@ -40,7 +40,7 @@ async function queue(name: string, letters: readonly LetterFacts[] = []): Promis
     { name },
     { name: dead, partitions: 2, config: { "retention.ms": -1 } },
   ]);
-  await using share = kafka.share(name, { group: name });
+  await using share = kafka.share(name, { group: name, deadLetter: false });
   await share.ready();
   const records = letters.map((facts) =>
     letter({ group: name, topic: name, value: "1", ...facts }),
@@ -49,30 +49,44 @@ async function queue(name: string, letters: readonly LetterFacts[] = []): Promis
   return dead;
 }
 
-async function startWorker(
-  name: string,
-  work: (job: ShareRecord<unknown, unknown, unknown>) => unknown = () => undefined,
-  { username = "admin", ...options }: Partial<ShareOptions> & { username?: string } = {},
-) {
+async function logIn(username: string) {
   const warnings: string[] = [];
   const warn = (...parts: unknown[]): void => void warnings.push(JSON.stringify(parts));
   const client = await scene.connect({
     sasl: { mechanism: "SCRAM-SHA-256", username, password: "secret" },
     logger: { debug() {}, info() {}, warn, error: warn },
   });
-  const defaults = { group: name, deadLetter: `${name}-dead`, retry: { attempts: 1 } };
-  const share = client.share(topic(name, { value: json() }), { ...defaults, ...options });
-  const offsets: number[] = [];
+  return { client, warnings, offsets: [] as number[] };
+}
+
+async function startWorker(
+  name: string,
+  work: (job: ShareRecord<unknown, unknown, unknown>) => unknown = () => undefined,
+  { username = "admin", ...options }: Partial<ShareOptions> & { username?: string } = {},
+) {
+  const { client, warnings, offsets } = await logIn(username);
+  const share = client.share(topic(name, { value: json() }), { group: name, ...options });
   const working = share.forEach((job) => {
     offsets.push(job.offset);
     return work(job);
   });
-  return {
-    share,
-    offsets,
-    warnings,
-    [Symbol.asyncDispose]: () => share.close().then(() => working),
-  };
+  const stop = (): Promise<void> => share.close().then(() => working);
+  return { share, offsets, warnings, [Symbol.asyncDispose]: stop };
+}
+
+/** The same with `kafka.worker`. */
+async function startQueue(
+  name: string,
+  work: (job: { readonly offset: number }) => unknown = () => undefined,
+  options: Pick<WorkerOptions, "retry" | "concurrency" | "onDecodeError"> = {},
+) {
+  const { client, warnings, offsets } = await logIn("admin");
+  const source = topic(name, { value: json() });
+  const worker = client.worker(source, { group: name, order: "none", ...options }, (job) => {
+    offsets.push(job.offset);
+    return work(job);
+  });
+  return { offsets, warnings, [Symbol.asyncDispose]: () => worker.stop() };
 }
 
 async function untilListed(group: string, wanted: RegExp): Promise<void> {
@@ -97,7 +111,7 @@ async function send(name: string, count: number): Promise<void> {
 test("a group that begins at the end runs earlier requests, but no aborted one, beside a member that reads none", async () => {
   const others = numbers(300).map((offset) => ({ offset, group: "other" }));
   const dead = await queue("early", [...others, { offset: 7 }, { offset: 8 }]);
-  await using plain = await startWorker("early", undefined, { deadLetter: undefined, retry: {} });
+  await using plain = await startWorker("early", undefined, { deadLetter: false });
   await plain.share.ready();
   await assert.rejects(kafka.admin.rerunDeadLetters("early", { all: true }), { remedy: /--topic/ });
   const aborted = kafka.transaction("aborted", async (transaction) => {
@@ -153,33 +167,37 @@ for (const [way, remove] of Object.entries<(group: string) => Promise<void>>({
   });
 }
 
-test("a rerun that the member cannot decode or does not read becomes a letter again", async () => {
-  const letters = [
-    { offset: 1, value: "{bad" },
-    { offset: 2, topic: "elsewhere" },
-  ];
-  const dead = await queue("odd", letters);
-  await kafka.admin.rerunDeadLetters("odd", { all: true, topic: dead });
-  await using worker = await startWorker("odd", undefined, { onDecodeError: "reject" });
-  await untilListed("odd", /^1 dead, 0 queued: it is not JSON.*\n1 dead, 0 queued: .*elsewhere$/);
-  assert.deepEqual(worker.offsets, []);
-});
+for (const [name, start] of Object.entries({
+  consumer: () => startWorker("consumer", undefined, { onDecodeError: "reject" }),
+  worker: () => startQueue("worker", undefined, { onDecodeError: "skip" }),
+})) {
+  test(`a rerun that a ${name} cannot decode or does not read becomes a letter again`, async () => {
+    const letters = [
+      { offset: 1, value: "{bad" },
+      { offset: 2, topic: "elsewhere" },
+    ];
+    const dead = await queue(name, letters);
+    await kafka.admin.rerunDeadLetters(name, { all: true, topic: dead });
+    await using worker = await start();
+    await untilListed(name, /^1 dead, 0 queued: it is not JSON.*\n1 dead, 0 queued: .*elsewhere$/);
+    assert.deepEqual(worker.offsets, []);
+  });
+}
 
 test("a rerun keeps its lock, and becomes a letter at the delivery limit of its group", async () => {
   const dead = await queue("slow", [{ offset: 1 }]);
   const settings = { "share.record.lock.duration.ms": 2_000, "share.delivery.count.limit": 2 };
   await configureShareGroup(kafka, "slow", settings);
   await kafka.admin.rerunDeadLetters("slow", { all: true, topic: dead });
-  const locksMs: number[] = [];
-  await using first = await startWorker("slow", async (job) => {
+  await using first = await startQueue("slow", async () => {
     await scene.pause(5_000);
-    locksMs.push(job.lockRemainingMs);
     throw new RetryLater("busy", { afterMs: 600_000 });
   });
-  const lockMs = await scene.until("the rerun has failed", () => locksMs[0]);
-  assert.ok(lockMs > 0 && lockMs <= 2_000);
-  await first.share.close();
-  await using second = await startWorker("slow");
+  await scene.until("the rerun has failed", () => first.warnings.length > 0);
+  await scene.pause(40_000);
+  await untilListed("slow", /^0 dead, 1 queued/);
+  await first[Symbol.asyncDispose]();
+  await using second = await startQueue("slow");
   await untilListed("slow", /^1 dead, 0 queued: it was delivered/);
   assert.deepEqual([first.offsets, second.offsets], [[1], []]);
 });
@@ -235,7 +253,7 @@ test("RetryLater uses up no attempt and can pause the worker, and Unprocessable 
     if (error !== undefined) throw error;
   };
   const retry = { attempts: 2, delayMs: 100 };
-  await using worker = await startWorker("later", work, { from: "earliest", retry });
+  await using worker = await startQueue("later", work, { retry, concurrency: 1 });
   await scene.untilDone(kafka, "later");
   await untilListed("later", /^1 dead, 0 queued: never$/);
   assert.deepEqual(
@@ -246,19 +264,24 @@ test("RetryLater uses up no attempt and can pause the worker, and Unprocessable 
   assert.ok(timesMs[5]! - timesMs[4]! >= 300, "the delays must grow");
 });
 
-test("a warning names the limit when a waiting job blocks its partition", async () => {
+test("a waiting job is moved, so it does not block its partition, and is no letter", async () => {
   await queue("blocked");
   await configureShareGroup(kafka, "blocked", { "share.partition.max.record.locks": 100 });
-  await send("blocked", 100);
-  await using worker = await startWorker("blocked", (job) => job.offset === 0 && job.release(), {
-    retry: { delayMs: 600_000 },
+  await send("blocked", 300);
+  let isDown = true;
+  await using worker = await startQueue("blocked", ({ offset }) => {
+    if (offset === 0 && isDown) throw new RetryLater("down");
   });
-  const warning = () => worker.warnings.find((line) => line.includes("max.record.locks"));
-  await scene.pause(40_000);
-  assert.equal(warning(), undefined);
-  await send("blocked", 1);
-  assert.match(await scene.until("the worker warns", warning), /"offset":0,"limit":100/);
-  assert.equal(worker.offsets.length, 100);
+  await scene.pause(25_000);
+  assert.ok(new Set(worker.offsets).size < 150, "the job must block its partition at first");
+  await scene.untilDone(kafka, "blocked");
+  await scene.pause(120_000);
+  await untilListed("blocked", /^0 dead, 1 queued: down$/);
+  assert.equal((await kafka.admin.topicOffsets("blocked-dead"))[0]?.latest, 1, "it moves once");
+  isDown = false;
+  await scene.pause(30_000);
+  await untilListed("blocked", /^$/);
+  assert.deepEqual(worker.offsets.filter(Boolean).length, 299);
 });
 
 test("an error of the rerun group leaves the loop alone, and the worker joins that group again", async () => {

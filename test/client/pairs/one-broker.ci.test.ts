@@ -27,17 +27,20 @@ test("schemas and share groups: jobs are read with the worker's schema, and thei
     ...ORDER,
     fields: [...ORDER.fields, { name: "note", type: "string", default: "none" }],
   };
-  const options = { group: "jobs", deadLetter: "dead", retry: { attempts: 2 } };
-  const share = kafka.share(orderTopic("jobs", { schema }), options);
+  const options = {
+    group: "jobs",
+    order: "none",
+    deadLetter: "dead",
+    retry: { attempts: 2 },
+  } as const;
   const runs: string[] = [];
-  const working = share.forEach(({ value }) => {
+  const worker = kafka.worker(orderTopic("jobs", { schema }), options, ({ value }) => {
     runs.push(Object.values(value).join());
     // The next attempt must not see this change.
     if (Object.assign(value, { note: "changed" }).id === 0) throw new Error("no");
   });
   await scene.untilDone(kafka, "jobs");
-  await share.close();
-  await working;
+  await worker.stop();
   const letters = await scene.broker.topic(orderTopic("dead")).records();
   assert.deepEqual(
     [runs, letters.map(({ value }) => value.id)],
@@ -75,16 +78,20 @@ test("share groups and transactions: only committed jobs run, and a failed attem
     await transaction.send("tasks", { value });
     await (value === "aborted" ? transaction.abort() : transaction.commit());
   }
-  const share = kafka.share("tasks", { group: "tasks", retry: { delayMs: 100 } });
-  const working = share.forEach(({ value, attempt }) =>
+  const options = {
+    group: "tasks",
+    order: "none",
+    concurrency: 1,
+    retry: { delayMs: 100 },
+  } as const;
+  const worker = kafka.worker("tasks", options, ({ value, attempt }) =>
     kafka.transaction("worker", async (transaction) => {
       await transaction.send("results", { value: `${String(value)}${attempt}` });
       if (attempt === 1) throw new Error("no");
     }),
   );
   await scene.untilDone(kafka, "tasks");
-  await share.close();
-  await working;
+  await worker.stop();
   const results = await scene.broker.topic("results").records();
   assert.deepEqual(results.map(({ value }) => String(value)).toSorted(), ["a2", "b2"]);
 });

@@ -73,12 +73,11 @@ test("logins and share groups: a job waits for the right to write its dead lette
   const share = (await scene.logIn("worker")).share("jobs", {
     group: "jobs",
     deadLetter: "dead",
-    retry: { attempts: 1 },
   });
   const runs: string[] = [];
-  const working = share.forEach(({ value }) => {
-    runs.push(String(value));
-    if (String(value) === "1") throw new Error("no");
+  const working = share.forEach((job) => {
+    runs.push(String(job.value));
+    if (String(job.value) === "1") void job.reject(new Error("no"));
   });
   await scene.until("all have run", () => runs.length === 3);
   await scene.pause(5_000);

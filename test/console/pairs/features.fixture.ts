@@ -155,6 +155,7 @@ export class Features implements AsyncDisposable {
     await this.kafka.admin.alterConfigs({ type: "group", name: group }, settings);
     const member = this.kafka.share("orders", {
       group,
+      deadLetter: false,
       maxRecords: 1,
       acquireMode: "record_limit",
     });

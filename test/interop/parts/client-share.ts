@@ -53,18 +53,15 @@ class Scene {
   join(): void {
     const member = this.kafka.share(this.topic, { group: this.group, maxRecords: 50 });
     this.#members.push(member);
-    const working = member.forEach(
-      async (record) => {
-        const text = String(record.value);
-        this.seen.set(text, (this.seen.get(text) ?? 0) + 1);
-        // Where the leader goes away under it the record comes again, here or elsewhere.
-        await record.accept().then(
-          () => this.accepted.add(text),
-          () => undefined,
-        );
-      },
-      { concurrency: 4 },
-    );
+    const working = member.forEach(async (record) => {
+      const text = String(record.value);
+      this.seen.set(text, (this.seen.get(text) ?? 0) + 1);
+      // Where the leader goes away under it the record comes again, here or elsewhere.
+      await record.accept().then(
+        () => this.accepted.add(text),
+        () => undefined,
+      );
+    });
     this.#working.push(working);
   }
 

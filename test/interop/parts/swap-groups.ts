@@ -37,7 +37,7 @@ async function readAll(kafka: Kafka, count: number): Promise<void> {
 
 /** Accepts records of the share group, whose values are returned. */
 async function accept(kafka: Kafka, count: number): Promise<string[]> {
-  const share = kafka.share(TOPIC, { group: SHARED });
+  const share = kafka.share(TOPIC, { group: SHARED, deadLetter: false });
   const seen: string[] = [];
   for await (const record of share) {
     seen.push(String(record.value));

@@ -55,6 +55,7 @@ export class Sharer {
       const consumer = kafka.share(this.#ledger.topic, {
         group: SHARE_GROUP,
         acknowledge: "explicit",
+        deadLetter: false,
         maxRecords: random.pick([10, 100]),
       });
       for await (const record of consumer) {

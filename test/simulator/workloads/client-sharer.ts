@@ -46,6 +46,7 @@ export class ClientSharer extends ClientActor {
     const consumer = session.kafka.share(this.#topics, {
       group: SHARE_GROUP,
       acknowledge: "explicit",
+      deadLetter: false,
       // The checker takes the age of a delivery from its lock.
       renewLocks: false,
       maxRecords: random.pick([1, 10, 100]),

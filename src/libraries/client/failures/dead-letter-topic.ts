@@ -55,8 +55,6 @@ export interface LetterSource extends StoredLetter {
 /** How {@link DeadLetterTopic.sendPatiently} writes. */
 export interface PatientWrite {
   readonly signal: AbortSignal;
-  /** Whether the record's partition chooses that of the letter, so that all entries about one record are in order. */
-  readonly followsPartition: boolean;
   /** Asked after each pause. */
   readonly isWanted?: () => boolean;
   readonly onWriting?: (isWriting: boolean) => void;
@@ -178,7 +176,7 @@ export class DeadLetterTopic {
     for (let failures = 1; !signal.aborted; failures++) {
       write.onWriting?.(true);
       try {
-        const sending = this.#sendTo(record, facts, write.followsPartition);
+        const sending = this.#sendInOrder(record, facts);
         await deadline.within(sending).catch((thrown: unknown) => {
           if (!signal.aborted) throw thrown;
           return cluster.deadline({ timeoutMs: WRITE_GRACE_MS }).within(sending);
@@ -195,13 +193,15 @@ export class DeadLetterTopic {
     return false;
   }
 
-  async #sendTo(
-    record: LetterSource,
-    facts: LetterFacts,
-    followsPartition: boolean,
-  ): Promise<void> {
-    const topic = followsPartition ? await this.#cluster.topic(this.#topic) : undefined;
-    await this.#send(record, facts, topic && record.partition % topic.partitions.length);
+  /** Writes the request to run a record again. Rejects if the record does not fit whole. */
+  sendRequest(record: LetterSource, facts: LetterFacts): Promise<void> {
+    return this.#sendInOrder(record, { ...facts, action: "rerun" });
+  }
+
+  /** The record's partition chooses that of the entry, so that all entries about one record are in order. */
+  async #sendInOrder(record: LetterSource, facts: LetterFacts): Promise<void> {
+    const { partitions } = await this.#cluster.topic(this.#topic);
+    await this.#send(record, facts, record.partition % partitions.length);
   }
 
   async #send(
@@ -213,6 +213,7 @@ export class DeadLetterTopic {
     const withStack = facts.errorStack === undefined ? [] : DEAD_LETTER_FORMS.slice(0, 1);
     let refusal: unknown;
     for (const [index, { compression, omits }] of [...withStack, ...DEAD_LETTER_FORMS].entries()) {
+      if (omits !== undefined && facts.action !== undefined) break;
       const kept = index < withStack.length ? facts : { ...facts, errorStack: undefined };
       const letter = { ...buildLetter(record, kept, omits), partition };
       refusal = await this.#write(compression, letter);

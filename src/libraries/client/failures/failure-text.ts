@@ -47,6 +47,7 @@ export function remedyFor(
   group: string,
   failure: TopicPartition & FailureNote,
   deadLetterTopics: readonly (string | TopicShape)[] = [],
+  canReset = true,
 ): string {
   const [given = "TOPIC"] = deadLetterTopics.length === 1 ? deadLetterTopics : [];
   const deadLetter = typeof given === "string" ? { name: given } : given;
@@ -54,14 +55,16 @@ export function remedyFor(
   const { topic, partition, offset } = failure;
   const reset = (...flags: string[]): string =>
     `stop the group's members, run \`${commandFor("group reset", group, flags)}\`, and start them again.`;
-  const skip =
-    `To skip ${recordName(failure)} and any unfinished records before it without a dead letter, ` +
-    reset(`--topic=${shellWord(`${topic}:${partition}`)}`, `--to=${offset + 1}`);
+  const skip = canReset
+    ? ` To skip ${recordName(failure)} and any unfinished records before it without a dead letter, ` +
+      reset(`--topic=${shellWord(`${topic}:${partition}`)}`, `--to=${offset + 1}`)
+    : "";
+  const allow = ` To allow more dead letters without changing the program, ${reset("--to=current", "--clear-failures")}`;
   switch (failureKindOf(failure)) {
     case "giveUpMax":
       return (
-        "After an outage the group continues by itself. If the records are bad, let the handler throw Unprocessable for them. " +
-        `To allow more dead letters without changing the program, ${reset("--to=current", "--clear-failures")}`
+        "After an outage the group continues by itself. If the records are bad, let the handler throw Unprocessable for them." +
+        (canReset ? allow : "")
       );
     case "deadLetter":
       return (
@@ -70,13 +73,13 @@ export function remedyFor(
         `If the program's user may not write to it, run \`moldau acl create USER write ${shellWord(`topic:${deadLetter.name}`)}\`.`
       );
     case "StuckCall":
-      return `Restart the program to run the record again, and give everything that the handler waits for a timeout. ${skip}`;
+      return `Restart the program to run the record again, and give everything that the handler waits for a timeout.${skip}`;
     case "RetryLater":
-      return `The handler has asked to wait, so restore the service that it needs. The group then continues by itself. ${skip}`;
+      return `The handler has asked to wait, so restore the service that it needs. The group then continues by itself.${skip}`;
     case "retried":
       return (
         "Fix the cause, and the next attempt succeeds. If the record is bad, let the handler throw Unprocessable, " +
-        `which makes a dead letter if the group has a deadLetter topic. ${skip}`
+        `which makes a dead letter if the group has a deadLetter topic.${skip}`
       );
   }
 }

@@ -16,6 +16,8 @@ export type FailureReport = Pick<CommitNote, "givenUp" | "failure">;
  * bad records reach their last attempts together, long after the good ones between them.
  */
 export class PartitionFailures {
+  /** Whether these are the failures of one job. A queue holds reruns too, and no reset gets it past a job. */
+  readonly isOfJob: boolean = false;
   readonly #policy: RetryPolicy;
   /** The records that have failed and are not done, by offset. */
   readonly #failures = new Map<number, FailureNote>();

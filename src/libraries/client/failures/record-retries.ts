@@ -87,7 +87,7 @@ export class RecordRetries {
     let message = "a record failed and is retried";
     if (note.attempts >= limit && !signal.aborted) {
       // A rerun that fails adds no letter to the list, and must not block the requests after it.
-      const isCounted = limit > 1 && !isRerun(record);
+      const isCounted = limit > 1 && (failures.isOfJob || !isRerun(record));
       if (!isCounted || failures.mayGiveUp(record.offset))
         return this.#giveUp(failed, note, thrown, isCounted);
       note = failures.hold(note, "giveUpMax");
@@ -102,7 +102,7 @@ export class RecordRetries {
       ...this.#fieldsOf(record, note),
       delayMs: Math.round(delayMs),
       error: loggable(thrown),
-      ...((note.heldBy !== undefined || errors === BLOCKED_ERRORS) && this.#remedyOf(record, note)),
+      ...((note.heldBy !== undefined || errors === BLOCKED_ERRORS) && this.#remedyOf(failed, note)),
     });
     await cluster.deadline({ timeoutMs: Infinity, signal }).wait(delayMs);
     return signal.aborted ? "cancelled" : "retry";
@@ -134,10 +134,9 @@ export class RecordRetries {
     const facts = isUnread ? formerFacts(record) : failureFacts(this.#group, note.attempts, thrown);
     const isWritten = await this.#deadLetters?.sendPatiently(record, facts, {
       signal,
-      followsPartition: true,
       onWriting,
       onRefused: (refusal) => {
-        const remedy = this.#remedyOf(record, failures.hold(note, "deadLetter"));
+        const remedy = this.#remedyOf(failed, failures.hold(note, "deadLetter"));
         const reason = errorMessageOf(refusal);
         logger.error("a dead letter cannot be written; its record waits", {
           ...fields,
@@ -179,10 +178,13 @@ export class RecordRetries {
     return { ...fields, rerunOf: `${origin.topic}-${origin.partition}@${origin.offset}` };
   }
 
-  #remedyOf({ topic, partition }: LetterSource, note: FailureNote): { remedy: string } {
+  #remedyOf({ record, failures }: FailedRecord, note: FailureNote): { remedy: string } {
+    const { topic, partition } = record;
     const { deadLetter, declaredDeadLetter } = this.#policy;
     const topics = deadLetter === undefined ? [] : [declaredDeadLetter ?? deadLetter];
-    return { remedy: remedyFor(this.#group, { ...note, topic, partition }, topics) };
+    return {
+      remedy: remedyFor(this.#group, { ...note, topic, partition }, topics, !failures.isOfJob),
+    };
   }
 }
 

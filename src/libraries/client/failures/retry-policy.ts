@@ -12,6 +12,11 @@ const DELAY_MAX_MS = 60_000;
 
 const TOPIC_WORDS = "a name or a declared topic";
 
+/** The kind of `deadLetter: false`. */
+export const off: Kind<false> = kind("`false`", (value, path) =>
+  value === false ? undefined : wrongType(path, value, "`false`"),
+);
+
 /** The kind of the options that name a dead letter topic. */
 export const deadLetterOption: Kind<string | AnyTopic> = kind(TOPIC_WORDS, (value, path) =>
   typeof value === "string" || isTypedTopic(value)
@@ -19,7 +24,7 @@ export const deadLetterOption: Kind<string | AnyTopic> = kind(TOPIC_WORDS, (valu
     : wrongType(path, value, TOPIC_WORDS),
 );
 
-export const retryOptions = declareOptions({
+export const groupRetryOptions = declareOptions({
   /**
    * How often a record is tried before it goes to `deadLetter`, or a function that returns this limit for the last error.
    * Default: 5 with `deadLetter`, and no limit without it.
@@ -29,10 +34,6 @@ export const retryOptions = declareOptions({
   delayMs: wireDuration().or(1_000),
   /** The longest delay. Default: 60,000, or `delayMs` if that is longer. */
   delayMaxMs: wireDuration(),
-});
-
-export const groupRetryOptions = declareOptions({
-  ...retryOptions.fields,
   /**
    * After this many dead letters in a row, in the order of offsets, a partition retries without a limit until a record succeeds, so that an
    * outage does not flood `deadLetter`. Reruns, records that cannot be decoded and records with a limit of one attempt do not
@@ -44,7 +45,7 @@ export const groupRetryOptions = declareOptions({
 /** How a worker retries records whose function throws. Times are in milliseconds. */
 export interface RetryOptions extends TypeOf<typeof groupRetryOptions>, Named {}
 
-/** The options `retry` and `deadLetter` with defaults. Share groups ignore `giveUpMax`. */
+/** The options `retry` and `deadLetter` with defaults. */
 export interface RetryPolicy {
   readonly attempts: number | ((error: unknown) => number);
   readonly delayMs: number;
@@ -85,6 +86,11 @@ export function withTopicName<Word extends string>(
   policy: Word | { readonly deadLetter: string | AnyTopic },
 ): Word | { readonly deadLetter: string } {
   return typeof policy === "string" ? policy : { deadLetter: nameOf(policy.deadLetter) };
+}
+
+/** The name of a group may have characters that a topic cannot. */
+export function defaultDeadLetterOf(group: string): string {
+  return `${group.replaceAll(/[^\w.-]/g, "_")}-dead`;
 }
 
 /** Throws if the name is invalid, or one of the topics that the group reads. */
@@ -131,6 +137,6 @@ export function retryDelayMs(
   return backoffMs(platform.random, attempts, { firstMs: delayMs, maxMs: delayMaxMs });
 }
 
-function nameOf(topic: string | AnyTopic): string {
+export function nameOf(topic: string | AnyTopic): string {
   return typeof topic === "string" ? topic : topic.name;
 }

@@ -35,6 +35,19 @@ export function refuseWorkerOptions(options: unknown, method: string): void {
   });
 }
 
+/** The same for a share consumer, which has `deadLetter`. */
+export function refuseQueueOptions(options: unknown, method: string): void {
+  const name = ["concurrency", "retry"].find(
+    (one) => isObject(options) && options[one] !== undefined,
+  );
+  if (name === undefined) return;
+  throw invalidArgument({
+    message: `${method} has no option ${name}, because a share consumer only reads`,
+    remedy:
+      'Use kafka.worker(topics, { group, order: "none", concurrency, retry, deadLetter }, fn) with the same group and deadLetter.',
+  });
+}
+
 export const consumerCloseOptions = declareOptions({
   /**
    * How long to wait for records that loops are processing; records that take longer are read again. Without it a

@@ -12,8 +12,6 @@ export interface RecordLoop<P> {
    * batch, but never records that have not reached the program.
    */
   firstExcluded?(partition: P): number | undefined;
-  /** Whether records may still be in process when the program starts another loop. */
-  readonly isConcurrent?: boolean;
   /** Whether the program is processing records of this loop. */
   readonly isAtWork: boolean;
   /** Whether the program is processing records of the partition. Without this method, all records that are not processed count. */

@@ -1,7 +1,9 @@
 import { UnusableSchema, type SchemaProblem } from "../../../common/schemas/schema-problem.ts";
+import { RetryLater } from "../failures/handler-errors.ts";
 import { isRegistryRequest, outageIn, outageOf, RegistryWait } from "../topics/registry-wait.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 import type { ReadingCore } from "./reading-core.ts";
+import { copyRecord } from "./record-copy.ts";
 import type { TakenFrom } from "./record-taker.ts";
 import { RecordDecodeError } from "./topic-decoder.ts";
 
@@ -18,7 +20,11 @@ const REGISTRY_PATIENCE_MS = 1_000;
  * no records until the registry answers. They wait as for an empty topic, so the consumer stays in its group.
  */
 export abstract class RecordDecoding<P extends TakenFrom, R extends ConsumerRecord> {
+  /** The copies that an asynchronous codec is decoding. */
+  readonly pendingCopies = new Map<ConsumerRecord, Promise<unknown>>();
   readonly #core: ReadingCore<P>;
+  /** The errors of records whose letters a worker writes, so that nothing else waits for them. */
+  #errors: WeakMap<ConsumerRecord, RecordDecodeError> | undefined;
 
   constructor(core: ReadingCore<P>) {
     this.#core = core;
@@ -38,6 +44,39 @@ export abstract class RecordDecoding<P extends TakenFrom, R extends ConsumerReco
       return this.#failed(from, record, thrown);
     }
     return decoding === undefined || this.#decodeLater(from, record, decoding);
+  }
+
+  /** Decodes copies of records for another attempt. */
+  async decodeCopies(
+    { decoder }: P,
+    records: readonly ConsumerRecord[],
+  ): Promise<ConsumerRecord[]> {
+    const copies = records.map((record) => copyRecord(record));
+    try {
+      for (const copy of copies) {
+        if (decoder === undefined) copy.decoded(copy.keyBytes, copy.valueBytes, undefined);
+        else await this.#track(copy, decoder.decode(copy));
+      }
+    } catch (cause) {
+      if (outageIn(cause) === undefined) throw cause;
+      throw registryOutage(cause);
+    }
+    return copies;
+  }
+
+  #track(copy: ConsumerRecord, decoding: Promise<void> | undefined): Promise<void> | undefined {
+    if (decoding !== undefined) this.pendingCopies.set(copy, decoding);
+    return decoding?.finally(() => this.pendingCopies.delete(copy));
+  }
+
+  /** The error of a record that the loop has got although it cannot be decoded. */
+  errorOf(record: ConsumerRecord): RecordDecodeError | undefined {
+    return this.#errors?.get(record);
+  }
+
+  protected keepError(record: R, error: RecordDecodeError): true {
+    (this.#errors ??= new WeakMap()).set(record, error);
+    return true;
   }
 
   /** Throws the error, or returns whether the loop gets the record. Only a loop that writes its dead letter does. */
@@ -119,4 +158,8 @@ export abstract class RecordDecoding<P extends TakenFrom, R extends ConsumerReco
       outage = await wait.retry(outage, () => from.decoder?.decode(record));
     }
   }
+}
+
+export function registryOutage(cause: unknown): RetryLater {
+  return new RetryLater("its schema cannot be fetched", { cause });
 }

@@ -59,8 +59,8 @@ export interface LoopOwner<P, R> {
   finish(): Promise<void>;
   /** Called for each record that the program has processed. */
   readonly done?: (record: R) => void;
-  /** Called for the record at which the program left the loop, with the error if it is known. */
-  readonly left?: (record: R, cause?: unknown) => void;
+  /** Called for the record at which the program left the loop. */
+  readonly left?: (record: R) => void;
   /** Called when a loop ends in any way. */
   readonly ended?: () => void;
 }
@@ -101,21 +101,13 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
   }
 
   /**
-   * Makes `loop` the running one. Records that an earlier loop has not processed count as processed. Throws
-   * `INVALID_ARGUMENT` while a loop over several records at a time is still running.
+   * Makes `loop` the running one. Records that an earlier loop has not processed count as processed.
    */
   async begin(loop: RecordLoop<P>): Promise<void> {
     const core = this.#core;
     this.joinTransaction();
     const before = core.loop;
-    if (before !== undefined && before !== loop) {
-      if (before.isConcurrent === true && before.isAtWork) {
-        const message =
-          "another loop still processes records of this consumer; it has to end first";
-        throw clientError("INVALID_ARGUMENT", message);
-      }
-      before.abandon();
-    }
+    if (before !== loop) before?.abandon();
     core.loop = loop;
     this.#isAbandoned = false;
     await this.#owner.start();

@@ -15,6 +15,7 @@ const types = ["gap", "accept", "release", "reject", "renew"] as const;
 /** A session that records acknowledgements. */
 class Scene implements Acquirer {
   ended: KafkaError | undefined;
+  readonly signal = new AbortController().signal;
   clockMs = 0;
   readonly acknowledgements: Acknowledgement[] = [];
 

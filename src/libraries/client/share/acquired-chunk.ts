@@ -28,6 +28,8 @@ export interface AcquiredRange {
 export interface Acquirer extends LeaseSession {
   /** Why the session has ended. */
   readonly ended: KafkaError | undefined;
+  /** Aborted when it ends. */
+  readonly signal: AbortSignal;
   /** The end of a lock that starts now, by the monotonic clock. */
   lockedUntilMs(): number;
   nowMs(): number;
@@ -57,14 +59,10 @@ export interface AcquiredOptions {
   readonly decompressedMaxBytes: number;
   readonly lockedUntilMs: number;
   readonly jobs?: JobListener | undefined;
-  /** How often this member has tried the records before. Default 0. */
-  readonly retries?: number;
-  /** How often they have failed without using up an attempt. Default 0. */
-  readonly deferrals?: number;
   /** Whether the program gets copies, so that it cannot change the bytes of a retry or a dead letter. */
   readonly copiesRecords?: boolean;
-  /** For a rerun, the partition of its request in the dead letter topic. */
-  readonly requestPartition?: number;
+  /** For a rerun, its request in the dead letter topic. */
+  readonly request?: ConsumerRecord;
 }
 
 /** The job that a request in the dead letter topic stands for. */
@@ -87,9 +85,6 @@ export class AcquiredChunk
 {
   readonly place: SharePartition;
   readonly seeks = 0;
-  readonly firstOffset: number;
-  readonly retries: number;
-  readonly deferrals: number;
   /** The end of the locks of records that were not taken, unless they are renewed. */
   lockedUntilMs: number;
   /** When {@link renew} is due. */
@@ -136,9 +131,6 @@ export class AcquiredChunk
     super(owner, bytes, measure, { ...options, aborted: undefined });
     this.place = place;
     this.lockedUntilMs = options.lockedUntilMs;
-    this.firstOffset = firstOffset;
-    this.retries = options.retries ?? 0;
-    this.deferrals = options.deferrals ?? 0;
     this.renewAtMs = renewalTime(acquirer.nowMs(), acquirer.lockedUntilMs(), options.lockedUntilMs);
     this.#bytes = bytes;
     this.#options = options;
@@ -160,8 +152,12 @@ export class AcquiredChunk
   }
 
   /** Set if the record of this chunk is a rerun. */
-  get requestPartition(): number | undefined {
-    return this.#options.requestPartition;
+  get request(): ConsumerRecord | undefined {
+    return this.#options.request;
+  }
+
+  get signal(): AbortSignal {
+    return this.#acquirer.signal;
   }
 
   get ended(): KafkaError | undefined {
@@ -333,18 +329,13 @@ export class AcquiredChunk
   }
 
   /** Moves a held record with its lock to a chunk of its own, from which it can be taken again. */
-  again(
-    { offset, deliveryCount, lockRemainingMs }: ShareRecord,
-    countsAs?: "retry" | "deferral",
-  ): AcquiredChunk {
-    this.#forget(offset);
+  again({ offset, deliveryCount, lockRemainingMs }: ShareRecord): AcquiredChunk {
+    this.forget(offset);
     const range = { firstOffset: offset, lastOffset: offset, deliveryCount };
     return new AcquiredChunk(this.place, this.#bytes, [range], this.#acquirer, {
       ...this.#options,
       checkCrcs: false,
       lockedUntilMs: this.nowMs() + lockRemainingMs,
-      retries: this.retries + Number(countsAs === "retry"),
-      deferrals: this.deferrals + Number(countsAs === "deferral"),
     });
   }
 
@@ -352,13 +343,13 @@ export class AcquiredChunk
   asRerun(request: ShareRecord, { place, offset, batch, jobs }: RerunJob): AcquiredChunk {
     const range = { firstOffset: offset, lastOffset: offset, deliveryCount: request.deliveryCount };
     const acquirer = redirected(this.#acquirer, this.place, request.offset);
-    this.#forget(request.offset);
+    this.forget(request.offset);
     return new AcquiredChunk(place, batch, [range], acquirer, {
       ...this.#options,
       jobs,
       copiesRecords: true,
       lockedUntilMs: this.nowMs() + request.lockRemainingMs,
-      requestPartition: this.partition,
+      request,
     });
   }
 
@@ -379,7 +370,7 @@ export class AcquiredChunk
     answered?: (refusal: KafkaError | undefined, lockedUntilMs: number) => void,
   ): void {
     const acquirer = this.#acquirer;
-    if (type !== AcknowledgeType.RENEW) this.#forget(offset);
+    if (type !== AcknowledgeType.RENEW) this.forget(offset);
     acquirer.add(this.place, {
       firstOffset: offset,
       lastOffset: offset,
@@ -398,11 +389,12 @@ export class AcquiredChunk
     (this.#originals ??= new Map()).set(original.offset, original);
     const copy = { ...saveRecord(original), hasCodecs: false };
     const record = new ShareRecord(copy, copy, this);
-    if (this.requestPartition !== undefined) setOrigin(record, original.origin);
+    if (this.request !== undefined) setOrigin(record, original.origin);
     return record;
   }
 
-  #forget(offset: number): void {
+  /** No longer renews or releases a held record. */
+  forget(offset: number): void {
     this.#held.delete(offset);
     this.#originals?.delete(offset);
   }
@@ -461,6 +453,7 @@ function redirected(session: Acquirer, partition: SharePartition, offset: number
     get ended() {
       return session.ended;
     },
+    signal: session.signal,
     lockedUntilMs: () => session.lockedUntilMs(),
     nowMs: () => session.nowMs(),
     setTimer: (delayMs, fire) => session.setTimer(delayMs, fire),

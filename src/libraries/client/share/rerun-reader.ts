@@ -2,7 +2,8 @@ import { ZERO_UUID } from "../../../common/core/uuid.ts";
 import { buildBatch } from "../../../common/records/build.ts";
 import { rerunGroupOf } from "../admin/dead-letters/rerun-group.ts";
 import { ConsumerMetrics } from "../diagnostics/client-metrics.ts";
-import { canRunAgain, readLetterEntry, splitLetterHeaders } from "../failures/letter-headers.ts";
+import { splitLetterHeaders } from "../failures/letter-headers.ts";
+import { acceptRequest } from "../failures/rerun-decoder.ts";
 import { TopicSelection } from "../reading/topic-selection.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
@@ -31,6 +32,7 @@ export class RerunReader extends ShareCore {
     const own = {
       group: rerunGroupOf(group),
       from: "earliest",
+      deadLetter: false,
       maxRecords,
       maxPollIntervalMs,
     } as const;
@@ -78,25 +80,20 @@ export class RerunReader extends ShareCore {
     if (hasRequest) this.#consumer.wakeLoop();
   }
 
-  /** Returns whether the entry has become a job. **No group runs the request of another group.** */
+  /** Returns whether the entry has become a job. */
   #queue(chunk: AcquiredChunk, request: ShareRecord): boolean {
     const { options, selection, buffer, jobs } = this.#consumer;
-    const { own: headers, block } = splitLetterHeaders(request.headers);
-    const entry = readLetterEntry(block);
-    if (entry?.kind !== "rerun" || entry.group !== options.group) return false;
-    if (!canRunAgain(entry) || entry.origin === undefined) return false;
-    const { topic, partition, offset, timestamp } = entry.origin;
+    if (!acceptRequest(request, options.group)) return false;
+    const { topic, partition, offset, timestamp } = request.origin;
+    const { own: headers } = splitLetterHeaders(request.headers);
     // In a compacted topic, the letter of a job without a key has got its origin as the key.
     const key =
       String(request.keyBytes) === `${topic}-${partition}@${offset}` ? null : request.keyBytes;
     // The job is read from a batch like the one in its source topic, so it looks like the first delivery.
     const record = { key, value: request.valueBytes, timestamp, headers };
     const batch = buildBatch([record], { baseOffset: offset });
-    const place = new SharePartition(entry.origin, ZERO_UUID, selection.decoderOf(topic));
-    const job = chunk.asRerun(request, { place, offset, batch, jobs });
-    buffer.add(job);
-    if (!selection.includes(topic, false))
-      void job.take()?.reject(`this member does not read the topic ${topic}`);
+    const place = new SharePartition(request.origin, ZERO_UUID, selection.decoderOf(topic));
+    buffer.add(chunk.asRerun(request, { place, offset, batch, jobs }));
     return true;
   }
 }

@@ -33,6 +33,7 @@ export class SessionAcquirer implements Acquirer {
   readonly #broker: { lockMs: number };
   readonly #onAdded: () => void;
   readonly #onRefused: OnRefused;
+  readonly #lost = new AbortController();
   readonly #listeners = new Set<() => void>();
 
   constructor(clock: Clock, broker: { lockMs: number }, onAdded: () => void, onRefused: OnRefused) {
@@ -40,6 +41,10 @@ export class SessionAcquirer implements Acquirer {
     this.#broker = broker;
     this.#onAdded = onAdded;
     this.#onRefused = onRefused;
+  }
+
+  get signal(): AbortSignal {
+    return this.#lost.signal;
   }
 
   nowMs(): number {
@@ -78,6 +83,7 @@ export class SessionAcquirer implements Acquirer {
   /** Ends the session: its locks are lost, and queued acknowledgements fail. */
   end(why: KafkaError): void {
     this.ended = why;
+    this.#lost.abort(why);
     for (const listener of this.#listeners) listener();
     while (!this.queue.isEmpty) {
       for (const { partition, acknowledgements } of this.queue.take()) {

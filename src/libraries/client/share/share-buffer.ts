@@ -1,11 +1,8 @@
-import type { Clock, Timer } from "../../../common/platform/clock.ts";
+import type { Clock } from "../../../common/platform/clock.ts";
 import type { ConsumerMetrics } from "../diagnostics/client-metrics.ts";
 import { WakeTimer } from "../reading/wake-timer.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
 import type { ShareRecord } from "./share-record.ts";
-
-/** A member acquires no more jobs while this many wait for their next attempt. Each keeps a response in memory. */
-const WAITING_MAX = 500;
 
 /** The consumer of a buffer. */
 export interface BufferOwner {
@@ -13,7 +10,6 @@ export interface BufferOwner {
   readonly options: { readonly renewLocks: boolean };
   /** Whether the program gets a record that was taken. If not, the owner acknowledges it. */
   admits(record: ShareRecord): boolean;
-  wakeLoop(): void;
 }
 
 /** Acquired records: those to take, in order of the responses, and those that are not acknowledged. Renews their locks. */
@@ -25,10 +21,6 @@ export class ShareBuffer {
   readonly #row: AcquiredChunk[] = [];
   /** Chunks with locked records. */
   readonly #locked = new Set<AcquiredChunk>();
-  /** A timer for each job that waits for its next attempt. */
-  readonly #waiting = new Map<Timer, AcquiredChunk>();
-  /** The timers of those jobs before which no other one may start. */
-  readonly #pauses = new Set<Timer>();
   readonly #renewal: WakeTimer;
 
   constructor(owner: BufferOwner, clock: Clock) {
@@ -37,24 +29,14 @@ export class ShareBuffer {
     this.#renewal = new WakeTimer(clock, () => this.#renew());
   }
 
-  /** Whether more records may be acquired: there are none to take, and few wait for their next attempt. */
+  /** Whether more records may be acquired. */
   get needsRecords(): boolean {
-    return this.#row.length === 0 && this.#waiting.size < WAITING_MAX && this.#pauses.size === 0;
+    return this.#row.length === 0;
   }
 
   /** Whether there are records to take now. */
   get hasUntaken(): boolean {
-    return this.#pauses.size === 0 && this.#row.some((chunk) => chunk.hasUntaken);
-  }
-
-  /** Whether jobs wait for their next attempt. */
-  get hasWaiting(): boolean {
-    return this.#waiting.size > 0;
-  }
-
-  /** The jobs that wait for their next attempt. */
-  get waiting(): Iterable<AcquiredChunk> {
-    return this.#waiting.values();
+    return this.#row.some((chunk) => chunk.hasUntaken);
   }
 
   /** Whether the program has records that it has not acknowledged. */
@@ -68,23 +50,12 @@ export class ShareBuffer {
     this.#row.push(chunk);
   }
 
-  /** Adds a chunk whose records are the next to take. */
-  addFirst(chunk: AcquiredChunk): void {
+  /** Makes a record that was taken the next one to take, which costs no delivery. A member that is closing has released it. */
+  putBack(from: AcquiredChunk, record: ShareRecord): void {
+    if (record.isAcknowledged) return;
+    const chunk = from.again(record);
     this.#lock(chunk);
     this.#row.unshift(chunk);
-  }
-
-  /** Adds a chunk whose records can be taken after the time. With `pausesAll`, no other record can be taken before. */
-  addLater(chunk: AcquiredChunk, delayMs: number, pausesAll = false): void {
-    this.#lock(chunk);
-    const timer = this.#clock.setTimer(delayMs, () => {
-      this.#waiting.delete(timer);
-      this.#pauses.delete(timer);
-      this.#row.push(chunk);
-      this.#owner.wakeLoop();
-    });
-    this.#waiting.set(timer, chunk);
-    if (pausesAll) this.#pauses.add(timer);
   }
 
   #lock(chunk: AcquiredChunk): void {
@@ -103,7 +74,6 @@ export class ShareBuffer {
 
   /** The next record whose lock has not expired. Throws like {@link AcquiredChunk.take}. */
   take(): ShareRecord | undefined {
-    if (this.#pauses.size > 0) return undefined;
     for (;;) {
       const chunk = this.#row[0];
       if (chunk === undefined) return undefined;
@@ -129,9 +99,6 @@ export class ShareBuffer {
   /** Releases all locked records. */
   releaseAll(): void {
     this.#renewal.cancel();
-    for (const timer of this.#waiting.keys()) timer.cancel();
-    this.#waiting.clear();
-    this.#pauses.clear();
     for (const chunk of this.#locked) {
       chunk.drop(true);
       chunk.releaseHeld();

@@ -153,14 +153,11 @@ class Run {
   async #workOnEach(member: ShareConsumer<"t">, count: number): Promise<void> {
     const enough = new Error("enough");
     let begun = 0;
-    const working = member.forEach(
-      async (record) => {
-        this.#note(record);
-        await this.#workOn(record);
-        if (++begun >= count || this.isOver) throw enough;
-      },
-      { concurrency: this.random.between(1, 5) },
-    );
+    const working = member.forEach(async (record) => {
+      this.#note(record);
+      await this.#workOn(record);
+      if (++begun >= count || this.isOver) throw enough;
+    });
     await working.catch((thrown: unknown) => {
       if (thrown !== enough) throw thrown;
     });
@@ -264,6 +261,7 @@ async function run(seed: number): Promise<void> {
     members.push(
       new ShareConsumer(cluster, "t", {
         group: "g",
+        deadLetter: false,
         maxRecords: random.between(1, 30),
         acquireMode: random.pick(["record_limit", "batch_optimized"]),
         renewLocks: random.chance(0.5),

@@ -46,6 +46,7 @@ async function inWorld(run: (scene: Scene) => Promise<void>): Promise<void> {
     const consumer = (options: Partial<ShareOptions> = {}): ShareConsumer<"t"> => {
       const one = new ShareConsumer(cluster, "t", {
         group: "g",
+        deadLetter: false,
         acquireMode: "batch_optimized",
         ...options,
       });
@@ -454,19 +455,16 @@ test("a second loop releases records that did not reach the program", () =>
     assert.equal((await refusalOf(gathering)).code, "CLOSED");
   }));
 
-test("a record whose processing fails is released after the other running ones end", () =>
+test("a record whose processing fails is released, and the one before it is accepted", () =>
   inWorld(async ({ share, log, consumer, clock }) => {
     log.append(["a", "b", "c"]);
     const one = consumer();
     const ended: string[] = [];
-    const working = one.forEach(
-      async ({ value }) => {
-        if (String(value) === "b") throw new Error("no");
-        await sleep(clock, 100);
-        ended.push(String(value));
-      },
-      { concurrency: 3 },
-    );
+    const working = one.forEach(async ({ value }) => {
+      if (String(value) === "b") throw new Error("no");
+      await sleep(clock, 100);
+      ended.push(String(value));
+    });
     await assert.rejects(working, /^Error: no$/);
     assert.equal(ended[0], "a");
     await one.close();

@@ -4,25 +4,26 @@ import type { BatchesOptions } from "../reading/batch-loop.ts";
 import {
   checkWork,
   consumerCloseOptions,
+  refuseQueueOptions,
   type ConsumerCloseOptions,
 } from "../reading/consumer-arguments.ts";
 import { ClientRegistration } from "../reading/client-registration.ts";
-import { checkDeadLetter } from "../failures/retry-policy.ts";
 import { DeadLetterTopic } from "../failures/dead-letter-topic.ts";
 import { IdleConsumer, type KeptConsumers } from "../reading/idle-consumer.ts";
 import { RecordIterator } from "../reading/record-iterator.ts";
 import { CLOSE_DRAIN_MS } from "../reading/reading-core.ts";
+import { callInSpan, isThenable } from "../reading/record-work.ts";
 import type { LoopOwner } from "../reading/record-taker.ts";
-import { TopicSelection, asDecoded, type TopicLike } from "../reading/topic-selection.ts";
+import { asDecoded, type TopicLike } from "../reading/topic-selection.ts";
 import { clientError } from "../errors.ts";
 import type { Topic } from "../topics/topic.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
+import { FailedJobs } from "./failed-jobs.ts";
 import { ShareBatches } from "./share-batches.ts";
 import { FINISH_MS, ShareCore, type RefusedAcknowledgement } from "./share-core.ts";
 import { ShareDecoding } from "./share-decoding.ts";
-import { ShareForEach, type ShareForEachOptions } from "./share-for-each.ts";
-import { resolveShareOptions, type ShareOptions } from "./share-options.ts";
+import type { ShareOptions } from "./share-options.ts";
 import type { ShareRecord } from "./share-record.ts";
 import { ShareReruns } from "./share-reruns.ts";
 
@@ -55,7 +56,8 @@ export type ShareRecordOf<T> = T extends readonly (infer Each)[]
  *
  * The consumer joins when the program asks for the first record, or calls {@link ready}. One loop runs at a time:
  * over single records (`for await (const record of consumer)`), over {@link batches}, or with {@link forEach}. It
- * retries by itself; a non-retriable error ends the loop with a `KafkaError`.
+ * retries by itself; a non-retriable error ends the loop with a `KafkaError`. For concurrent calls and retries, use
+ * a worker with `order: "none"`.
  *
  * Unless the option `acknowledge` is `explicit`, a record is accepted when the program asks for the next one, and
  * released if it leaves the loop by `break` or an error. The program can also acknowledge it earlier. If no other
@@ -82,17 +84,13 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     options: ShareOptions,
     parts: { readonly kept?: KeptConsumers | undefined } = {},
   ) {
-    const selection = TopicSelection.forConsumer(topics, cluster);
-    if (selection.names === undefined) {
-      const message = "a share group reads topics by name, not by a pattern";
-      throw clientError("INVALID_ARGUMENT", message);
-    }
-    const resolved = resolveShareOptions(options, cluster.rack);
-    const deadLetter = resolved.retryPolicy?.deadLetter;
-    checkDeadLetter(deadLetter, selection.names);
-    const metrics = cluster.metrics.addConsumer(resolved.group);
-    const core = new ShareCore(cluster, selection, resolved, metrics);
+    refuseQueueOptions(options, "share");
+    const core = ShareCore.of(cluster, topics, options);
+    const resolved = core.options;
+    const { deadLetter } = resolved;
     this.#core = core;
+    if (deadLetter !== undefined)
+      core.failedJobs = new FailedJobs(core, options.deadLetter || deadLetter);
     this.#reruns = deadLetter === undefined ? undefined : new ShareReruns(core, deadLetter);
     this.#registration = new ClientRegistration(core, this, parts.kept, () => this.#stop());
     this.#idle = new IdleConsumer(cluster, undefined, () => this.#leaveWhenIdle());
@@ -119,10 +117,8 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
         if (resolved.isImplicit) record.settle(AcknowledgeType.ACCEPT);
         record.finished();
       },
-      left: (record, cause) => {
-        // With `retry`, an error of `forEach` does not reach the program, which could acknowledge the record.
-        const isRetried = cause !== undefined && resolved.retryPolicy !== undefined;
-        if (resolved.isImplicit || isRetried) record.failed(cause);
+      left: (record) => {
+        if (resolved.isImplicit) record.failed();
         record.finished();
         core.pace.failed();
       },
@@ -142,22 +138,20 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     return asDecoded(new ShareBatches(this.#owner, options));
   }
 
-  /**
-   * Calls `work` for each record, several at a time if the options say so. Resolves when there are no more records.
-   * Rejects with the first error of `work`, or with the error that ended the loop, once all calls have ended. With
-   * the option `retry` or `deadLetter`, an error of `work` fails only its job.
-   */
-  async forEach(
-    work: (record: ShareRecordOf<T>) => unknown,
-    options?: ShareForEachOptions,
-  ): Promise<void> {
+  /** Calls `work` for each record, one at a time. Resolves when there are no more records, and rejects with the first error. */
+  forEach(work: (record: ShareRecordOf<T>) => unknown): Promise<void>;
+  async forEach(work: (record: never) => unknown, options?: unknown): Promise<void> {
     checkWork(work);
-    await new ShareForEach(
-      this.#core,
-      this.#owner,
-      work as (record: ShareRecord) => unknown,
-      options,
-    ).run();
+    refuseQueueOptions(options, "forEach");
+    for await (const record of new RecordIterator(this.#owner, { hasSpans: false })) {
+      try {
+        const working = callInSpan(this.#core, work, record as never);
+        if (isThenable(working)) await working;
+      } catch (thrown) {
+        if (this.#core.options.isImplicit) record.failed(thrown);
+        throw thrown;
+      }
+    }
   }
 
   // The group
@@ -259,12 +253,9 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     const core = this.#core;
     await this.#leaving;
     this.#registration.resume();
-    if (core.failedJobs !== undefined) await core.failedJobs.prepare();
-    this.#reruns?.start();
-    await core.join().catch(async (thrown: unknown) => {
-      await this.#reruns?.stop(core.cluster.deadline());
-      throw thrown;
-    });
+    await core.failedJobs?.prepare(core.selection.names ?? []);
+    await core.join();
+    void this.#reruns?.start();
   }
 
   /** The signal of the options was aborted. */
@@ -306,7 +297,6 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
 function keptMsOf({ buffer, options }: ShareCore): number | undefined {
   // The program may still acknowledge its records, as long as they are locked.
   if (buffer.hasHeld) return LOCK_MS;
-  const hasJobs =
-    buffer.hasWaiting || (buffer.hasUntaken && options.acquireMode === "record_limit");
+  const hasJobs = buffer.hasUntaken && options.acquireMode === "record_limit";
   return hasJobs ? NEXT_LOOP_MS : undefined;
 }

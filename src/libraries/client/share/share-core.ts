@@ -5,23 +5,28 @@ import { topicIdOf } from "../reading/leaders.ts";
 import { warnOfMissingTopics } from "../reading/missing-topics.ts";
 import type { RecordSource } from "../reading/record-taker.ts";
 import { ReadingCore } from "../reading/reading-core.ts";
-import type { TopicSelection } from "../reading/topic-selection.ts";
+import { TopicSelection, type TopicsToRead } from "../reading/topic-selection.ts";
 import { TopicTracker } from "../reading/topic-tracker.ts";
 import type { ConsumerMetrics } from "../diagnostics/client-metrics.ts";
-import type { KafkaError } from "../errors.ts";
+import { clientError, type KafkaError } from "../errors.ts";
+import { checkDeadLetter } from "../failures/retry-policy.ts";
 import { EventSubscribers } from "../event-subscribers.ts";
 import { EpochMember } from "../group/epoch/epoch-member.ts";
 import type { GivenPartition, MembershipListener, MembershipOptions } from "../group/membership.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { AcknowledgeType, type Acknowledgement } from "./acknowledgements.ts";
 import type { AcquiredChunk, JobListener } from "./acquired-chunk.ts";
-import { FailedJobs } from "./failed-jobs.ts";
+import type { FailedJobs } from "./failed-jobs.ts";
 import { GroupSettings } from "./group-settings.ts";
 import { ShareBuffer } from "./share-buffer.ts";
 import type { ShareMember } from "./share-calls.ts";
 import { ShareFetcher, type ShareContext } from "./share-fetcher.ts";
 import { shareGroups } from "./share-heartbeats.ts";
-import type { ResolvedShareOptions } from "./share-options.ts";
+import {
+  resolveShareOptions,
+  type ResolvedShareOptions,
+  type ShareOptions,
+} from "./share-options.ts";
 import { SharePace } from "./share-pace.ts";
 import { SharePartition } from "./share-partition.ts";
 import type { ShareRecord } from "./share-record.ts";
@@ -64,13 +69,16 @@ export class ShareCore
   readonly buffer: ShareBuffer;
   readonly pace: SharePace;
   readonly settings: GroupSettings;
-  /** Set with the option `retry` or `deadLetter`. */
-  readonly failedJobs: FailedJobs | undefined;
+  /** Set for a share consumer with a dead letter topic. A worker writes its letters itself. */
+  failedJobs: FailedJobs | undefined;
   readonly jobs: JobListener = {
     finished: (durationMs) => this.pace.finished(durationMs),
     failed: (chunk, record, isRejected, cause) => {
       this.pace.failed();
-      return this.failedJobs?.handle(chunk, record, isRejected, cause);
+      // The next delivery would be the last, and its letter would lack the cause.
+      const isLast = cause !== undefined && record.deliveryCount + 1 >= this.settings.deliveryLimit;
+      if (!isRejected && !isLast) return undefined;
+      return this.failedJobs?.giveUp(chunk, record, cause ?? "it was rejected");
     },
   };
   waitsUntilMs = Infinity;
@@ -90,6 +98,16 @@ export class ShareCore
   readonly #finishing = new Set<() => void>();
   #hasWarnedOfLocks = false;
 
+  /** Throws `INVALID_ARGUMENT` for invalid topics and options. */
+  static of(cluster: Cluster, topics: TopicsToRead, given: ShareOptions): ShareCore {
+    const selection = TopicSelection.forConsumer(topics, cluster);
+    if (selection.names === undefined)
+      throw clientError("INVALID_ARGUMENT", "a share group reads topics by name, not by a pattern");
+    const options = resolveShareOptions(given, cluster.rack);
+    checkDeadLetter(options.deadLetter, selection.names);
+    return new ShareCore(cluster, selection, options, cluster.metrics.addConsumer(options.group));
+  }
+
   constructor(
     cluster: Cluster,
     selection: TopicSelection,
@@ -102,8 +120,6 @@ export class ShareCore
     this.buffer = new ShareBuffer(this, cluster.platform.clock);
     this.pace = new SharePace(options.maxRecords);
     this.settings = new GroupSettings(cluster, options, this.closing);
-    const { retryPolicy } = options;
-    this.failedJobs = retryPolicy === undefined ? undefined : new FailedJobs(this, retryPolicy);
     this.#fetcher = new ShareFetcher(this);
     this.#tracker = new TopicTracker(cluster, this.closing, {
       onTopics: () => this.#onTopics(),
@@ -135,9 +151,22 @@ export class ShareCore
 
   admits(record: ShareRecord): boolean {
     this.onPolled?.();
-    if (record.deliveryCount === 1) return true;
-    this.pace.failed();
-    return this.failedJobs?.takesLastDelivery(record) !== true;
+    if (record.deliveryCount > 1) this.pace.failed();
+    const verdict = this.failedJobs && this.verdictOn(record);
+    if (verdict !== undefined) void record.reject(verdict);
+    return verdict === undefined;
+  }
+
+  /**
+   * Why a job becomes a dead letter without running. **None runs on its last delivery**, because the broker would drop it if the
+   * process crashed.
+   */
+  verdictOn({ topic, deliveryCount }: ShareRecord): string | undefined {
+    if (this.options.deadLetter === undefined) return undefined;
+    if (deliveryCount >= this.settings.deliveryLimit)
+      return `it was delivered ${deliveryCount} times, which is the limit of the group`;
+    if (this.selection.includes(topic, false)) return undefined;
+    return `this member does not read the topic ${topic}`;
   }
 
   loopStarted(): void {
@@ -284,7 +313,6 @@ export class ShareCore
   /** Releases all records and closes connections, until {@link reactivate}. */
   async suspend(deadline: Deadline): Promise<void> {
     this.buffer.releaseAll();
-    this.failedJobs?.released();
     await this.#fetcher.close(deadline);
   }
 
@@ -297,7 +325,6 @@ export class ShareCore
     if (this.closing.aborted) return;
     this.#tracker.close();
     this.buffer.releaseAll();
-    this.failedJobs?.released();
     await this.#fetcher.close(deadline);
     this.abort();
     this.partitions.clear();

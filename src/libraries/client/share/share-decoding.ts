@@ -1,5 +1,7 @@
 import { messageOf } from "../../../common/core/errors.ts";
 import type { DeadLetterTopic } from "../failures/dead-letter-topic.ts";
+import { retryLaterIn } from "../failures/handler-errors.ts";
+import type { LetterListener } from "../failures/record-retries.ts";
 import { RecordDecoding } from "../reading/record-decoding.ts";
 import { RecordDecodeError } from "../reading/topic-decoder.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
@@ -14,13 +16,25 @@ const REMEDY =
 export class ShareDecoding extends RecordDecoding<AcquiredChunk, ShareRecord> {
   readonly #core: ShareCore;
   readonly #deadLetters: DeadLetterTopic | undefined;
+  /** Set for a worker. It gets the letters in a topic that only `onDecodeError` names. */
+  readonly #onLetter: LetterListener | undefined;
   /** The record of the last error. The program may acknowledge it until the next loop begins. */
   #failed: ShareRecord | undefined;
 
-  constructor(core: ShareCore, deadLetters: DeadLetterTopic | undefined) {
+  constructor(
+    core: ShareCore,
+    deadLetters: DeadLetterTopic | undefined,
+    onLetter?: LetterListener,
+  ) {
     super(core);
     this.#core = core;
     this.#deadLetters = deadLetters;
+    this.#onLetter = onLetter;
+  }
+
+  /** A job that will not run is not decoded, because its codec may be what crashes the process. */
+  override decode(chunk: AcquiredChunk, record: ShareRecord): boolean | Promise<boolean> {
+    return this.#core.verdictOn(record) !== undefined || super.decode(chunk, record);
   }
 
   /** A loop begins: the record of the last error is released, unless the program has acknowledged it. */
@@ -30,20 +44,22 @@ export class ShareDecoding extends RecordDecoding<AcquiredChunk, ShareRecord> {
   }
 
   protected postpone(chunk: AcquiredChunk, record: ShareRecord): void {
-    // A consumer that is closing has released the record.
-    if (!record.isAcknowledged) this.#core.buffer.addFirst(chunk.again(record));
+    this.#core.buffer.putBack(chunk, record);
   }
 
   protected failed(
     chunk: AcquiredChunk,
     record: ShareRecord,
     thrown: unknown,
-  ): false | Promise<false> {
-    const { onDecodeError, retryPolicy } = this.#core.options;
+  ): boolean | Promise<false> {
+    const { onDecodeError, deadLetter } = this.#core.options;
     // A rerun that was released or rejected would leave the list of letters without having run.
     const getsLetter =
-      chunk.requestPartition !== undefined ||
-      (typeof onDecodeError === "object" && onDecodeError.deadLetter === retryPolicy?.deadLetter);
+      chunk.request !== undefined ||
+      (typeof onDecodeError === "object" && onDecodeError.deadLetter === deadLetter);
+    const isForWorker =
+      this.#onLetter !== undefined && (getsLetter || retryLaterIn(thrown) !== undefined);
+    if (thrown instanceof RecordDecodeError && isForWorker) return this.keepError(record, thrown);
     if (thrown instanceof RecordDecodeError && getsLetter) {
       void record.reject(thrown);
       return false;
@@ -82,6 +98,7 @@ export class ShareDecoding extends RecordDecoding<AcquiredChunk, ShareRecord> {
       record.settle(AcknowledgeType.RELEASE);
       throw thrown;
     }
+    await this.#onLetter?.({ record, error, attempts: 1 });
     record.settle(AcknowledgeType.ACCEPT);
     return false;
   }

@@ -273,7 +273,7 @@ export class ShareFetcher {
   ): Promise<void> {
     const { options, metrics, buffer, member, pace, room } = this.#context;
     const sent = takeFrom(broker);
-    const isHeld = buffer.hasHeld || buffer.hasWaiting;
+    const isHeld = buffer.hasHeld;
     const maxRecords =
       options.acquireMode === "record_limit" ? pace.next(room) : options.maxRecords;
     const hadBacklog = broker.hasBacklog;
@@ -448,7 +448,7 @@ export class ShareFetcher {
     const { checkCrcs, decompressedMaxBytes } = options;
     const { acquirer } = broker;
     const lockedUntilMs = acquirer.lockedUntilMs();
-    const copiesRecords = options.retryPolicy !== undefined;
+    const copiesRecords = options.deadLetter !== undefined;
     const how = { checkCrcs, decompressedMaxBytes, lockedUntilMs, jobs, copiesRecords };
     const bytes = records ?? NO_BYTES;
     buffer.add(new AcquiredChunk(partition, bytes, acquiredRecords, acquirer, how));

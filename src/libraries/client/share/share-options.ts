@@ -1,9 +1,9 @@
 import {
   deadLetterOption,
-  retryOptions,
-  retryPolicyOf,
+  defaultDeadLetterOf,
+  nameOf,
+  off,
   withTopicName,
-  type RetryPolicy,
 } from "../failures/retry-policy.ts";
 import type { Kind, Named, TypeOf } from "../options/kind.ts";
 import {
@@ -81,12 +81,6 @@ const decodeErrorPolicy: Kind<ShareDecodeErrorPolicy> = anyOf(
   oneField({ deadLetter: deadLetterOption }),
 );
 
-/** The reference takes its table from the file of the interface. */
-export const shareRetryOptions = retryOptions;
-
-/** How a share consumer retries failed jobs. Times are in milliseconds. */
-export interface ShareRetryOptions extends TypeOf<typeof shareRetryOptions>, Named {}
-
 export const shareOptions = declareOptions({
   /** The share group to join. */
   group: text().required(),
@@ -98,18 +92,11 @@ export const shareOptions = declareOptions({
   /** How records are acknowledged. Default `implicit`. */
   acknowledge: oneOf("implicit", "explicit").or("implicit"),
   /**
-   * Retries a job after a growing delay if the program releases it, or if the function of `forEach` throws, which
-   * then does not end the loop. The job stays locked meanwhile, and other jobs continue, up to
-   * `share.partition.max.record.locks` offsets beyond it. Default: with `deadLetter` `{}`; without it a
-   * released job is delivered again at once, and dropped at the group's delivery limit.
+   * The topic for jobs that are rejected or have reached the group's delivery limit. It is created if it is missing. The consumer
+   * also reads it, in the share group `GROUP.moldau-reruns`, to run the letters again that an operator has chosen. With `false`,
+   * the broker drops such jobs, unless the group has a dead-letter queue there. Default: the group's name with `-dead`.
    */
-  retry: shareRetryOptions,
-  /**
-   * An existing topic for jobs that are rejected, have failed in all attempts of `retry`, or have reached the group's
-   * delivery limit. Headers describe the origin and the error. The consumer also reads this topic, in the share group
-   * `GROUP.moldau-reruns`, to run the letters again that an operator has chosen.
-   */
-  deadLetter: deadLetterOption,
+  deadLetter: anyOf(deadLetterOption, off),
   /**
    * Whether locks are renewed for records that the loop works on or has not reached yet (KIP-1222), so that a job may take
    * any time. Otherwise they expire after `share.record.lock.duration.ms` of the group. Default true.
@@ -121,7 +108,7 @@ export const shareOptions = declareOptions({
   acquireMode: oneOf("batch_optimized", "record_limit").or("record_limit"),
   /** Closes the consumer when aborted. Its loops end normally. */
   signal: abortSignal(),
-  /** What to do with records that their codecs cannot decode. Default: they go to `deadLetter`; without it `throw`. */
+  /** What to do with records that their codecs cannot decode. Default: they go to `deadLetter`; if that is `false`, `throw`. */
   onDecodeError: decodeErrorPolicy,
   /** The number of bytes that the broker waits for before it responds. Default 1. */
   fetchMinBytes: wireBytes().or(1),
@@ -146,11 +133,11 @@ export const shareOptions = declareOptions({
 export interface ShareOptions extends TypeOf<typeof shareOptions>, Named {}
 
 /** {@link ShareOptions} with defaults. */
-export interface ResolvedShareOptions extends ReturnType<typeof shareOptions.read>, Named {
+export interface ResolvedShareOptions
+  extends Omit<ReturnType<typeof shareOptions.read>, "deadLetter">, Named {
   readonly isImplicit: boolean;
   readonly onDecodeError: "throw" | "release" | "reject" | { readonly deadLetter: string };
-  /** Set with the option `retry` or `deadLetter`. */
-  readonly retryPolicy: RetryPolicy | undefined;
+  readonly deadLetter: string | undefined;
 }
 
 /** Throws a `KafkaError` `INVALID_ARGUMENT` for invalid options. */
@@ -163,14 +150,14 @@ export function resolveShareOptions(
     const remedy = "Give it one; it may come from an environment variable that is empty.";
     throw invalidArgument({ message: "a group needs a name", remedy });
   }
-  const retryPolicy = retryPolicyOf(given);
-  const deadLetter = retryPolicy?.deadLetter;
+  const { deadLetter: topic = defaultDeadLetterOf(given.group) } = given;
+  const deadLetter = topic === false ? undefined : nameOf(topic);
   const { onDecodeError = deadLetter === undefined ? "throw" : { deadLetter } } = given;
   return {
     ...given,
     isImplicit: given.acknowledge === "implicit",
     rack: given.rack ?? rack,
     onDecodeError: withTopicName(onDecodeError),
-    retryPolicy,
+    deadLetter,
   };
 }

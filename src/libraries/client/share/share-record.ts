@@ -7,12 +7,10 @@ import { ShareLease, type LeaseSession } from "./share-lease.ts";
 export interface RecordHolder extends LeaseSession {
   /** Why the record is no longer locked for this member. */
   readonly ended: KafkaError | undefined;
-  /** How often this member has tried its records before, without releasing them. */
-  readonly retries: number;
   nowMs(): number;
   /** The body of the loop has ended for the record, after this time. */
   letGo(offset: number, durationMs: number): void;
-  /** Applies `retry` and `deadLetter` to a failed job. Returns `undefined` if the broker is to decide. */
+  /** Applies `deadLetter` to a failed job. Returns `undefined` if the broker is to decide. */
   failed(offset: number, isRejected: boolean, cause: unknown): Promise<void> | undefined;
   /**
    * Queues an acknowledgement for the broker. `answered` is called once with the broker's error, if there is one, and
@@ -68,9 +66,9 @@ export class ShareRecord<
     return this.#deliveryCount;
   }
 
-  /** The number of this attempt: {@link deliveryCount}, plus the attempts of the option `retry` since the delivery. */
+  /** The number of this attempt, which is {@link deliveryCount}. */
   override get attempt(): number {
-    return this.#deliveryCount + this.#holder.retries;
+    return this.#deliveryCount;
   }
 
   /** Milliseconds until the lock expires, as this client measures it; 0 afterwards. */
@@ -90,8 +88,8 @@ export class ShareRecord<
   }
 
   /**
-   * Releases a record that could not be processed this time. It is delivered again to any member, up to the
-   * delivery limit, or retried as the option `retry` says. `cause` is for the log and the dead letter. A lost lock
+   * Releases a record that could not be processed this time. It is delivered again at once, to any member. At
+   * the delivery limit it becomes a dead letter, with `cause` as its error. A lost lock
    * is not an error here, because the record is then delivered again as well.
    */
   release(cause?: unknown): Promise<void> {
@@ -103,8 +101,7 @@ export class ShareRecord<
   }
 
   /**
-   * Rejects a record that cannot be processed. It is not delivered again, and goes to `deadLetter` with `cause` if
-   * there is one.
+   * Rejects a record that cannot be processed. It is not delivered again, and goes to `deadLetter` with `cause`.
    */
   reject(cause?: unknown): Promise<void> {
     return this.#fail(true, cause) ?? this.#acknowledge(AcknowledgeType.REJECT);
@@ -161,7 +158,7 @@ export class ShareRecord<
   }
 
   /** The consumer calls this when the body of the loop has failed. Like {@link release}, but does not wait. */
-  failed(cause: unknown): void {
+  failed(cause?: unknown): void {
     if (this.#fail(false, cause) === undefined) this.settle(AcknowledgeType.RELEASE);
   }
 

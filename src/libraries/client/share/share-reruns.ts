@@ -5,7 +5,7 @@ import { rerunGroupOf, rerunPermissionsText } from "../admin/dead-letters/rerun-
 import { unreadableTopics } from "../admin/describe-topics.ts";
 import { only } from "../admin/outcome.ts";
 import type { Deadline } from "../cluster/deadline.ts";
-import { AuthorizationError, brokerError, isKafkaError } from "../errors.ts";
+import { AuthorizationError, brokerError, isKafkaError, kafkaError } from "../errors.ts";
 import { RerunReader } from "./rerun-reader.ts";
 import type { ShareCore } from "./share-core.ts";
 import { CONSUMER_NEEDS } from "../missing-permission.ts";
@@ -19,16 +19,18 @@ const OWN_SETTINGS = {
 /** A rerun gets as much time and as many deliveries as any other job. */
 const COPIED_SETTINGS = ["share.record.lock.duration.ms", "share.delivery.count.limit"];
 
-/** Keeps a share consumer in its rerun group. **No error there ends or delays the loop**, because a worker may lack the permissions. */
+/** Keeps a member in its rerun group. An error there ends no loop, but for a missing permission of a member that needs the reruns. */
 export class ShareReruns {
   readonly #consumer: ShareCore;
   readonly #topic: string;
+  readonly #isNeeded: boolean;
   #reader: RerunReader | undefined;
   /** Set between {@link start} and {@link stop}. */
   #running: AbortController | undefined;
   #isDenied = false;
 
-  constructor(consumer: ShareCore, deadLetter: string) {
+  constructor(consumer: ShareCore, deadLetter: string, { isNeeded = false } = {}) {
+    this.#isNeeded = isNeeded;
     this.#consumer = consumer;
     this.#topic = deadLetter;
     consumer.onPolled = () => {
@@ -37,10 +39,12 @@ export class ShareReruns {
     };
   }
 
-  start(): void {
-    if (this.#running !== undefined || this.#isDenied || this.#consumer.isEnding) return;
-    this.#running = new AbortController();
-    void this.#run(this.#running.signal);
+  /** Resolves when the first attempt to join has ended in any way. */
+  start(): Promise<void> {
+    if (this.#running !== undefined || this.#isDenied || this.#consumer.isEnding)
+      return Promise.resolve();
+    const { signal } = (this.#running = new AbortController());
+    return new Promise((onTried) => void this.#run(signal, onTried));
   }
 
   /** Sends the acknowledgements of reruns and leaves the group. The consumer must have released its records. */
@@ -50,19 +54,25 @@ export class ShareReruns {
     await this.#leave(deadline);
   }
 
-  async #run(signal: AbortSignal): Promise<void> {
+  async #run(signal: AbortSignal, onTried: () => void): Promise<void> {
     const { cluster, options } = this.#consumer;
     const [group, topic] = [options.group, this.#topic];
     while (!signal.aborted) {
-      const thrown = await this.#read(signal).catch((error: unknown) => error);
+      const thrown = await this.#read(signal, onTried).catch((error: unknown) => error);
+      const remedy = `Give it ${rerunPermissionsText(group, topic)}, and restart it.`;
+      if (this.#isNeeded && thrown instanceof AuthorizationError) {
+        const message = `the worker lacks a permission for the reruns of the group ${group}, where failing jobs wait`;
+        const { code, errorCode } = thrown;
+        this.#consumer.fail(kafkaError(message, { code, errorCode, cause: thrown, remedy }));
+        return onTried();
+      }
+      onTried();
       if (signal.aborted || (isKafkaError(thrown) && thrown.code === "CLOSED")) return;
       this.#isDenied = thrown instanceof AuthorizationError;
       cluster.logger.warn("this worker cannot run dead letters again; its other jobs continue", {
         group,
         reason: messageOf(thrown),
-        remedy: this.#isDenied
-          ? `Give it ${rerunPermissionsText(group, topic)}, and restart it.`
-          : `It tries again in ${RESTART_MS / 1_000} seconds.`,
+        remedy: this.#isDenied ? remedy : `It tries again in ${RESTART_MS / 1_000} seconds.`,
       });
       await this.#leave(cluster.deadline());
       if (this.#isDenied) return;
@@ -71,13 +81,14 @@ export class ShareReruns {
   }
 
   /** Settles with the error that ends the reading. */
-  async #read(signal: AbortSignal): Promise<unknown> {
+  async #read(signal: AbortSignal, onJoined: () => void): Promise<unknown> {
     const deadline = this.#consumer.cluster.deadline({ timeoutMs: Infinity, signal });
     await deadline.retry(() => this.#prepare(signal));
     deadline.check();
     const reader = new RerunReader(this.#consumer, this.#topic);
     this.#reader = reader;
     await reader.join();
+    onJoined();
     return await deadline.within(reader.failure);
   }
 

@@ -3,11 +3,12 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
 import { invalidArgument } from "../options/options.ts";
 
+type Member = Pick<ConsumerCore, "cluster" | "selection" | "metrics" | "closing" | "isStopping"> & {
+  readonly options: { readonly group: string | undefined };
+};
+
 /** The function of each running worker. */
-const running = sharedByCopies(
-  "running-workers",
-  new WeakMap<Cluster, Map<ConsumerCore, unknown>>(),
-);
+const running = sharedByCopies("running-workers", new WeakMap<Cluster, Map<Member, unknown>>());
 
 /** Whether this client has a worker of the group for the topic. */
 export function hasWorker(cluster: Cluster, group: string, topic: string): boolean {
@@ -17,14 +18,18 @@ export function hasWorker(cluster: Cluster, group: string, topic: string): boole
   );
 }
 
-/** Notes a running worker. Throws `INVALID_ARGUMENT` if another function of this client would get a part of its records. */
-export function registerWorker(core: ConsumerCore, work: unknown): void {
+/**
+ * Notes a running worker. Throws `INVALID_ARGUMENT` if another function of this client would get a part of its records. With
+ * `sharesReruns`, any member gets the reruns of all topics.
+ */
+export function registerWorker(core: Member, work: unknown, { sharesReruns = false } = {}): void {
   const { cluster, options, selection, closing: signal } = core;
-  const workers = running.get(cluster) ?? new Map<ConsumerCore, unknown>();
+  const workers = running.get(cluster) ?? new Map<Member, unknown>();
   for (const [other, otherWork] of workers) {
     if (other.options.group !== options.group || other.isStopping || otherWork === work) continue;
-    const topic = (selection.names ?? other.selection.names)?.find(
-      (name) => selection.includes(name, false) && other.selection.includes(name, false),
+    const topic = (other.selection.names ?? selection.names)?.find(
+      (name) =>
+        (sharesReruns || selection.includes(name, false)) && other.selection.includes(name, false),
     );
     if (topic === undefined) continue;
     cluster.metrics.remove(core.metrics);

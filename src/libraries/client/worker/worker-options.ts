@@ -2,11 +2,13 @@ import { consumeOptions, type ConsumeOptions } from "../consumer/consumer-option
 import type { BatchLimits } from "./group/batch-gatherer.ts";
 import {
   deadLetterOption,
+  defaultDeadLetterOf,
   groupRetryOptions,
+  off,
   retryPolicyOf,
   type RetryPolicy,
 } from "../failures/retry-policy.ts";
-import { kind, type Kind, type Named, type TypeOf } from "../options/kind.ts";
+import type { Named, TypeOf } from "../options/kind.ts";
 import {
   abortSignal,
   anyOf,
@@ -17,15 +19,10 @@ import {
   oneOf,
   text,
   wireDuration,
-  wrongType,
 } from "../options/kinds.ts";
 import { declareOptions, invalidArgument, without } from "../options/options.ts";
 import { batchesOptions } from "../reading/batch-loop.ts";
 import type { WorkerCall, WorkerDeadLetter } from "./worker-function.ts";
-
-const off: Kind<false> = kind("`false`", (value, path) =>
-  value === false ? undefined : wrongType(path, value, "`false`"),
-);
 
 /** A member learns of a rebalance only by a heartbeat, so this bounds the pause when an instance starts or stops. */
 export const WORKER_HEARTBEAT_MS = 1_000;
@@ -33,8 +30,11 @@ export const WORKER_HEARTBEAT_MS = 1_000;
 export const workerOptions = declareOptions({
   /** The consumer group, which divides the partitions among the instances of a service. */
   group: text().required(),
-  /** Which records run one after another: those of a `partition`, or only those of a `key`. Default `partition`. */
-  order: oneOf("partition", "key").or("partition"),
+  /**
+   * Which records run one after another: those of a `partition`, only those of a `key`, or `none`. That makes the topic a job queue
+   * in a share group, which needs Moldau or Apache Kafka 4.2. Default `partition`.
+   */
+  order: oneOf("partition", "key", "none").or("partition"),
   /** The largest number of calls at a time. Default 10. */
   concurrency: count().or(10),
   /** How long a call may take before its signal is aborted. Default 30,000. */
@@ -103,11 +103,6 @@ export interface WorkerSettings extends Pick<
   /** Whether the program has set `from`, and so knows where a new group begins. */
   readonly hasChosenStart: boolean;
   readonly consume: ConsumeOptions;
-}
-
-/** The name of a group may have characters that a topic cannot. */
-export function defaultDeadLetterOf(group: string): string {
-  return `${group.replaceAll(/[^\w.-]/g, "_")}-dead`;
 }
 
 /** Throws `INVALID_ARGUMENT` for options that are invalid or contradict each other. */

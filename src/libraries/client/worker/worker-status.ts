@@ -18,7 +18,8 @@ export interface WorkerStatus {
   readonly stuck: boolean;
   /**
    * The number of offsets from the first unfinished record to the end, summed over this instance's partitions. It is `undefined`
-   * until the brokers have answered for each, while they do not answer, and while the worker has lost its group.
+   * until the brokers have answered for each, while they do not answer, and while the worker has lost its group. With
+   * `order: "none"` it is the number of unfinished jobs of the whole group, and up to ten seconds old.
    */
   readonly lag: number | undefined;
   /** The record that has been failing for the longest time. */

@@ -15,6 +15,8 @@ import type { Work } from "./engine/call.ts";
 import { runCalls, type Running } from "./engine/run-calls.ts";
 import { GroupReading } from "./group/group-reading.ts";
 import { checkWorkerFunction, guardedWork } from "./guarded-work.ts";
+import { queueOptionsOf } from "./queue/queue-options.ts";
+import { QueueReading } from "./queue/queue-reading.ts";
 import type { Reading } from "./reading.ts";
 import type { WorkerExtension } from "./worker-extension.ts";
 import { workerGauges } from "./worker-gauges.ts";
@@ -76,13 +78,20 @@ export class Worker implements AsyncDisposable {
     this.#work = guardedWork(work);
     this.#extension = extension;
     const onLetter: LetterListener = (letter) => this.#letters.written(letter);
-    this.#reading = new GroupReading(cluster, topics, settings, {
-      createMembership,
-      rules: extension?.readingRules,
-      work,
-      onLetter,
-      onFatal: (error) => this.#fail(error),
-    });
+    this.#reading =
+      settings.order === "none"
+        ? new QueueReading(cluster, topics, settings, {
+            options: queueOptionsOf(options, extension !== undefined),
+            work,
+            onLetter,
+          })
+        : new GroupReading(cluster, topics, settings, {
+            createMembership,
+            rules: extension?.readingRules,
+            work,
+            onLetter,
+            onFatal: (error) => this.#fail(error),
+          });
     const { selection } = this.#reading;
     this.#unchecked = new Set(selection.declared);
     this.#retries = new RecordRetries(cluster, settings.group, settings.retryPolicy, onLetter);

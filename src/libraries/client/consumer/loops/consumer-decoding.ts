@@ -3,11 +3,9 @@ import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { DeadLetterTopic } from "../../failures/dead-letter-topic.ts";
 import { remedyIn } from "../../failures/cause.ts";
 import type { LetterListener } from "../../failures/record-retries.ts";
-import { RetryLater, retryLaterIn } from "../../failures/handler-errors.ts";
-import { copyRecord } from "../../reading/record-copy.ts";
-import { outageIn } from "../../topics/registry-wait.ts";
+import { retryLaterIn } from "../../failures/handler-errors.ts";
 import { acceptRequest } from "../../failures/rerun-decoder.ts";
-import { RecordDecoding } from "../../reading/record-decoding.ts";
+import { RecordDecoding, registryOutage } from "../../reading/record-decoding.ts";
 import { RecordDecodeError } from "../../reading/topic-decoder.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";
 import { RerunHandover } from "../group/rerun-handover.ts";
@@ -15,15 +13,11 @@ import type { AssignedPartition } from "../state/assigned-partition.ts";
 
 /** Applies `onDecodeError` of a consumer. After an error the next loop begins with the record. */
 export class ConsumerDecoding extends RecordDecoding<AssignedPartition, ConsumerRecord> {
-  /** The copies that an asynchronous codec is decoding. */
-  readonly pendingCopies = new Map<ConsumerRecord, Promise<unknown>>();
   readonly #core: ConsumerCore;
   /** Set for a worker. It gets the letters in a topic that only `onDecodeError` names. */
   readonly #onLetter: LetterListener | undefined;
   readonly #handover: RerunHandover;
   readonly #deadLetters: DeadLetterTopic | undefined;
-  /** The errors of records for the topic `deadLetter`. The loop writes their letters, so that only their partitions wait. */
-  #errors: WeakMap<ConsumerRecord, RecordDecodeError> | undefined;
 
   constructor(
     core: ConsumerCore,
@@ -51,34 +45,6 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
     }
     if (this.#handover.holds(partition, record)) return false;
     return super.decode(partition, record);
-  }
-
-  /** Decodes copies of records for another attempt. */
-  async decodeCopies(
-    { decoder }: AssignedPartition,
-    records: readonly ConsumerRecord[],
-  ): Promise<ConsumerRecord[]> {
-    const copies = records.map((record) => copyRecord(record));
-    try {
-      for (const copy of copies) {
-        if (decoder === undefined) copy.decoded(copy.keyBytes, copy.valueBytes, undefined);
-        else await this.#track(copy, decoder.decode(copy));
-      }
-    } catch (cause) {
-      if (outageIn(cause) === undefined) throw cause;
-      throw registryOutage(cause);
-    }
-    return copies;
-  }
-
-  #track(copy: ConsumerRecord, decoding: Promise<void> | undefined): Promise<void> | undefined {
-    if (decoding !== undefined) this.pendingCopies.set(copy, decoding);
-    return decoding?.finally(() => this.pendingCopies.delete(copy));
-  }
-
-  /** The error of a record that the loop has got although it cannot be decoded. */
-  errorOf(record: ConsumerRecord): RecordDecodeError | undefined {
-    return this.#errors?.get(record);
   }
 
   protected override onOutage(
@@ -109,10 +75,7 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
       partition.topic === deadLetter ||
       (options.retryPolicy !== undefined && retryLaterIn(thrown) !== undefined) ||
       (typeof onDecodeError === "object" && onDecodeError.deadLetter === deadLetter);
-    if (isForLoop && thrown instanceof RecordDecodeError) {
-      (this.#errors ??= new WeakMap()).set(record, thrown);
-      return true;
-    }
+    if (isForLoop && thrown instanceof RecordDecodeError) return this.keepError(record, thrown);
     if (!(thrown instanceof RecordDecodeError) || onDecodeError === "throw") {
       this.#core.putBack(partition, record.offset);
       throw thrown;
@@ -147,8 +110,4 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
     if (partition.position > error.offset) partition.progress.passedOver(error.offset);
     return false;
   }
-}
-
-function registryOutage(cause: unknown): RetryLater {
-  return new RetryLater("its schema cannot be fetched", { cause });
 }

@@ -116,12 +116,13 @@ export class CallWatch {
     const cause = { name: "StuckCall", message };
     const sinceMs = this.#clock.nowMs() - ageMs;
     call.isStuck = true;
+    const canReset = !call.delivery.failures.isOfJob;
     call.delivery.failures.stuck(place.offset, cause, sinceMs);
     cluster.logger.warn(message, {
       group,
       ...place,
       runningMs: Math.round(ageMs),
-      remedy: remedyFor(group, { ...place, ...cause, sinceMs, attempts: 0 }),
+      remedy: remedyFor(group, { ...place, ...cause, sinceMs, attempts: 0 }, [], canReset),
     });
   }
 }

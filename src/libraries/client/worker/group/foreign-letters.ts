@@ -1,7 +1,7 @@
 import type { ConsumerCore } from "../../consumer/core/consumer-core.ts";
 import { readLetterEntry } from "../../failures/letter-headers.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
-import { defaultDeadLetterOf } from "../worker-options.ts";
+import { defaultDeadLetterOf } from "../../failures/retry-policy.ts";
 
 /**
  * A pattern may match the dead letter topic that another worker has created. If it also matches a letter's source, the function would

@@ -11,7 +11,7 @@ import { warnOfReplay } from "../replay-warning.ts";
 import { registerWorker, warnIfNothingMatches } from "../topic-warnings.ts";
 import { WORKER_HEARTBEAT_MS, type WorkerSettings } from "../worker-options.ts";
 import { WorkerBacklog, type WorkerStatus } from "../worker-status.ts";
-import { CodecWatch } from "./codec-watch.ts";
+import { CodecWatch } from "../codec-watch.ts";
 import { GroupSource } from "./group-source.ts";
 import { WorkerTransactions } from "./worker-transactions.ts";
 

@@ -1,14 +1,19 @@
-import type { ConsumerCore } from "../../consumer/core/consumer-core.ts";
-import type { ConsumerRecord } from "../../reading/consumer-record.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import type { ConsumerRecord } from "../reading/consumer-record.ts";
+
+interface Member {
+  readonly cluster: Cluster;
+  readonly options: { readonly group: string | undefined; readonly maxPollIntervalMs: number };
+}
 
 /** Reports an asynchronous codec that does not return. It only takes samples, so that a healthy record needs no timer. */
 export class CodecWatch {
-  readonly #core: ConsumerCore;
+  readonly #core: Member;
   readonly #stuckMs: number;
   /** The oldest comes first. */
   readonly #pending = new Map<ConsumerRecord, { readonly seenMs: number; isStuck: boolean }>();
 
-  constructor(core: ConsumerCore, timeoutMs: number) {
+  constructor(core: Member, timeoutMs: number) {
     this.#core = core;
     this.#stuckMs = Math.min(timeoutMs, core.options.maxPollIntervalMs);
   }

@@ -1,0 +1,139 @@
+import { only } from "../../admin/outcome.ts";
+import { listShareGroupOffsets } from "../../admin/share-offsets.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { isKafkaError, kafkaError } from "../../errors.ts";
+import { DeadLetterTopic } from "../../failures/dead-letter-topic.ts";
+import type { LetterListener } from "../../failures/record-retries.ts";
+import type { TopicSelection, TopicsToRead } from "../../reading/topic-selection.ts";
+import { ShareCore } from "../../share/share-core.ts";
+import { ShareDecoding } from "../../share/share-decoding.ts";
+import type { ShareOptions } from "../../share/share-options.ts";
+import { ShareReruns } from "../../share/share-reruns.ts";
+import { CodecWatch } from "../codec-watch.ts";
+import type { Source } from "../engine/source.ts";
+import type { Reading } from "../reading.ts";
+import { registerWorker } from "../topic-warnings.ts";
+import type { WorkerSettings } from "../worker-options.ts";
+import type { WorkerStatus } from "../worker-status.ts";
+import { OutageGuard } from "./job-failures.ts";
+import { JobMover } from "./job-mover.ts";
+import { JobSource } from "./job-source.ts";
+
+/** If the brokers take longer to tell the lag, it is unknown. */
+const LAG_MS = 5_000;
+
+export interface QueueParts {
+  /** The options of the share group's member. */
+  readonly options: ShareOptions;
+  /** The program's function. */
+  readonly work: unknown;
+  readonly onLetter: LetterListener;
+}
+
+/** The membership of a worker with `order: "none"` in a share group, and in that of its reruns. */
+export class QueueReading implements Reading {
+  readonly selection: TopicSelection;
+  lag: WorkerStatus["lag"];
+  readonly #concurrency: number;
+  readonly #core: ShareCore;
+  readonly #reruns: ShareReruns;
+  readonly #undecodable: DeadLetterTopic | undefined;
+  readonly #decoding: ShareDecoding;
+  readonly #guard: OutageGuard;
+  readonly #mover: JobMover;
+  readonly #codecs: CodecWatch;
+  #source: JobSource | undefined;
+
+  constructor(cluster: Cluster, topics: TopicsToRead, settings: WorkerSettings, parts: QueueParts) {
+    const core = ShareCore.of(cluster, topics, parts.options);
+    const { deadLetter, onDecodeError } = core.options;
+    registerWorker(core, parts.work, { sharesReruns: true });
+    this.selection = core.selection;
+    this.#concurrency = settings.concurrency;
+    this.#core = core;
+    this.#reruns = new ShareReruns(core, deadLetter!, { isNeeded: true });
+    this.#undecodable = DeadLetterTopic.forDecodeErrors(cluster, onDecodeError);
+    this.#decoding = new ShareDecoding(core, this.#undecodable, parts.onLetter);
+    this.#guard = new OutageGuard(settings.retryPolicy);
+    this.#mover = new JobMover(core, deadLetter!);
+    this.#codecs = new CodecWatch(core, settings.timeoutMs);
+  }
+
+  get oldestFailure(): WorkerStatus["oldestFailure"] {
+    let oldest: WorkerStatus["oldestFailure"];
+    for (const { failure } of this.#source?.waiting ?? [])
+      if (failure !== undefined && failure.sinceMs < (oldest?.sinceMs ?? Infinity))
+        oldest = failure;
+    return oldest;
+  }
+
+  get stuckAgeMs(): number {
+    return this.#codecs.stuckAgeMs;
+  }
+
+  async open(): Promise<Source> {
+    const parts = {
+      core: this.#core,
+      decoding: this.#decoding,
+      guard: this.#guard,
+      mover: this.#mover,
+      concurrency: this.#concurrency,
+    };
+    const source = new JobSource(parts, () => this.#join());
+    this.#source = source;
+    await source.open();
+    return source;
+  }
+
+  /** No job is taken before the worker can read the reruns, because it moves jobs there. */
+  async #join(): Promise<void> {
+    const core = this.#core;
+    if (core.membership !== undefined) return;
+    try {
+      await core.join();
+    } catch (cause) {
+      core.membership = undefined;
+      if (!isKafkaError(cause) || cause.code !== "GROUP_ID_NOT_FOUND") throw cause;
+      const { group } = core.options;
+      throw kafkaError(`the group ${group} is no share group, so it cannot have order "none"`, {
+        code: cause.code,
+        retriable: false,
+        cause,
+        context: { group },
+        remedy: "Give the queue a group of its own. It begins with the first record of the topic.",
+      });
+    }
+    await this.#reruns.start();
+    core.throwFailure();
+  }
+
+  async refresh(): Promise<void> {
+    if (this.#source === undefined) return;
+    this.#codecs.check(this.#source.decodings);
+    this.lag = await this.#readLag().catch(() => undefined);
+  }
+
+  async #readLag(): Promise<number | undefined> {
+    const { cluster, options, closing: signal } = this.#core;
+    const call = { timeoutMs: LAG_MS, signal };
+    const offsets = only(await listShareGroupOffsets(cluster, [options.group], call));
+    const own = offsets.filter(({ topic }) => this.selection.includes(topic, false));
+    if (own.length === 0 || own.some(({ lag }) => lag === null)) return undefined;
+    return own.reduce((sum, { lag }) => sum + lag!, 0);
+  }
+
+  stop(): void {
+    this.#core.isEnding = true;
+    this.#core.isStopping = true;
+  }
+
+  async close(): Promise<void> {
+    const core = this.#core;
+    await this.#mover.drained();
+    const deadline = core.cluster.deadline();
+    const leaving = core.membership?.leave(deadline);
+    await Promise.all([core.close(deadline), leaving, this.#reruns.stop(deadline)]);
+    await Promise.all([this.#mover.close(), this.#undecodable?.close({ drainMs: 0 })]);
+    core.cluster.metrics.remove(core.metrics);
+  }
+}

@@ -1,0 +1,251 @@
+/** Workers with `order: "none"`. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
+import { SimRandom } from "../../../src/common/platform/simulated/random.ts";
+import {
+  json,
+  RetryLater,
+  topic,
+  Unprocessable,
+  type Kafka,
+  type Worker,
+  type WorkerOptions,
+} from "../../../src/index.ts";
+import { Worker as WorkerClass } from "../../../src/libraries/client/worker/worker.ts";
+import { operationsFor } from "../../../src/tools/apply/acl-words.ts";
+import { runWith } from "../documented-program.fixture.ts";
+import { KitScene, numbers, sorted } from "../kit-scene.fixture.ts";
+
+const QUEUE = { group: "jobs", order: "none" } as const;
+const jobs = topic("jobs", { value: json<number>() });
+
+async function openQueue(count: number, { seed = 1, partitions = 1 } = {}) {
+  const scene = await KitScene.open({ seed });
+  const connect = (): Promise<Kafka> => scene.connect({ logger: "silent" });
+  const kafka = await connect();
+  await kafka.admin.createTopic({ name: "jobs", partitions });
+  const send = (values: readonly number[]): Promise<unknown> =>
+    kafka.producer().sendAll(
+      jobs,
+      values.map((value) => ({ value, partition: value % partitions })),
+    );
+  await send(numbers(count));
+  /** The jobs whose last entry in the dead letter topic is a letter. */
+  const letters = async (): Promise<number[]> => {
+    const isLetter = new Map<number, boolean>();
+    for (const { value, headers } of await scene.broker.topic("jobs-dead").records())
+      isLetter.set(Number(String(value)), headers.text("moldau.deadletter.action") === undefined);
+    return sorted([...isLetter].flatMap(([job, is]) => (is ? job : [])));
+  };
+  return {
+    scene,
+    kafka,
+    connect,
+    send,
+    letters,
+    [Symbol.asyncDispose]: () => scene[Symbol.asyncDispose](),
+  };
+}
+
+test("the guide's mail queue outlasts an outage, and sets a refused address aside", async () => {
+  await using scene = await KitScene.open();
+  const kafka = await scene.connect({ logger: "silent" });
+  const sent: string[] = [];
+  let isDown = true;
+  const sendMail = async ({ to }: { to: string }): Promise<void> => {
+    if (isDown) throw new Error("ECONNREFUSED");
+    if (to === "nobody") throw Object.assign(new Error("no such user"), { responseCode: 550 });
+    sent.push(to);
+  };
+  const names = { kafka, topic, json, RetryLater, Unprocessable, sendMail };
+  await using _ = (await runWith(names, `${markedBlock("worker-jobs")}\nreturn mailer;`)) as Worker;
+  await kafka.producer().send("mails", { value: '{"to":"nobody"}' });
+  await scene.pause(100_000);
+  isDown = false;
+  await scene.pause(80_000);
+  const { causes } = await kafka.admin.deadLetters({ group: "mail" });
+  const listed = causes.map(({ name, dead, queued }) => [name, dead, queued]);
+  assert.deepEqual([sent, listed], [["ada@example.com"], [["Unprocessable", 1, 0]]]);
+});
+
+test("an outage with ordinary errors makes only giveUpMax letters, and the status shows it", async () => {
+  await using queue = await openQueue(200);
+  const { scene, kafka } = queue;
+  const done: number[] = [];
+  const reported: unknown[] = [];
+  let isDown = true;
+  const onDeadLetter = ({ record }: { record?: { value: number } | undefined }) =>
+    reported.push(record?.value);
+  await using worker = kafka.worker(jobs, { ...QUEUE, onDeadLetter }, ({ value }) => {
+    if (isDown) throw new Error("down");
+    done.push(value);
+  });
+  await scene.pause(28_000);
+  const { oldestFailure, ...status } = worker.status();
+  assert.deepEqual(status, { ready: true, alive: true, stuck: false, lag: 197, deadLetters: 3 });
+  assert.deepEqual([oldestFailure?.topic, oldestFailure?.heldBy], ["jobs", "giveUpMax"]);
+  await scene.pause(100_000);
+  isDown = false;
+  await scene.pause(80_000);
+  const letters = await queue.letters();
+  assert.deepEqual([letters.length, sorted([...done, ...letters])], [3, numbers(200)]);
+  assert.deepEqual(reported.toSorted(), letters.toSorted());
+  assert.deepEqual([worker.status().lag, worker.status().oldestFailure], [0, undefined]);
+});
+
+test("scattered bad jobs all become letters, also those that hang", async () => {
+  await using queue = await openQueue(100);
+  const options = { ...QUEUE, concurrency: 50, timeoutMs: 10_000 };
+  await using _ = queue.kafka.worker(jobs, options, async ({ value }, { signal }) => {
+    if (value % 10 === 0) throw new Error("a bug");
+    if (value % 30 === 1) await new Promise((resolve) => signal.addEventListener("abort", resolve));
+  });
+  await queue.scene.pause(20_000);
+  assert.deepEqual(
+    await queue.letters(),
+    numbers(10).map((tenth) => 10 * tenth),
+  );
+  await queue.scene.pause(40_000);
+  await queue.send([102]);
+  await queue.scene.pause(100_000);
+  assert.deepEqual(
+    (await queue.letters()).filter((job) => job % 10 > 0),
+    [1, 31, 61, 91],
+  );
+});
+
+test("an instance takes no new job while 500 wait", async () => {
+  await using queue = await openQueue(700);
+  const seen = new Set<number>();
+  const options = { ...QUEUE, retry: { delayMs: 60_000 } };
+  await using _ = queue.kafka.worker(jobs, options, ({ value }) => {
+    seen.add(value);
+    throw new RetryLater();
+  });
+  await queue.scene.pause(25_000);
+  assert.ok(seen.size >= 500 && seen.size <= 510, `${seen.size} jobs were taken`);
+});
+
+test("a job that cannot be moved keeps running, and is not lost", async () => {
+  await using queue = await openQueue(1);
+  const config = { "retention.ms": -1, "max.message.bytes": 150 };
+  await queue.kafka.admin.createTopic({ name: "jobs-dead", config });
+  let [isDown, successes] = [true, 0];
+  await using _ = queue.kafka.worker(jobs, QUEUE, () => {
+    if (isDown) throw new RetryLater("down");
+    successes++;
+  });
+  await queue.scene.pause(200_000);
+  isDown = false;
+  await queue.scene.untilDone(queue.kafka, "jobs");
+  assert.deepEqual([successes, await queue.scene.broker.topic("jobs-dead").records()], [1, []]);
+});
+
+test("a job whose worker is stopped four times during an outage becomes a letter", async () => {
+  await using queue = await openQueue(1);
+  for (const _ of numbers(5)) {
+    await using _worker = queue.kafka.worker(jobs, QUEUE, () => Promise.reject(new RetryLater()));
+    await queue.scene.pause(8_000);
+  }
+  assert.deepEqual(await queue.letters(), [0]);
+});
+
+/** A supervisor restarts each instance after its crash. Every job but the one that crashes must finish, and get no letter. */
+for (const [seed, instances, partitions] of [
+  [1, 1, 1],
+  [2, 1, 3],
+  [3, 6, 1],
+  [4, 6, 2],
+] as const) {
+  test(`a job that crashes its process takes no other with it: ${instances} instances, ${partitions} partitions`, async () => {
+    await using queue = await openQueue(0, { seed, partitions });
+    const { scene } = queue;
+    const random = new SimRandom(seed, "crashes");
+    const count = 60 * instances;
+    const poison = random.between(count / 2, count - 10);
+    const done = new Set<number>();
+    const start = async (): Promise<void> => {
+      const kafka = await queue.connect();
+      let isDead = false;
+      const worker = kafka.worker(jobs, QUEUE, async ({ value }) => {
+        await scene.pause(value === poison ? 150 : 300);
+        if (isDead) return;
+        if (value !== poison) return void done.add(value);
+        isDead = true;
+        kafka.cluster.close();
+        void scene.pause(5_000).then(start);
+      });
+      worker.done.catch(() => undefined);
+    };
+    await Promise.all(numbers(instances).map(start));
+    await scene.pause(10_000);
+    await queue.send(numbers(count));
+    await scene.until("each job has finished or is a letter", async () => {
+      const letters = await queue.letters();
+      return numbers(count).every((job) => done.has(job) || letters.includes(job));
+    });
+    await scene.pause(10_000);
+    assert.deepEqual([await queue.letters(), done.size], [[poison], count - 1]);
+  });
+}
+
+test("options that need a consumer group are refused, and so is such a group", async () => {
+  await using queue = await openQueue(1);
+  const { kafka } = queue;
+  const work = (): void => undefined;
+  const refused: Partial<WorkerOptions>[] = [
+    { batch: true },
+    { transactional: true },
+    { until: "end" },
+    { deadLetter: false },
+    { maxAtWork: 5 },
+    { sessionTimeoutMs: 6_000 },
+  ];
+  const refusal = { code: "INVALID_ARGUMENT", message: /order "none" cannot have/ };
+  for (const options of refused)
+    assert.throws(
+      () => new WorkerClass(kafka.cluster, jobs, { ...QUEUE, ...options }, work),
+      refusal,
+    );
+  const extension = { around: () => Promise.resolve(), prepare: () => Promise.resolve() };
+  assert.throws(() => new WorkerClass(kafka.cluster, jobs, QUEUE, work, { extension }), refusal);
+  assert.throws(() => kafka.worker(/jobs/, QUEUE, work), /not by a pattern/);
+  assert.throws(() => kafka.worker(jobs, { ...QUEUE, from: { offset: 1 } }, work), /from/);
+  await kafka.worker(jobs, { group: "jobs", until: "end" }, work).done;
+  await assert.rejects(kafka.worker(jobs, QUEUE, work).done, { remedy: /a group of its own/ });
+  await using _ = kafka.worker(jobs, { ...QUEUE, group: "own" }, work);
+  assert.throws(() => kafka.worker("other", { ...QUEUE, group: "own" }, () => 0), /already has/);
+});
+
+test("without its permissions a queue ends before its first job, and the role consumer gives them", async () => {
+  await using scene = await KitScene.open({
+    users: { admin: "secret", ada: { password: "secret", acls: [] } },
+  });
+  const [admin, ada] = [await scene.logIn("admin"), await scene.logIn("ada")];
+  await admin.admin.createTopics([
+    { name: "jobs" },
+    { name: "jobs-dead", config: { "retention.ms": -1 } },
+  ]);
+  await admin.producer().send(jobs, { value: 1 });
+  const grant = async (resourceType: "topic" | "group", resourceName: string, list: string) => {
+    const acl = { principal: "User:ada", resourceType, resourceName };
+    await admin.admin.createAcls(
+      operationsFor(list, resourceType).map((operation) => ({ ...acl, operation })),
+    );
+    await scene.pause(1_000);
+  };
+  await grant("topic", "jobs", "consumer");
+  await grant("topic", "jobs-dead", "read,write,describe-configs");
+  const done: number[] = [];
+  const start = (): Worker => ada.worker(jobs, QUEUE, ({ value }) => done.push(value));
+  for (const group of ["jobs", "jobs.moldau-reruns"]) {
+    await assert.rejects(start().done, {
+      remedy: new RegExp(`AlterConfigs on the group ${group},`),
+    });
+    await grant("group", group, "consumer");
+  }
+  assert.deepEqual(done, []);
+  await using _ = start();
+  await scene.until("the job runs", () => done.length === 1);
+});
