@@ -5,6 +5,11 @@ import { sleep } from "../../../src/common/platform/waiting.ts";
 import { ClientActor, type ClientSession } from "./client-actor.ts";
 import type { Scene } from "./scene.ts";
 
+type Work = (
+  record: { readonly topic: string; readonly partition: number; readonly offset: number },
+  call: { readonly signal: AbortSignal },
+) => Promise<void>;
+
 const GROUP = "shipping";
 /** Below the brokers' session, so that a member that is cut off aborts its calls in time. */
 const SESSION_MS = 4_000;
@@ -22,6 +27,7 @@ export class ClientWorker extends ClientActor {
   readonly #topics: readonly string[];
   #host = this.name;
   #workers = 0;
+  #work: Work | undefined;
 
   constructor(scene: Scene, name: string, topics: readonly string[]) {
     super(scene, name);
@@ -44,6 +50,7 @@ export class ClientWorker extends ClientActor {
 
   protected opened(session: ClientSession): void {
     this.#workers = 0;
+    this.#work = this.#workOf(session);
     this.#start(session);
   }
 
@@ -61,12 +68,21 @@ export class ClientWorker extends ClientActor {
     );
   }
 
-  #start({ kafka, process, number }: ClientSession): void {
-    const { random, scene } = this;
-    const instance = `${this.name}/${number}/${this.#workers++}`;
+  #start({ kafka }: ClientSession): void {
+    this.#workers++;
     const options = { group: GROUP, deadLetter: false, sessionTimeoutMs: SESSION_MS } as const;
-    const worker = kafka.worker(this.#topics, options, async (record, { signal }) => {
+    kafka.worker(this.#topics, options, this.#work!).done.catch((thrown: unknown) => {
+      this.scene.checkers.clientErrors.thrown(`a worker of ${this.name}`, thrown, []);
+    });
+  }
+
+  /** The workers of a client must have one function. So each call counts as an instance, and no two may overlap. */
+  #workOf({ process, number }: ClientSession): Work {
+    const { random, scene } = this;
+    let calls = 0;
+    return async (record, { signal }) => {
       if (scene.isOver) return;
+      const instance = `${this.name}/${number}/${calls++}`;
       const partition = topicPartitionName(record.topic, record.partition);
       let hasReturned = false;
       const isRunning = (): boolean => !hasReturned && !signal.aborted && process.life.isAlive;
@@ -76,9 +92,6 @@ export class ClientWorker extends ClientActor {
       await sleep(process.platform.clock, random.fraction() * CALL_MS_MAX, signal);
       hasReturned = true;
       signal.throwIfAborted();
-    });
-    worker.done.catch((thrown: unknown) => {
-      scene.checkers.clientErrors.thrown(`a worker of ${this.name}`, thrown, []);
-    });
+    };
   }
 }

@@ -18,7 +18,7 @@ export const results = declare("results");
 export const customers = declare("customers", { "cleanup.policy": "compact" });
 export const prices = declare("prices", { "cleanup.policy": "compact" });
 
-export function program(ofPrices: { readonly orFirstRow?: boolean } = {}): App {
+export function program(ofPrices?: { readonly orFirstRow: boolean }): App {
   const app = streams("sample");
   app
     .stream(orders)
