@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { crc32 } from "node:zlib";
 import {
   parseCommitNote,
   type FailureNote,
@@ -50,6 +51,17 @@ export interface RerunRequest extends Position {
 interface Commit extends Position {
   readonly step: number;
   readonly failure: FailureNote | undefined;
+  /** The offset before which the commit calls the records of a key done. */
+  readonly doneEnd: (key: string) => number;
+}
+
+function doneEndOf({ offset, metadata }: OffsetToCommit): Commit["doneEnd"] {
+  const { to = offset, except = "" } = JSON.parse(metadata || "{}").moldauDone ?? {};
+  const bytes = Buffer.from(except, "base64");
+  const ends = new Map<number, number>();
+  for (let at = 0; at < bytes.length; at += 12)
+    ends.set(bytes.readUInt32BE(at), offset + bytes.readUInt32BE(at + 4));
+  return (key) => ends.get(crc32(key)) ?? to;
 }
 
 function count(events: readonly Event[], kinds: readonly Happening[], before = Infinity): number {
@@ -122,9 +134,17 @@ export class FailureLedger {
     this.#givenUp.clear();
   }
 
-  onCommit({ topic, partition, offset, metadata }: OffsetToCommit): void {
+  onCommit(commit: OffsetToCommit): void {
+    const { topic, partition, offset, metadata } = commit;
     const failure = parseCommitNote(metadata)?.failure;
-    this.#commits.push({ topic, partition, offset, failure, step: this.#step++ });
+    this.#commits.push({
+      topic,
+      partition,
+      offset,
+      failure,
+      doneEnd: doneEndOf(commit),
+      step: this.#step++,
+    });
   }
 
   /** Judges the commits and letters. Only the end of a run shows which request a worker's rerun belongs to. */
@@ -135,7 +155,10 @@ export class FailureLedger {
       const events = this.#eventsOf(record);
       const ofPartition = commits.get(partitionOf(record)) ?? [];
       this.#world.check("a commit passes only finished records", () => {
-        const first = ofPartition.find(({ offset }) => offset > record.offset);
+        const first = ofPartition.find(
+          ({ offset, doneEnd }) =>
+            ("origin" in record ? offset : doneEnd(record.key)) > record.offset,
+        );
         const isKept = first === undefined || count(events, [...DONE, "covered"], first.step) > 0;
         assert.ok(isKept, `the commit of ${first?.offset} has passed ${place}`);
       });

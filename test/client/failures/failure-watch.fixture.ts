@@ -7,7 +7,6 @@ import {
   ATTEMPTS,
   GIVE_UP_MAX,
   isTransactional,
-  MAX_AT_WORK,
   TIMEOUT_MS,
   WORKER_CALLS_MAX,
   type FailureWorld,
@@ -67,8 +66,6 @@ export class MemberWatch {
   readonly #owned = new Map<string, Ownership>();
   readonly #running = new Map<Call, Ownership | undefined>();
   readonly #warnings: { message: string; fields: LogFields; atMs: number }[] = [];
-  /** The bounds for the number of finished records that this member has left to run again. */
-  readonly #repeats = { min: 0, max: 0 };
 
   constructor(world: FailureWorld, ledger: FailureLedger, way: Way, name: string) {
     this.#world = world;
@@ -100,8 +97,7 @@ export class MemberWatch {
     });
     this.#ledger.note(place, message.includes("cannot be decoded") ? "undecodable" : "letter");
     const sent = this.#world.sent.get(place);
-    if (sent === undefined) this.#repeats.max++;
-    else this.#onLetter(sent);
+    if (sent !== undefined) this.#onLetter(sent);
   }
 
   onAssigned(partition: string): void {
@@ -117,43 +113,17 @@ export class MemberWatch {
   onRevoked(partition: string, isClean: boolean): void {
     const ownership = this.#owned.get(partition);
     this.#owned.delete(partition);
-    if (ownership === undefined || isTransactional(this.#way)) return;
-    if (!isClean) {
-      this.#repeats.max += ownership.records.size;
-      return;
-    }
-    const committed = this.#ledger.lastCommit(partition)?.offset ?? 0;
-    const repeated = ownership.offsets("succeeded").filter((offset) => offset >= committed);
-    const letters = ownership.offsets("letter").filter((offset) => offset >= committed);
-    this.#repeats.min += repeated.length;
-    this.#repeats.max += repeated.length + letters.length;
-    this.check("a handover commits what is finished", () =>
-      assert.ok(!repeated.includes(committed), `${partition}@${committed} has succeeded`),
-    );
-    const gap = `${partition}@${committed}`;
-    const isHindered =
-      this.#world.sent.get(gap)?.kind === "undecodable" ||
-      [this.hangsUntilMs, ...this.pauses.map(({ untilMs }) => untilMs)].some(
-        (untilMs) => untilMs > this.#world.nowMs - REPORT_MS,
+    if (ownership === undefined || isTransactional(this.#way) || !isClean) return;
+    const commit = this.#ledger.lastCommit(partition);
+    for (const offset of ownership.offsets("succeeded")) {
+      const { key } = this.#world.sent.get(`${partition}@${offset}`)!;
+      this.check("a handover commits what is finished", () =>
+        assert.ok(offset < (commit?.doneEnd(key) ?? 0), `${partition}@${offset} has succeeded`),
       );
-    if (repeated.length === 0 || isHindered) return;
-    this.check("a handover closes the gaps that it can", () =>
-      assert.ok(ownership.records.has(committed), `${gap} was never started`),
-    );
+    }
   }
 
   onStopped(): void {
-    const { min, max } = this.#repeats;
-    const warned = this.warnings(/will run again/).reduce(
-      (sum, { records }) => sum + Number(records),
-      0,
-    );
-    this.check("repeats are announced", () =>
-      assert.ok(
-        warned >= min && warned <= max,
-        `${min} to ${max} finished records will run again, and the warnings name ${warned}`,
-      ),
-    );
     for (const { signal } of this.#running.keys())
       this.check("a stop aborts the remaining calls", () => assert.ok(signal.aborted));
   }
@@ -186,7 +156,6 @@ export class MemberWatch {
     this.#running.delete(call);
     for (const entry of call.entries) {
       this.#ledger.onOutcome(entry, outcome);
-      if (entry.isRerun && outcome === "succeeded") this.#repeats.max++;
       const progress = entry.isRerun ? undefined : ownership?.records.get(entry.sent.offset);
       if (ownership === undefined || progress === undefined) continue;
       progress.last = outcome;
@@ -208,7 +177,7 @@ export class MemberWatch {
   }
 
   /** Compares the status of a worker with what its function has seen. */
-  checkStatus({ alive, stuck, lag, oldestFailure }: WorkerStatus): void {
+  checkStatus({ alive, stuck, lag, waitingKeys, oldestFailure }: WorkerStatus): void {
     const { nowMs } = this.#world;
     const longestMs = Math.max(
       0,
@@ -226,12 +195,8 @@ export class MemberWatch {
       const { nextAttempt, sinceMs } = ownership.records.get(first)!;
       if (nextAttempt === undefined || nowMs - sinceMs < REPORT_MS) continue;
       assert.ok(oldestFailure, `${partition}@${first} fails, but the status has no failure`);
-      const beyond = this.#world.sent.get(`${partition}@${first + MAX_AT_WORK + 1}`);
-      if (reach >= MAX_AT_WORK && beyond !== undefined && beyond.timestamp < sinceMs)
-        assert.ok(
-          this.warnings(/maxAtWork/).length > 0,
-          `${partition} has reached maxAtWork silently`,
-        );
+      if (this.#way.order === "key")
+        assert.ok(waitingKeys, `${partition}@${first} fails, but no key waits`);
     }
     assert.ok((lag ?? Infinity) >= waiting, `the lag is ${lag}, but ${waiting} records wait`);
   }
@@ -265,13 +230,11 @@ export class MemberWatch {
     }
   }
 
-  /** No record starts before its predecessor in the partition or key is done, or too far past an unfinished one. */
+  /** No record starts before its predecessor in the partition or key is done. */
   #checkOrder(sent: Sent): void {
     for (let offset = 0; offset < sent.offset; offset++) {
       const place = placeOf({ ...sent, offset });
-      const isNear = sent.offset - offset <= MAX_AT_WORK;
-      if (this.#way.order === "key" && isNear && this.#world.sent.get(place)!.key !== sent.key)
-        continue;
+      if (this.#way.order === "key" && this.#world.sent.get(place)!.key !== sent.key) continue;
       assert.ok(this.#ledger.isDone(place), `${placeOf(sent)} overtakes ${place}`);
     }
   }
@@ -293,13 +256,7 @@ export class MemberWatch {
         `${place} has attempt ${attempt} after ${failures} failures`,
       );
     });
-    if (!this.isStopping) return;
-    this.check("a stop starts only records that close a gap", () =>
-      assert.ok(
-        sent.offset < Math.max(...records.keys()),
-        `${place} starts, but no later record has`,
-      ),
-    );
+    this.check("a stop starts no record", () => assert.ok(!this.isStopping, `${place} starts`));
   }
 
   #checkHanging(call: Call): void {

@@ -111,7 +111,7 @@ test("a shutdown starts no record behind one that it has given up, because that 
   assert.deepEqual([started, await shop.committed()], [[0, 2, 4, 1], 1]);
 });
 
-test("a shutdown runs the records before a finished one, also after a retry and a wait for a key", async () => {
+test("after a shutdown only the unfinished records run, also after a retry and a wait for a key", async () => {
   await using shop = await open("xabab");
   const stop = new AbortController();
   const worker = planWorker(shop.kafka, orders, { ...RETRIED, signal: stop.signal });
@@ -125,7 +125,12 @@ test("a shutdown runs the records before a finished one, also after a retry and 
     { order: "key" },
   );
   await worker.stop();
-  assert.equal(await shop.committed(), 5);
+  assert.equal(await shop.committed(), 3);
+  const again: number[] = [];
+  await planWorker(shop.kafka, orders, RETRIED).run(({ offset }) => again.push(offset), {
+    order: "key",
+  });
+  assert.deepEqual([again, await shop.committed()], [[3], 5]);
 });
 
 test("records that cannot be decoded do not raise the number of calls at a time", async () => {

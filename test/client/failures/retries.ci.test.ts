@@ -189,18 +189,18 @@ test("a faulty function for attempts gives no record up", async () => {
   }
 });
 
-test("by key, only the failed key waits, until the partition is maxAtWork records past it", async () => {
+test("by key, only the failed key waits, also beyond maxAtWork records", async () => {
   const scene = await open("XaXbcd", "efghi");
   const work = handler();
   const worker = scene.plan({ retry: { delayMs: 600_000 } });
   const running = worker.run(work, { order: "key", maxAtWork: 4 });
   await scene.failure();
-  await until("the other partition continues", () => work.calls.includes("i"));
+  await until("the other partition continues", () => work.calls.length === 10);
   await worker.stop();
   await running;
   assert.deepEqual(
     [work.calls.split("").sort().join(""), (await scene.commitOf())?.offset],
-    ["Xabefghi", 0],
+    ["Xabcdefghi", 0],
   );
 });
 

@@ -111,12 +111,12 @@ test("a function that turns slow keeps its member in the group", async () => {
   assert.deepEqual(shop.warned(/./), []);
 });
 
-for (const [keys, calls, committed, repeats] of [
-  ["ab".repeat(200), 2, 2, []],
-  [`aaab${"a".repeat(200)}`, 4, 4, []],
-  [`${"a".repeat(200)}b`, 6, 5, [1]],
+for (const [keys, committed] of [
+  ["ab".repeat(200), 2],
+  [`aaab${"a".repeat(200)}`, 1],
+  [`${"a".repeat(200)}b`, 1],
 ] as const) {
-  test(`a shutdown starts only records that save repeats, and warns of the rest (${keys.slice(0, 6)}…)`, async () => {
+  test(`a shutdown starts no record, and the next start repeats none (${keys.slice(0, 6)}…)`, async () => {
     await using shop = await open(keys);
     const stop = new AbortController();
     let count = 0;
@@ -127,8 +127,9 @@ for (const [keys, calls, committed, repeats] of [
     await shop.until(() => count === 2);
     stop.abort();
     await running;
-    const warned = shop.warned(/will run again/).map(({ records }) => records);
-    assert.deepEqual([count, await shop.committed(), warned], [calls, committed, repeats]);
+    assert.deepEqual([count, await shop.committed()], [2, committed]);
+    await shop.kafka.worker(orders, { group, order: "key", until: "end" }, () => count++).done;
+    assert.deepEqual([count, shop.warned(/./)], [keys.length, []]);
   });
 }
 

@@ -183,27 +183,20 @@ test("a call that a stop has given up is not reported later", async () => {
   assert.equal(String(signals[0]!.reason), "CancelledError: the worker has stopped");
 });
 
-for (const [name, keys, callMs, timeoutMs, warnedAfterS] of [
-  ["others have passed it for 5 s", "abcdefgh", 9_000, 30_000, 5],
-  ["half of the others have passed it", "aabcdefg", 9_000, 30_000, 5],
-  ["its key has a backlog until its timeout", "aaabaaaa", 9_000, 7_000, 7],
-  ["its key has only a backlog", "aaabaaaa", 9_000, 30_000, undefined],
-  ["it takes less than 5 s", "abcdefgh", 4_000, 30_000, undefined],
-  ["its partition is below the limit", "abc", 9_000, 30_000, undefined],
+for (const [keys, passedAfterS] of [
+  ["abcdefgh", 0],
+  ["aaaaaaab", 5],
 ] as const) {
-  test(`a slow call is ${warnedAfterS === undefined ? "not " : ""}blamed for reaching maxAtWork if ${name}`, async () => {
+  test(`with the keys ${keys}, the last record passes a slow call after ${passedAfterS} s`, async () => {
     await using shop = await openShop(keys);
-    const options = { group, order: "key", maxAtWork: 4, timeoutMs, until: "end" } as const;
-    let seenS: number | undefined;
-    await shop.kafka.worker(orders, options, async ({ offset, attempt }) => {
-      for (let second = 0; offset === 0 && attempt === 1 && second * 1_000 < callMs; second++) {
-        await shop.scene.pause(second === 0 ? 500 : 1_000);
-        if (shop.warned(/maxAtWork/).length > 0) seenS ??= second;
-      }
+    const options = { group, order: "key", maxAtWork: 4, until: "end" } as const;
+    const beganMs: number[] = [];
+    await shop.kafka.worker(orders, options, async ({ offset }) => {
+      beganMs[offset] = shop.nowMs();
+      if (offset === 0) await shop.scene.pause(9_000);
     }).done;
-    const expected = warnedAfterS === undefined ? [] : [{ ...PLACE, maxAtWork: 4 }];
-    const warnings = shop.warned(/maxAtWork/);
-    assert.deepEqual([seenS, warnings.length], [warnedAfterS, expected.length]);
-    assert.partialDeepStrictEqual(warnings, expected);
+    const waitedS = (beganMs[7]! - beganMs[0]!) / 1_000;
+    assert.ok(waitedS >= passedAfterS && waitedS <= passedAfterS + 1, `it waited for ${waitedS} s`);
+    assert.deepEqual([await shop.committed(), shop.warned(/./)], [8, []]);
   });
 }

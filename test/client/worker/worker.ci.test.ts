@@ -140,7 +140,7 @@ test("a call that takes too long fails, even if it returns", async () => {
   );
 });
 
-test("a call that ignores its signal holds its key, bounds its partition, and shows in the status", async () => {
+test("a call that ignores its signal holds only its key, and shows in the status", async () => {
   await using shop = await openShop("aabcdefg");
   const hanging = Promise.withResolvers<void>();
   let keys = "";
@@ -164,7 +164,7 @@ test("a call that ignores its signal holds its key, bounds its partition, and sh
   assert.partialDeepStrictEqual((await shop.kafka.admin.deadLetters({ group })).failing, [failure]);
   assert.deepEqual(
     [keys, shop.warned(/maxAtWork/).length, shop.warned(/not returned/).length],
-    ["abc", 1, 1],
+    ["abcdefg", 0, 1],
   );
   await shop.until(() => !worker.status().alive);
   hanging.resolve();
@@ -174,6 +174,8 @@ test("a call that ignores its signal holds its key, bounds its partition, and sh
     alive: true,
     stuck: false,
     lag: 0,
+    waitingKeys: 0,
+    unread: 0,
     oldestFailure: undefined,
     deadLetters: 0,
   });
@@ -242,13 +244,12 @@ for (const [name, wait] of Object.entries({
       signals.map(({ aborted }) => aborted),
       [false, true, false, false],
     );
-    assert.deepEqual(
-      shop.warned(/./).map(({ records }) => records),
-      [2],
-    );
+    assert.deepEqual(shop.warned(/./), []);
     const again: string[] = [];
-    await shop.kafka.worker(orders, JOB, ({ key, attempt }) => again.push(`${key}${attempt}`)).done;
-    assert.deepEqual(again, ["b1", "c1", "d1"]);
+    await shop.kafka.worker(orders, { ...JOB, order: "key" }, ({ key, attempt }) =>
+      again.push(`${key}${attempt}`),
+    ).done;
+    assert.deepEqual(again, ["b1"]);
   });
 }
 

@@ -250,7 +250,6 @@ export class ConsumerSession implements ConsumerLoopOwner {
     await this.#leaving;
     await core.drained(drainMs);
     core.isDrained = true;
-    core.loop?.drained?.();
     this.committer.stop();
     let failure: { readonly thrown: unknown } | undefined;
     try {

@@ -19,7 +19,7 @@ export interface RetryLaterOptions {
   readonly cause?: unknown;
 }
 
-/** Throw this for an outage or a rate limit. The record runs again, uses up no attempt, and never becomes a dead letter. */
+/** Throw this for an outage or a rate limit. The record runs again, and uses up no attempt. */
 export class RetryLater extends Error {
   override readonly name: string = "RetryLater";
   /** How long the worker, or the record's key, waits. */

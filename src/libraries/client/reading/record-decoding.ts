@@ -13,6 +13,9 @@ import { RecordDecodeError } from "./topic-decoder.ts";
  */
 const REGISTRY_PATIENCE_MS = 1_000;
 
+/** The errors of records whose letters a worker writes, so that nothing else waits for them. */
+let errors: WeakMap<ConsumerRecord, RecordDecodeError> | undefined;
+
 /**
  * Decodes records as a loop takes them. Subclasses apply `onDecodeError` to records that cannot be decoded.
  *
@@ -23,8 +26,6 @@ export abstract class RecordDecoding<P extends TakenFrom, R extends ConsumerReco
   /** The copies that an asynchronous codec is decoding. */
   readonly pendingCopies = new Map<ConsumerRecord, Promise<unknown>>();
   readonly #core: ReadingCore<P>;
-  /** The errors of records whose letters a worker writes, so that nothing else waits for them. */
-  #errors: WeakMap<ConsumerRecord, RecordDecodeError> | undefined;
 
   constructor(core: ReadingCore<P>) {
     this.#core = core;
@@ -71,11 +72,11 @@ export abstract class RecordDecoding<P extends TakenFrom, R extends ConsumerReco
 
   /** The error of a record that the loop has got although it cannot be decoded. */
   errorOf(record: ConsumerRecord): RecordDecodeError | undefined {
-    return this.#errors?.get(record);
+    return errors?.get(record);
   }
 
   protected keepError(record: R, error: RecordDecodeError): true {
-    (this.#errors ??= new WeakMap()).set(record, error);
+    (errors ??= new WeakMap()).set(record, error);
     return true;
   }
 

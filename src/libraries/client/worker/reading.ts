@@ -9,6 +9,7 @@ export interface Reading {
   /** The transaction for each call, if the group has one. */
   readonly around?: Around | undefined;
   readonly lag: WorkerStatus["lag"];
+  readonly keys?: Pick<WorkerStatus, "waitingKeys" | "unread"> | undefined;
   readonly oldestFailure: WorkerStatus["oldestFailure"];
   /** The age of the oldest decoding that was reported as stuck, or -1. */
   readonly stuckAgeMs: number;

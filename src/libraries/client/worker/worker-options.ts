@@ -56,8 +56,8 @@ export const workerOptions = declareOptions({
   /** Gives the function `send`, whose records are committed together with the offset. Default false. */
   transactional: flag().or(false),
   /**
-   * With `order: "key"`, how many records a partition gets past its oldest unfinished one. A crash repeats up to this many.
-   * Default 1,000.
+   * With `order: "key"`, how many records of a partition wait in memory, and how many more for keys that are set aside. A crash repeats up to
+   * this many. Default 1,000.
    */
   maxAtWork: count().or(1_000),
   /**

@@ -22,6 +22,10 @@ export interface WorkerStatus {
    * `order: "none"` it is the number of unfinished jobs of the whole group, and up to ten seconds old.
    */
   readonly lag: number | undefined;
+  /** With `order: "key"`, how many keys fail or are set aside. */
+  readonly waitingKeys?: number;
+  /** With `order: "key"`, the lag without the offsets at which other keys have passed the waiting ones. Scale by this number. */
+  readonly unread?: number | undefined;
   /** The record that has been failing for the longest time. */
   readonly oldestFailure: (TopicPartition & FailureNote) | undefined;
   /** How many dead letters this instance has written since its start. `status()` always sets it. */
@@ -39,6 +43,22 @@ export class WorkerBacklog {
   }
 
   get lag(): number | undefined {
+    return this.#lagFrom((partition) => this.#core.doneOffset(partition));
+  }
+
+  get keys(): Pick<WorkerStatus, "waitingKeys" | "unread"> {
+    const waitingKeys = this.#sources().reduce(
+      (sum, { progress }) => sum + progress.keys!.waitingCount,
+      0,
+    );
+    const unread = this.#lagFrom((partition) => {
+      const done = this.#core.doneOffset(partition);
+      return Math.max(done, partition.progress.keys!.note(done).to);
+    });
+    return { waitingKeys, unread };
+  }
+
+  #lagFrom(startOf: (partition: AssignedPartition) => number): number | undefined {
     const core = this.#core;
     if (isOutOfGroup(core)) return undefined;
     let lag = 0;
@@ -51,7 +71,7 @@ export class WorkerBacklog {
         this.#ends.get(partition) ?? -1,
       );
       if (end < 0 || partition.wanted?.kind === "start") return undefined;
-      lag += Math.max(0, end - core.doneOffset(partition));
+      lag += Math.max(0, end - startOf(partition));
     }
     return lag;
   }

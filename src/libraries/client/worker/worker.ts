@@ -120,6 +120,7 @@ export class Worker implements AsyncDisposable {
       alive: stuckAgeMs < this.#settings.maxPollIntervalMs && this.#failure === undefined,
       stuck: stuckAgeMs >= 0,
       lag: ready && hasJoined ? this.#reading.lag : undefined,
+      ...(ready && hasJoined && this.#reading.keys),
       oldestFailure: this.#reading.oldestFailure,
       deadLetters: this.#letters.count,
     };

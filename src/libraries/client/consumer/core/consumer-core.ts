@@ -39,8 +39,6 @@ export interface ConsumerLoop extends RecordLoop<AssignedPartition> {
   currentOffset?(partition: AssignedPartition): number | undefined;
   /** Records of the partition that wait for a retry stay unfinished, because of a seek or a revocation. */
   cancelWaits?(partition: AssignedPartition): void;
-  /** The consumer waits no longer, and is about to commit for the last time. */
-  drained?(): void;
 }
 
 export type ConsumerRecordTaker = RecordTaker<AssignedPartition, ConsumerRecord>;
@@ -173,6 +171,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
       const added = new AssignedPartition({ topic, partition }, decoder, startsAt, failures);
       if (this.options.commit === "manual" && retryPolicy === undefined)
         added.progress.delivered = new DeliveredRecords();
+      added.progress.keys = this.rules.keysOf?.(added);
       added.topicId = topicIdOf(this.cluster, topic);
       added.reads = this.history.open(name);
       added.resetsTo = isDeadLetter ? "earliest" : this.rules.startOf?.(topic);

@@ -1,3 +1,4 @@
+import { withDoneNote } from "../../../../common/records/done-note.ts";
 import { messageOf } from "../../../../common/core/errors.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { OffsetCommitError } from "../../group/group-offsets.ts";
@@ -29,16 +30,19 @@ export class CommitNotes {
     return (topic === this.#core.deadLetter ? undefined : metadata) ?? this.plainNoteOf(topic);
   }
 
-  /** Adds the partition's failures to the metadata of an offset. **A note never replaces the metadata of a program.** */
+  /** Adds the partition's failures and waiting keys to the metadata of an offset. **A note never replaces the metadata of a program.** */
   withFailures(offset: OffsetToCommit): OffsetToCommit {
-    const failures = this.#core.find(offset.topic, offset.partition)?.progress.failures;
+    const { failures, keys } = this.#core.find(offset.topic, offset.partition)?.progress ?? {};
     if (failures === undefined) return offset;
     const note = offset.metadata === undefined ? {} : parseCommitNote(offset.metadata);
     if (note === undefined) return offset;
     const { givenUp, failure } = this.#isRefused ? NO_FAILURES : failures.report(offset.offset);
     // A message may quote its record, and the permission to describe a group is enough to read its commits.
     const report = { givenUp, failure: failure && { ...failure, message: undefined } };
-    return { ...offset, metadata: encodeCommitNote({ ...note, ...report }) };
+    const metadata = encodeCommitNote({ ...note, ...report });
+    if (keys === undefined) return { ...offset, metadata };
+    if (this.#isRefused) keys.notedMax = 0;
+    return { ...offset, metadata: withDoneNote(metadata, keys.note(offset.offset)) };
   }
 
   /** Whether a commit is worth repeating without failures, because the broker allows too little metadata for them. */
@@ -65,7 +69,9 @@ export class CommitNotes {
 
   /** The commit that brings a stored one up to date, if it is outdated. */
   updateOf(partition: AssignedPartition, stored: StoredCommit): OffsetToCommit | undefined {
-    if (partition.wanted?.kind === "start") return undefined;
+    // The note of waiting keys is valid only with the present offset, so their automatic commits keep it up to date.
+    if (partition.wanted?.kind === "start" || partition.progress.keys !== undefined)
+      return undefined;
     const place = this.#placeOf(partition, stored);
     if (place === undefined) return undefined;
     const before = stored.metadata === "" ? undefined : stored.metadata;

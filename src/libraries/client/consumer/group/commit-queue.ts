@@ -101,6 +101,12 @@ export class CommitQueue {
     });
   }
 
+  /** Whether a commit of the stored offset would have another note. */
+  hasNewNote(offset: OffsetToCommit, { metadata = "" }: StoredCommit): boolean {
+    const plain = { ...offset, metadata: this.#notes.metadataOf(offset) };
+    return (this.#notes.withFailures(plain).metadata ?? "") !== metadata;
+  }
+
   /** A transaction has committed these offsets. */
   storedByTransaction(offsets: readonly OffsetToCommit[]): void {
     this.#stored(offsets);

@@ -120,11 +120,14 @@ export class Committer {
       if (partition.wanted?.kind === "start" || partition.isGone) continue;
       if (this.#core.isReplaced(partition)) continue;
       const offset = this.#core.doneOffset(partition);
-      if (!partition.progress.allowsCommit(offset)) continue;
-      const { committed } = partition.progress;
+      const { committed, keys } = partition.progress;
       const done = partition.offsetToCommit(offset);
+      const isStill = keys !== undefined && offset === committed.offset;
+      if (isStill && this.queue.hasNewNote(done, committed)) news.push(done);
+      else if (!partition.progress.allowsCommit(offset)) continue;
       // After a truncation, the same offset may follow a record of a later epoch.
-      if (offset !== committed.offset || done.leaderEpoch > committed.leaderEpoch) news.push(done);
+      else if (offset !== committed.offset || done.leaderEpoch > committed.leaderEpoch)
+        news.push(done);
     }
     return news;
   }

@@ -47,6 +47,11 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
     return super.decode(partition, record);
   }
 
+  /** The same rules for another reader, whose records go to the same loop. */
+  forReader(core: ConsumerCore): ConsumerDecoding {
+    return new ConsumerDecoding(core, this.#deadLetters, this.#onLetter);
+  }
+
   protected override onOutage(
     { progress }: AssignedPartition,
     { offset }: ConsumerRecord,

@@ -32,9 +32,10 @@ export function outOfRange({
 
 /** The log begins at `logStart`, after records that the consumer has not read. */
 export function recordsLost(
-  { topic, partition, name, fetchOffset: offset, reads }: AssignedPartition,
+  { topic, partition, name, fetchOffset, reads }: AssignedPartition,
   logStart: number,
   group: string | undefined,
+  offset = fetchOffset,
 ): KafkaError {
   const count = countText(logStart - offset, "record");
   const message = `partition ${name}: retention or a deletion has removed up to ${count} before they were read, at offsets ${offset} to ${logStart - 1}`;

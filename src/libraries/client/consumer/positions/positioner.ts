@@ -5,7 +5,7 @@ import { isRetriableError, KafkaError } from "../../errors.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { StartPlace } from "../consumer-options.ts";
-import { leaderEpochOf, leaderOf } from "../../reading/leaders.ts";
+import { leaderEpochOf, leaderOf, topicIdOf } from "../../reading/leaders.ts";
 import { askOffsets, OffsetSpec, type PartitionOffset } from "./list-offsets.ts";
 import { findAdded, readStartNotes } from "./added-partitions.ts";
 import { findCommonEnd, lacksEpoch, type AskedLeader } from "./common-end.ts";
@@ -144,7 +144,7 @@ export class Positioner {
       [...committed].map(([one, place]) => [one, place?.leaderEpoch ?? NO_EPOCH]),
     );
     const outdated = await this.#withFormerLeaders(epochs);
-    const led = partitions.filter((one) => !outdated.has(one));
+    const led = partitions.filter((one) => !outdated.has(one) && !this.#awaitsTopicId(one));
     const endsAtStable = options.readCommitted && rules?.transactionWaitMs === 0;
     const ends = options.untilEnd ? await this.#lookUp(led.map(endOf), endsAtStable) : undefined;
     const ready = ends === undefined ? led : led.filter((one) => ends.has(one));
@@ -156,6 +156,16 @@ export class Positioner {
     await this.#startWithoutCommit(left.filter((one) => !this.#startAtLostCommit(one)));
     if (left.some(({ progress }) => progress.start !== undefined)) this.#context.onStartToSave?.();
     return ready.some(({ wanted }) => wanted === undefined);
+  }
+
+  /** A note of waiting keys counts only for its topic's id, so the metadata must be known first. */
+  #awaitsTopicId(partition: AssignedPartition): boolean {
+    if (partition.progress.keys === undefined || partition.topicId !== ZERO_UUID) return false;
+    const { cluster } = this.#context;
+    partition.topicId = topicIdOf(cluster, partition.topic);
+    if (leaderOf(cluster, partition) !== undefined) return false;
+    this.#context.lookUpLeaders(partition.topic);
+    return true;
   }
 
   /** Whether the next owner would begin at a later place, as long as the partition has no commit. */
@@ -242,7 +252,11 @@ export class Positioner {
       const logEnd = ends?.get(partition)?.offset ?? Infinity;
       partition.progress.inherit({ offset, leaderEpoch, metadata });
       partition.reads.lastCommit = { offset, leaderEpoch, topicId: partition.topicId };
-      if (offset <= logEnd) this.#begin(partition, offset, leaderEpoch);
+      const done = partition.progress.keys?.inherit(partition.progress.committed, logEnd);
+      if (done !== undefined) {
+        if (done.epoch >= 0) partition.reads.add(partition.topicId, done.epoch, offset, done.to);
+        this.#begin(partition, done.to, done.epoch);
+      } else if (offset <= logEnd) this.#begin(partition, offset, leaderEpoch);
       else {
         partition.fetchOffset = offset;
         partition.wanted = { kind: "reset", offset };
@@ -261,6 +275,8 @@ export class Positioner {
     const { before, progress } = partition;
     partition.before = undefined;
     if (before === undefined || before.wanted?.kind === "start" || partition.isGone) return;
+    // The former position has passed waiting keys.
+    if (progress.keys !== undefined) return;
     if (before.progress.committed.offset !== progress.committed.offset && !before.isMovedAway)
       return;
     this.#begin(partition, before.position, before.positionEpoch);

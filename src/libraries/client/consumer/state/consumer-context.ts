@@ -2,6 +2,7 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import type { ConsumerMetrics } from "../../diagnostics/client-metrics.ts";
 import type { AssignedPartition } from "./assigned-partition.ts";
 import type { ResolvedOptions } from "../consumer-options.ts";
+import type { KeyProgress } from "./partition-progress.ts";
 import type { ReadHistory } from "./read-history.ts";
 import type { RecordBuffer } from "./record-buffer.ts";
 
@@ -25,6 +26,8 @@ export interface ReadingRules {
   readonly history?: ReadHistory;
   /** The position was moved because the log does not have it: it was out of range, truncated, or of a deleted topic. */
   onReset?(partition: AssignedPartition): void;
+  /** For a worker with `order: "key"`: keeps the unfinished records of a partition that was just assigned. */
+  keysOf?(partition: AssignedPartition): KeyProgress;
   /** A Fetch begins. The result is called when it has ended, with the error if it failed. */
   onFetch?(nodeId: number): (error?: unknown) => void;
 }

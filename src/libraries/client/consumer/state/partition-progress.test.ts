@@ -120,16 +120,6 @@ table("only letters before the position are passed over", ({ progress }) => prog
 ]);
 
 table(
-  "the first record that a loop has left is known until a seek or its end",
-  ({ progress }) => progress.firstLeft,
-  [
-    ["take 0 1 2, leave 1 2", 1],
-    ["take 0 1 2, leave 1, seek 3", Infinity],
-    ["take 0 1 2, leave 1, endLoop", Infinity],
-  ],
-);
-
-table(
   "the first uncommitted record follows commits and seeks",
   ({ progress }) => [progress.uncommittedFrom, progress.hasMoved],
   [

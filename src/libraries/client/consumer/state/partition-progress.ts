@@ -1,3 +1,4 @@
+import type { DoneNote } from "../../../../common/records/done-note.ts";
 import { parseCommitNote } from "../../failures/commit-note.ts";
 import type { PartitionFailures } from "../../failures/partition-failures.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
@@ -8,6 +9,21 @@ import { UnfinishedRecords, type Ticket } from "./unfinished-records.ts";
 export type StoredCommit = Pick<OffsetToCommit, "offset" | "leaderEpoch" | "metadata">;
 
 export const NO_COMMIT: StoredCommit = { offset: -1, leaderEpoch: -1 };
+
+/** The records that a worker with `order: "key"` has not finished, including those that it has left in the log. */
+export interface KeyProgress {
+  /** The lowest unfinished offset, or `Infinity`. */
+  readonly lowest: number;
+  /** The number of keys that fail or are set aside. */
+  readonly waitingCount: number;
+  /** How many keys a note may name. */
+  notedMax: number;
+  /** Takes over the waiting keys of the former owner. Returns its note if that counts. */
+  inherit(commit: StoredCommit, logEnd: number): DoneNote | undefined;
+  /** The note for a commit of this offset. */
+  note(from: number): DoneNote;
+  movedTo(offset: number): void;
+}
 
 /** An offset that the program has given to a transaction. */
 export interface TransactionOffer {
@@ -32,11 +48,11 @@ export class PartitionProgress {
   readonly failures: PartitionFailures | undefined;
   /** Set if the program may commit in transactions of its own. */
   delivered: DeliveredRecords | undefined;
+  keys: KeyProgress | undefined;
   readonly #reader: { readonly position: number };
 
   readonly #unfinished = new UnfinishedRecords();
   readonly #leftTickets: Ticket[] = [];
-  #firstLeft = Infinity;
   #handledEnd = -1;
   #passedEnd = -1;
   /** The log has no record for the program between this offset and the position. */
@@ -61,7 +77,8 @@ export class PartitionProgress {
 
   /** The offset before which all records are done. `undoneInLoop` is the first unfinished offset that only the loop knows. */
   committable(undoneInLoop = Infinity): number {
-    return Math.min(this.#reader.position, this.#unfinished.lowest, undoneInLoop);
+    const lowest = this.keys?.lowest ?? this.#unfinished.lowest;
+    return Math.min(this.#reader.position, lowest, undoneInLoop);
   }
 
   /** Only a seek or a reset moves a committed offset back. Otherwise the group would lose its progress, and repeat records. */
@@ -128,7 +145,6 @@ export class PartitionProgress {
   /** The loop will not finish the record. */
   left(ticket: Ticket): void {
     this.#leftTickets.push(ticket);
-    this.#firstLeft = Math.min(this.#firstLeft, ticket.offset);
   }
 
   /** The loop has ended. Returns its first unfinished offset, to which the caller must move the position. */
@@ -137,26 +153,6 @@ export class PartitionProgress {
     this.#forgetLeft();
     this.#unfinished.clear();
     return lowest;
-  }
-
-  /** The lowest offset that has begun and not ended, or `Infinity`. */
-  get firstUnfinished(): number {
-    return this.#unfinished.lowest;
-  }
-
-  /** The lowest offset that was {@link left}, or `Infinity`. */
-  get firstLeft(): number {
-    return this.#firstLeft;
-  }
-
-  /** The number of records that have begun since the oldest unfinished one, including that one. */
-  get takenAhead(): number {
-    return this.#unfinished.span;
-  }
-
-  /** The number of finished records that no commit can include yet. */
-  get finishedAhead(): number {
-    return this.#unfinished.span - this.#unfinished.size;
   }
 
   /** The offset after the last record that the program's function has finished. */
@@ -180,6 +176,7 @@ export class PartitionProgress {
   }
 
   movedTo(offset: number): void {
+    this.keys?.movedTo(offset);
     this.#emptyFrom = offset;
     if (offset <= this.#uncommittedFrom) this.#uncommittedFrom = -1;
     this.delivered?.dropFrom(offset);
@@ -299,6 +296,5 @@ export class PartitionProgress {
 
   #forgetLeft(): void {
     for (const ticket of this.#leftTickets.splice(0)) this.#unfinished.delete(ticket);
-    this.#firstLeft = Infinity;
   }
 }

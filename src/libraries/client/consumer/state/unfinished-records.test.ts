@@ -3,21 +3,17 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { UnfinishedRecords, type Ticket } from "./unfinished-records.ts";
 
-test("the lowest offset and the span equal those of a list, also if seeks repeat offsets", () => {
+test("the lowest offset equals that of a list, also if seeks repeat offsets", () => {
   const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(6)), { minLength: 30 });
   fc.assert(
     fc.property(steps, (choices) => {
       const records = new UnfinishedRecords();
-      const list: { ticket: Ticket; offset: number; index: number }[] = [];
-      let taken = 0;
+      const list: { ticket: Ticket; offset: number }[] = [];
       for (const [begins, choice] of choices) {
-        if (begins) list.push({ ticket: records.add(choice), offset: choice, index: taken++ });
+        if (begins) list.push({ ticket: records.add(choice), offset: choice });
         else for (const { ticket } of list.splice(choice % list.length, 1)) records.delete(ticket);
         const offsets = list.map(({ offset }) => offset).sort((a, b) => a - b);
-        assert.deepEqual(
-          [records.lowest, records.span, records.offsets()],
-          [offsets[0] ?? Infinity, taken - (list[0]?.index ?? taken), offsets],
-        );
+        assert.deepEqual([records.lowest, records.offsets()], [offsets[0] ?? Infinity, offsets]);
       }
     }),
   );
@@ -42,7 +38,7 @@ test("a ticket that is deleted again, or after the end of its loop, removes no o
       records.add(3);
       records.delete(tickets[index]!);
       const left = isCleared ? [3] : [0, 1, 2, 3].toSpliced(index, 1);
-      assert.deepEqual([records.offsets(), records.size], [left, left.length]);
+      assert.deepEqual(records.offsets(), left);
     }
   }
 });

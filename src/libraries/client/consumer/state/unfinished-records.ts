@@ -1,8 +1,6 @@
 /** Identifies a record that a loop has taken. Its offset would not, because a seek back can make a loop take a record twice. */
 export interface Ticket {
   readonly offset: number;
-  /** Counts the taken records. */
-  readonly number: number;
   previous: Ticket | undefined;
   next: Ticket | undefined;
 }
@@ -11,19 +9,8 @@ export interface Ticket {
 export class UnfinishedRecords {
   #first: Ticket | undefined;
   #last: Ticket | undefined;
-  #size = 0;
-  #taken = 0;
   /** Whether the list is in the order of offsets. */
   #isAscending = true;
-
-  get size(): number {
-    return this.#size;
-  }
-
-  /** The number of records that were taken from the oldest unfinished one on. */
-  get span(): number {
-    return this.#first === undefined ? 0 : this.#taken - this.#first.number;
-  }
 
   /** The lowest offset, or `Infinity`. */
   get lowest(): number {
@@ -32,12 +19,11 @@ export class UnfinishedRecords {
 
   add(offset: number): Ticket {
     const previous = this.#last;
-    const ticket = { offset, number: this.#taken++, previous, next: undefined };
+    const ticket = { offset, previous, next: undefined };
     this.#isAscending = previous === undefined || (this.#isAscending && offset > previous.offset);
     if (previous === undefined) this.#first = ticket;
     else previous.next = ticket;
     this.#last = ticket;
-    this.#size++;
     return ticket;
   }
 
@@ -50,7 +36,6 @@ export class UnfinishedRecords {
     if (next === undefined) this.#last = previous;
     else next.previous = previous;
     ticket.previous = ticket.next = undefined;
-    this.#size--;
   }
 
   clear(): void {

@@ -87,7 +87,6 @@ export class CallWatch {
   /** Returns the time until the call's timeout, or `Infinity`. */
   #check(call: Call, ageMs: number): number {
     const { timeoutMs } = this.#plan;
-    call.delivery.running?.(ageMs, ageMs >= timeoutMs);
     if (ageMs >= timeoutMs && !call.isOverdue) {
       if (call.brokerWaits > 0) this.#warnOfBrokers(call);
       call.timeOut(timeoutMs);

@@ -15,8 +15,6 @@ import { Slots } from "./slots.ts";
 import type { Source } from "./source.ts";
 import { Turn, type TurnContext } from "./turn.ts";
 
-/** The share of a stop's time in which records may still begin. The rest is for their calls. */
-const CATCH_UP_SHARE = 0.8;
 /** After these errors, a retry would fence the process that has taken over. */
 const FENCED: ReadonlySet<string> = new Set(["PRODUCER_FENCED", "FENCED_INSTANCE_ID"]);
 
@@ -113,7 +111,7 @@ class Engine implements Running, TurnContext {
   // Stopping
 
   async stop(drainMs: number): Promise<void> {
-    this.#end(drainMs * CATCH_UP_SHARE);
+    this.#end();
     if (this.isAtWork && drainMs > 0) {
       const timer = this.#clock.setTimer(drainMs, () => this.#drained.notify());
       await this.#drained.wait();
@@ -124,14 +122,14 @@ class Engine implements Running, TurnContext {
     for (const call of this.#watch.calls) call.cancel("the worker has stopped");
   }
 
-  #end(catchUpMs: number): void {
+  #end(): void {
     if (this.#state === "running") this.#state = "ending";
-    this.#source.end(this.slots.isPaused ? 0 : catchUpMs);
+    this.#source.end();
     this.slots.resume();
   }
 
-  #fail(thrown: unknown, catchUpMs: number): void {
-    this.#end(catchUpMs);
+  #fail(thrown: unknown): void {
+    this.#end();
     if (this.#failure !== undefined) return;
     this.#failure = { thrown };
     this.#plan.onError(thrown);
@@ -140,8 +138,8 @@ class Engine implements Running, TurnContext {
   // Running
 
   async #run(): Promise<void> {
-    await this.#takeAll().catch((thrown: unknown) => this.#fail(thrown, Infinity));
-    this.#end(Infinity);
+    await this.#takeAll().catch((thrown: unknown) => this.#fail(thrown));
+    this.#end();
     while (this.#lanes > 0) await this.#idle.wait();
     this.#watch.stop();
     await this.#source.close(this.#failure === undefined);
@@ -247,7 +245,7 @@ class Engine implements Running, TurnContext {
   /** Ends the run, halves a batch, waits for a retry, or writes a letter. */
   async #recover(turn: Turn, count: number, thrown: unknown): Promise<boolean> {
     const { delivery } = turn;
-    if (isKafkaError(thrown) && FENCED.has(thrown.code)) this.#fail(thrown, 0);
+    if (isKafkaError(thrown) && FENCED.has(thrown.code)) this.#fail(thrown);
     // The error may come from the abort of the call, so it uses up no attempt.
     if (this.#state === "over" || this.#failure !== undefined) return false;
     const later = retryLaterIn(thrown);
@@ -256,7 +254,9 @@ class Engine implements Running, TurnContext {
       this.#pause(later.afterMs);
     if (delivery.signal.aborted) return false;
     delivery.failed();
+    delivery.threw?.(thrown);
     turn.freeSlot();
+    if (turn.undecodable !== undefined) return true;
     if (count > 1 && later === undefined) return this.#halve(turn, count, thrown);
     const recovery = await this.#plan.retries.recover(this.#failed(turn), thrown, ++turn.errors);
     return recovery === "dead" ? this.#gaveUp(turn) : recovery === "retry";
@@ -287,7 +287,7 @@ class Engine implements Running, TurnContext {
   }
 
   #pause(durationMs: number): void {
-    if (this.#state !== "running") return this.#source.end(0);
+    if (this.#state !== "running") return;
     this.slots.pause(durationMs);
     this.#watch.wake();
   }

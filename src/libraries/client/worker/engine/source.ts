@@ -14,8 +14,8 @@ export interface Source {
   take(): Delivery | undefined | Promise<Delivery | undefined>;
   /** Called about once a second while the engine is busy or paused, and therefore may not call `take`. */
   keepAlive(): void;
-  /** Ends `take`, and aborts all `waits`. For `catchUpMs`, lanes may still begin the records without which finished ones would run again. */
-  end(catchUpMs: number): void;
+  /** Ends `take`, and aborts all `waits`. */
+  end(): void;
   /** Called after the last delivery has ended. Whatever is not done stays unfinished. */
   close(isComplete: boolean): Promise<void>;
 }
@@ -37,7 +37,9 @@ export interface Delivery {
   readonly orderName: string | undefined;
   /** Whether the first call needs all slots. */
   readonly runsAlone: boolean;
-  /** The error of a record that could not be decoded. */
+  /** Whether the first call is a retry, because the record has failed before this delivery. */
+  readonly hasFailed?: boolean;
+  /** The error of a record that could not be decoded, or that has waited for too long. */
   errorOf(record: ConsumerRecord): Error | undefined;
   /** Whether another member may have the records. The process can freeze at any moment, so `signal` may not know yet. */
   isLost(nowMs: number): boolean;
@@ -47,10 +49,10 @@ export interface Delivery {
   handOut(count: number): ConsumerRecord[] | Promise<ConsumerRecord[]>;
   /** The first record or its batch has failed, and waits without a slot. From now on, `records` are as they arrived. */
   failed(): void;
+  /** Follows {@link failed} if a call has thrown. The source may then end the retries through {@link errorOf}. */
+  threw?(thrown: unknown): void;
   /** The first records have a success or an acknowledged letter. */
   done(count: number, outcome: "success" | "letter"): void;
-  /** A call has been running for this long. Reported about once a second. */
-  running?(ageMs: number, isOverdue: boolean): void;
   /** The lane has got or freed a slot, or has begun or ended a letter. The lane's next delivery inherits a slot. */
   setAtWork(isAtWork: boolean): void;
   /** The engine is through with the delivery, and its remaining records stay unfinished. Returns the lane's next one, if that is at hand. */

@@ -28,6 +28,7 @@ export class Turn {
     this.#context = context;
     this.delivery = delivery;
     this.#runsAlone = delivery.runsAlone;
+    if (delivery.hasFailed === true) this.errors = 1;
     if (!hasSlot) return;
     this.#slot = "plain";
     this.setAtWork(true);
@@ -35,7 +36,12 @@ export class Turn {
 
   /** Whether the next call needs no {@link takeSlot}. */
   get isReady(): boolean {
-    return this.#slot === "plain" && !this.#runsAlone && !this.#context.slots.isPaused;
+    return (
+      this.#slot === "plain" &&
+      this.errors === 0 &&
+      !this.#runsAlone &&
+      !this.#context.slots.isPaused
+    );
   }
 
   /** The number of records for the next call. A rerun, and a record that has failed before or cannot be decoded, runs singly. */

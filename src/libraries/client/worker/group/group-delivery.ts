@@ -2,7 +2,7 @@ import type { AssignedPartition } from "../../consumer/state/assigned-partition.
 import type { Ticket } from "../../consumer/state/unfinished-records.ts";
 import type { PartitionFailures } from "../../failures/partition-failures.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
-import { keepOriginal, originalOf } from "../../reading/record-copy.ts";
+import { copyRecord, keepOriginal, originalOf } from "../../reading/record-copy.ts";
 import type { Delivery } from "../engine/source.ts";
 import type { PartitionWork } from "./partition-work.ts";
 
@@ -14,10 +14,13 @@ export class GroupDelivery implements Delivery {
   readonly work: PartitionWork<GroupDelivery>;
   readonly partition: AssignedPartition;
   readonly runsAlone = false;
-  /** The key of its lane. It is empty in the order of partitions. */
-  key: string | undefined = "";
-  /** The next delivery of its key. */
-  following: GroupDelivery | undefined;
+  /** The hash of its key, in the order of keys. */
+  hash: number | undefined;
+  /** When the record was read, on the monotonic clock. Only the order of keys sets it. */
+  readMs = 0;
+  hasFailed = false;
+  /** The error that takes the place of its only record's own. */
+  error: Error | undefined;
   readonly #seeks: number;
   #ticket: Ticket;
   /** The function has had this many of the `records`, so it gets copies of them. */
@@ -25,6 +28,7 @@ export class GroupDelivery implements Delivery {
   /** The offsets of the records in a call that has got no copies, and may change any field. */
   #exposed: readonly number[] | undefined;
   #isFailing = false;
+  #isDetached = false;
   #beganMs = 0;
 
   constructor(work: PartitionWork<GroupDelivery>, records: ConsumerRecord[]) {
@@ -55,7 +59,8 @@ export class GroupDelivery implements Delivery {
   get orderName(): string | undefined {
     const first = this.records[0]!;
     const { topic, partition } = first.isRerun ? first.origin : this.partition;
-    return this.key === undefined ? undefined : `${partition} ${topic} ${this.key}`;
+    if (this.hash !== undefined && first.keyBytes === null) return undefined;
+    return `${partition} ${topic} ${this.hash}`;
   }
 
   /** Whether the position was moved since the records were taken, or the partition is gone. */
@@ -64,7 +69,7 @@ export class GroupDelivery implements Delivery {
   }
 
   errorOf(record: ConsumerRecord): Error | undefined {
-    return this.work.context.decoding.errorOf(record);
+    return this.error ?? this.work.context.decoding.errorOf(record);
   }
 
   /** **No call begins after the member's session may have ended**, because another member may be running later records. */
@@ -72,12 +77,9 @@ export class GroupDelivery implements Delivery {
     return this.work.context.core.membership?.loseIfExpired(nowMs) === true;
   }
 
-  /** **A stop or a revocation begins only the records without which finished ones would run again**, and a stop not for long. */
   isWanted(nowMs: number): boolean {
     const { work } = this;
-    if (this.isStale) return false;
-    if (work.isEnding && (nowMs >= work.context.catchUpUntilMs || !work.lanes.closesGap(this)))
-      return false;
+    if (this.isStale || work.isEnding) return false;
     this.#beganMs = nowMs;
     work.lanes.onBegin?.(this);
     return true;
@@ -104,6 +106,20 @@ export class GroupDelivery implements Delivery {
     work.updateHold();
   }
 
+  threw(thrown: unknown): void {
+    this.work.lanes.onFailed?.(this, thrown);
+  }
+
+  /** Copies its only record, which would keep the whole response of the broker in memory while it waits. */
+  detach(): void {
+    const [record] = this.records;
+    if (record === undefined || this.#isDetached || this.#exposed !== undefined) return;
+    this.error = this.errorOf(record);
+    this.records = [copyRecord(record)];
+    this.#called = 1;
+    this.#isDetached = true;
+  }
+
   done(count: number, outcome: "success" | "letter"): void {
     const { records, offset, work } = this;
     const { progress } = this.partition;
@@ -118,10 +134,6 @@ export class GroupDelivery implements Delivery {
     this.records = count === records.length ? NO_RECORDS : records.slice(count);
     if (count < records.length) this.#ticket = progress.began(records[count]!.offset);
     work.onDone(this.#beganMs);
-  }
-
-  running(ageMs: number, isOverdue: boolean): void {
-    this.work.lanes.onRunning?.(this, ageMs, isOverdue);
   }
 
   setAtWork(isAtWork: boolean): void {

@@ -1,11 +1,13 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import { ConsumerSession, type ConsumerParts } from "../../consumer/consumer-session.ts";
 import type { ConsumerCore } from "../../consumer/core/consumer-core.ts";
+import type { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
 import { createMembership } from "../../group/create-membership.ts";
 import { InstanceLock } from "../../group/epoch/instance-lock.ts";
 import type { TopicSelection, TopicsToRead } from "../../reading/topic-selection.ts";
 import type { Around } from "../engine/call.ts";
 import type { Source } from "../engine/source.ts";
+import { KeyLanes } from "../keys/key-lanes.ts";
 import type { Reading } from "../reading.ts";
 import { warnOfReplay } from "../replay-warning.ts";
 import { registerWorker, warnIfNothingMatches } from "../topic-warnings.ts";
@@ -40,8 +42,11 @@ export class GroupReading implements Reading {
     const lock =
       settings.removePredecessors && locks ? new InstanceLock(locks, cluster.logger) : undefined;
     const create = parts.createMembership ?? createMembership;
+    const keysOf = (partition: AssignedPartition): KeyLanes =>
+      new KeyLanes(this.#core, partition, settings.maxAtWork);
     const session = new ConsumerSession(cluster, topics, settings.consume, {
       ...parts,
+      rules: settings.order === "key" ? { ...parts.rules, keysOf } : parts.rules,
       retryPolicy: settings.retryPolicy,
       createMembership: (_, options, listener) =>
         create(cluster, { ...options, preferredIntervalMs: WORKER_HEARTBEAT_MS, lock }, listener),
@@ -65,6 +70,10 @@ export class GroupReading implements Reading {
 
   get lag(): WorkerStatus["lag"] {
     return this.#backlog.lag;
+  }
+
+  get keys(): Pick<WorkerStatus, "waitingKeys" | "unread"> | undefined {
+    return this.#settings.order === "key" ? this.#backlog.keys : undefined;
   }
 
   get oldestFailure(): WorkerStatus["oldestFailure"] {

@@ -94,21 +94,19 @@ for (const concurrency of [1, 2]) {
   });
 }
 
-for (const end of ["close", "close that gives up", "loss"] as const) {
+for (const end of ["close", "close that gives up"] as const) {
   for (const finished of [[], [2, 3]]) {
     testConsumer(
-      `a ${end} with ${finished.length} records done behind an unfinished one says once how many run again`,
+      `a ${end} with ${finished.length} records done behind an unfinished one commits them in its note`,
       async (scene) => {
         const work = await HeldWork.start(scene, { order: "key" }, { retry: { delayMs: 60_000 } });
         await work.finish(0, ...finished);
-        if (end === "loss") await scene.member.revoke([FIRST], "lost");
-        else if (end === "close that gives up") await work.worker.stop({ drainMs: 0 });
+        if (end === "close that gives up") await work.worker.stop({ drainMs: 0 });
         await work.fail(1, 2, 3, 4, 5);
         await Promise.all([work.worker.stop(), work.ended]);
-        assert.deepEqual(
-          scene.logged(/will run again/),
-          finished.length === 0 ? [] : [{ group: "g", records: 2, unfinished: "t-0@1" }],
-        );
+        const { to, keys = [] } = work.note ?? {};
+        const unfinished = [1, 2, 3, 4, 5].filter((offset) => !finished.includes(offset));
+        assert.deepEqual([to, keys.map(({ offset }) => offset)], [6, unfinished]);
       },
     );
   }
@@ -129,7 +127,7 @@ testConsumer(
   },
 );
 
-testConsumer("a stop by the signal says how many finished records run again", async (scene) => {
+testConsumer("a stop by the signal commits the finished records in its note", async (scene) => {
   const stop = new AbortController();
   const consume = { signal: stop.signal, retry: { delayMs: 60_000 } };
   const work = await HeldWork.start(scene, { order: "key" }, consume);
@@ -137,7 +135,7 @@ testConsumer("a stop by the signal says how many finished records run again", as
   await work.finish(1, 2, 3, 4, 5);
   stop.abort();
   await work.ended;
-  assert.deepEqual(scene.logged(/run again/), [{ group: "g", records: 5, unfinished: "t-0@0" }]);
+  assert.partialDeepStrictEqual(work.note, { from: 0, to: 6, keys: [{ offset: 0 }] });
 });
 
 testConsumer(

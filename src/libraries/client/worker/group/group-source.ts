@@ -9,31 +9,31 @@ import type { AssignedPartition } from "../../consumer/state/assigned-partition.
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import { POLLED_MS, RecordTaker } from "../../reading/record-taker.ts";
 import type { Source } from "../engine/source.ts";
+import { KeyLanes } from "../keys/key-lanes.ts";
+import { WaitingKeys, type KeySource } from "../keys/waiting-keys.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import { BatchGatherer, type BatchLimits } from "./batch-gatherer.ts";
 import { foreignLetterTest } from "./foreign-letters.ts";
 import { GroupDelivery } from "./group-delivery.ts";
-import { KeyLanes } from "./key-lanes.ts";
 import { PartitionLane } from "./partition-lane.ts";
-import { PartitionWork, type GroupContext } from "./partition-work.ts";
+import { PartitionWork } from "./partition-work.ts";
 
 /** The records of a consumer group, for the engine. It is the loop of its consumer, and keeps taking records while others wait. */
-export class GroupSource implements Source, ConsumerLoop, GroupContext {
+export class GroupSource implements Source, ConsumerLoop, KeySource {
   readonly core: ConsumerCore;
   readonly decoding: ConsumerDecoding;
   isEnding = false;
-  catchUpUntilMs = Infinity;
   readonly #session: ConsumerSession;
   readonly #settings: WorkerSettings;
   readonly #taker: ConsumerRecordTaker;
-  readonly #isForeignLetter: (record: ConsumerRecord) => boolean;
+  readonly #keys: WaitingKeys | undefined;
+  readonly isForeignLetter: (record: ConsumerRecord) => boolean;
   readonly #partitions = new Map<AssignedPartition, PartitionWork<GroupDelivery>>();
   /** Deliveries that have opened a lane, and that the engine has not taken. */
   readonly #ready: GroupDelivery[] = [];
   #openLanes = 0;
   /** An error that `take` throws after the deliveries before it. */
   #failure: { readonly thrown: unknown } | undefined;
-  #hasWarnedOfStop = false;
 
   constructor(session: ConsumerSession, settings: WorkerSettings) {
     this.core = session.core;
@@ -41,7 +41,8 @@ export class GroupSource implements Source, ConsumerLoop, GroupContext {
     this.#session = session;
     this.#settings = settings;
     this.#taker = new RecordTaker(session, { checksSession: false });
-    this.#isForeignLetter = foreignLetterTest(session.core);
+    this.isForeignLetter = foreignLetterTest(session.core);
+    this.#keys = settings.order === "key" ? new WaitingKeys(this, settings.concurrency) : undefined;
   }
 
   /** Joins the group. */
@@ -60,6 +61,8 @@ export class GroupSource implements Source, ConsumerLoop, GroupContext {
 
   take(): GroupDelivery | Promise<GroupDelivery | undefined> {
     const { batches } = this.#settings;
+    const claimed = this.#keys?.claim();
+    if (claimed !== undefined) return claimed;
     while (batches === undefined && this.#ready.length === 0 && this.#isTaking) {
       const record = this.#taker.takeNow();
       if (record === undefined) break;
@@ -72,15 +75,24 @@ export class GroupSource implements Source, ConsumerLoop, GroupContext {
     return !this.isEnding && this.#failure === undefined;
   }
 
+  get #isIdle(): boolean {
+    return this.#openLanes === 0 && this.#keys?.isEmpty !== false;
+  }
+
   /** Resolves like `take`. The buffer is read further only when the engine asks again, because its slot may be taken by then. */
   async #wait(): Promise<GroupDelivery | undefined> {
     const { core } = this;
     const { batches } = this.#settings;
     while (this.#ready.length === 0 && this.#isTaking) {
-      const record = this.#taker.takeNow() ?? (await this.#taker.take());
+      const maxWaitMs = this.#keys?.tend();
+      const record = this.#taker.takeNow() ?? (await this.#taker.take(maxWaitMs));
+      const aside = record === undefined ? this.#keys?.take() : undefined;
+      if (this.#isTaking) this.#taker.endInterruption();
+      if (aside !== undefined) return aside;
       if (record !== undefined && batches !== undefined) await this.#gather(record, batches);
       else if (record !== undefined) this.#add(record);
-      else if (core.isStopping || (this.#openLanes === 0 && this.#isTaking)) return undefined;
+      else if (!this.#taker.isOver) continue;
+      else if (core.isStopping || (this.#isIdle && this.#isTaking)) return undefined;
       else if (this.#isTaking) {
         // All records up to the end were taken, and some are unfinished. A rebalance may bring more.
         core.throwFailure();
@@ -129,21 +141,22 @@ export class GroupSource implements Source, ConsumerLoop, GroupContext {
   #accept(record: ConsumerRecord): PartitionWork<GroupDelivery> | undefined {
     const partition = this.core.buffer.takenFrom!;
     this.#taker.acknowledge(this);
-    if (this.#skips(partition, record)) return undefined;
+    return this.#skips(partition, record) ? undefined : this.workOf(partition);
+  }
+
+  workOf(partition: AssignedPartition): PartitionWork<GroupDelivery> {
     const known = this.#partitions.get(partition);
     if (known !== undefined) return known;
-    const { order, maxAtWork } = this.#settings;
-    const lanes =
-      order === "key"
-        ? new KeyLanes(this.core, partition, maxAtWork)
-        : new PartitionLane(this.#takeNext);
+    const { keys } = partition.progress;
+    if (keys instanceof KeyLanes) keys.context = this.#keys;
+    const lanes = keys instanceof KeyLanes ? keys : new PartitionLane(this.#takeNext);
     const work = new PartitionWork<GroupDelivery>(this, partition, lanes);
     if (!partition.isGone) this.#partitions.set(partition, work);
     return work;
   }
 
   #skips(partition: AssignedPartition, record: ConsumerRecord): boolean {
-    const isSkipped = this.#isForeignLetter(record);
+    const isSkipped = this.isForeignLetter(record);
     if (isSkipped) partition.progress.passedOver(record.offset);
     return isSkipped;
   }
@@ -155,8 +168,7 @@ export class GroupSource implements Source, ConsumerLoop, GroupContext {
       if (record === undefined || this.#skips(partition, record)) return undefined;
       return new GroupDelivery(work, [record]);
     } catch (thrown) {
-      this.#failure = { thrown };
-      this.#taker.interrupt();
+      this.fail(thrown);
       return undefined;
     }
   };
@@ -171,22 +183,31 @@ export class GroupSource implements Source, ConsumerLoop, GroupContext {
     this.#session.committer.flushSoon();
   }
 
+  fail(thrown: unknown): void {
+    this.#failure ??= { thrown };
+    this.#taker.interrupt();
+  }
+
+  onEnqueued(): void {
+    this.#openLanes++;
+    this.#taker.interrupt();
+  }
+
   onLaneClosed(): void {
     if (--this.#openLanes === 0 && this.core.options.untilEnd) this.core.wakeLoop();
   }
 
-  end(catchUpMs: number): void {
-    const untilMs = this.core.cluster.platform.clock.monotonicMs() + catchUpMs;
-    this.catchUpUntilMs = Math.min(this.catchUpUntilMs, untilMs);
+  end(): void {
     this.isEnding = true;
     this.#taker.interrupt();
     for (const work of this.#partitions.values()) work.cancelWaits();
+    this.#keys?.end();
   }
 
   /** The next source begins with the first record that is not done. */
   async close(isComplete: boolean): Promise<void> {
     const { core } = this;
-    if (core.isStopping) this.drained();
+    this.#keys?.end();
     for (const delivery of this.#ready.splice(0)) delivery.end();
     this.abandon();
     for (const partition of core.partitions.values())
@@ -219,25 +240,6 @@ export class GroupSource implements Source, ConsumerLoop, GroupContext {
     work?.cancelWaits();
     if (!partition.isGone) return;
     this.#partitions.delete(partition);
-    if (!this.#hasWarnedOfStop) this.#warnOfRepeats([partition]);
     work?.lost.abort();
-  }
-
-  drained(): void {
-    if (!this.#hasWarnedOfStop) this.#warnOfRepeats([...this.core.partitions.values()]);
-    this.#hasWarnedOfStop = true;
-  }
-
-  #warnOfRepeats(partitions: readonly AssignedPartition[]): void {
-    const { cluster, options } = this.core;
-    const behind = partitions.filter(({ progress }) => progress.finishedAhead > 0);
-    if (behind.length === 0) return;
-    cluster.logger.warn("finished records will run again, because an earlier one is unfinished", {
-      group: options.group,
-      records: behind.reduce((sum, { progress }) => sum + progress.finishedAhead, 0),
-      unfinished: behind
-        .map(({ name, progress }) => `${name}@${progress.firstUnfinished}`)
-        .join(" "),
-    });
   }
 }

@@ -1,3 +1,4 @@
+import { doneNoteOf, type DoneNote } from "../../../../common/records/done-note.ts";
 import { BatchBuilder, buildBatch } from "../../../../common/records/build.ts";
 import { RetryLater } from "../../failures/handler-errors.ts";
 import type { ConsumerScene } from "../../consumer/consumer-scene.fixture.ts";
@@ -78,6 +79,11 @@ export class HeldWork {
   async postpone(call: number, afterMs: number, pauseAll = true): Promise<void> {
     this.#calls[call]!.reject(new RetryLater("busy", { afterMs, pauseAll }));
     await this.#scene.pass();
+  }
+
+  /** The stored note of the first partition. */
+  get note(): DoneNote | undefined {
+    return doneNoteOf(this.#scene.member.stored.find(({ partition }) => partition === 0)!);
   }
 
   async commit(): Promise<number> {

@@ -21,8 +21,4 @@ export class PartitionLane implements Lanes<GroupDelivery> {
     this.isFull = next !== undefined;
     return next;
   }
-
-  closesGap(): boolean {
-    return false;
-  }
 }

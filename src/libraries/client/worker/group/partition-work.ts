@@ -12,13 +12,8 @@ export interface Lanes<D extends Delivery> {
   add(delivery: D): boolean;
   /** The delivery has ended. Returns the next one of its lane, or closes the lane. */
   next(ended: D): D | undefined;
-  /** Whether a stop or a revocation should still begin this delivery. */
-  closesGap(delivery: D): boolean;
   onBegin?(delivery: D): void;
-  /** A call has been running for this long. */
-  onRunning?(delivery: D, ageMs: number, isOverdue: boolean): void;
-  /** The lanes have become full while one of them fails. */
-  onBlocked?(): void;
+  onFailed?(delivery: D, thrown: unknown): void;
 }
 
 /** What the partitions of a source share. */
@@ -26,8 +21,6 @@ export interface GroupContext {
   readonly core: ConsumerCore;
   readonly decoding: ConsumerDecoding;
   readonly isEnding: boolean;
-  /** Until this time of the monotonic clock, a stop or a revocation still closes gaps. */
-  readonly catchUpUntilMs: number;
   /** Commits what is done, without a wait for the interval. */
   commitSoon(): void;
   onLaneClosed(): void;
@@ -94,7 +87,6 @@ export class PartitionWork<D extends Delivery> {
     const isBlocked = isHeld && this.failing > 0;
     if (partition.isBlocked === isBlocked) return;
     partition.isBlocked = isBlocked;
-    if (isBlocked) this.lanes.onBlocked?.();
     core.requestRecords();
   }
 }

@@ -9,7 +9,7 @@ import {
   type ConsumerScene,
 } from "../../consumer/consumer-scene.fixture.ts";
 import { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
-import { appendKeys, HeldWork, setKeys, startWorker } from "./held-work.fixture.ts";
+import { appendKeys, HeldWork, setKeys, startWorker } from "../group/held-work.fixture.ts";
 
 type Given = { readonly partition: number; readonly offset: number; readonly key: unknown };
 
@@ -32,13 +32,17 @@ for (const end of ["rebalance", "close"] as const) {
   const begin = (scene: ConsumerScene, work: HeldWork): Promise<void> =>
     end === "close" ? work.worker.stop() : scene.member.revoke([FIRST], "rebalance");
 
-  testConsumer(`a ${end} starts only the records before one that has started`, async (scene) => {
+  testConsumer(`a ${end} starts no record, and notes those that are done`, async (scene) => {
     setKeys(scene, "aabbaa");
     const work = await HeldWork.start(scene, BY_KEY);
     const ending = begin(scene, work);
-    await work.finish(1, 0, 2);
+    await work.finish(1, 0);
     await ending;
-    assert.deepEqual([work.started, scene.committed], ["021", 3]);
+    assert.deepEqual([work.started, scene.committed], ["02", 1]);
+    assert.partialDeepStrictEqual(work.note, {
+      to: 3,
+      keys: [{ offset: 1 }],
+    });
   });
 
   testConsumer(
@@ -52,23 +56,6 @@ for (const end of ["rebalance", "close"] as const) {
       assert.equal(hasEnded, true);
       await scene.pass(2_000);
       assert.deepEqual([work.started, scene.committed], ["0", 0]);
-    },
-  );
-}
-
-for (const [afterMs, started] of [
-  [7_900, "021"],
-  [8_100, "02"],
-] as const) {
-  testConsumer(
-    `after ${afterMs} ms of a shutdown of 10 s, ${started} have started`,
-    async (scene) => {
-      setKeys(scene, "aabbbb");
-      const work = await HeldWork.start(scene, BY_KEY);
-      void work.worker.stop({ drainMs: 10_000 });
-      await scene.pass(afterMs);
-      await work.finish(0);
-      assert.equal(work.started, started);
     },
   );
 }
@@ -97,23 +84,17 @@ testConsumer(
   },
 );
 
-testConsumer(
-  "a key that has failed twice and then succeeds no longer limits its partition",
-  async (scene) => {
-    setKeys(scene, "abcdef");
-    const work = await HeldWork.start(scene, { ...BY_KEY, maxAtWork: 2 }, RETRIED);
-    await work.fail(0);
-    await scene.pass(1_200);
-    await work.fail(2);
-    await scene.pass(2_400);
-    assert.equal(work.started, "0100");
-    assert.partialDeepStrictEqual(scene.logged(/maxAtWork/), [
-      { ...FIRST, offset: 0, maxAtWork: 2 },
-    ]);
-    await work.finish(1, 3, 4, 5, 6);
-    assert.deepEqual([work.started, scene.logged(/maxAtWork/).length], ["01002345", 1]);
-  },
-);
+testConsumer("a failing key gives its share of maxAtWork to the others", async (scene) => {
+  setKeys(scene, "aabcde");
+  const work = await HeldWork.start(
+    scene,
+    { ...BY_KEY, maxAtWork: 2 },
+    { retry: { delayMs: 9_000 } },
+  );
+  await work.fail(0);
+  await scene.pass(1_000);
+  assert.deepEqual([work.started, scene.logged(/maxAtWork/)], ["023", []]);
+});
 
 testConsumer("a retry outlasts the loss of another partition", async (scene) => {
   const work = await HeldWork.start(scene, {}, RETRIED);
@@ -181,10 +162,6 @@ testConsumer("records behind a failing key leave the slots to other partitions",
   scene.append(1, "u", "v", "w", "x", "y", "z");
   await scene.pass(1_000);
   assert.equal(work.started, "01234569uvwxyz");
-  await scene.pass(10_000);
-  await work.finish(8);
-  await work.fail(14);
-  assert.equal(scene.logged(/maxAtWork/).length, 1);
 });
 
 testConsumer(

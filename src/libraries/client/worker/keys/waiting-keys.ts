@@ -1,0 +1,149 @@
+import { describeConfigs } from "../../admin/configs.ts";
+import type { ConsumerCore } from "../../consumer/core/consumer-core.ts";
+import type { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
+import type { ConsumerRecord } from "../../reading/consumer-record.ts";
+import type { GroupDelivery } from "../group/group-delivery.ts";
+import type { GroupContext, PartitionWork } from "../group/partition-work.ts";
+import { KeyLanes, type KeyContext } from "./key-lanes.ts";
+import { SecondReader } from "./second-reader.ts";
+
+/** The lanes that are aside have the first claim to this share of the slots. Retries may take half, so others keep a quarter. */
+const ASIDE_SHARE = 0.25;
+const TEND_MS = 500;
+const SETTINGS_AGE_MS = 60_000;
+/** Kafka's defaults, for a worker that may not read the settings of its topic. */
+const DEFAULTS = {
+  "cleanup.policy": "delete",
+  "retention.ms": "604800000",
+  "delete.retention.ms": "86400000",
+};
+
+/** What the waiting keys need of their source. */
+export interface KeySource extends GroupContext {
+  workOf(partition: AssignedPartition): PartitionWork<GroupDelivery>;
+  readonly isForeignLetter: (record: ConsumerRecord) => boolean;
+  /** A delivery waits for {@link WaitingKeys.take}. */
+  onEnqueued(): void;
+  fail(thrown: unknown): void;
+}
+
+/** Serves the lanes that are aside in all partitions of a source. They take turns after each call, so that they cannot keep all slots. */
+export class WaitingKeys implements KeyContext {
+  readonly #source: KeySource;
+  readonly #core: ConsumerCore;
+  readonly #claimMax: number;
+  readonly #waiting: GroupDelivery[] = [];
+  readonly #running = new Set<GroupDelivery>();
+  /** The names of the partitions that the second reader is reading. */
+  readonly #reading = new Set<string>();
+  readonly #retentions = new Map<string, { waitMaxMs: number; askedMs: number }>();
+  #reader: SecondReader | undefined;
+  #hasClaimed = false;
+  #tendedMs = -Infinity;
+
+  constructor(source: KeySource, concurrency: number) {
+    this.#source = source;
+    this.#core = source.core;
+    this.#claimMax = Math.ceil(concurrency * ASIDE_SHARE);
+  }
+
+  get isEmpty(): boolean {
+    return this.#allLanes().every(({ lowest }) => lowest === Infinity);
+  }
+
+  /** A delivery that goes before those of the other lanes, which get at least every second turn. */
+  claim(): GroupDelivery | undefined {
+    this.#hasClaimed = !this.#hasClaimed && this.#running.size < this.#claimMax;
+    return this.#hasClaimed ? this.take() : undefined;
+  }
+
+  take(): GroupDelivery | undefined {
+    const delivery = this.#waiting.shift();
+    if (delivery?.hasFailed === false) this.#running.add(delivery);
+    return delivery;
+  }
+
+  /** Call this while a slot is free. Returns how long the source may wait for a new record. */
+  tend(): number {
+    const nowMs = this.#core.cluster.platform.clock.monotonicMs();
+    if (nowMs - this.#tendedMs >= TEND_MS) {
+      this.#tendedMs = nowMs;
+      for (const lanes of this.#allLanes()) {
+        if (lanes.lowest === Infinity) continue;
+        lanes.makeRoom(nowMs);
+        this.#source.workOf(lanes.partition).updateHold();
+        this.refill(lanes);
+      }
+    }
+    return this.#waiting.length > 0 ? 0 : 2 * TEND_MS;
+  }
+
+  enqueue(delivery: GroupDelivery): void {
+    this.#waiting.push(delivery);
+    this.#source.onEnqueued();
+  }
+
+  release(delivery: GroupDelivery): void {
+    this.#running.delete(delivery);
+  }
+
+  refill(lanes: KeyLanes): void {
+    const source = this.#source;
+    const { partition } = lanes;
+    if (this.#reading.has(partition.name) || partition.isGone || !lanes.needsRecords) return;
+    const work = source.workOf(partition);
+    if (work.isEnding) return;
+    this.#reading.add(partition.name);
+    this.#reader ??= new SecondReader(source.core, source.decoding, source.isForeignLetter);
+    this.#reader.refill(lanes, work).then(
+      () => {
+        this.#reading.delete(partition.name);
+        this.refill(lanes);
+      },
+      (thrown: unknown) => {
+        this.#reading.delete(partition.name);
+        if (!work.isEnding) source.fail(thrown);
+      },
+    );
+  }
+
+  /** Half of the retention. A compacted topic counts `delete.retention.ms`, to save its tombstones. */
+  waitMaxMs(topic: string): number {
+    const { cluster, deadLetter, closing: signal } = this.#core;
+    const known = this.#retentions.get(topic) ?? { waitMaxMs: Infinity, askedMs: -Infinity };
+    const nowMs = cluster.platform.clock.monotonicMs();
+    if (deadLetter === undefined || nowMs - known.askedMs < SETTINGS_AGE_MS) return known.waitMaxMs;
+    known.askedMs = nowMs;
+    this.#retentions.set(topic, known);
+    const options = { signal, names: Object.keys(DEFAULTS) };
+    describeConfigs(cluster, [{ type: "topic", name: topic }], options).then(
+      ([found]) => {
+        if (found?.error?.retriable !== true) known.waitMaxMs = retentionMs(found?.value) / 2;
+      },
+      () => undefined,
+    );
+    return known.waitMaxMs;
+  }
+
+  /** The waiting deliveries stay unfinished. */
+  end(): void {
+    void this.#reader?.close();
+    for (const delivery of this.#waiting.splice(0)) delivery.end();
+  }
+
+  #allLanes(): KeyLanes[] {
+    return Array.from(this.#core.partitions.values(), ({ progress }) => progress.keys).filter(
+      (keys) => keys instanceof KeyLanes,
+    );
+  }
+}
+
+function retentionMs(entries: readonly { name: string; value: string | null }[] = []): number {
+  const valueOf = (name: keyof typeof DEFAULTS): string =>
+    entries.find((entry) => entry.name === name)?.value ?? DEFAULTS[name];
+  const limitOf = (policy: string, name: keyof typeof DEFAULTS): number =>
+    valueOf("cleanup.policy").includes(policy) && Number(valueOf(name)) > 0
+      ? Number(valueOf(name))
+      : Infinity;
+  return Math.min(limitOf("delete", "retention.ms"), limitOf("compact", "delete.retention.ms"));
+}

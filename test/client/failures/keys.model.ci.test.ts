@@ -1,0 +1,3 @@
+import { testFailingKeys } from "./keys.model.fixture.ts";
+
+testFailingKeys([0, 1]);
