@@ -55,7 +55,8 @@ for (const state of ["down", "slow"]) {
       from: "earliest",
       commit: "manual",
     });
-    assert.equal((await consumer.poll(30_000)).length, 1);
+    const records = await consumer.poll(30_000);
+    assert.equal(records.length, 1);
     const { nodeId } = await cluster.coordinatorOf("g", cluster.deadline());
     consumer.pause();
     await broker.clock.advance(1000);
@@ -65,7 +66,7 @@ for (const state of ["down", "slow"]) {
       const faulty = { broker: (nodeId! % 3) + 1 };
       if (state === "down") await broker.faults.kill(faulty);
       else broker.faults.delay({ ...faulty, client: "program", ms: 1000 });
-      await transaction.commitOffsets(consumer, { timeoutMs: 20_000 });
+      await transaction.commitOffsets(consumer, { records, timeoutMs: 20_000 });
     });
     await assert.rejects(committing, { code: "UNKNOWN_TOPIC_ID", message: /has been deleted/ });
   });

@@ -17,6 +17,7 @@ test("the file of the manual is planned, applied, and then unchanged", async () 
     "acl allow User:billing read topic:orders",
     "acl allow User:billing describe topic:orders",
     "acl allow User:billing read group:billing",
+    "acl allow User:billing alter-configs group:billing",
   ];
   for (const [flags, code, result] of [
     ["--dry-run", 0, "planned"],

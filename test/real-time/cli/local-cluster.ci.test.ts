@@ -43,8 +43,8 @@ test("three brokers start and stop with one command, and one that is killed come
   const { stdout } = await moldauOnMachine([
     "config",
     "describe",
-    "broker",
-    "default",
+    "topic",
+    "orders",
     "-b",
     bootstrap,
   ]);

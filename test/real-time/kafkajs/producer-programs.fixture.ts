@@ -1,5 +1,5 @@
 // Runs programs of producers, transactions and admins on both libraries. The rule: the drop-in never gives up where
-// kafkajs continues.
+// kafkajs continues, except that a transaction with a failed call can only be aborted.
 
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
@@ -71,7 +71,7 @@ export interface Program {
 export function everyCall(): Program[] {
   const lists = [
     ["producer", sends],
-    ["commit", transactionCalls],
+    ...transactionCalls.map((call) => ["commit", [call]] as const),
     ["admin", adminCalls],
     ["consumer", consumerCalls],
   ] as const;
@@ -238,6 +238,12 @@ function* breaches(
     );
   const hasResolved = (outcomes: Outcomes, label: string): boolean =>
     outcomes.has(label) && outcomes.get(label) === undefined;
+  const isRefusal = (error: Error | undefined): boolean =>
+    error?.message.startsWith("The transaction can only be aborted") === true;
+  const errors = [...ours!.values()].filter((error) => error !== undefined);
+  const isIncomplete = errors.some(isRefusal);
+  if (isIncomplete && errors.every(isRefusal))
+    yield `program ${id} refused its transaction, although no call had failed`;
   for (const [label, expected] of theirs!) {
     const [round, place] = label.split(".").map(Number);
     const made = program.rounds[round!]?.[place!];
@@ -254,6 +260,8 @@ function* breaches(
       continue;
     }
     const error = ours!.get(label);
+    if (isIncomplete && records.length > 0) yield `${where} was committed beside a failed call`;
+    if (isRefusal(error)) continue;
     if (expected === undefined && !hasResolved(ours!, label))
       yield `${where} gave up: ${error?.message}`;
     if (isCalm(program) && expected && error && !textOf(error).startsWith(textOf(expected))) {
@@ -263,7 +271,7 @@ function* breaches(
       yield `${where} wrote twice`;
     if (program.kind === "abort" && records.length > 0) yield `${where} was not aborted`;
     const missing = written(`kafkajs-${id}-${label}`).filter((record) => !records.includes(record));
-    if (expected === undefined && missing.length > 0)
+    if (expected === undefined && missing.length > 0 && !isIncomplete)
       yield `${where} did not write ${missing.join()}`;
   }
 }
