@@ -11,6 +11,11 @@ import type { TestBrokerOptions } from "../../../src/testing/index.ts";
 import type { KitScene } from "../kit-scene.fixture.ts";
 import { group, openShop, orders } from "./shop.fixture.ts";
 
+type Work = (
+  record: { readonly partition: number; readonly offset: number },
+  call: { readonly signal: AbortSignal },
+) => Promise<void>;
+
 export const SESSION_MS = 45_000;
 const PRODUCTION = {
   "group.consumer.assignment.interval.ms": 1_000,
@@ -36,6 +41,7 @@ class Processes {
   readonly #scene: KitScene;
   readonly #hasUsers: boolean;
   readonly #networks: SimProcessNetwork[] = [];
+  readonly #functions = new Map<ClientProcess["kafka"], Work>();
   readonly #running = new Set<{ readonly partition: number; readonly process: ClientProcess }>();
 
   constructor(scene: KitScene, hasUsers: boolean) {
@@ -67,7 +73,14 @@ class Processes {
   /** Each call takes `callMs`, and honours its signal. */
   work(process: ClientProcess, more: Partial<WorkerOptions> = {}, callMs = 0): Worker {
     const all = { group, ...more, batch: false, transactional: false } as const;
-    return process.kafka.worker(orders, all, async ({ partition, offset }, { signal }) => {
+    // The workers of one client must have the same function.
+    const work = this.#functions.get(process.kafka) ?? this.#functionOf(process, callMs);
+    this.#functions.set(process.kafka, work);
+    return process.kafka.worker(orders, all, work);
+  }
+
+  #functionOf(process: ClientProcess, callMs: number): Work {
+    return async ({ partition, offset }, { signal }) => {
       const call = { partition, process };
       for (const other of this.#running)
         if (other.partition === partition && other.process.network.isAlive) this.counts.overlaps++;
@@ -77,7 +90,7 @@ class Processes {
       if (signal.aborted) this.counts.aborts++;
       signal.throwIfAborted();
       if (process.network.isAlive) this.done.push(`${partition}@${offset}`);
-    });
+    };
   }
 
   killAll(): void {

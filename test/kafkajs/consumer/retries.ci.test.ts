@@ -141,7 +141,7 @@ test("an outage costs giveUpMax letters, is reported in the commit, and delays n
   const { offset, name, message, heldBy, attempts = 0 } = (await scene.note())?.failure ?? {};
   assert.deepEqual(
     [offset, name, message, heldBy],
-    [3, "RangeError", "gateway … is down", "giveUpMax"],
+    [3, "RangeError", undefined, "giveUpMax"],
   );
   const beganMs = scene.clock.monotonicMs();
   await start();

@@ -81,7 +81,9 @@ async function start(
     disk: { ...nodeHostPlatform.disk, openFilesMax: () => openFilesMax },
     network: { ...nodeHostPlatform.network, threads },
   };
-  const { node, close } = await startRealNode(() => settings, platform);
+  // With a sync before each answer, the disk would decide whether a load counts as high.
+  const all = ["log.flush.interval.ms=1000", ...settings];
+  const { node, close } = await startRealNode(() => all, platform);
   const clients: RawClient[] = [];
   const kafka = await connect(`127.0.0.1:${node.port}`);
   t.after(async () => {
