@@ -98,6 +98,58 @@ test("a first start after retention withholds the incomplete window, and keeps a
   assert.equal(settings.find(({ name }) => name === "retention.ms")?.value, "-1");
 });
 
+function hourly(): App {
+  const app = streams("app");
+  app
+    .stream(input)
+    .window(tumbling({ sizeMs: HOUR_MS, graceMs: 0 }))
+    .count("n")
+    .final()
+    .map(({ start }) => start)
+    .to(output);
+  return app;
+}
+
+const BUSY = Array.from({ length: 256 }, () => 3);
+for (const [kind, others, config, published] of [
+  ["empty", [], {}, [6, 5, 4, 3, 2]],
+  ["quiet", [3], {}, [5, 4, 3, 2]],
+  ["busy", BUSY, {}, [2]],
+  ["quiet, with retention.bytes", [3], { "retention.bytes": 1e9 }, [2]],
+  ["quiet, without retention", [3], { "retention.ms": -1 }, [2]],
+  ["empty, with a short retention", [], { "retention.ms": 5 * HOUR_MS }, [4, 3, 2]],
+] as const) {
+  test(`a first start withholds only doubtful windows if a partition that has lost records is ${kind}`, async () => {
+    await using scene = await Scene.open(2, WEEK);
+    const { admin } = scene.kafka;
+    await admin.alterConfigs({ type: "topic", name: input.name }, config);
+    const nowMs = Math.floor(scene.kit.broker.clock.nowMs() / HOUR_MS) * HOUR_MS;
+    const send = (partition: number, hours: readonly number[]) =>
+      scene.kafka.producer().sendAll(
+        input,
+        hours.map((value) => {
+          const key = partition === 0 ? "a" : "d";
+          return { key, partition, value, timestamp: nowMs - value * HOUR_MS };
+        }),
+      );
+    await send(0, [6, 5, 4, 3, 2, 1]);
+    await send(1, [100, ...others]);
+    await admin.deleteRecords([{ topic: input.name, partition: 1, before: 1 }]);
+    const ages = async () => (await valuesOf(scene)).map((start) => (nowMs - start) / HOUR_MS);
+    const lines: unknown[] = [];
+    const warn = (...line: unknown[]): void => void lines.push(line);
+    const logger = { error: warn, warn, info() {}, debug() {} };
+    const running = await hourly().start(await scene.kit.broker.connect({ logger }));
+    assert.deepEqual(await ages(), published);
+    await running.close();
+
+    const [, reset] = /`(moldau streams reset .*?)`.* acceptOffsets/.exec(JSON.stringify(lines))!;
+    await runCommand({ broker: scene.kit.broker, hasUsers: false }, `${reset} --yes`);
+    await using _ = await hourly().start(scene.kafka, { acceptOffsets: true });
+    assert.deepEqual(await ages(), [...published, 6, 5, 4, 3, 2]);
+  });
+}
+
 test("a new table is refused if its stream skips the tombstones of a topic that is compacted in the cluster", async () => {
   await using scene = await Scene.open(1);
   await scene.compact(input.name);

@@ -1,4 +1,5 @@
 /** Finds the latest event time among the records of a partition that a new step does not get. */
+import type { TopicRetention } from "../../client/admin/topic-retention.ts";
 import { readRanges } from "../../client/consumer/read-ranges.ts";
 import { MIB } from "../../client/options/kinds.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
@@ -24,9 +25,11 @@ interface RecordTimes {
 
 export class MissedTimes {
   readonly #preparation: Preparation;
+  readonly #retentions: ReadonlyMap<string, TopicRetention>;
   readonly #samples = new Map<string, RecordTimes[]>();
 
-  constructor(preparation: Preparation) {
+  constructor(preparation: Preparation, retentions: ReadonlyMap<string, TopicRetention>) {
+    this.#retentions = retentions;
     this.#preparation = preparation;
   }
 
@@ -39,14 +42,17 @@ export class MissedTimes {
     let latest = -1;
     for (let at = 0; at < inputs.length; at += PARALLEL_READS) {
       const some = inputs.slice(at, at + PARALLEL_READS);
-      latest = largest(await Promise.all(some.map((one) => this.#latestIn(one, graceMs))), latest);
+      latest = largest(
+        await Promise.all(some.map((one) => this.#latestIn(one, inputs, graceMs))),
+        latest,
+      );
     }
     return latest;
   }
 
-  async #latestIn(input: StepInput, graceMs: number): Promise<number> {
-    const { begin, first, end, offset } = input;
-    if (begin === 0) return -1;
+  async #latestIn(input: StepInput, all: readonly StepInput[], graceMs: number): Promise<number> {
+    const { begin, first, offset } = input;
+    if (begin === 0 || (begin <= first && this.#preparation.acceptOffsets === true)) return -1;
     const clock = input.time > this.nowMs + STEP_MS_MAX ? this.nowMs : input.time;
     const before = await this.#sample(input, Math.max(first, begin - SAMPLE_OFFSETS), begin);
     const sampled = largest(before.map(({ time }) => time));
@@ -56,9 +62,34 @@ export class MissedTimes {
       return isTimestamp || begin < offset ? sampled : Math.max(sampled, clock);
     }
     if (clock >= 0 && begin === offset) return clock;
+    const deleted = Math.min(await this.#firstTime(input), await this.#expiredTime(input, all));
+    return Math.min(deleted + graceMs, clock >= 0 && begin < offset ? clock : this.nowMs);
+  }
+
+  /**
+   * A quiet partition may have had no records for long before its first one, and retention by time deletes no record
+   * that is newer than `retention.ms`. But no request tells whether records were deleted by hand, or under a shorter
+   * retention. So a busy partition has no such bound, and one with records begins no earlier than its topic.
+   */
+  async #expiredTime(input: StepInput, all: readonly StepInput[]): Promise<number> {
+    const { topic, begin, first, end } = input;
+    const retention = this.#retentions.get(topic);
+    const isByTime = retention?.bytes === Infinity && !retention.isCompacted;
+    if (!isByTime || retention.ms > this.nowMs) return Infinity;
+    if (begin > first || end - first >= SAMPLE_OFFSETS) return Infinity;
+    const expired = this.nowMs - retention.ms;
+    let oldest = await this.#firstTime(input);
+    if (oldest === Infinity) return expired;
+    for (const other of all)
+      if (other.topic === topic && oldest > expired)
+        oldest = Math.min(oldest, await this.#firstTime(other));
+    return Math.max(expired, oldest);
+  }
+
+  async #firstTime(input: StepInput): Promise<number> {
+    const { begin, end } = input;
     const after = await this.#sample(input, begin, Math.min(end, begin + SAMPLE_OFFSETS));
-    const next = after.find(({ time }) => time >= 0)?.time ?? Infinity;
-    return Math.min(next + graceMs, clock >= 0 && begin < offset ? clock : this.nowMs);
+    return after.find(({ time }) => time >= 0)?.time ?? Infinity;
   }
 
   async #sample(

@@ -31,7 +31,7 @@ import {
 } from "./decide-new-state.ts";
 import { decideHistory, type History } from "./from-history.ts";
 import { MissedTimes } from "./missed-times.ts";
-import { findCompacted, readPlaces } from "./source-places.ts";
+import { findRetentions, readPlaces } from "./source-places.ts";
 import { findStartTimes, needsStartTime, downstreamWarnings } from "./start-times.ts";
 
 export interface PlannedStart {
@@ -61,16 +61,17 @@ export async function planStart(
     (step) => closesResults(step) || ownChoice(placed.plan, step) !== undefined,
   );
   const places = await readPlaces(first, topics, { group, needsBounds });
+  const retentions = await findRetentions(first, places);
   const found: StateFacts = {
     previous,
     newSteps: placed.newSteps,
     places,
-    compacted: await findCompacted(first, places),
+    compacted: [...retentions].flatMap(([topic, { isCompacted }]) => (isCompacted ? topic : [])),
     hasInstances: group.hasInstances,
     history: undefined,
   };
   refuseLostTombstones(placed.plan.moved?.declared ?? placed.plan, found.compacted);
-  const missed = new MissedTimes(first);
+  const missed = new MissedTimes(first, retentions);
   const history =
     previous && decideHistory(placed.plan, { ...found, previous, nowMs: missed.nowMs });
   const { plan, newSteps } = history

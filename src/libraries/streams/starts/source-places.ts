@@ -1,12 +1,11 @@
 /** Reads how far a program has come in each partition of its sources, and which records remain there. */
-import { ConfigResourceType } from "../../client/admin/config-values.ts";
-import { describeConfigs } from "../../client/admin/configs.ts";
 import { logBounds, type PartitionOffset } from "../../client/admin/log-positions.ts";
 import { callOptions } from "../../client/admin/requests/routes.ts";
 import { dataIn, latestValues } from "../../client/admin/stream-programs/latest-values.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
 import { shortKey } from "../../client/admin/stream-programs/rebuild-offsets.ts";
 import { offsetCopy, offsetCopyKey } from "../../client/admin/stream-programs/stored-manifest.ts";
+import { readRetentions, type TopicRetention } from "../../client/admin/topic-retention.ts";
 import { hasState, sourceTopics } from "../manifest/decide-manifest.ts";
 import type { KnownTopic } from "../manifest/manifest.ts";
 import type { Preparation } from "../manifest/preparation.ts";
@@ -78,17 +77,12 @@ export async function readPlaces(
   });
 }
 
-/** The compacted sources that have records, as far as the program may read their settings. */
-export async function findCompacted(
+/** The retention of the sources that have had records, as far as the program may read their settings. */
+export function findRetentions(
   { kafka, deadline }: Preparation,
   places: readonly SourcePlace[],
-): Promise<string[]> {
-  const names = [...new Set(places.flatMap(({ topic, end }) => (end > 0 ? topic : [])))];
-  if (names.length === 0) return [];
-  const found = await describeConfigs(
-    kafka.cluster,
-    names.map((name) => ({ type: ConfigResourceType.topic, name })),
-    { ...callOptions(deadline), timeoutMs: OPTIONAL_MS_MAX, names: ["cleanup.policy"] },
-  ).catch(() => []);
-  return names.filter((_, index) => found[index]?.value?.[0]?.value?.includes("compact"));
+): Promise<Map<string, TopicRetention>> {
+  const names = places.flatMap(({ topic, end }) => (end > 0 ? topic : []));
+  const call = { ...callOptions(deadline), timeoutMs: OPTIONAL_MS_MAX };
+  return readRetentions(kafka.cluster, names, call);
 }

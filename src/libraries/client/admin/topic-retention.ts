@@ -1,0 +1,53 @@
+/** Reads when topics delete their records. */
+import { MoldauError } from "../../../common/core/errors.ts";
+import type { CallOptions, Cluster } from "../cluster/cluster.ts";
+import { describeConfigs } from "./configs.ts";
+
+const NAMES = ["cleanup.policy", "retention.ms", "retention.bytes", "message.timestamp.type"];
+
+/** A limit that the topic does not have is `Infinity`. */
+export interface TopicRetention {
+  readonly ms: number;
+  readonly bytes: number;
+  readonly isCompacted: boolean;
+  /** Whether the broker replaces the timestamps of records. */
+  readonly hasAppendTimes: boolean;
+}
+
+/** Leaves out the topics whose settings cannot be read. */
+export async function readRetentions(
+  cluster: Cluster,
+  topics: readonly string[],
+  options: CallOptions,
+): Promise<Map<string, TopicRetention>> {
+  const resources = [...new Set(topics)].map((name) => ({ type: "topic", name }) as const);
+  const outcomes = await orUnknown(
+    describeConfigs(cluster, resources, { ...options, names: NAMES }),
+  );
+  const retentions = new Map<string, TopicRetention>();
+  for (const [index, { name: topic }] of resources.entries()) {
+    const values = new Map(outcomes?.[index]?.value?.map(({ name, value }) => [name, value]));
+    if (values.size === 0) continue;
+    const policy = values.get("cleanup.policy") ?? "";
+    const limitOf = (name: string): number => {
+      const limit = Number(values.get(name) ?? -1);
+      return policy.includes("delete") && limit >= 0 ? limit : Infinity;
+    };
+    retentions.set(topic, {
+      ms: limitOf("retention.ms"),
+      bytes: limitOf("retention.bytes"),
+      isCompacted: policy.includes("compact"),
+      hasAppendTimes: values.get("message.timestamp.type") === "LogAppendTime",
+    });
+  }
+  return retentions;
+}
+
+export async function orUnknown<T>(read: Promise<T>): Promise<T | undefined> {
+  try {
+    return await read;
+  } catch (thrown) {
+    if (thrown instanceof MoldauError) return undefined;
+    throw thrown;
+  }
+}
