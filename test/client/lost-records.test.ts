@@ -130,6 +130,33 @@ test("deleted transaction markers are no loss for a group that commits records",
   await readAll();
 });
 
+test("a loop that commits a record and breaks passes the markers behind it, but no record", async () => {
+  await using features = await Features.start();
+  const { kafka } = features;
+  await (await features.begin(["a", "b"])).commit();
+  await (await features.begin(["aborted"])).abort();
+  await (await features.begin(["c"])).commit();
+  await features.records();
+  for (const commit of ["manual", "processed"] as const) {
+    const places: (number | undefined)[][] = [];
+    for (const _ of numbers(3)) {
+      const consumer = kafka.consume("orders", { group: commit, commit });
+      let offset = -1;
+      for await (const record of consumer) {
+        await consumer.commit(record);
+        offset = record.offset;
+        break;
+      }
+      await consumer.close();
+      places.push([offset, (await kafka.admin.groupOffsets(commit))[0]?.offset]);
+    }
+    assert.equal(places.join(" "), "0,1 1,5 5,7", commit);
+  }
+  await remove(kafka, 0, 7);
+  await write(kafka, 0, 1);
+  assert.deepEqual(await read(kafka, { group: "manual", commit: "manual" }), ["0@7"]);
+});
+
 test("a start that depends on the moment is committed before the consumer is ready, in every commit mode", async () => {
   await using features = await Features.start();
   const { kafka } = features;

@@ -162,6 +162,14 @@ export abstract class RecordChunk<R> {
     }
   }
 
+  /** Moves the owner's position past the markers and aborted records before the next record. Returns false if the chunk ends first. */
+  skipToRecord(): boolean {
+    const isOpen = this.#cursor !== undefined || this.#legacy !== undefined;
+    if (isOpen && this.owner.position < this.#batchNext) return true;
+    if (isOpen) this.#closeBatch();
+    return this.#openBatch();
+  }
+
   /** The timestamp of the record of format 2 that {@link next} has just returned. It is exact also beyond 2^53. */
   get exactTimestamp(): number | bigint {
     return this.batch!.timestampAt(this.#cursor!);

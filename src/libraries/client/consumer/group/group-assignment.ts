@@ -68,7 +68,7 @@ export class GroupAssignment implements MembershipListener {
       going.push(found);
       // Records that were not taken belong to the next owner.
       found.isRevoked = true;
-      this.#core.buffer.drop(found);
+      this.#core.buffer.release(found);
       this.#core.loop?.cancelWaits?.(found);
     }
     if (reason === "rebalance") await this.#workDone(going, signal);

@@ -116,6 +116,16 @@ export class RecordBuffer {
     this.#listener.onDrained();
   }
 
+  /** Like {@link drop}, but first passes the markers behind the last record that was taken, so that the last commit can pass them too. */
+  release(partition: AssignedPartition): void {
+    try {
+      partition.chunks.some((chunk) => chunk.skipToRecord());
+    } catch {
+      // The position stays before a damaged batch, and the next owner reports it.
+    }
+    this.drop(partition);
+  }
+
   /** The next record of any partition, or `undefined`. Throws the error of a partition. */
   take(): ConsumerRecord | undefined {
     for (;;) {
