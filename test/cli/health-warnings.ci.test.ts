@@ -60,8 +60,22 @@ test("the command in the warning about balance ends that warning", async () => {
   await machines.start(2, ...follower);
   const printed = await machines.ok(`${HEALTH} --wait 2m`);
   assert.match(printed, /! balance/);
+  assert.match((await machines.run(HEALTH)).stdout, /these checks fail: balance\.\n$/);
   await machines.ok(/^ +moldau (.*)/m.exec(printed)![1]!);
   await machines.ok(`${HEALTH} --strict --wait 10s`);
+});
+
+test("the imbalance after a restart does not fail the command, and a strict wait sees its end", async () => {
+  using machines = new Machines();
+  await machines.start(1, ...ALONE, "leader.imbalance.check.interval.seconds=60");
+  const follower = [...ALONE, "process.roles=broker"];
+  await machines.start(2, ...follower);
+  await machines.ok("topic create orders --assign 2,1");
+  await machines.nodes.get(2)!.close();
+  await machines.start(2, ...follower);
+  await machines.ok(`${HEALTH} --wait 2m`);
+  assert.match(await machines.ok(HEALTH), /! balance/);
+  assert.doesNotMatch(await machines.ok(`${HEALTH} --strict --wait 2m`), /balance/);
 });
 
 test("the folders of a topic that was deleted while a broker was down are counted until they are removed", async () => {

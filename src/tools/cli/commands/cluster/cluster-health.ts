@@ -134,16 +134,27 @@ function isBroken(items: readonly HealthItem[]): boolean {
 
 /**
  * A broker reports its backup together with its directories. If either is unknown, the backup may be out of date. A new
- * cluster's first recovery point counts only after a wait, because a backup that fails causes a warning.
+ * cluster's first recovery point counts only after a wait, because a backup that fails causes a warning. So does an imbalance
+ * of leaders that the controller corrects, because each restart leaves one.
  */
-function strictFailures({ items, pending }: Findings, hasWaited: boolean): string[] {
+function strictFailures({ items, nodes, pending }: Findings, hasWaited: boolean): string[] {
+  const isPassing = (check: string): boolean =>
+    check === "balance" && !hasWaited && returnsLeaders(nodes);
   const isNeeded = (check: string): boolean =>
     check === "directories" || (check === "backup" && (hasWaited || !pending.includes(check)));
   return items
     .filter(
-      ({ check, status }) => status === "warning" || (status === "unknown" && isNeeded(check)),
+      ({ check, status }) =>
+        (status === "warning" && !isPassing(check)) || (status === "unknown" && isNeeded(check)),
     )
     .map(({ check }) => check);
+}
+
+/** Only brokers that are controllers too report this setting. Otherwise its default counts. */
+function returnsLeaders(nodes: readonly NodeFacts[]): boolean {
+  return !nodes
+    .flatMap(({ settings }) => settings?.shared ?? [])
+    .some(({ name, value }) => name === "auto.leader.rebalance.enable" && value === "false");
 }
 
 function itemOf(check: HealthCheck): HealthItem {
