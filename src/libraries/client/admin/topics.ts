@@ -58,6 +58,8 @@ const DELETE_TOPICS_STATES_VERSION = 6;
 /** Since this version -1 partitions or replicas mean the broker's default (KIP-464). */
 const CREATE_TOPICS_DEFAULTS_VERSION = 4;
 const BROKER_DEFAULT = -1;
+/** Time between two attempts to create a topic while brokers are missing. */
+const BROKERS_CHECK_MS = 500;
 
 const assignments = listOf(listOf(whole()));
 
@@ -155,7 +157,33 @@ export async function createTopics(
 ): Promise<readonly Outcome<CreatedTopic>[]> {
   checkList(topics, 'createTopics([{ name: "orders", partitions: 3 }])');
   const deadline = cluster.deadline(options);
-  const settled = await byController<NewTopic, CreatedTopic>({
+  const create = (some: readonly NewTopic[]) => requestTopics(cluster, some, options, deadline);
+  const settled = new Map(await create(topics));
+  // The brokers of a new cluster may still be starting. If they stay away, the controller's refusal is the result.
+  const lacksBrokers = (topic: NewTopic): boolean =>
+    (topic.replicationFactor ?? BROKER_DEFAULT) === BROKER_DEFAULT &&
+    resultOf(settled, topic).error?.errorCode === ErrorCode.INVALID_REPLICATION_FACTOR;
+  while (topics.some(lacksBrokers) && deadline.remainingMs() > 2 * BROKERS_CHECK_MS) {
+    await deadline.wait(BROKERS_CHECK_MS);
+    for (const [topic, result] of await create(topics.filter(lacksBrokers)))
+      settled.set(topic, result);
+  }
+  if (options.validateOnly !== true && options.waitForLeaders !== false) {
+    const created = succeeded(settled).map(
+      ({ name, partitions }) => [name, partitions ?? 1] as const,
+    );
+    await waitForLeaders(cluster, new Map(created), deadline);
+  }
+  return topics.map((topic) => ({ name: topic.name, ...resultOf(settled, topic) }));
+}
+
+function requestTopics(
+  cluster: Cluster,
+  topics: readonly NewTopic[],
+  options: CreateTopicsOptions,
+  deadline: Deadline,
+): Promise<SettledItems<NewTopic, CreatedTopic>> {
+  return byController<NewTopic, CreatedTopic>({
     cluster,
     items: topics,
     deadline,
@@ -180,13 +208,6 @@ export async function createTopics(
       }
     },
   });
-  if (options.validateOnly !== true && options.waitForLeaders !== false) {
-    const created = succeeded(settled).map(
-      ({ name, partitions }) => [name, partitions ?? 1] as const,
-    );
-    await waitForLeaders(cluster, new Map(created), deadline);
-  }
-  return topics.map((topic) => ({ name: topic.name, ...resultOf(settled, topic) }));
 }
 
 function creatable(topic: NewTopic, version: number) {
