@@ -96,3 +96,20 @@ test("the dialog counts first, can be stopped and repeated, and changes only the
     "discard billing 4",
   ]);
 });
+
+test("the dialog names the letters that stay dead because their key has a newer record", async () => {
+  const { kafka } = cluster;
+  const config = { "cleanup.policy": "compact" };
+  await kafka.admin.createTopics([{ name: "prices", config }, { name: "dead-prices" }]);
+  const prices = ["key 0", "key 1", "key 0"].map((key) => ({ key, value: "price" }));
+  await kafka.producer().sendAll("prices", prices);
+  const letters = [0, 1].map((offset) => letter({ offset, group: "pricing", topic: "prices" }));
+  await kafka.producer().sendAll("dead-prices", letters);
+  await markTopic(kafka, { group: "pricing", topic: "dead-prices" });
+  await open("#/groups/pricing");
+  await hurry(causeWith("Declined").getByRole("button", { name: "Run again" }).click());
+  const dialog = page.getByRole("dialog");
+  await hurry(dialog.getByText("1 letter would overwrite a newer record").waitFor());
+  await dialog.getByRole("button", { name: "Run 1 letter again" }).click();
+  await hurry(dialog.getByText("has a newer record of their key: 1.").waitFor());
+});

@@ -80,7 +80,8 @@ test("an empty cluster shows how to start, and one click produces ten orders", a
   await first.goto((await empty.startConsole()).address);
   await first.getByRole("heading", { name: /start with ten orders/ }).waitFor();
   await first.getByLabel("Language").selectOption("Java");
-  assert.match(await first.getByLabel("example for Java").innerText(), /KafkaProducer/);
+  const java = await first.getByLabel("example for Java").innerText();
+  assert.match(java, /moldau topic create orders.*KafkaProducer/s);
   await first.getByRole("button", { name: "Produce ten orders" }).click();
   await first.getByRole("heading", { level: 1, name: "orders", exact: true }).waitFor();
   await first.getByText("10 committed records").waitFor();

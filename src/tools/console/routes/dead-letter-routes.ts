@@ -70,12 +70,12 @@ async function act(context: Context, state: ConsoleState, what: LetterAction): P
   let progress: LetterProgress = { letters: 0, shortened: 0, tooLarge: 0, share: 0, done: false };
   const run = async (): Promise<void> => {
     try {
-      const { letters, shortened, tooLarge } = await actOnDeadLetters(cluster, what, {
+      const { letters, shortened, tooLarge, superseded } = await actOnDeadLetters(cluster, what, {
         ...choice,
         signal,
         onProgress: (now) => report((progress = { ...now, done: false })),
       });
-      progress = { letters, shortened, tooLarge, share: 1, done: true };
+      progress = { letters, shortened, tooLarge, superseded, share: 1, done: true };
     } catch (thrown) {
       if (!signal.aborted) throw afterChanges(progress.letters, thrown);
     }

@@ -88,6 +88,8 @@ export interface LetterCounts {
   /** The letters that stay dead, because they lack their record or because the topic refused their request. */
   readonly shortened: number;
   readonly tooLarge: number;
+  /** The letters that stay dead, because their compacted source has a newer record of their key. */
+  readonly superseded?: number;
 }
 
 export interface LetterPlan extends LetterCounts, Warned {

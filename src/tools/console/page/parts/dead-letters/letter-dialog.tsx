@@ -177,7 +177,12 @@ function StepText({ step, action }: { step: Step; action: LetterAction }): JSX.E
       </>
     );
   }
-  const { letters, shortened, tooLarge } = step.kind === "done" ? step.counts : step.plan;
+  const {
+    letters,
+    shortened,
+    tooLarge,
+    superseded = 0,
+  } = step.kind === "done" ? step.counts : step.plan;
   return (
     <>
       <p>
@@ -189,6 +194,12 @@ function StepText({ step, action }: { step: Step; action: LetterAction }): JSX.E
       {step.kind === "planned" && letters > 0 ? <Messages plan={step.plan} /> : null}
       {step.kind !== "done" || shortened === 0 ? null : (
         <p>Letters that stay dead, because they lack their record: {format.count(shortened)}.</p>
+      )}
+      {step.kind !== "done" || superseded === 0 ? null : (
+        <p>
+          Letters that stay dead, because their compacted topic has a newer record of their key:{" "}
+          {format.count(superseded)}.
+        </p>
       )}
       {tooLarge === 0 ? null : (
         <p>

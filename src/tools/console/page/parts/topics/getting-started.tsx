@@ -105,19 +105,22 @@ async function produceOrders(): Promise<void> {
 }
 
 function snippetsFor(address: string, flag: string): Readonly<Record<Language, string>> {
+  const create = `moldau topic create orders -p 3${flag}`;
   return {
-    "Command line": `moldau topic create orders -p 3${flag}
+    "Command line": `${create}
 echo '{"id":"order-1","total":4.9}' | moldau produce orders -k order-1${flag}
 moldau consume orders${flag}`,
-    Node: `import { connect } from "moldau";
+    Node: `import { connect, topic } from "moldau";
 
 const kafka = await connect("${address}");
-const producer = kafka.producer({ createTopics: true });
+await kafka.admin.ensure(topic("orders"));
+const producer = kafka.producer();
 await producer.send("orders", { key: "order-1", value: '{"total":4.9}' });
 for await (const order of kafka.consume("orders", { group: "billing", from: "earliest" })) {
   console.log(order.key?.toString(), order.value?.toString());
 }`,
     Python: `# pip install confluent-kafka
+# First run: ${create}
 from confluent_kafka import Consumer, Producer
 
 producer = Producer({"bootstrap.servers": "${address}"})
@@ -132,6 +135,7 @@ while True:
     if record and not record.error():
         print(record.key(), record.value())`,
     Java: `// org.apache.kafka:kafka-clients:4.4.0
+// First run: ${create}
 var config = Map.<String, Object>of(
     "bootstrap.servers", "${address}", "group.id", "billing", "auto.offset.reset", "earliest");
 try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
@@ -144,6 +148,7 @@ try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new St
   }
 }`,
     Go: `// go get github.com/twmb/franz-go
+// First run: ${create}
 client, err := kgo.NewClient(
 	kgo.SeedBrokers("${address}"),
 	kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"),
