@@ -168,7 +168,7 @@ test("a client refuses a second function for the same group and topic", async ()
   for (const topics of [orders, /^ref/])
     assert.throws(() => kafka.worker(topics, { group }, () => undefined), {
       code: "INVALID_ARGUMENT",
-      remedy: /its own group/,
+      remedy: /^For more calls at a time, .* raise its concurrency\..* its own group/,
     });
   await using _same = kafka.worker(orders, { group }, ignore);
   await using _otherGroup = kafka.worker(orders, { group: "mail" }, () => undefined);

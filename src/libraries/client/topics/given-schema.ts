@@ -112,7 +112,7 @@ function converted(schemaType: SchemaType, standard: StandardProps): string {
   } catch (cause) {
     throw refused(
       `this schema of ${vendor} cannot be converted to JSON Schema: ${messageOf(cause)}`,
-      "Describe the value as JSON has it and transform that, such as z.iso.datetime().transform((text) => new Date(text)).",
+      "Describe the value as JSON has it and transform that, such as z.iso.datetime().transform((text) => new Date(text)). For a bigint, give a JSON Schema with the type integer.",
       cause,
     );
   }

@@ -153,3 +153,10 @@ test("a getter that the schema checks and JSON leaves out is refused", async () 
   const shown = Object.assign(new WithGetter(), { toJSON: () => ({ id: "u1", name: "Ada" }) });
   assert.equal(await write(schema, shown), '{"id":"u1","name":"Ada"}');
 });
+
+test("a field of a later branch of a union is refused, and written once that branch is first", async () => {
+  const Full = User.extend({ secret: z.string() });
+  await assert.rejects(write(z.union([User, Full]), row), { remedy: /put that branch first/ });
+  assert.equal(await write(z.union([Full, User]), row), JSON.stringify(row));
+  assert.equal(await write(z.union([Full, User]), { id: "u1" }), '{"id":"u1"}');
+});

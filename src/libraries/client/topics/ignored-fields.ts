@@ -26,6 +26,8 @@ interface ArkType {
 
 /** Ends the search in a circular value, which the writer then refuses. */
 const DEPTH_MAX = 500;
+const UNION_ORDER =
+  "A union takes the first branch that fits, so if a later branch has this field, put that branch first.";
 
 /** Returns a function that throws or rejects if the schema, whose result is `output`, ignores a field of `value`. */
 export function fieldGuard(
@@ -79,7 +81,7 @@ function refuseUnread(
     const before = use.passed.size;
     for (const [proxy, object] of second?.originals ?? [])
       if (typeof proxy === "function" && hasReadField(object, second)) use.passed.add(object);
-    if (use.passed.size === before) throw ignored(path, "z.looseObject");
+    if (use.passed.size === before) throw ignored(path, `z.looseObject. ${UNION_ORDER}`);
     return refuseUnread(validate, value, output, use);
   });
 }
@@ -162,7 +164,7 @@ function refuseUndeclared(strict: StandardSchemaV1, value: unknown): void | Prom
     return afterward(validate(withoutUnwritten(value, 0)), ({ issues = [] }) => {
       const all = [...issues].flatMap((issue) => Reflect.get(issue, "errors") ?? issue);
       const path = all.find(({ expected }) => expected === "removed")?.path;
-      if (path !== undefined) throw ignored([...path], '"[string]": "unknown"');
+      if (path !== undefined) throw ignored([...path], '"[string]": "unknown".');
     });
   });
 }
@@ -182,7 +184,7 @@ function ignored(path: Path, loose: string): SchemaProblem {
     "SCHEMA_MISMATCH",
     `${pathText(path)}: the schema ignores this field, so it would be written unchecked`,
     {
-      remedy: `Send only the fields of the schema, add this one to it, or allow any field, as with ${loose}.`,
+      remedy: `Send only the fields of the schema, add this one to it, or allow any field, as with ${loose}`,
     },
   );
 }

@@ -36,7 +36,7 @@ export function registerWorker(core: Member, work: unknown, { sharesReruns = fal
     throw invalidArgument({
       message: `this client already has a worker of group ${options.group} for topic ${topic}, so each function would get only a part of the records`,
       remedy:
-        "Give each function its own group. For more calls at a time, raise concurrency. To replace a worker, stop it first.",
+        "For more calls at a time, start one worker and raise its concurrency. If each function needs all records, give it its own group. To replace a worker, stop it first.",
     });
   }
   running.set(cluster, workers.set(core, work));

@@ -104,7 +104,9 @@ export function adviceFor(
   }
   const isFormat = !Array.isArray(completes) || completes.includes(value);
   if (command === "produce" && letter === "f" && !isFormat && !value.includes("%")) {
-    return `to read a file: -l ${value}`;
+    return /^json(?:l|-?lines)?$/i.test(value)
+      ? "for the records that consume prints: -f ndjson; for one JSON value per line: -f lines"
+      : `to read a file: -l ${value}`;
   }
   return undefined;
 }

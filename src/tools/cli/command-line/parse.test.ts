@@ -188,6 +188,9 @@ test("a value for another tool's flag is refused with the right flag", async () 
     ["consume orders -o -5", /--from -5/],
     ["consume -t orders", /moldau consume orders/],
     ["produce orders -f orders.txt", /-l orders.txt/],
+    ["produce orders -f orders.json", /-l orders.json/],
+    ["produce orders -f json --file a", /-f ndjson.*-f lines/],
+    ["produce orders -f jsonl", /-f ndjson/],
     ["consume orders --from-begining", /--from-beginning/],
   ] as const) {
     await assert.rejects(read(line), (error: { remedy?: string }) =>

@@ -11,7 +11,7 @@ import type { CommitQueue } from "./commit-queue.ts";
 import { offsetsToCommit } from "./offsets-to-commit.ts";
 
 const NAME_THEM =
-  "Pass the records of this transaction: commitOffsets(consumer, { records }). Include those that you have skipped, and repeat a transaction that has failed.";
+  "Name all records since the last commit, also those that you have skipped: commitOffsets(consumer, { records }) with records = [...skipped, ...processed]. Repeat a transaction that has failed.";
 
 /** Gives a consumer's offsets to transactions, and keeps the consumer from delivering records that a transaction has committed. */
 export class TransactionOffsets {
