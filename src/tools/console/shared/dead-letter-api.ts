@@ -89,7 +89,7 @@ export interface LetterCounts {
   readonly shortened: number;
   readonly tooLarge: number;
   /** The letters that stay dead, because their compacted source has a newer record of their key. */
-  readonly superseded?: number;
+  readonly superseded?: number | undefined;
 }
 
 export interface LetterPlan extends LetterCounts, Warned {
