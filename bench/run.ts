@@ -22,7 +22,8 @@ async function bundleBroker(): Promise<void> {
 }
 
 // Both products make the same promise. Kafka's default, as a set value, keeps Moldau from syncing partitions with one replica.
-if (process.argv[2] !== "sync") process.env.KAFKA_LOG_FLUSH_INTERVAL_MESSAGES ??= "9223372036854775807";
+if (process.argv[2] !== "sync")
+  process.env.KAFKA_LOG_FLUSH_INTERVAL_MESSAGES ??= "9223372036854775807";
 
 if (process.argv[2] === "client") {
   const { compareClients } = await import("./client/compare.ts");
@@ -55,6 +56,10 @@ if (process.argv[2] === "client") {
   await bundleBroker();
   const { compareOutboxWorker } = await import("./outbox/worker.ts");
   await compareOutboxWorker(process.argv.slice(3));
+} else if (process.argv[2] === "jobs") {
+  await bundleBroker();
+  const { compareJobs } = await import("./jobs/compare.ts");
+  await compareJobs(process.argv.slice(3));
 } else if (process.argv[2] === "live") {
   if (process.argv.includes("--sources")) await bundleBroker();
   else buildMoldau();

@@ -48,6 +48,7 @@ const packageOf = {
   npm: "npm",
   kcat: "kcat",
   openssl: "openssl",
+  "valkey-server": "valkey-server",
 } as const;
 
 /** The path of a program. Throws {@link Missing} with what to install. */
