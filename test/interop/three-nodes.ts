@@ -14,6 +14,8 @@ const settings = {
   "transaction.state.log.num.partitions": "2",
   "transaction.state.log.replication.factor": "3",
   "transaction.state.log.min.isr": "2",
+  "share.coordinator.state.topic.num.partitions": "2",
+  "share.coordinator.state.topic.replication.factor": "3",
   "group.initial.rebalance.delay.ms": "0",
   "group.consumer.min.session.timeout.ms": "6000",
   "group.consumer.min.heartbeat.interval.ms": "500",

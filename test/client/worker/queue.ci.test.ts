@@ -163,7 +163,9 @@ for (const [seed, instances, partitions] of [
     const { scene } = queue;
     const random = new SimRandom(seed, "crashes");
     const count = 60 * instances;
-    const poison = random.between(count / 2, count - 10);
+    // Idle instances that have run many jobs acquire the last ten together.
+    const poison = instances === 1 ? random.between(count / 2, count - 10) : count - 10;
+    let crashes = 0;
     const done = new Set<number>();
     const start = async (): Promise<void> => {
       const kafka = await queue.connect();
@@ -173,6 +175,7 @@ for (const [seed, instances, partitions] of [
         if (isDead) return;
         if (value !== poison) return void done.add(value);
         isDead = true;
+        crashes++;
         kafka.cluster.close();
         void scene.pause(5_000).then(start);
       });
@@ -180,13 +183,16 @@ for (const [seed, instances, partitions] of [
     };
     await Promise.all(numbers(instances).map(start));
     await scene.pause(10_000);
-    await queue.send(numbers(count));
+    await queue.send(numbers(count - 10));
+    if (instances > 1) await scene.pause(10_000);
+    await queue.send(numbers(count).slice(-10));
     await scene.until("each job has finished or is a letter", async () => {
       const letters = await queue.letters();
       return numbers(count).every((job) => done.has(job) || letters.includes(job));
     });
     await scene.pause(10_000);
     assert.deepEqual([await queue.letters(), done.size], [[poison], count - 1]);
+    if (instances === 1) assert.equal(crashes, 4);
   });
 }
 

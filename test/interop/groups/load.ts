@@ -6,6 +6,7 @@ import { livePart } from "../parts/live.ts";
 import { outboxPart, outboxWorkerPart } from "../parts/outbox.ts";
 import { sendfilePart } from "../parts/sendfile.ts";
 import { streamKillsParts } from "../parts/stream-kills.ts";
+import { workerGuidePart } from "../parts/worker-guide.ts";
 import { workersPart } from "../parts/workers.ts";
 
 /** These parts need the machine alone. */
@@ -14,6 +15,7 @@ export const load: Group = [
   ...streamKillsParts,
   failuresPart,
   workersPart,
+  workerGuidePart,
   outboxPart,
   outboxWorkerPart,
   livePart,
