@@ -50,6 +50,24 @@ function handle(
   context: RequestContext,
   broker: Parts,
 ): Answer<FetchResponseInput> {
+  if (request.maxWaitMs > 0 && request.minBytes > 0) return serve(request, context, broker);
+  // A fetch that does not wait would miss the records that an only replica has acknowledged, but not flushed yet.
+  const flushes = request.topics.flatMap(({ topic, topicId, partitions }) => {
+    const name = broker.metadata.topicName(topicId) ?? topic;
+    return partitions.flatMap(
+      ({ partition }) => broker.replicas.partitionOf(name, partition)?.flushAcknowledged() ?? [],
+    );
+  });
+  if (flushes.length === 0) return serve(request, context, broker);
+  context.holdsNext = true;
+  return Promise.all(flushes).then(() => settled(serve(request, context, broker)));
+}
+
+function serve(
+  request: FetchRequest,
+  context: RequestContext,
+  broker: Parts,
+): Answer<FetchResponseInput> {
   const startMs = broker.clock.monotonicMs();
   const planned = planSmallFetch(request, context, broker);
   if (planned === undefined) return handleInSteps(request, context, broker);
