@@ -46,7 +46,7 @@ const CHANGES: readonly (readonly [what: string, path: string, repeated: readonl
   ["a tool that no part uses", "scripts/hunt/hunt.ts", []],
   ["a page that a test reads", "docs/operate/monitoring.md", ["monitoring", "site", "pack"]],
   ["the figures", "docs/reference/performance.md", ["site", "pack"]],
-  ["the changelog", "CHANGELOG.md", ["site", "pack"]],
+  ["the changelog", "CHANGELOG.md", ["upgrades", "site", "pack"]],
   ["a README that the manual does not link", "src/server/storage/damage/README.md", ["pack"]],
 ];
 

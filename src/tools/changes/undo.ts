@@ -188,7 +188,8 @@ async function obstacleOf(
   error: MoldauError,
   isLate: boolean,
 ): Promise<UndoObstacle> {
-  if (error.code === "BACKUP_UNAVAILABLE")
+  // Some managed services do not serve the request that carries those of the backup.
+  if (error.code === "BACKUP_UNAVAILABLE" || error.code === "UNSUPPORTED_API")
     return {
       kind: "no-backup",
       message: "This cluster has no backup, so no recovery point can undo this change.",

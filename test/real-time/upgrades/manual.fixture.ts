@@ -83,6 +83,14 @@ export interface Break {
 /** An example may fail only if the changelog has its upgrade step. */
 export const BREAKS: readonly Break[] = [
   {
+    blocks: /^jobs$/,
+    step: 'Use a worker with `order: "none"` and the same `group` and `deadLetter`.',
+    upgrade: (program) =>
+      program
+        .replace("kafka.share(orders, {", 'kafka.worker(orders, { order: "none", concurrency: 10,')
+        .replace(/\}\);\nawait mail\.forEach\((.*), \{ concurrency.*/, "}, $1);\nawait mail.done;"),
+  },
+  {
     blocks: /^retention$/,
     step: "Pass `--yes` in scripts.",
     upgrade: (script) => `${script} --yes`,
