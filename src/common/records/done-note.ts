@@ -9,6 +9,10 @@ export const NOTED_KEYS_MAX = 200;
 /** An entry has 32 bits for its distance from the committed offset. */
 export const NOTED_OFFSETS_MAX = 2 ** 32;
 const ENTRY_BYTES = 12;
+const CRC_TABLE = Int32Array.from(
+  { length: 256 },
+  (_, byte) => ~crc32(Buffer.of(byte), 0xffff_ffff),
+);
 
 /** A key whose records are not done from an offset on. */
 export interface WaitingKey {
@@ -35,11 +39,21 @@ interface Commit {
   readonly metadata?: string | null | undefined;
 }
 
-export function keyHashOf(record: {
-  readonly keyBytes: Buffer | null;
+interface KeyedRecord {
   readonly offset: number;
-}): number {
-  return crc32(record.keyBytes ?? String(record.offset));
+  /** Returns null without a key. */
+  keyThrough(read: typeof checksumOf): unknown;
+}
+
+export function keyHashOf(record: KeyedRecord): number {
+  return (record.keyThrough(checksumOf) as number | null) ?? crc32(String(record.offset));
+}
+
+/** For a short key, a view and a call of zlib would cost a tenth of the worker's time. */
+function checksumOf(bytes: Buffer, start: number, end: number): number {
+  let sum = -1;
+  for (let at = start; at < end; at++) sum = CRC_TABLE[(sum ^ bytes[at]!) & 0xff]! ^ (sum >>> 8);
+  return ~sum >>> 0;
 }
 
 /** The note of a commit, if it is well-formed and was written for this offset. The caller checks its `topicId`. */

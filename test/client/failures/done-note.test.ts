@@ -18,11 +18,14 @@ const SAMPLE = new URL("../../fixtures/done-note/format-1.txt", import.meta.url)
 const commit = { offset: 1_700, metadata: readFileSync(SAMPLE, "utf8").trim() };
 const keys = [
   {
-    hash: keyHashOf({ keyBytes: Buffer.from("partner-7"), offset: 1_700 }),
+    hash: keyHashOf({
+      keyThrough: (read) => read(Buffer.from("(partner-7)"), 1, 10),
+      offset: 1_700,
+    }),
     offset: 1_700,
     sinceMs: 1_700_000_000_000,
   },
-  { hash: keyHashOf({ keyBytes: null, offset: 1_703 }), offset: 1_703, sinceMs: 0 },
+  { hash: keyHashOf({ keyThrough: () => null, offset: 1_703 }), offset: 1_703, sinceMs: 0 },
 ];
 const note = { topicId: "q1Sh-9_ISia_zwGINzRvyQ", from: 1_700, to: 950_000, epoch: 4, keys };
 const failure = failureOfCommit(commit);

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keyHashOf, withDoneNote } from "../../../src/common/records/done-note.ts";
+import { crc32 } from "node:zlib";
+import { withDoneNote } from "../../../src/common/records/done-note.ts";
 import { runCommand } from "./command.fixture.ts";
 import { group, openShop } from "./shop.fixture.ts";
 
 test("lag and group failures show waiting keys, and only a reset to current keeps them", async () => {
   await using shop = await openShop("abaaaaaaaa");
   const { admin } = shop.kafka;
-  const hash = keyHashOf({ keyBytes: Buffer.from("b"), offset: 1 });
+  const hash = crc32("b");
   const keys = [{ hash, offset: 1, sinceMs: 1_000 }];
   const failure = { offset: 1, attempts: 2, sinceMs: 1_000, name: "Error" };
   const note = { topicId: "any", from: 1, to: 7, epoch: 0, keys };

@@ -16,8 +16,8 @@ export class GroupDelivery implements Delivery {
   readonly runsAlone = false;
   /** The hash of its key, in the order of keys. */
   hash: number | undefined;
-  /** When the record was read, on the monotonic clock. Only the order of keys sets it. */
-  readMs = 0;
+  /** When the record was read or, as the first of its lane, has begun, on the monotonic clock. Only the order of keys sets it. */
+  readMs: number | undefined;
   hasFailed = false;
   /** The error that takes the place of its only record's own. */
   error: Error | undefined;
@@ -81,7 +81,7 @@ export class GroupDelivery implements Delivery {
     const { work } = this;
     if (this.isStale || work.isEnding) return false;
     this.#beganMs = nowMs;
-    work.lanes.onBegin?.(this);
+    work.lanes.onBegin?.(this, nowMs);
     return true;
   }
 

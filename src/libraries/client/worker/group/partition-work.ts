@@ -12,7 +12,7 @@ export interface Lanes<D extends Delivery> {
   add(delivery: D): boolean;
   /** The delivery has ended. Returns the next one of its lane, or closes the lane. */
   next(ended: D): D | undefined;
-  onBegin?(delivery: D): void;
+  onBegin?(delivery: D, nowMs: number): void;
   onFailed?(delivery: D, thrown: unknown): void;
 }
 

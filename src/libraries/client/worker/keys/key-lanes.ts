@@ -18,8 +18,10 @@ const ASIDE_AFTER_MS = 5_000;
 
 /** What the lanes of a partition need of the running source. */
 export interface KeyContext {
-  /** The first delivery of a lane that is aside waits for its turn. */
-  enqueue(delivery: GroupDelivery): void;
+  /** The first delivery of a lane that is aside waits for its turn, or is urgent and goes before all others. */
+  enqueue(delivery: GroupDelivery, isUrgent: boolean): void;
+  /** Whether the lane's turn continues with the following delivery, which then needs no `enqueue`. */
+  extendTurn(ended: GroupDelivery, following: GroupDelivery): boolean;
   /** A delivery of `enqueue` has ended or failed. */
   release(delivery: GroupDelivery): void;
   /** Starts the second reader, if a lane needs records. */
@@ -30,12 +32,15 @@ export interface KeyContext {
 
 /** The unfinished records of one key. Keys with the same hash share a lane, which can delay one of them and breaks no order. */
 export class Lane {
+  /** It is signed, because V8 would allocate a larger number. */
   readonly hash: number;
   /** The records in memory. The engine has the first one, or is about to take it. */
-  readonly queue: GroupDelivery[] = [];
+  queue: GroupDelivery[] = [];
   /** If this is set, the records from this offset on are only in the log. */
   next: number | undefined;
   isAside = false;
+  /** Whether the former owner has left it without a failure, and it has had no call since. Most such keys are healthy. */
+  isUntried = false;
   /** Whether the first record has failed. */
   isFailing = false;
   /** The time of the first failure, or 0. A success keeps it, because a key that mostly fails falls behind too. */
@@ -106,7 +111,12 @@ export class KeyLanes implements Lanes<GroupDelivery>, KeyProgress {
     this.end = this.#begunEnd = note.to;
     for (const { hash, offset, sinceMs } of note.keys)
       this.#setAside(
-        Object.assign(this.#open(hash), { next: offset, sinceMs, isFailing: sinceMs > 0 }),
+        Object.assign(this.#open(hash | 0), {
+          next: offset,
+          sinceMs,
+          isFailing: sinceMs > 0,
+          isUntried: sinceMs === 0,
+        }),
       );
     this.#divide();
     return note;
@@ -148,7 +158,7 @@ export class KeyLanes implements Lanes<GroupDelivery>, KeyProgress {
   }
 
   add(delivery: GroupDelivery): boolean {
-    const hash = keyHashOf(delivery.records[0]!);
+    const hash = keyHashOf(delivery.records[0]!) | 0;
     const lane = this.#lanes.get(hash) ?? this.#open(hash);
     this.end = delivery.offset + 1;
     if (lane.isAside && !this.#hasRoom(lane)) lane.next ??= delivery.offset;
@@ -159,8 +169,9 @@ export class KeyLanes implements Lanes<GroupDelivery>, KeyProgress {
     this.#give(lane, delivery);
     if (lane.isAside) return false;
     const isFirst = lane.queue.length === 1;
-    delivery.readMs = this.#core.cluster.platform.clock.monotonicMs();
-    if (++this.#held >= this.#maxAtWork) this.makeRoom(delivery.readMs);
+    const { clock } = this.#core.cluster.platform;
+    if (!isFirst) delivery.readMs = clock.monotonicMs();
+    if (++this.#held >= this.#maxAtWork) this.makeRoom(clock.monotonicMs());
     return isFirst;
   }
 
@@ -169,7 +180,10 @@ export class KeyLanes implements Lanes<GroupDelivery>, KeyProgress {
     if (this.#held >= this.#maxAtWork) {
       const before = this.#aside.size;
       for (const lane of this.#lanes.values())
-        if (!lane.isAside && (lane.isFailing || nowMs - lane.queue[0]!.readMs >= ASIDE_AFTER_MS))
+        if (
+          !lane.isAside &&
+          (lane.isFailing || nowMs - (lane.queue[0]!.readMs ?? nowMs) >= ASIDE_AFTER_MS)
+        )
           this.#setAside(lane);
       if (this.#aside.size > before) this.#divide();
     }
@@ -193,7 +207,7 @@ export class KeyLanes implements Lanes<GroupDelivery>, KeyProgress {
 
   /** The lane that continues with this record. The reader has shown all records from `from` on, and no lane has changed meanwhile. */
   laneFor(record: ConsumerRecord, from: number): Lane | undefined {
-    const lane = this.#lanes.get(keyHashOf(record));
+    const lane = this.#lanes.get(keyHashOf(record) | 0);
     return lane !== undefined && this.#continuesIn(lane, from, record.offset) ? lane : undefined;
   }
 
@@ -218,8 +232,9 @@ export class KeyLanes implements Lanes<GroupDelivery>, KeyProgress {
 
   // Calls
 
-  onBegin({ offset }: GroupDelivery): void {
-    this.#begunEnd = Math.max(this.#begunEnd, offset + 1);
+  onBegin(delivery: GroupDelivery, nowMs: number): void {
+    delivery.readMs ??= nowMs;
+    this.#begunEnd = Math.max(this.#begunEnd, delivery.offset + 1);
   }
 
   onFailed(delivery: GroupDelivery, thrown: unknown): void {
@@ -238,7 +253,6 @@ export class KeyLanes implements Lanes<GroupDelivery>, KeyProgress {
 
   next(ended: GroupDelivery): GroupDelivery | undefined {
     const lane = this.#lanes.get(ended.hash!)!;
-    if (lane.isAside) this.context?.release(ended);
     if (ended.records.length > 0) {
       // No record passes an unfinished one of its key.
       this.#forget(lane, 0);
@@ -253,17 +267,22 @@ export class KeyLanes implements Lanes<GroupDelivery>, KeyProgress {
     }
     this.#closeIfDone(lane);
     const following = lane.queue[0];
-    if (following !== undefined) this.#lead(lane, following);
+    const keepsSlot =
+      following !== undefined &&
+      (!lane.isAside || this.context?.extendTurn(ended, following) === true);
+    if (lane.isAside) this.context?.release(ended);
+    if (following !== undefined) this.#lead(lane, following, keepsSlot);
     if (this.#needsRecords(lane)) this.context?.refill(this);
-    return lane.isAside ? undefined : following;
+    return keepsSlot ? following : undefined;
   }
 
   /** The delivery has become the first of its lane. Behind an expired record, it gets no call if it has waited as long. */
-  #lead(lane: Lane, delivery: GroupDelivery): void {
+  #lead(lane: Lane, delivery: GroupDelivery, hasSlot = false): void {
     delivery.hasFailed = lane.isFailing;
     if (lane.expiry !== undefined && this.#hasExpired(lane, delivery))
       delivery.error ??= lane.expiry;
-    if (lane.isAside) this.context?.enqueue(delivery);
+    if (lane.isAside && !hasSlot) this.context?.enqueue(delivery, lane.isUntried);
+    lane.isUntried = false;
   }
 
   /** **A waiting record becomes a letter before the retention deletes it.** */
@@ -284,7 +303,10 @@ export class KeyLanes implements Lanes<GroupDelivery>, KeyProgress {
   #give(lane: Lane, delivery: GroupDelivery): void {
     delivery.hash = lane.hash;
     if (lane.isAside || lane.isFailing) delivery.detach();
-    if (lane.queue.push(delivery) === 1) this.#lead(lane, delivery);
+    if (lane.queue.length > 0) return void lane.queue.push(delivery);
+    // Most lanes have one record, and `push` would reserve room for 17.
+    lane.queue = [delivery];
+    this.#lead(lane, delivery);
   }
 
   #setAside(lane: Lane): void {
@@ -337,7 +359,7 @@ export class KeyLanes implements Lanes<GroupDelivery>, KeyProgress {
 
   #oldestFirst(): DoneNote["keys"] {
     return Array.from(this.#lanes.values(), ({ hash, offset, sinceMs }) => ({
-      hash,
+      hash: hash >>> 0,
       offset,
       sinceMs,
     })).sort((a, b) => a.offset - b.offset);

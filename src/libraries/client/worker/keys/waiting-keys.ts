@@ -9,6 +9,8 @@ import { SecondReader } from "./second-reader.ts";
 
 /** The lanes that are aside have the first claim to this share of the slots. Retries may take half, so others keep a quarter. */
 const ASIDE_SHARE = 0.25;
+/** A lane keeps its slot for this long, so that a healthy key does not wait behind slow ones for each record. */
+const TURN_MS = 1_000;
 const TEND_MS = 500;
 const SETTINGS_AGE_MS = 60_000;
 /** Kafka's defaults, for a worker that may not read the settings of its topic. */
@@ -27,13 +29,17 @@ export interface KeySource extends GroupContext {
   fail(thrown: unknown): void;
 }
 
-/** Serves the lanes that are aside in all partitions of a source. They take turns after each call, so that they cannot keep all slots. */
+/** Serves the lanes that are aside in all partitions of a source. They take turns, so that they cannot keep all slots. */
 export class WaitingKeys implements KeyContext {
   readonly #source: KeySource;
   readonly #core: ConsumerCore;
   readonly #claimMax: number;
   readonly #waiting: GroupDelivery[] = [];
-  readonly #running = new Set<GroupDelivery>();
+  /** This many of them go before all other lanes. */
+  #urgent = 0;
+  /** When the turn of each running delivery ends. */
+  readonly #running = new Map<GroupDelivery, number>();
+  readonly #turnMs: number;
   /** The names of the partitions that the second reader is reading. */
   readonly #reading = new Set<string>();
   readonly #retentions = new Map<string, { waitMaxMs: number; askedMs: number }>();
@@ -45,6 +51,7 @@ export class WaitingKeys implements KeyContext {
     this.#source = source;
     this.#core = source.core;
     this.#claimMax = Math.ceil(concurrency * ASIDE_SHARE);
+    this.#turnMs = concurrency > 1 ? TURN_MS : 0;
   }
 
   get isEmpty(): boolean {
@@ -53,19 +60,21 @@ export class WaitingKeys implements KeyContext {
 
   /** A delivery that goes before those of the other lanes, which get at least every second turn. */
   claim(): GroupDelivery | undefined {
+    if (this.#urgent > 0) return this.take();
     this.#hasClaimed = !this.#hasClaimed && this.#running.size < this.#claimMax;
     return this.#hasClaimed ? this.take() : undefined;
   }
 
   take(): GroupDelivery | undefined {
     const delivery = this.#waiting.shift();
-    if (delivery?.hasFailed === false) this.#running.add(delivery);
+    if (this.#urgent > 0) this.#urgent--;
+    if (delivery?.hasFailed === false) this.#running.set(delivery, this.#nowMs + this.#turnMs);
     return delivery;
   }
 
   /** Call this while a slot is free. Returns how long the source may wait for a new record. */
   tend(): number {
-    const nowMs = this.#core.cluster.platform.clock.monotonicMs();
+    const nowMs = this.#nowMs;
     if (nowMs - this.#tendedMs >= TEND_MS) {
       this.#tendedMs = nowMs;
       for (const lanes of this.#allLanes()) {
@@ -78,9 +87,17 @@ export class WaitingKeys implements KeyContext {
     return this.#waiting.length > 0 ? 0 : 2 * TEND_MS;
   }
 
-  enqueue(delivery: GroupDelivery): void {
-    this.#waiting.push(delivery);
+  enqueue(delivery: GroupDelivery, isUrgent: boolean): void {
+    if (isUrgent) this.#waiting.splice(this.#urgent++, 0, delivery);
+    else this.#waiting.push(delivery);
     this.#source.onEnqueued();
+  }
+
+  extendTurn(ended: GroupDelivery, following: GroupDelivery): boolean {
+    const endMs = this.#running.get(ended) ?? -Infinity;
+    if (this.#nowMs >= endMs) return false;
+    this.#running.set(following, endMs);
+    return true;
   }
 
   release(delivery: GroupDelivery): void {
@@ -111,7 +128,7 @@ export class WaitingKeys implements KeyContext {
   waitMaxMs(topic: string): number {
     const { cluster, deadLetter, closing: signal } = this.#core;
     const known = this.#retentions.get(topic) ?? { waitMaxMs: Infinity, askedMs: -Infinity };
-    const nowMs = cluster.platform.clock.monotonicMs();
+    const nowMs = this.#nowMs;
     if (deadLetter === undefined || nowMs - known.askedMs < SETTINGS_AGE_MS) return known.waitMaxMs;
     known.askedMs = nowMs;
     this.#retentions.set(topic, known);
@@ -129,6 +146,10 @@ export class WaitingKeys implements KeyContext {
   end(): void {
     void this.#reader?.close();
     for (const delivery of this.#waiting.splice(0)) delivery.end();
+  }
+
+  get #nowMs(): number {
+    return this.#core.cluster.platform.clock.monotonicMs();
   }
 
   #allLanes(): KeyLanes[] {
