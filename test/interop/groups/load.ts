@@ -7,6 +7,7 @@ import { outboxPart, outboxWorkerPart } from "../parts/outbox.ts";
 import { sendfilePart } from "../parts/sendfile.ts";
 import { streamKillsParts } from "../parts/stream-kills.ts";
 import { workerGuidePart } from "../parts/worker-guide.ts";
+import { webhooksPart } from "../parts/webhooks.ts";
 import { workersPart } from "../parts/workers.ts";
 
 /** These parts need the machine alone. */
@@ -16,6 +17,7 @@ export const load: Group = [
   failuresPart,
   workersPart,
   workerGuidePart,
+  webhooksPart,
   outboxPart,
   outboxWorkerPart,
   livePart,
