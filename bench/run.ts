@@ -32,6 +32,10 @@ if (process.argv[2] === "client") {
   await bundleBroker();
   const { measureRetries } = await import("./client/retries.ts");
   await measureRetries(process.argv.slice(3));
+} else if (process.argv[2] === "waiting-keys") {
+  await bundleBroker();
+  const { measureWaitingKeys } = await import("./client/waiting-keys.ts");
+  await measureWaitingKeys(process.argv.slice(3));
 } else if (process.argv[2] === "idle-consumers") {
   await bundleBroker();
   const { measureIdleConsumers } = await import("./client/idle-consumers.ts");
