@@ -37,6 +37,8 @@ export type ClientErrorCode =
   | "ENCODE_FAILED"
   /** The topic's codec cannot decode the record. */
   | "DECODE_FAILED"
+  /** The retention of the topic would delete a record at once, because its timestamp is old. */
+  | "RETENTION_TOO_SHORT"
   /** A topic exists, but differs from its declaration. */
   | "TOPIC_MISMATCH"
   /** There is no committed offset, and the options allow no other start position. */
@@ -260,6 +262,7 @@ const rows = {
 
   // Records that cannot be written or read.
   ENCODE_FAILED: { cause: "record" },
+  RETENTION_TOO_SHORT: { cause: "record" },
   DECODE_FAILED: { cause: "record" },
   MESSAGE_TOO_LARGE: {
     cause: "record",

@@ -10,7 +10,8 @@ import type { TopicPartition } from "../../common/core/topic-partition.ts";
 import { SCHEMAS_TOPIC } from "../../common/core/registered-schemas.ts";
 import { damageMessage, requestUndoPoint } from "../admin/restore/undo-point.ts";
 import { describeBackup } from "../admin/backup.ts";
-import { BRIEFLY, orUnknown } from "./risks/optional-reads.ts";
+import { orUnknown } from "../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "./risks/optional-reads.ts";
 import { bucketReports, runningRestores } from "../admin/topic-restore.ts";
 
 /** A bucket that hangs must not keep an operator from deleting a topic that fills the disks. */

@@ -36,7 +36,7 @@ async function failureOf(starting: Promise<{ ended: Promise<void> }>): Promise<M
 }
 
 async function follow(scene: Scene, { remedy = "" }: MoldauError, hasUsers = false): Promise<void> {
-  for (const [, line] of remedy.matchAll(/`(moldau .*?)`/g))
+  for (const [, line] of remedy.matchAll(/(moldau [^`]*)/g))
     await runCommand(
       { broker: scene.kit.broker, hasUsers },
       line!.replace("USER", "ada").replace(/topic alter .*/, "$& --yes"),
@@ -48,12 +48,72 @@ async function valuesOf(scene: Scene): Promise<number[]> {
   return (await scene.results()).map(({ value }) => value);
 }
 
+async function setRetention({ kafka }: Scene, name: string, ms: number): Promise<void> {
+  await kafka.admin.alterConfigs({ type: "topic", name }, { "retention.ms": ms });
+}
+
+for (const [source, sourceHours, hours, isRefused] of [
+  ["the same retention", 168, [230, 200, 1], false],
+  ["a shorter retention", 160, [230, 1], false],
+  ["a longer retention", 500, [230, 1], true],
+  ["a longer retention", 500, [1, 230, 2], false],
+  ["a longer retention", 500, [160], false],
+] as const) {
+  const title = `records of ${hours.join(", ")} hours from a source with ${source} are ${isRefused ? "refused" : "kept"}`;
+  for (const writer of ["a stream program", "a producer", "a transaction"]) {
+    test(`${title} by ${writer}`, async () => {
+      await using scene = await Scene.open(1, WEEK);
+      const { kafka } = scene;
+      await setRetention(scene, input.name, sourceHours * HOUR_MS);
+      await sendAged(scene, ...hours);
+      const producer = kafka.producer();
+      const write = async (changes = {}): Promise<void> => {
+        for await (const record of kafka.consume(input, { from: "earliest", until: "end" })) {
+          const copy = Object.assign({}, record, changes);
+          if (writer === "a producer") await producer.send(output, copy);
+          else await kafka.transaction("copy", (open) => open.send(output, copy));
+        }
+      };
+      const isProgram = writer === "a stream program";
+      if (isRefused) {
+        const error = await failureOf(
+          isProgram ? scene.start("a", copying()) : Promise.resolve({ ended: write() }),
+        );
+        assert.equal(error.code, "RETENTION_TOO_SHORT");
+        assert.deepEqual(await scene.results(), []);
+        if (writer === "a transaction") await write({ timestamp: undefined });
+        else await follow(scene, error);
+      }
+      if (isProgram) await scene.start("a", copying()).then(() => scene.untilRead());
+      else if (!isRefused || writer === "a producer") await write();
+      await scene.kit.broker.clock.advance(600_000);
+      assert.deepEqual(
+        (await scene.results()).map(({ value }) => value),
+        hours,
+      );
+    });
+  }
+}
+
+for (const hasRecent of [false, true]) {
+  test(`a backdated result ${hasRecent ? "passes behind a recent one" : "is refused by an empty sink"}`, async () => {
+    await using scene = await Scene.open(1, WEEK);
+    const time = (hours: number) => scene.kit.broker.clock.nowMs() - hours * HOUR_MS;
+    if (hasRecent) await scene.kafka.producer().send(output, { key: "k", value: 0 });
+    await scene.kafka.producer().send(input, { key: "k", value: 200 });
+    const starting = scene.start("a", copying({}, { time }));
+    if (hasRecent) assert.deepEqual(await starting.then(() => valuesOf(scene)), [0, 200]);
+    else assert.equal((await failureOf(starting)).code, "RETENTION_TOO_SHORT");
+  });
+}
+
 for (const onError of ["throw", "skip", { deadLetter: "dead" }] as const) {
   test(`a result that retention would delete stops a program with onError ${JSON.stringify(onError)}`, async () => {
     await using scene = await Scene.open(1, WEEK);
+    await setRetention(scene, input.name, -1);
     await sendAged(scene, 170, 160);
     const error = await failureOf(scene.start("a", copying({ onError })));
-    assert.match(error.message, /retention of the topic "out" would delete a result/);
+    assert.match(error.message, /topic out keeps records for 7 days, so it would delete/);
     assert.deepEqual(await scene.results(), []);
     if (onError === "throw") await follow(scene, error);
     const time = () => scene.kit.broker.clock.nowMs();

@@ -21,6 +21,7 @@ import { PARTITIONERS } from "../placement/partitioners.ts";
 import type { Output } from "../task/contract.ts";
 import { waitBestEffort } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
+import { refuseExpiredResults } from "./expired-results.ts";
 import { fingerprintOf, type LastBatch } from "./offsets/last-batches.ts";
 import { isMetadataRefusal, MetadataLimit } from "./offsets/metadata-limit.ts";
 import { wasTooLarge, type CommitReport } from "./pace/commit-limit.ts";
@@ -103,6 +104,8 @@ export class Committer {
     const { cluster, pace, settings, stopped } = this.#context;
     const { clock } = cluster.platform;
     await this.#owner.beforeCommit(commits);
+    if (commits.some(({ outputs }) => outputs.expired !== undefined))
+      await refuseExpiredResults(this.#context, commits);
     stopped.throwIfAborted();
     assert(this.#producer !== undefined, "a transaction must have a producer");
     const times = engineOf(this.#producer).sendTimes;

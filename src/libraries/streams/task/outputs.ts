@@ -1,8 +1,6 @@
 import { MoldauError } from "../../../common/core/errors.ts";
-import { commandFor } from "../../../common/core/shell-word.ts";
 import { varintBytes } from "../../../common/core/varint.ts";
 import { recordBytesMax, type NewField } from "../../../common/records/build.ts";
-import { UsageError } from "../operators/callback.ts";
 import type { Output, OutputList, UpdatedRow, ProcessorHost } from "./contract.ts";
 import { PackedOutputs } from "./packed-outputs.ts";
 
@@ -20,6 +18,7 @@ export class Outputs {
   #limitTopic: string | undefined;
   #limitBytes = 0;
   #expiredBeforeMs = -Infinity;
+  #expired: Map<string, number> | undefined;
 
   constructor(host: ProcessorHost) {
     this.#host = host;
@@ -33,11 +32,15 @@ export class Outputs {
     );
   }
 
-  /** Refuses an output that the broker would refuse, which would fail every retry of the transaction, or would delete at once. */
+  /** Refuses an output that the broker would refuse, because it would fail every retry of the transaction. */
   add(output: Output, row?: UpdatedRow): void {
     this.#host.checkOutput?.(output);
     const limit = this.#recordBytesLimit(output);
-    if (output.timestamp < this.#expiredBeforeMs) throw expiredResult(output);
+    if (output.timestamp < this.#expiredBeforeMs) {
+      const { topic, timestamp } = output;
+      this.#expired ??= new Map();
+      this.#expired.set(topic, Math.min(timestamp, this.#expired.get(topic) ?? Infinity));
+    }
     const list = this.#list;
     // Strings are measured by writing them.
     list.push(output);
@@ -77,6 +80,8 @@ export class Outputs {
     this.#indexes = [];
     this.bytes = 0;
     this.#limitTopic = undefined;
+    const expired = this.#expired;
+    this.#expired = undefined;
     const seen = new SeenRows();
     const replaced = new Uint8Array(list.length);
     let { length } = list;
@@ -87,6 +92,7 @@ export class Outputs {
     }
     return {
       length,
+      expired,
       [Symbol.iterator]: () => list.without(replaced),
       release: () => list.release(),
     };
@@ -101,14 +107,6 @@ export class Outputs {
     }
     return this.#limitBytes;
   }
-}
-
-/** No error policy skips the result, because a backlog would lose all its old records, also in the state. */
-function expiredResult({ topic, timestamp }: Output): UsageError {
-  return new UsageError(
-    `the retention of the topic "${topic}" would delete a result at once, because its time is ${new Date(timestamp).toISOString()}`,
-    `Raise the retention, for example with \`${commandFor("topic alter", topic, ["-c retention.ms=-1"])}\`, or give the results new timestamps with \`to(topic, { time: () => Date.now() })\`. Then start the program again.`,
-  );
 }
 
 /** A set of rows. It concatenates no strings, because the result would be copied and hashed for each record. */

@@ -9,7 +9,8 @@ import type { CallOptions, Cluster } from "../../../libraries/client/cluster/clu
 import { countText } from "../../../common/core/quantity-text.ts";
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 import { singleChange, type SingleChange } from "../single-change.ts";
 
 export interface ElectionPlan extends SingleChange<readonly PartitionOutcome<ElectedLeader>[]> {

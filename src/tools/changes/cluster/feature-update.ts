@@ -5,7 +5,8 @@ import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { difference, failedBy, type Plan, type PlanOptions } from "../plan.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 
 /** The features without which brokers refuse the members of a type of group. */
 const GROUP_FEATURES: ReadonlyMap<string, GroupType> = new Map([

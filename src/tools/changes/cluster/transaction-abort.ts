@@ -14,7 +14,8 @@ import { assignmentText } from "../../admin/names/assignment-text.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { readLogs, RecordTally } from "../groups/record-tally.ts";
 import { difference, type Plan } from "../plan.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 import { singleChange } from "../single-change.ts";
 
 /** A partition of an open transaction. Without `from`, the transaction's first offset is unknown. */

@@ -11,7 +11,8 @@ import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { isFetching } from "../placement/loop/voter-steps.ts";
 import type { Plan } from "../plan.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 import { singleChange } from "../single-change.ts";
 
 /** A node that has stopped and has no replicas gets no warning. */

@@ -16,7 +16,8 @@ import {
   voterOf,
 } from "../placement/loop/voter-steps.ts";
 import { difference, type Change, type Outcome, type Plan } from "../plan.ts";
-import { BRIEFLY, orUnknown, readSettings } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY, readSettings } from "../risks/optional-reads.ts";
 import { singleChange } from "../single-change.ts";
 
 export interface VoterChange extends Change {

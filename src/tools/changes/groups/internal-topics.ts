@@ -4,7 +4,8 @@ import { internalTopicsOf } from "../../../libraries/client/admin/streams-groups
 import { deleteTopics } from "../../../libraries/client/admin/topics.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { difference, ownSubject, type Outcome, type Plan } from "../plan.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 import type { FoundGroup, GroupChange } from "./read-groups.ts";
 import { readLogs, recordsBetween, RecordTally } from "./record-tally.ts";
 

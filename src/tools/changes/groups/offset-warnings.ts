@@ -8,7 +8,8 @@ import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { shellWord } from "../../../common/core/shell-word.ts";
 import { offsetRisks } from "../risks/copy-risks.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 import type { OffsetMove } from "./offset-moves.ts";
 import { isShareGroup, type FoundGroup, type GroupPosition } from "./read-groups.ts";
 import {

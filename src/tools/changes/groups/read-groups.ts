@@ -18,7 +18,8 @@ import type { CallOptions, Cluster } from "../../../libraries/client/cluster/clu
 import type { KafkaError } from "../../../libraries/client/errors.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { Change } from "../plan.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 import { beginningAtEarliest } from "../../../libraries/client/admin/share-beginning.ts";
 
 /** How far a group is in a partition: its committed offset, or the start offset of a share group. */

@@ -10,7 +10,8 @@ import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { nameList } from "../risks/name-list.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 import type { GroupPosition } from "./read-groups.ts";
 
 /** Returns `undefined` for a partition that has no leader, or that the user may not describe. */

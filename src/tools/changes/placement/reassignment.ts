@@ -5,7 +5,8 @@ import {
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { difference, type Change, type Plan } from "../plan.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 import { nameOf, type Observation } from "./loop/observation.ts";
 import { Observer } from "./loop/observer.ts";
 import { draftOf } from "./plan/draft.ts";

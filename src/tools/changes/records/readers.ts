@@ -7,7 +7,8 @@ import { listShareGroupOffsets } from "../../../libraries/client/admin/share-off
 import { describeGroups } from "../../../libraries/client/admin/describe-groups.ts";
 import { describeBrokers } from "../../../libraries/client/admin/brokers.ts";
 import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 
 /** A group with an offset or a member in a topic. */
 export interface Reader {

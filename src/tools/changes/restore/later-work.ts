@@ -4,7 +4,8 @@ import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { sourcesIn } from "../../../common/core/restored-topic.ts";
 import { ZERO_UUID } from "../../../common/core/uuid.ts";
 import type { RestoreChoice, TopicRestorePlan } from "../../../common/protocol/topic-restore.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 import {
   consequencesOf,
   holdsState,

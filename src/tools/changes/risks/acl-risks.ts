@@ -12,7 +12,8 @@ import { AclPatterns } from "./acl-patterns.ts";
 import { aclsAfter, aclsWithout, readAclState, type AclEdit, type AclState } from "./acl-state.ts";
 import { clusterLosers } from "./cluster-access.ts";
 import { sentenceAbout } from "./name-list.ts";
-import { BRIEFLY, orUnknown } from "./optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "./optional-reads.ts";
 import { listAcls } from "../../admin/list-acls.ts";
 
 const IF_OPEN = "If the brokers have allow.everyone.if.no.acl.found=true";

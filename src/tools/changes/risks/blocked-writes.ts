@@ -2,7 +2,8 @@
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import { sentenceAbout } from "./name-list.ts";
-import { BRIEFLY, orUnknown } from "./optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "./optional-reads.ts";
 import type { SettingRisk, ValueOf } from "./setting-risks.ts";
 
 export const MIN_INSYNC = "min.insync.replicas";

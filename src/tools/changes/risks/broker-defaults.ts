@@ -4,7 +4,8 @@ import type { ConfigChange, ConfigResource } from "../../../libraries/client/adm
 import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import { blockedWriteRisks, MIN_INSYNC, raiseOf } from "./blocked-writes.ts";
 import { nameList } from "./name-list.ts";
-import { BRIEFLY, liveBrokers, orUnknown, readSettings, type Settings } from "./optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY, liveBrokers, readSettings, type Settings } from "./optional-reads.ts";
 import { newValue, valueRisk, type SettingRisk, type ValueOf } from "./setting-risks.ts";
 
 /** The brokers' names for the settings of topics. */

@@ -4,7 +4,8 @@ import {
   type ScramAlteration,
 } from "../../../libraries/client/admin/scram-users.ts";
 import { sentenceAbout } from "./name-list.ts";
-import { BRIEFLY, orUnknown } from "./optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "./optional-reads.ts";
 
 /** The warnings for passwords that are replaced, deleted or left valid. A password that cannot be looked up counts as present. */
 export async function assessLogins(

@@ -1,22 +1,13 @@
 /** An assessment must neither fail nor hold up a change, so its reads are brief and can have no result. */
-import { MoldauError } from "../../../common/core/errors.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { ConfigEntry } from "../../../libraries/client/admin/config-values.ts";
 import { describeConfigs, type ConfigResource } from "../../../libraries/client/admin/configs.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
 
 export const BRIEFLY = { timeoutMs: 5000 } as const;
 export const TOPICS_PER_READ_MAX = 500;
 
 export type Settings = ReadonlyMap<string, ConfigEntry>;
-
-export async function orUnknown<T>(read: Promise<T>): Promise<T | undefined> {
-  try {
-    return await read;
-  } catch (thrown) {
-    if (thrown instanceof MoldauError) return undefined;
-    throw thrown;
-  }
-}
 
 /** The named settings of each resource. They are empty if they cannot be read. */
 export async function readSettings(

@@ -160,7 +160,7 @@ const TIME_UNITS = [
 ] as const;
 
 /** Names the unit, so that a value in seconds instead of milliseconds is noticed. */
-export function limitText(name: string, limit: number): string {
+function limitText(name: string, limit: number): string {
   if (!Number.isFinite(limit)) return Number.isNaN(limit) ? "an unknown value" : "unlimited";
   if (name.endsWith(".bytes")) return bytesText(limit);
   if (!name.endsWith(".ms")) return String(limit);

@@ -4,7 +4,8 @@ import { countText } from "../../../common/core/quantity-text.ts";
 import { orMissing, type RegistryClient } from "../../../common/schemas/registry-client.ts";
 import { readLogs, recordsBetween } from "../groups/record-tally.ts";
 import { difference, type Change, type Outcome, type Plan } from "../plan.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 import { registrySubjects, UNSAVED_REGISTRY } from "../undo.ts";
 
 export interface WantedDeletion {

@@ -12,7 +12,8 @@ import type { Change, Outcome, Plan } from "../plan.ts";
 import { isDenial } from "../risks/acl-order.ts";
 import { assessAcls } from "../risks/acl-risks.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 import { aclDigest, readAppliedAcls } from "./applied-acls.ts";
 
 export interface WantedAcls {

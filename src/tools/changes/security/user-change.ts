@@ -5,7 +5,8 @@ import {
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { difference, type Change, type Outcome, type Plan } from "../plan.ts";
 import { assessLogins } from "../risks/login-risks.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 import { alterCredentials } from "./scram-credentials.ts";
 
 export interface CredentialChange extends Change {

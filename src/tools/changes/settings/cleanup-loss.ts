@@ -4,7 +4,8 @@ import { describeTopics } from "../../../libraries/client/admin/describe-topics.
 import { listOffsets, type OffsetPlace } from "../../../libraries/client/admin/offsets.ts";
 import { describeLogDirs } from "../../../libraries/client/admin/log-dirs.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
-import { BRIEFLY, orUnknown, readSettings } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY, readSettings } from "../risks/optional-reads.ts";
 import { readTopicDefaults } from "../risks/broker-defaults.ts";
 import { valuesOfTopic, valueRisk, type ValueOf } from "../risks/setting-risks.ts";
 import { listTopicRanges, knownCount, type TopicRanges } from "../records/offset-ranges.ts";

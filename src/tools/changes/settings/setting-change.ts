@@ -15,7 +15,8 @@ import {
   observeSettings,
   settingDifferences,
 } from "./present-settings.ts";
-import { BRIEFLY, orUnknown } from "../risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { BRIEFLY } from "../risks/optional-reads.ts";
 import { topicOwners } from "../../admin/stream-programs/topic-owners.ts";
 import { lossOf } from "../../admin/names/internal-topics.ts";
 import { overrideRisks } from "../risks/address-limits.ts";

@@ -3,7 +3,7 @@ import {
   type AclOperationWord,
   type AclResourceWord,
 } from "../../apply/acl-words.ts";
-import { orUnknown } from "../../changes/risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
 import { planAclChange } from "../../changes/security/acl-change.ts";
 import {
   deleteAcls,

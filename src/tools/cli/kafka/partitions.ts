@@ -2,7 +2,7 @@ import { planElection } from "../../changes/cluster/election.ts";
 import { planReassignment, type ReplicaChange } from "../../changes/placement/reassignment.ts";
 import { throttleLogDirs, throttleMoves } from "../../changes/placement/replication-throttle.ts";
 import { applyPlan, type Result } from "../../changes/plan.ts";
-import { orUnknown } from "../../changes/risks/optional-reads.ts";
+import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
 import { registeredBrokerIds } from "../../../libraries/client/admin/brokers.ts";
 import {
   describeTopics,

@@ -20,7 +20,10 @@ import { createTopics } from "../../../libraries/client/admin/topics.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { refusalOf } from "../../../libraries/client/errors.ts";
 import { producerNeeds } from "../../../libraries/client/missing-permission.ts";
-import { CopyRetention, type Copy } from "../../changes/risks/copy-retention.ts";
+import {
+  CopyRetention,
+  type Copy,
+} from "../../../libraries/client/producer/copying/copy-retention.ts";
 
 /** Failures that are reported one by one; the others are only counted. */
 const REPORTED_FAILURES_MAX = 5;

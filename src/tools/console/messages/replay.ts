@@ -31,7 +31,7 @@ import type { ConsoleState } from "../state/console-state.ts";
 import { readConditions } from "./selection-query.ts";
 import { afterChanges } from "../audit/change-outcome.ts";
 import type { ReplayProgress, ReplayRequest } from "../shared/message-api.ts";
-import { CopyRetention } from "../../changes/risks/copy-retention.ts";
+import { CopyRetention } from "../../../libraries/client/producer/copying/copy-retention.ts";
 import { warned } from "../shared/warned.ts";
 import { copyReaderWarnings } from "../../changes/risks/copy-readers.ts";
 import { rangesOf } from "./topic-bounds.ts";
@@ -64,7 +64,7 @@ export async function replay(
   const total = countOffsets(selected);
   const partitions = await prepareTarget(kafka, topic, target);
   const copyOf = copierTo({ topic: target, partitions });
-  const retention = await CopyRetention.of(kafka.cluster, { source: topic, target });
+  const retention = await CopyRetention.of(kafka.cluster, { sources: [topic], target });
   // A scan advances its ranges, and a filter counts its records.
   const ranges = selected.ranges.map((one) => ({ ...one }));
   const ahead = { ...selected, ranges, filter: new RecordFilter(range, reader.decoder()), signal };

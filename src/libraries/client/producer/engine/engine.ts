@@ -20,6 +20,7 @@ import { duration, abortSignal } from "../../options/kinds.ts";
 import { declareOptions } from "../../options/options.ts";
 import type { ResolvedOptions } from "../producer-options.ts";
 import { ParkedRecord, type EncodedRecord } from "../batches/parked-record.ts";
+import { OldCopies, RECENT_COPY_MS } from "./old-copies.ts";
 import { PostFailures, type FailureReports, type PostFailureReader } from "./post-failures.ts";
 import { RegistryRetries } from "./registry-retries.ts";
 import { bufferFull, closedProducer, errorOf, invalidOption } from "../records/producer-error.ts";
@@ -110,6 +111,7 @@ export class ProducerEngine {
   readonly #sender: Sender;
   readonly #identities: IdentitySource & { close(): void };
   readonly #registry: RegistryRetries;
+  readonly #oldCopies: OldCopies;
   #lastTopic: TopicLike = "";
   #lastState: ProducerTopic | undefined;
   #sweptMs: number;
@@ -128,6 +130,7 @@ export class ProducerEngine {
     this.#sweptMs = this.#clock.monotonicMs();
     this.options = options;
     this.#registry = new RegistryRetries(cluster, options.blockTimeoutMs);
+    this.#oldCopies = new OldCopies(cluster);
     const onChange = (): void => this.#sender.schedule(false);
     this.#identities = (makeIdentities ?? defaultIdentities(cluster, options))(onChange);
     const { transactionalId, isTransactional } = this.#identities;
@@ -264,6 +267,8 @@ export class ProducerEngine {
     if (value instanceof Promise) value = this.#late(value, topic, "value", record.value);
     const { timestamp = this.#nowMs() } = record;
     if (record.timestamp !== undefined) checkTimestamp(record.timestamp);
+    if (record.offset !== undefined && timestamp < this.#nowMs() - RECENT_COPY_MS)
+      key = this.#oldCopies.keyAfterCheck(target.name, record.topic, key, timestamp);
     const partition = chosenPartition(record);
     const tracing = this.createsSpans ? activeTracing(this.#cluster) : undefined;
     return tracing === undefined

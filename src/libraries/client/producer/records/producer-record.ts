@@ -48,6 +48,9 @@ export interface UntypedRecord {
   readonly headers?: HeadersInput | Headers | undefined;
   readonly partition?: number | undefined;
   readonly timestamp?: number | undefined;
+  /** The origin of a consumed record. */
+  readonly topic?: unknown;
+  readonly offset?: unknown;
 }
 
 /**

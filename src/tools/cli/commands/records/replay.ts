@@ -1,6 +1,6 @@
 import { difference, type Outcome } from "../../../changes/plan.ts";
 import { copyReaderWarnings } from "../../../changes/risks/copy-readers.ts";
-import { CopyRetention } from "../../../changes/risks/copy-retention.ts";
+import { CopyRetention } from "../../../../libraries/client/producer/copying/copy-retention.ts";
 import { MovedKeys, ShiftedOffsets } from "../../../changes/risks/copy-risks.ts";
 import { createTopicLike } from "../../../admin/create-topic-like.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
@@ -257,7 +257,7 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   const partitions = isDry && isMissing ? 0 : (await cluster.topic(target)).partitions.length;
   const copyOf = copierOf(options, { topic: target, partitions });
   const hasNewTimes = options["new-timestamps"];
-  const retention = await CopyRetention.of(cluster, { source, target, hasNewTimes });
+  const retention = await CopyRetention.of(cluster, { sources: [source], target, hasNewTimes });
   await printWarnings(terminal, retention.warnings);
   await preview(replay, retention, copyOf);
   if (isDry) {

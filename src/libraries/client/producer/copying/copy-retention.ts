@@ -1,28 +1,28 @@
-/** Refuses to copy or import records that the retention of their new topic would delete at once. */
-import { MoldauError } from "../../../common/core/errors.ts";
-import { bytesText } from "../../../common/core/quantity-text.ts";
-import { commandFor } from "../../../common/core/shell-word.ts";
-import { listOffsets } from "../../../libraries/client/admin/offsets.ts";
-import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { partitionOfKey } from "../../../libraries/client/producer/batches/partitioner.ts";
-import type { RawRecord } from "../../../libraries/client/producer/records/producer-record.ts";
-import { BRIEFLY, orUnknown, readSettings, type Settings } from "./optional-reads.ts";
-import { limitText } from "./setting-risks.ts";
+/** Refuses to write records that the retention of their new topic would delete at once. */
+import { smallest } from "../../../../common/core/lists.ts";
+import { bytesText, durationText } from "../../../../common/core/quantity-text.ts";
+import { commandFor } from "../../../../common/core/shell-word.ts";
+import { listOffsets } from "../../admin/offsets.ts";
+import { orUnknown, readRetentions, type TopicRetention } from "../../admin/topic-retention.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { clientError, type KafkaError } from "../../errors.ts";
+import { partitionOfKey } from "../batches/partitioner.ts";
+import type { RawRecord } from "../records/producer-record.ts";
 
-const NAMES = ["cleanup.policy", "retention.ms", "retention.bytes", "message.timestamp.type"];
+const BRIEFLY = { timeoutMs: 5000 } as const;
 
 export interface Copy {
   readonly target: string;
-  readonly source?: string;
+  readonly sources?: readonly string[];
   /** The value of `--new-timestamps`, if the command has that flag. */
   readonly hasNewTimes?: boolean;
+  /** How a program gives its records new timestamps. */
+  readonly remedy?: string;
 }
 
 /** Infinite if the topic has no such limit, or does not tell it to this user. */
-interface Limits {
-  readonly ms: number;
-  readonly bytes: number;
-}
+type Limits = Pick<TopicRetention, "ms" | "bytes">;
+type Placed = Pick<RawRecord, "key" | "partition" | "timestamp">;
 
 /**
  * Retention deletes a log from its start, up to the first segment with a record that has not expired. So an old record
@@ -53,18 +53,15 @@ export class CopyRetention {
   }
 
   static async of(cluster: Cluster, copy: Copy): Promise<CopyRetention> {
-    const { target: topic, source } = copy;
-    const resources = [...new Set([topic, source ?? topic])].map(
-      (name) => ({ type: "topic", name }) as const,
-    );
-    const [own, ofSource = source === topic ? own : undefined] = await readSettings(
-      cluster,
-      resources,
-      NAMES,
-    );
-    await orUnknown(cluster.metadataOf([topic]));
-    const retention = new CopyRetention(cluster, copy, limitsOf(own), limitsOf(ofSource));
-    if (own?.size === 0 && retention.#bytes.length > 0 && copy.hasNewTimes !== true)
+    const { target: topic, sources = [] } = copy;
+    const found = await readRetentions(cluster, [topic, ...sources], BRIEFLY);
+    await orUnknown(cluster.metadataOf([topic], BRIEFLY));
+    const limits = sources.map((source) => limitsOf(found.get(source)));
+    const retention = new CopyRetention(cluster, copy, limitsOf(found.get(topic)), {
+      ms: smallest(limits.map(({ ms }) => ms)),
+      bytes: smallest(limits.map(({ bytes }) => bytes)),
+    });
+    if (!found.has(topic) && retention.#bytes.length > 0 && copy.hasNewTimes !== true)
       retention.warnings.push(`The retention of ${topic} is unknown, and may delete old records.`);
     if (retention.#oldestMs <= 0) return retention;
     const at = { timestamp: retention.#oldestMs };
@@ -100,27 +97,40 @@ export class CopyRetention {
   }
 
   /** Throws for a record that is too old. A pipe has no preview, and needs this before each write. */
-  check(record: RawRecord): void {
+  check(record: Placed): void {
     if (this.#exposed.size === 0) return;
-    const { timestamp = -1 } = record;
-    const isExpired = timestamp >= 0 && timestamp < this.#oldestMs;
-    const partition = this.#partitionOf(record);
-    if (isExpired && (partition === undefined || this.#exposed.has(partition))) {
-      if (!this.#isAsInSource) throw this.#tooOld(timestamp);
-      this.#expiredMs = timestamp;
-    } else if (!isExpired && this.#isAsInSource) this.#exposed.clear();
-    else if (partition !== undefined) this.#exposed.delete(partition);
+    if (this.#isExposed(record)) {
+      if (!this.#isAsInSource) throw this.#tooOld(record.timestamp!);
+      this.#expiredMs = record.timestamp;
+    } else if (!this.#isExpired(record)) {
+      if (this.#isAsInSource) this.#exposed.clear();
+      else this.#exposed.delete(this.#partitionOf(record) ?? -1);
+    }
   }
 
-  #partitionOf({ partition, key = null }: RawRecord): number | undefined {
+  wouldRefuse(record: Placed): boolean {
+    return !this.#isAsInSource && this.#isExposed(record);
+  }
+
+  #isExpired({ timestamp = -1 }: Placed): boolean {
+    return timestamp >= 0 && timestamp < this.#oldestMs;
+  }
+
+  #isExposed(record: Placed): boolean {
+    if (this.#exposed.size === 0 || !this.#isExpired(record)) return false;
+    const partition = this.#partitionOf(record);
+    return partition === undefined || this.#exposed.has(partition);
+  }
+
+  #partitionOf({ partition, key = null }: Placed): number | undefined {
     const count = this.#bytes.length;
     if (partition !== undefined || count === 1) return Math.min(partition ?? 0, count - 1);
     if (key === null) return undefined;
     return partitionOfKey(typeof key === "string" ? Buffer.from(key) : key, count);
   }
 
-  #tooOld(timestamp: number): MoldauError {
-    const limit = limitText("retention.ms", this.#limits.ms);
+  #tooOld(timestamp: number): KafkaError {
+    const limit = durationText(this.#limits.ms);
     const time = new Date(timestamp).toISOString();
     return this.#refusal(
       `keeps records for ${limit}, so it would delete a record of ${time} at once`,
@@ -128,27 +138,18 @@ export class CopyRetention {
     );
   }
 
-  #refusal(reason: string, unit: keyof Limits): MoldauError {
-    const { target, hasNewTimes } = this.#copy;
+  #refusal(reason: string, unit: keyof Limits): KafkaError {
+    const { target, hasNewTimes, remedy } = this.#copy;
     const command = commandFor("topic alter", target, [`-c retention.${unit}=-1`]);
-    const start =
-      unit === "ms" && hasNewTimes === false ? "Pass --new-timestamps, or raise" : "Raise";
-    return new MoldauError(`the topic ${target} ${reason}`, {
-      code: "RETENTION_TOO_SHORT",
+    const other = hasNewTimes === false ? "Pass --new-timestamps" : remedy;
+    const start = unit === "ms" && other !== undefined ? `${other}, or raise` : "Raise";
+    return clientError("RETENTION_TOO_SHORT", `the topic ${target} ${reason}`, {
       remedy: `${start} its retention first: ${command}`,
     });
   }
 }
 
-function limitsOf(settings: Settings | undefined): Limits {
-  const valueOf = (name: string): string => settings?.get(name)?.value ?? "-1";
-  const limitOf = (name: string): number => {
-    const limit = Number(valueOf(name));
-    return valueOf("cleanup.policy").includes("delete") && limit >= 0 ? limit : Infinity;
-  };
-  const getsNewTimes = valueOf("message.timestamp.type") === "LogAppendTime";
-  return {
-    ms: getsNewTimes ? Infinity : limitOf("retention.ms"),
-    bytes: limitOf("retention.bytes"),
-  };
+function limitsOf(retention: TopicRetention | undefined): Limits {
+  const { ms = Infinity, bytes = Infinity, hasAppendTimes = false } = retention ?? {};
+  return { ms: hasAppendTimes ? Infinity : ms, bytes };
 }
