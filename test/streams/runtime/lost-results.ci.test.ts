@@ -173,6 +173,7 @@ function hourly(): App {
 const BUSY = Array.from({ length: 256 }, () => 3);
 for (const [kind, others, config, published] of [
   ["empty", [], {}, [6, 5, 4, 3, 2]],
+  ["emptied by hand", [], { "retention.ms": 500 * HOUR_MS }, []],
   ["quiet", [3], {}, [5, 4, 3, 2]],
   ["busy", BUSY, {}, [2]],
   ["quiet, with retention.bytes", [3], { "retention.bytes": 1e9 }, [2]],
@@ -193,7 +194,7 @@ for (const [kind, others, config, published] of [
         }),
       );
     await send(0, [6, 5, 4, 3, 2, 1]);
-    await send(1, [100, ...others]);
+    await send(1, [200, ...others]);
     await admin.deleteRecords([{ topic: input.name, partition: 1, before: 1 }]);
     const ages = async () => (await valuesOf(scene)).map((start) => (nowMs - start) / HOUR_MS);
     const lines: unknown[] = [];

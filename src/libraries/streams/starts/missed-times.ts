@@ -1,5 +1,7 @@
 /** Finds the latest event time among the records of a partition that a new step does not get. */
-import type { TopicRetention } from "../../client/admin/topic-retention.ts";
+import { callOptions } from "../../client/admin/requests/routes.ts";
+import { orUnknown, type TopicRetention } from "../../client/admin/topic-retention.ts";
+import { describeProducers } from "../../client/admin/transactions.ts";
 import { readRanges } from "../../client/consumer/read-ranges.ts";
 import { MIB } from "../../client/options/kinds.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
@@ -68,7 +70,7 @@ export class MissedTimes {
 
   /**
    * A quiet partition may have had no records for long before its first one, and retention by time deletes no record
-   * that is newer than `retention.ms`. But no request tells whether records were deleted by hand, or under a shorter
+   * that is newer than `retention.ms`. But records may have been deleted by hand, or under a shorter
    * retention. So a busy partition has no such bound, and one with records begins no earlier than its topic.
    */
   async #expiredTime(input: StepInput, all: readonly StepInput[]): Promise<number> {
@@ -78,12 +80,22 @@ export class MissedTimes {
     if (!isByTime || retention.ms > this.nowMs) return Infinity;
     if (begin > first || end - first >= SAMPLE_OFFSETS) return Infinity;
     const expired = this.nowMs - retention.ms;
+    if (first === end) return (await this.#wasWrittenAfter(input, expired)) ? Infinity : expired;
     let oldest = await this.#firstTime(input);
     if (oldest === Infinity) return expired;
     for (const other of all)
       if (other.topic === topic && oldest > expired)
         oldest = Math.min(oldest, await this.#firstTime(other));
     return Math.max(expired, oldest);
+  }
+
+  /** A broker remembers the producers of deleted records, by default for a day. */
+  async #wasWrittenAfter({ topic, partition }: SourcePlace, timeMs: number): Promise<boolean> {
+    const { kafka, deadline } = this.#preparation;
+    const found = await orUnknown(
+      describeProducers(kafka.cluster, [{ topic, partition }], callOptions(deadline)),
+    );
+    return found?.[0]?.value?.some(({ lastTimestamp }) => lastTimestamp > timeMs) === true;
   }
 
   async #firstTime(input: StepInput): Promise<number> {
