@@ -60,14 +60,12 @@ function handle(
   });
   if (flushes.length === 0) return serve(request, context, broker);
   context.holdsNext = true;
-  return Promise.all(flushes).then(() => settled(serve(request, context, broker)));
+  return Promise.all(flushes).then(() =>
+    settled<FetchResponseInput>(serve(request, context, broker)),
+  );
 }
 
-function serve(
-  request: FetchRequest,
-  context: RequestContext,
-  broker: Parts,
-): Answer<FetchResponseInput> {
+function serve(request: FetchRequest, context: RequestContext, broker: Parts): FetchAnswer {
   const startMs = broker.clock.monotonicMs();
   const planned = planSmallFetch(request, context, broker);
   if (planned === undefined) return handleInSteps(request, context, broker);
@@ -98,11 +96,12 @@ export function handleInSteps(
   request: FetchRequest,
   context: RequestContext,
   broker: Parts,
-): Answer<FetchResponseInput> {
+): FetchAnswer {
   return runSteps(planAndRead(request, context, broker), context, broker);
 }
 
 type Pending = PendingResponse<FetchResponseInput>;
+type FetchAnswer = FetchResponseInput | Pending | Promise<FetchResponseInput>;
 type FetchSteps = Steps<FetchResponseInput | Pending>;
 
 /** A fetch from its plan to its response. */
@@ -126,11 +125,7 @@ function jobOf(
   return { plan, minBytes, startMs, untilMs, context, broker };
 }
 
-function runSteps(
-  steps: FetchSteps,
-  context: RequestContext,
-  { clock }: Parts,
-): Answer<FetchResponseInput> {
+function runSteps(steps: FetchSteps, context: RequestContext, { clock }: Parts): FetchAnswer {
   const answer = inTurns(clock, steps, () => {
     context.holdsNext = true;
   });

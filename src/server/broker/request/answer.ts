@@ -47,7 +47,7 @@ export interface Parked<T> {
 export type Answer<T> = T | Parked<T> | Promise<T>;
 
 /** The response as a promise, for a handler that has returned a promise already. */
-export function settled<T>(answer: T | PendingResponse<T>): T | Promise<T> {
+export function settled<T>(answer: T | PendingResponse<T> | Promise<T>): T | Promise<T> {
   if (!(answer instanceof PendingResponse)) return answer;
   return new Promise((resolve, reject) => answer.onComplete(resolve, reject));
 }
