@@ -105,14 +105,18 @@ for (const [timeoutMs, transactionMs] of [
 test("a call that a stop has aborted is not committed, although its member is still in the group", async () => {
   await using shop = await openShop("a");
   let hasSent = false;
-  const worker = shop.kafka.worker(orders, WORKER, async (_, { send, signal }) => {
+  const options = { ...WORKER, retry: { delayMs: 1 } };
+  const worker = shop.kafka.worker(orders, options, async ({ attempt }, { send, signal }) => {
+    if (attempt === 1) throw new Error("the first attempt fails");
     await send(invoices, { value: 1 });
     hasSent = true;
     await untilAbort(signal).catch(() => undefined);
   });
   await shop.until(() => hasSent);
-  shop.broker.faults.answer("LeaveGroup", "COORDINATOR_LOAD_IN_PROGRESS", { times: 3 });
-  await worker.stop({ drainMs: 1_000 });
+  // The stop tries to store the note of the failure before it leaves, so the group would accept the offset meanwhile.
+  shop.broker.faults.answer("OffsetFetch", "COORDINATOR_LOAD_IN_PROGRESS", { times: Infinity });
+  await worker.stop({ drainMs: 1 });
+  shop.broker.faults.heal();
   await finish(shop.kafka);
   assert.deepEqual(await shop.invoiced(), [1, 2]);
 });
