@@ -9,6 +9,21 @@ export function topicPartitionName(topic: string, partition: number): string {
   return `${topic}-${partition}`;
 }
 
+/** The same for an object. */
+export function nameOfPartition({ topic, partition }: TopicPartition): string {
+  return topicPartitionName(topic, partition);
+}
+
+/** The numbers of the partitions of each topic, as many requests list them. */
+export function numbersByTopic(
+  partitions: readonly TopicPartition[],
+): { topic: string; partitions: number[] }[] {
+  return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
+    topic,
+    partitions: of.map(({ partition }) => partition),
+  }));
+}
+
 /** V8 has to flatten, hash and compare a new string for each lookup in a map, but not a string that it has seen there. */
 const recentKeys = new Map<string, string[]>();
 /** The sum of the lengths of its arrays. */

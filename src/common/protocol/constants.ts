@@ -17,17 +17,6 @@ export const ListOffsetsTimestamp = {
 /** Replica ids in Fetch, ListOffsets and OffsetForLeaderEpoch that are not a broker. */
 export const ReplicaId = { CONSUMER: -1, DEBUGGING: -2, FUTURE_LOCAL: -3 } as const;
 
-/** Types in the key of a control record. */
-export const ControlRecordType = {
-  ABORT: 0,
-  COMMIT: 1,
-  LEADER_CHANGE: 2,
-  SNAPSHOT_HEADER: 3,
-  SNAPSHOT_FOOTER: 4,
-  KRAFT_VERSION: 5,
-  KRAFT_VOTERS: 6,
-} as const;
-
 /** Types of coordinators in FindCoordinator. */
 export const CoordinatorType = { GROUP: 0, TRANSACTION: 1, SHARE: 2 } as const;
 
@@ -126,8 +115,6 @@ export const FeatureUpgradeType = {
 export const ElectionType = { PREFERRED: 0, UNCLEAN: 1 } as const;
 /** Types of nodes that DescribeCluster lists. */
 export const EndpointType = { UNKNOWN: 0, BROKER: 1, CONTROLLER: 2 } as const;
-/** Whether a partition recovers from an unclean election (KIP-704). */
-export const LeaderRecoveryState = { RECOVERED: 0, RECOVERING: 1 } as const;
 
 /** Security protocols by the ids in broker registrations. */
 export const SecurityProtocol = { PLAINTEXT: 0, SSL: 1, SASL_PLAINTEXT: 2, SASL_SSL: 3 } as const;
@@ -135,10 +122,6 @@ export const SecurityProtocol = { PLAINTEXT: 0, SSL: 1, SASL_PLAINTEXT: 2, SASL_
 /** Special values of fetch sessions and share sessions (KIP-227). */
 export const FetchSession = { INVALID_ID: 0, INITIAL_EPOCH: 0, FINAL_EPOCH: -1 } as const;
 
-/** No offset. */
-export const INVALID_OFFSET = -1;
-/** No timestamp. */
-export const UNKNOWN_TIMESTAMP = -1;
 /** Node id of the leader of a partition without one. */
 export const NO_LEADER = -1;
 /** An unknown leader epoch. */
@@ -149,8 +132,6 @@ export const NO_PRODUCER_ID = -1;
 export const NO_PRODUCER_EPOCH = -1;
 /** Sequence of batches that are not idempotent. */
 export const NO_SEQUENCE = -1;
-/** Generation of a member that has not joined. */
-export const UNKNOWN_GENERATION_ID = -1;
 /** Member id before the first JoinGroup. */
 export const UNKNOWN_MEMBER_ID = "";
 /** Authorized operations that the request did not ask for. */

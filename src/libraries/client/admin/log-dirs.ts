@@ -1,4 +1,8 @@
-import type { TopicPartition } from "../../../common/core/topic-partition.ts";
+import {
+  numbersByTopic,
+  nameOfPartition,
+  type TopicPartition,
+} from "../../../common/core/topic-partition.ts";
 import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   logDirsAndBucketRequest,
@@ -24,7 +28,6 @@ import { declareData, declareOptions } from "../options/options.ts";
 import { partitionFields, topicPartitions } from "../options/topic-partition.ts";
 import { valuesOf, type Outcome, type PartitionOutcome, partitionOutcome } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
-import { partitionSubject } from "./requests/repeats.ts";
 import { brokerIds, byBroker } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
@@ -169,7 +172,7 @@ export async function describeLogDirsAt(
   readonly stalls: StallReport | undefined;
   readonly settings: SettingsReport;
 }> {
-  const topics = partitions === undefined ? null : topicsOf(partitions);
+  const topics = partitions === undefined ? null : numbersByTopic(partitions);
   const body = { topics, ...wanted, damage: { wantsReport: includeDamage } };
   const response = await connection.request(describeLogDirsCall, body, bounds);
   throwOnError(response.errorCode, { broker: connection.where, api: "DescribeLogDirs" });
@@ -181,13 +184,6 @@ export async function describeLogDirsAt(
     stalls: stalls.isKnown ? stalls : undefined,
     settings,
   };
-}
-
-function topicsOf(partitions: readonly TopicPartition[]) {
-  return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
-    topic,
-    partitions: of.map(({ partition }) => partition),
-  }));
 }
 
 function logDirOf(wire: WireLogDir): LogDir {
@@ -241,7 +237,7 @@ export async function describeReplicaLogDirs(
     contextOf: ({ topic, partition }) => ({ api: "DescribeLogDirs", topic, partition }),
     brokerOf: ({ brokerId }) => brokerId,
     async ask(connection, items, settle) {
-      const body = { topics: topicsOf(items) };
+      const body = { topics: numbersByTopic(items) };
       const bounds = cluster.bounds(deadline);
       const response = await connection.request(describeLogDirsCall, body, bounds);
       throwOnError(response.errorCode, { broker: connection.where, api: "DescribeLogDirs" });
@@ -284,7 +280,7 @@ export async function alterReplicaLogDirs(
   const settled = await byBroker<ReplicaMove, undefined>({
     cluster,
     items: moves,
-    subjectOf: (move) => `${move.brokerId} ${partitionSubject(move)}`,
+    subjectOf: (move) => `${move.brokerId} ${nameOfPartition(move)}`,
     deadline,
     contextOf: ({ topic, partition }) => ({ api: "AlterReplicaLogDirs", topic, partition }),
     brokerOf: ({ brokerId }) => brokerId,
@@ -292,7 +288,7 @@ export async function alterReplicaLogDirs(
       const body = {
         dirs: [...Map.groupBy(items, ({ path }) => path)].map(([path, of]) => ({
           path,
-          topics: topicsOf(of).map(({ topic: name, partitions }) => ({ name, partitions })),
+          topics: numbersByTopic(of).map(({ topic: name, partitions }) => ({ name, partitions })),
         })),
       };
       const bounds = cluster.bounds(deadline);

@@ -1,4 +1,4 @@
-import type { TopicPartition } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   IsolationLevel,
@@ -26,7 +26,7 @@ import { declareData, declareOptions, oneField } from "../options/options.ts";
 import { describeTopics } from "./describe-topics.ts";
 import { partitionOutcome, type Outcome, type PartitionOutcome } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
-import { partitionSubject, withoutRepeats } from "./requests/repeats.ts";
+import { withoutRepeats } from "./requests/repeats.ts";
 import { brokerTimeoutMs, byLeader, callOptions, type Ask } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
@@ -155,7 +155,7 @@ export async function listOffsets(
   };
   // A request can have a partition once only.
   const results = await Promise.all(
-    withoutRepeats(queries, partitionSubject).map((items) =>
+    withoutRepeats(queries, nameOfPartition).map((items) =>
       byLeader<OffsetQuery, FoundOffset>(
         {
           cluster,
@@ -256,7 +256,7 @@ export async function deleteRecords(
   const settled = await byLeader<RecordsToDelete, DeletedRecords>({
     cluster,
     items: records,
-    subjectOf: partitionSubject,
+    subjectOf: nameOfPartition,
     deadline,
     contextOf: ({ topic, partition }) => ({ api: "DeleteRecords", topic, partition }),
     async ask(connection, items, settle) {

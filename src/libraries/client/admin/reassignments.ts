@@ -1,4 +1,8 @@
-import type { TopicPartition } from "../../../common/core/topic-partition.ts";
+import {
+  numbersByTopic,
+  nameOfPartition,
+  type TopicPartition,
+} from "../../../common/core/topic-partition.ts";
 import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ElectionType as ElectionTypeCode } from "../../../common/protocol/constants.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
@@ -27,7 +31,6 @@ import { flag, listOf, nullable, oneOf, whole } from "../options/kinds.ts";
 import { declareData, declareOptions } from "../options/options.ts";
 import { partitionOutcome, type PartitionOutcome, type Settled } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
-import { partitionSubject } from "./requests/repeats.ts";
 import { askController, brokerTimeoutMs, byController } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 
@@ -116,7 +119,7 @@ export async function electLeaders(
   const settled = await byController<TopicPartition, ElectedLeader>({
     cluster,
     items: partitions,
-    subjectOf: partitionSubject,
+    subjectOf: nameOfPartition,
     deadline,
     contextOf: ({ topic, partition }) => ({ api: "ElectLeaders", topic, partition }),
     async ask(connection, items, settle) {
@@ -151,14 +154,6 @@ function electionOf(
   return { value: undefined, error: brokerError(errorCode, { topic, partition }, detail) };
 }
 
-/** The partition numbers of each topic, as requests have them. */
-function numbersByTopic(partitions: readonly TopicPartition[]) {
-  return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
-    topic,
-    partitions: of.map(({ partition }) => partition),
-  }));
-}
-
 export async function alterPartitionReassignments(
   cluster: Cluster,
   reassignments: readonly Reassignment[],
@@ -173,7 +168,7 @@ export async function alterPartitionReassignments(
   const settled = await byController<Reassignment, undefined>({
     cluster,
     items: reassignments,
-    subjectOf: partitionSubject,
+    subjectOf: nameOfPartition,
     deadline,
     contextOf: ({ topic, partition }) => ({ api: "AlterPartitionReassignments", topic, partition }),
     async ask(connection, items, settle) {

@@ -1,4 +1,4 @@
-import type { TopicPartition } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { ApiKey } from "../../../common/protocol/apis.ts";
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from "../../../common/protocol/constants.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
@@ -33,7 +33,6 @@ import { duration, listOf, offset, oneOf, text, whole } from "../options/kinds.t
 import { declareOptions, unionOf } from "../options/options.ts";
 import { only, partitionOutcome, valueOf, type Outcome, type PartitionOutcome } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
-import { partitionSubject } from "./requests/repeats.ts";
 import {
   byBroker,
   byCoordinator,
@@ -294,7 +293,7 @@ export async function describeProducers(
   const route = {
     cluster,
     items: partitions,
-    subjectOf: partitionSubject,
+    subjectOf: nameOfPartition,
     deadline,
     contextOf,
     ask,

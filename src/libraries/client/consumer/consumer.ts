@@ -13,7 +13,7 @@ import {
 } from "../reading/consumer-arguments.ts";
 import { ConsumerRecord } from "../reading/consumer-record.ts";
 import { RecordIterator } from "../reading/record-iterator.ts";
-import { callBatchInSpan, callInSpan, isThenable } from "../reading/record-work.ts";
+import { callInSpan, isThenable } from "../reading/record-work.ts";
 import type { AnyRecord } from "../reading/topic-decoder.ts";
 import { asDecoded, type RecordOf, type TopicsToRead } from "../reading/topic-selection.ts";
 import type { ConsumeOptions, Position } from "./consumer-options.ts";
@@ -50,11 +50,11 @@ export interface Lag {
   readonly partitions: readonly PartitionLag[];
 }
 
-let coreOf: (consumer: Consumer) => ConsumerCore;
+let readCore: (consumer: Consumer) => ConsumerCore;
 
 /** For the tools that read ranges of partitions. */
-export function insideOf(consumer: Consumer): { readonly core: ConsumerCore } {
-  return { core: coreOf(consumer) };
+export function coreOf(consumer: Consumer): ConsumerCore {
+  return readCore(consumer);
 }
 
 /**
@@ -86,7 +86,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
   readonly #poller: Poller;
 
   static {
-    coreOf = (consumer) => consumer.#core;
+    readCore = (consumer) => consumer.#core;
     // `pipeline` takes an object with these methods for a stream. It would otherwise iterate, and so commit what its stages still hold.
     for (const name of ["on", "pipe", "readable", "readableStream"])
       Object.defineProperty(this.prototype, name, { value: refuseStream });
@@ -138,7 +138,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     const batches = new BatchIterator(this.#session, options, { hasSpans: false });
     for await (const batch of batches) {
       for (const records of batches.byPartition(batch))
-        await callBatchInSpan(this.#core, work, records as never[]);
+        await callInSpan(this.#core, work, records as never[]);
     }
   }
 

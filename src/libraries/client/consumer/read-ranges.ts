@@ -7,7 +7,7 @@ import { MIB } from "../options/kinds.ts";
 import type { ConsumerRecord } from "../reading/consumer-record.ts";
 import type { TopicsToRead } from "../reading/topic-selection.ts";
 import type { ConsumeOptions } from "./consumer-options.ts";
-import { Consumer, insideOf } from "./consumer.ts";
+import { Consumer, coreOf } from "./consumer.ts";
 
 /** A range whose last offsets have no records is closed after this time at the latest. */
 const POLL_MS = 50;
@@ -91,7 +91,7 @@ export async function* pollRanges<Range extends OffsetRange>(
   consumer: Consumer,
   options: RangeOptions<Range>,
 ): AsyncGenerator<ConsumerRecord[], void, undefined> {
-  const { core } = insideOf(consumer);
+  const core = coreOf(consumer);
   const { ranges = [], accepts, pollMs = POLL_MS } = options;
   const byName = new Map(ranges.map((one) => [topicPartitionName(one.topic, one.partition), one]));
   const newDeadline = (): Deadline => options.deadline ?? core.cluster.deadline(options);
@@ -136,7 +136,7 @@ async function pollWithin(
     deadline.check();
     return (await deadline.within(consumer.poll(pollMs, BATCH_LIMITS))) as ConsumerRecord[];
   } catch (thrown) {
-    const partitions = [...insideOf(consumer).core.partitions.values()];
+    const partitions = [...coreOf(consumer).partitions.values()];
     const open = partitions.filter(({ isFinished }) => !isFinished).map(({ name }) => name);
     const isTimeout = thrown instanceof KafkaError && thrown.code === "TIMED_OUT";
     if (!isTimeout || open.length === 0) throw thrown;

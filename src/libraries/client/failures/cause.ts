@@ -1,3 +1,5 @@
+import { isObject } from "../options/kinds.ts";
+
 /** Maximum length of a cause's message. */
 export const CAUSE_MESSAGE_LENGTH_MAX = 200;
 /** Maximum length of a cause's name. Java's class names are long. */
@@ -103,10 +105,6 @@ export function remedyIn(thrown: unknown): string | undefined {
 function innerErrorOf(error: unknown): unknown {
   if (error instanceof AggregateError) return error.cause ?? error.errors[0];
   return isObject(error) ? error["cause"] : undefined;
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null;
 }
 
 /** Replaces control characters, because terminals show the result. */

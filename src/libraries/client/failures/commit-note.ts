@@ -4,6 +4,7 @@
  * Version 0.3.0 knows only `{"partitionsAtStart":N}`, exactly so, and takes other metadata for that of a program. So a note with nothing
  * else keeps that form. A source topic's commits have more only while their partition fails.
  */
+import { isObject } from "../options/kinds.ts";
 import { asLine, CAUSE_MESSAGE_LENGTH_MAX, CAUSE_NAME_LENGTH_MAX } from "./cause.ts";
 
 /** The oldest record of a partition whose handler has thrown, and that is not done. */
@@ -117,10 +118,6 @@ function parseObject(text: string): Readonly<Record<string, unknown>> | undefine
   } catch {
     return undefined;
   }
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null;
 }
 
 function isCount(value: unknown): value is number {

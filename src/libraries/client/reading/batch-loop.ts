@@ -1,10 +1,11 @@
-import { activeTracing, type ProcessSpan } from "../diagnostics/open-telemetry.ts";
+import type { ProcessSpan } from "../diagnostics/open-telemetry.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
 import { bytes, count, duration } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 import type { RecordLoop } from "./reading-core.ts";
 import { RecordTaker, type LoopOwner, type TakenFrom } from "./record-taker.ts";
+import { startSpan } from "./record-work.ts";
 
 export const batchesOptions = declareOptions({
   /** The maximum number of records in one batch. Default 500. */
@@ -46,8 +47,6 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
   /** Calls of `next` run one after the other. */
   #tail: Promise<unknown> = Promise.resolve();
   #span: ProcessSpan | undefined;
-  /** An error that comes after the records of this batch: the next call throws it. */
-  #failure: { readonly thrown: unknown } | undefined;
 
   /** `hasSpans` is false if the caller starts a span for each batch. */
   constructor(owner: LoopOwner<P, R>, options: BatchesOptions, { hasSpans = true } = {}) {
@@ -114,7 +113,7 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
   async #next(): Promise<IteratorResult<R[], undefined>> {
     if (this.#hasBatch) this.#finishBatch();
     if (!this.isOpen) return DONE;
-    this.#throwFailure();
+    this.taker.throwDeferred();
     if (!this.#hasBegun) await this.taker.begin(this);
     this.#hasBegun = true;
     this.taker.check(this);
@@ -130,7 +129,7 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
       return DONE;
     }
     this.#hasBatch = true;
-    if (this.#hasSpans) this.#startSpan(batch);
+    if (this.#hasSpans) this.#span = startSpan(this.owner.core, batch);
     return { done: false, value: batch };
   }
 
@@ -153,11 +152,11 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
         const count = this.#putAvailable(1);
         if (this.#hasSpace(count) && this.#withinMs > 0) await this.#putWithin(count);
       } catch (thrown) {
-        this.#failure = { thrown };
+        this.taker.defer(thrown);
       }
       const batch = this.gathered();
       if (batch.length > 0 || !this.isOpen) return batch;
-      this.#throwFailure();
+      this.taker.throwDeferred();
     }
   }
 
@@ -192,21 +191,6 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
       this.#put(record);
       count = this.#putAvailable(count + 1);
     }
-  }
-
-  #throwFailure(): void {
-    const failure = this.#failure;
-    if (failure === undefined) return;
-    this.#failure = undefined;
-    throw failure.thrown;
-  }
-
-  #startSpan(batch: readonly R[]): void {
-    const tracing = activeTracing(this.owner.core.cluster);
-    if (tracing === undefined) return;
-    const { cluster, options } = this.owner.core;
-    const { clientId } = cluster;
-    this.#span = tracing.startProcessBatch(batch, { clientId, group: options.group });
   }
 
   #endSpan(): void {

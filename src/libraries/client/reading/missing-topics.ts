@@ -35,3 +35,27 @@ function missingNames(topics: readonly TopicMetadata[]): string[] {
     errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && name !== null ? name : [],
   );
 }
+
+interface PatternReader {
+  readonly cluster: Cluster;
+  readonly options: { readonly group: string | undefined };
+  readonly selection: TopicSelection;
+  readonly deadLetter: string | undefined;
+  readonly closing: AbortSignal;
+}
+
+/** The same for the pattern of a worker. Its dead letter topic is no match. Never rejects. */
+export async function warnIfNothingMatches(core: PatternReader): Promise<void> {
+  const { cluster, options, selection, deadLetter, closing: signal } = core;
+  if (selection.names !== undefined) return;
+  const topics = await cluster.metadataOf(null, { signal }).catch(() => undefined);
+  const hasMatch = topics?.some(
+    ({ name, isInternal }) =>
+      name !== null && name !== deadLetter && selection.includes(name, isInternal),
+  );
+  if (hasMatch !== false) return;
+  cluster.logger.warn("no topic matches the pattern of a worker, so it waits for one", {
+    group: options.group,
+    remedy: "Check the pattern, and that the user may read the topics.",
+  });
+}

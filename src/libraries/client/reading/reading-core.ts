@@ -158,17 +158,24 @@ export abstract class ReadingCore<P> {
 
   /** Resolves when the program has processed its records, at the latest after the time. */
   drained(drainMs: number): Promise<void> {
-    if (drainMs <= 0 || this.loop?.isAtWork !== true) return Promise.resolve();
+    return this.untilProgress(() => drainMs <= 0 || !this.#isBusy, drainMs);
+  }
+
+  /** Resolves when processed records have made the condition true, at the latest after the time or the signal. */
+  untilProgress(isDone: () => boolean, timeoutMs: number, signal?: AbortSignal): Promise<void> {
+    if (isDone() || signal?.aborted === true) return Promise.resolve();
     return new Promise((resolve) => {
       const done = (): void => {
         timer.cancel();
         stop();
+        signal?.removeEventListener("abort", done);
         resolve();
       };
-      const timer = this.cluster.platform.clock.setTimer(drainMs, done);
+      const timer = this.cluster.platform.clock.setTimer(timeoutMs, done);
       const stop = this.onProgress(() => {
-        if (!this.#isBusy) done();
+        if (isDone()) done();
       });
+      signal?.addEventListener("abort", done);
     });
   }
 

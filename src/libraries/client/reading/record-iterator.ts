@@ -1,8 +1,9 @@
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
-import { activeTracing, type ProcessSpan, type Tracing } from "../diagnostics/open-telemetry.ts";
+import type { ProcessSpan } from "../diagnostics/open-telemetry.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 import { RecordTaker, type LoopOwner, type TakenFrom } from "./record-taker.ts";
 import type { RecordLoop } from "./reading-core.ts";
+import { startSpan } from "./record-work.ts";
 
 const DONE: IteratorReturnResult<undefined> = { done: true, value: undefined };
 
@@ -25,7 +26,7 @@ export class RecordIterator<P extends TakenFrom & TopicPartition, R extends Cons
   /** Calls of `next` that wait for an earlier one. */
   #busy = 0;
   #tail: Promise<unknown> = Promise.resolve();
-  #tracing: Tracing | undefined;
+  #isTraced = false;
   #span: ProcessSpan | undefined;
 
   /** `hasSpans` is false if the caller starts a span for each record. */
@@ -73,7 +74,7 @@ export class RecordIterator<P extends TakenFrom & TopicPartition, R extends Cons
       const record = this.#isOpen ? this.#taker.takeNow() : undefined;
       if (record === undefined) return this.#nextInTurn();
       this.#hold(record);
-      if (this.#tracing !== undefined) this.#startSpan(record);
+      if (this.#isTraced) this.#span = startSpan(this.#owner.core, record);
       return Promise.resolve({ done: false, value: record });
     } catch (thrown) {
       this.#fail();
@@ -133,8 +134,8 @@ export class RecordIterator<P extends TakenFrom & TopicPartition, R extends Cons
       if (record === undefined) return await this.#end();
       this.#taker.acknowledge(this);
       this.#hold(record);
-      if (this.#hasSpans) this.#tracing = activeTracing(this.#owner.core.cluster);
-      if (this.#tracing !== undefined) this.#startSpan(record);
+      if (this.#hasSpans) this.#span = startSpan(this.#owner.core, record);
+      this.#isTraced = this.#span !== undefined;
       return { done: false, value: record };
     } catch (thrown) {
       this.#fail();
@@ -157,14 +158,6 @@ export class RecordIterator<P extends TakenFrom & TopicPartition, R extends Cons
     await this.#owner.finish();
     this.#owner.ended?.();
     return DONE;
-  }
-
-  #startSpan(record: R): void {
-    const { core } = this.#owner;
-    const { topic, partition, offset, headers, keyBytes: key, valueBytes } = record;
-    const details = { topic, partition, offset, headers, key, tombstone: valueBytes === null };
-    const { clientId } = core.cluster;
-    this.#span = this.#tracing?.startProcess(details, { clientId, group: core.options.group });
   }
 
   #endSpan(): void {

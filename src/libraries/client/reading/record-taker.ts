@@ -50,6 +50,7 @@ export interface RecordSource<P, R> extends ReadingCore<P>, Partial<Rereader<P>>
 export interface LoopOwner<P, R> {
   readonly core: RecordSource<P, R>;
   readonly decoding: {
+    readonly pendingCopies?: ReadonlyMap<ConsumerRecord, Promise<unknown>>;
     /** Whether the program gets the record. */
     decode(from: P, record: R): boolean | Promise<boolean>;
   };
@@ -83,6 +84,7 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
   #given: P | undefined;
   #givenOffset = -1;
   #isInterrupted = false;
+  #deferred: { readonly thrown: unknown } | undefined;
   /** Set if the loop runs in the function of a transaction. */
   #reads: TransactionReads | undefined;
   /** Whether another loop has taken over. */
@@ -139,9 +141,10 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
     throw takenOverError();
   }
 
-  /** The record for which later records wait. Its promise may have settled. */
-  get late(): { readonly record: R; readonly isWanted: Promise<boolean> } | undefined {
-    return this.#late;
+  /** The records that were given to an asynchronous codec, and have not reached the program. A promise may have settled. */
+  get decodings(): ReadonlyMap<ConsumerRecord, Promise<unknown>> {
+    const all = new Map(this.#decoding.pendingCopies);
+    return this.#late === undefined ? all : all.set(this.#late.record, this.#late.isWanted);
   }
 
   /** The first offset of a partition that has not reached the program. */
@@ -221,6 +224,17 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
   acknowledge(loop: RecordLoop<P>): void {
     this.check(loop);
     this.#given = undefined;
+  }
+
+  /** Keeps an error that comes after the records of a batch, until {@link throwDeferred}. */
+  defer(thrown: unknown): void {
+    this.#deferred = { thrown };
+  }
+
+  throwDeferred(): void {
+    const deferred = this.#deferred;
+    this.#deferred = undefined;
+    if (deferred !== undefined) throw deferred.thrown;
   }
 
   /** Makes {@link take} return without a record until {@link endInterruption}. */

@@ -2,41 +2,35 @@ import { activeTracing, type ProcessSpan } from "../diagnostics/open-telemetry.t
 import type { ConsumerRecord } from "./consumer-record.ts";
 import type { RecordSource } from "./record-taker.ts";
 
-/** The function that `forEach` calls for each record. */
-export type RecordWork<R> = (record: R) => unknown;
+type Reader = Pick<RecordSource<unknown, unknown>, "cluster" | "options">;
 
-/** Calls the function, in a span if OpenTelemetry is active. */
-export function callInSpan<R extends ConsumerRecord>(
-  core: Pick<RecordSource<unknown, R>, "cluster" | "options">,
-  work: RecordWork<R>,
-  record: R,
-): unknown {
-  const tracing = activeTracing(core.cluster);
-  if (tracing === undefined) return work(record);
-  const { topic, partition, offset, headers, keyBytes: key, valueBytes } = record;
-  const span = tracing.startProcess(
-    { topic, partition, offset, headers, key, tombstone: valueBytes === null },
-    { clientId: core.cluster.clientId, group: core.options.group },
-  );
-  return span.run(() => workIn(span, work, record));
+/** Starts the span of a record or a batch, if OpenTelemetry is active. */
+export function startSpan(
+  { cluster, options }: Reader,
+  given: ConsumerRecord | ConsumerRecord[],
+): ProcessSpan | undefined {
+  const tracing = activeTracing(cluster);
+  if (tracing === undefined) return undefined;
+  const consumer = { clientId: cluster.clientId, group: options.group };
+  if (Array.isArray(given)) return tracing.startProcessBatch(given, consumer);
+  const { topic, partition, offset, headers, keyBytes: key, valueBytes } = given;
+  const details = { topic, partition, offset, headers, key, tombstone: valueBytes === null };
+  return tracing.startProcess(details, consumer);
 }
 
-/** The same for the function of `forEachBatch`. */
-export function callBatchInSpan<R extends ConsumerRecord>(
-  core: Pick<RecordSource<unknown, R>, "cluster" | "options">,
-  work: RecordWork<R[]>,
-  batch: R[],
+/** Calls the program's function, in a span if OpenTelemetry is active. */
+export function callInSpan<G extends ConsumerRecord | ConsumerRecord[]>(
+  core: Reader,
+  work: (given: G) => unknown,
+  given: G,
 ): unknown {
-  const tracing = activeTracing(core.cluster);
-  if (tracing === undefined) return work(batch);
-  const { clientId } = core.cluster;
-  const span = tracing.startProcessBatch(batch, { clientId, group: core.options.group });
-  return span.run(() => workIn(span, work, batch));
+  const span = startSpan(core, given);
+  return span === undefined ? work(given) : span.run(() => workIn(span, work, given));
 }
 
-async function workIn<R>(span: ProcessSpan, work: RecordWork<R>, record: R): Promise<void> {
+async function workIn<G>(span: ProcessSpan, work: (given: G) => unknown, given: G): Promise<void> {
   try {
-    await work(record);
+    await work(given);
     span.end();
   } catch (thrown) {
     span.end(thrown);

@@ -6,6 +6,7 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import type { JsonObject } from "../../../common/schemas/json-text.ts";
 import { hasToJson, unwrapped } from "../../../common/schemas/plain-value.ts";
 import { pathText, SchemaProblem } from "../../../common/schemas/schema-problem.ts";
+import { isObject } from "../options/kinds.ts";
 import { afterward } from "./json-validation.ts";
 
 type Validate = StandardSchemaV1.Props["validate"];
@@ -97,8 +98,8 @@ export function losesField(value: unknown, output: unknown): boolean {
 
 /** A quick check for the usual case: plain data, of which the schema has returned each field. */
 function isCopied(value: unknown, output: unknown, depth: number): boolean {
-  if (value === output || !isCompound(value)) return true;
-  if (!isCompound(output) || depth > DEPTH_MAX) return false;
+  if (value === output || !isObject(value)) return true;
+  if (!isObject(output) || depth > DEPTH_MAX) return false;
   if (Array.isArray(value)) {
     if (!Array.isArray(output) || output.length !== value.length) return false;
     for (let at = 0; at < value.length; at++)
@@ -109,17 +110,17 @@ function isCopied(value: unknown, output: unknown, depth: number): boolean {
   for (const name in value) {
     const field = (value as JsonObject)[name];
     const copy = (output as JsonObject)[name];
-    if (field !== copy && !(isCompound(field) && isCopied(field, copy, depth + 1))) return false;
+    if (field !== copy && !(isObject(field) && isCopied(field, copy, depth + 1))) return false;
   }
   return true;
 }
 
 /** The path of a written field that `output` lacks, and that the schema has not used. */
 function lostField(value: unknown, output: unknown, depth: number, use?: Use): Path | undefined {
-  if (value === output || !isCompound(value) || depth > DEPTH_MAX || use?.passed.has(value))
+  if (value === output || !isObject(value) || depth > DEPTH_MAX || use?.passed.has(value))
     return undefined;
   const written = writtenFields(value);
-  const kept = isCompound(output) ? contentOf(output) : {};
+  const kept = isObject(output) ? contentOf(output) : {};
   const isArray = Array.isArray(written);
   for (const name of isArray ? written.keys() : Object.keys(written)) {
     const field = (written as JsonObject)[name];
@@ -139,7 +140,7 @@ function isUnread(value: object, output: unknown, name: string | number, use: Us
   const reads = use.reads.get(value);
   if (Array.isArray(value) && !Array.isArray(output)) return false;
   if (reads !== undefined) return !reads.has(String(name));
-  return isCompound(output) && output.constructor === Object && Object.keys(output).length === 0;
+  return isObject(output) && output.constructor === Object && Object.keys(output).length === 0;
 }
 
 /** The opposite mistake: the schema has checked a getter, which JSON leaves out. */
@@ -170,7 +171,7 @@ function refuseUndeclared(strict: StandardSchemaV1, value: unknown): void | Prom
 }
 
 function withoutUnwritten(value: unknown, depth: number): unknown {
-  if (!isCompound(value) || depth > DEPTH_MAX) return value;
+  if (!isObject(value) || depth > DEPTH_MAX) return value;
   if (Array.isArray(value)) return value.map((item) => withoutUnwritten(item, depth + 1));
   if (!isOrdinary(value)) return value;
   const fields = Object.entries(writtenFields(value))
@@ -191,7 +192,7 @@ function ignored(path: Path, loose: string): SchemaProblem {
 
 /** Wraps a value so that `use` learns what is read of it. Objects at the path `disguised`, with any indexes, become functions. */
 function watched(value: unknown, use: Use, disguised: Path | undefined): unknown {
-  if (!isCompound(value)) return value;
+  if (!isObject(value)) return value;
   const [step, ...rest] = disguised ?? [];
   const inner = (item: unknown, name: unknown): unknown =>
     watched(item, use, step === name || typeof step === "number" ? rest : undefined);
@@ -229,15 +230,15 @@ export function unlessThrown<T>(
 function objectsIn(root: unknown, originals: Map<unknown, unknown>): Set<unknown> {
   const found = new Set([root]);
   for (const one of found) {
-    if (!isCompound(one) || originals.has(one)) continue;
-    for (const inner of Object.values(contentOf(one))) if (isCompound(inner)) found.add(inner);
+    if (!isObject(one) || originals.has(one)) continue;
+    for (const inner of Object.values(contentOf(one))) if (isObject(inner)) found.add(inner);
   }
   return found;
 }
 
 function writtenFields(value: object): object {
   const json = hasToJson(value) ? unwrapped(value) : value;
-  return isCompound(json) ? contentOf(json) : {};
+  return isObject(json) ? contentOf(json) : {};
 }
 
 function contentOf(value: object): object {
@@ -245,10 +246,6 @@ function contentOf(value: object): object {
   if (ArrayBuffer.isView(value) || JSON.isRawJSON(value)) return {};
   if (value instanceof Map) return Object.fromEntries(value);
   return value instanceof Set ? [...value] : value;
-}
-
-function isCompound(value: unknown): value is object {
-  return typeof value === "object" && value !== null;
 }
 
 function isOrdinary(value: object): boolean {

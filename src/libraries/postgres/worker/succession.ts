@@ -3,7 +3,7 @@ import type { GroupOffset } from "../../client/admin/group-offsets.ts";
 import { valuesOf } from "../../client/admin/outcome.ts";
 import { isKafkaError } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
-import { hasWorker } from "../../client/worker/topic-warnings.ts";
+import { hasWorker } from "../../client/worker/running-workers.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { OutboxError } from "../outbox-error.ts";
 import type { GroupRows } from "./group-rows.ts";

@@ -2,7 +2,7 @@ import { assignReplicasToDirs } from "../../controller/decisions/assign-replicas
 import { supports } from "../../metadata/features.ts";
 import { isDirectoryFull, isDirectoryOnline } from "../../controller/rules/election-rules.ts";
 import { isActive } from "../../controller/rules/decision.ts";
-import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { DIRECTORY_LOST, fullDirectoryId, type Uuid } from "../../../common/core/uuid.ts";
 import type { PartitionImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
@@ -102,7 +102,7 @@ export class DirectoryAssignments {
   }
 
   remove(replica: TopicPartition): void {
-    this.#waiting.delete(nameOf(replica));
+    this.#waiting.delete(nameOfPartition(replica));
   }
 
   /** Whether the controller has yet to confirm that a replica is lost. */
@@ -152,7 +152,7 @@ export class DirectoryAssignments {
     if (this.#hasWarnedOfEmpty) return;
     this.#hasWarnedOfEmpty = true;
     this.#options.logger.warn(
-      `this broker has lost the directory of partitions without a leader, such as ${nameOf(replica)}, and does not offer ` +
+      `this broker has lost the directory of partitions without a leader, such as ${nameOfPartition(replica)}, and does not offer ` +
         "to lead them. A controller of Moldau elects another replica. With a controller of Apache Kafka, start the other " +
         'replicas and run "kafka-leader-election --election-type unclean"',
     );
@@ -167,7 +167,7 @@ export class DirectoryAssignments {
   }
 
   #report(replica: Replica, id: Uuid): void {
-    this.#waiting.set(nameOf(replica), [replica, id]);
+    this.#waiting.set(nameOfPartition(replica), [replica, id]);
     if (this.#isSending || this.#isClosed) return;
     this.#isSending = true;
     // With the other replicas of the same change.
@@ -192,7 +192,7 @@ export class DirectoryAssignments {
         this.#failures = 0;
         for (const assignment of sent) {
           // A report that was renewed meanwhile is sent again, because a late copy of an older one may have undone it.
-          const name = nameOf(assignment[0]);
+          const name = nameOfPartition(assignment[0]);
           if (this.#waiting.get(name) === assignment) this.#waiting.delete(name);
         }
         this.#reportRefusals(directories);
@@ -227,10 +227,6 @@ export class DirectoryAssignments {
  */
 function withNewestIsr(state: PartitionImage, { state: own }: Partition): PartitionImage {
   return own.partitionEpoch > state.partitionEpoch ? { ...state, isr: own.isr } : state;
-}
-
-function nameOf({ topic, partition }: TopicPartition): string {
-  return topicPartitionName(topic, partition);
 }
 
 function directoriesOf(

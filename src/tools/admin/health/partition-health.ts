@@ -1,5 +1,5 @@
 import { countText } from "../../../common/core/quantity-text.ts";
-import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { PartitionDescription } from "../../../libraries/client/admin/describe-topics.ts";
 import { isDown } from "./broker-health.ts";
 import type { ClusterFacts } from "./cluster-facts.ts";
@@ -35,7 +35,7 @@ export function partitionsHealth(facts: ClusterFacts): HealthCheck[] {
   return [
     leadersHealth(all, down),
     behind.length > 0 ? replicasBehind(behind, down) : replicasInSync(all, down, facts),
-    ...balanceHealth(all.filter((partition) => !moving.has(nameOf(partition)))),
+    ...balanceHealth(all.filter((partition) => !moving.has(nameOfPartition(partition)))),
     // A new replica counts for min.insync.replicas from the start of its copy.
     ...writesHealth(all.filter(isBehind), facts),
   ];
@@ -43,9 +43,9 @@ export function partitionsHealth(facts: ClusterFacts): HealthCheck[] {
 
 /** Leaves out the replicas that moves are adding, because the partition is as safe without them as it was before. */
 function withoutCopies(all: readonly Partition[], { moves = [] }: ClusterFacts): Partition[] {
-  const adding = new Map(moves.map((move) => [nameOf(move), move.addingReplicas]));
+  const adding = new Map(moves.map((move) => [nameOfPartition(move), move.addingReplicas]));
   return all.map((partition) => {
-    const added = adding.get(nameOf(partition));
+    const added = adding.get(nameOfPartition(partition));
     if (added === undefined) return partition;
     return { ...partition, replicas: partition.replicas.filter((id) => !added.includes(id)) };
   });
@@ -169,12 +169,8 @@ function outOfSync({ replicas, isr }: Partition): number[] {
   return replicas.filter((id) => !isr.includes(id));
 }
 
-function nameOf({ topic, partition }: TopicPartition): string {
-  return topicPartitionName(topic, partition);
-}
-
 function namesOf(partitions: readonly TopicPartition[]): string[] {
-  return partitions.map(nameOf);
+  return partitions.map(nameOfPartition);
 }
 
 /** The topics of users come before internal ones. */

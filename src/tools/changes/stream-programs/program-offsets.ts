@@ -4,7 +4,7 @@ import type { OffsetTarget, WantedOffset } from "../groups/offset-moves.ts";
 import { valueOf } from "../../../libraries/client/admin/outcome.ts";
 import type { FoundProgram } from "../../../libraries/client/admin/stream-programs/find-programs.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition } from "../../../common/core/topic-partition.ts";
 
 interface Wishes {
   readonly committed: readonly PartitionOffset[];
@@ -23,8 +23,8 @@ export async function programTargets(
   { sources, tableSources }: FoundProgram,
   { committed, named, target = { kind: "current" } }: Wishes,
 ): Promise<WantedOffset[]> {
-  const given = new Map(named.map((one) => [keyOf(one), one.target]));
-  const begun = new Set(committed.map(keyOf));
+  const given = new Map(named.map((one) => [nameOfPartition(one), one.target]));
+  const begun = new Set(committed.map(nameOfPartition));
   const described = sources.length === 0 ? [] : await describeTopics(cluster, sources);
   return described
     .filter(({ error }) => error?.code !== "UNKNOWN_TOPIC_OR_PARTITION")
@@ -33,15 +33,15 @@ export async function programTargets(
     )
     .map((place): WantedOffset => {
       const wanted =
-        given.get(keyOf(place)) ?? (tableSources.includes(place.topic) ? EARLIEST : target);
+        given.get(nameOfPartition(place)) ??
+        (tableSources.includes(place.topic) ? EARLIEST : target);
       // A program reads a partition without an offset from the beginning.
       const isRelative = wanted.kind === "current" || wanted.kind === "shift";
-      return { ...place, target: isRelative && !begun.has(keyOf(place)) ? EARLIEST : wanted };
+      return {
+        ...place,
+        target: isRelative && !begun.has(nameOfPartition(place)) ? EARLIEST : wanted,
+      };
     });
 }
 
 const EARLIEST: OffsetTarget = { kind: "earliest" };
-
-function keyOf({ topic, partition }: TopicPartition): string {
-  return topicPartitionName(topic, partition);
-}

@@ -4,7 +4,7 @@ import { isInternalTopic } from "../../admin/names/internal-topics.ts";
 import { findTopicOwners } from "../../admin/stream-programs/topic-owners.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { ConsumeOptions } from "../../../libraries/client/consumer/consumer-options.ts";
-import { Consumer, insideOf } from "../../../libraries/client/consumer/consumer.ts";
+import { Consumer, coreOf } from "../../../libraries/client/consumer/consumer.ts";
 import {
   FETCH_WAIT_NEAR_END_MS,
   pollRanges,
@@ -98,8 +98,7 @@ export async function read(from: ReadingFrom, sink: RecordSink): Promise<string[
       { rules: rulesOf(reading, selected) },
     );
     if (unavailable.length === 0) await begun(consumer, signal);
-    else if (reading.group === undefined)
-      insideOf(consumer).core.add(unavailable, startOf(reading.from));
+    else if (reading.group === undefined) coreOf(consumer).add(unavailable, startOf(reading.from));
     const source = { ...from, reading: { ...reading, choice }, consumer, selected };
     const { notes, isCutShort } = await passRecords(source, sink);
     return isCutShort ? notes : [...notes, ...endNotes(source, request)];
@@ -120,7 +119,7 @@ async function passRecords(
   const { terminal, cluster, consumer, selected, reading, signal } = source;
   const { choice, limits } = reading;
   const { clock } = cluster.platform;
-  const { core } = insideOf(consumer);
+  const core = coreOf(consumer);
   const mode = reading.group === undefined ? "none" : reading.commits;
   if (mode === "all" && !signal.aborted) await commitPositions(consumer);
   const commits = mode === "none" ? undefined : new GroupCommits(consumer, clock);
@@ -192,7 +191,7 @@ function lossOf({ consumer, selected, reading }: Source): Problem | undefined {
 /** Says what a reading lacks that has reached its end, or has been idle for too long. */
 function endNotes({ consumer, selected, reading }: Source, request: RangeRequest): string[] {
   if ((reading.group ?? reading.previewedGroup) !== undefined) return [];
-  const { core } = insideOf(consumer);
+  const core = coreOf(consumer);
   const own = selected.ranges.filter(
     ({ topic, partition }) => core.find(topic, partition) !== undefined,
   );

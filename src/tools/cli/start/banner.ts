@@ -1,3 +1,4 @@
+import { addressText } from "../../../common/wire/address.ts";
 import { paintFor, type Streams } from "../terminal/terminal.ts";
 
 /** Facts about a running node, for the banner, the log and the ready file. */
@@ -42,18 +43,18 @@ export function banner(terminal: Streams, facts: NodeFacts): string {
   // A client file has an address too, which may be that of the original if this node is a copy.
   const usual = isLocal(first.host) && first.port === 9092 && facts.clientConfig === undefined;
   const login = facts.clientConfig === undefined ? "" : ` --command-config ${facts.clientConfig}`;
-  const where = `${usual ? "" : ` -b ${addressOf(first)}`}${login}`;
+  const where = `${usual ? "" : ` -b ${addressText(first)}`}${login}`;
   const command = commandOf(terminal);
   const data = facts.isTemporary ? "deleted when it stops" : facts.dataDirectories.join(", ");
   const addresses = facts.bootstrap.map((address, index) =>
-    line(index === 0 ? "clients" : "", paint.cyan(addressOf(address)), reachNote(address.host)),
+    line(index === 0 ? "clients" : "", paint.cyan(addressText(address)), reachNote(address.host)),
   );
   const nodes =
     facts.nodes === undefined
       ? `node ${facts.nodeId}`
       : `nodes ${facts.nodes.map(({ id }) => id).join(", ")}`;
   const quorum = (facts.controllers ?? []).map((address) =>
-    line("listens", paint.cyan(addressOf(address)), "for brokers and other controllers"),
+    line("listens", paint.cyan(addressText(address)), "for brokers and other controllers"),
   );
   const next = [
     line("try", `echo hello | ${command} produce greetings${where} --create`),
@@ -100,8 +101,4 @@ function isLocal(host: string): boolean {
 
 function reachNote(host: string): string {
   return isLocal(host) ? "from this machine" : "from machines that resolve this name";
-}
-
-function addressOf({ host, port }: { readonly host: string; readonly port: number }): string {
-  return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }

@@ -1,9 +1,8 @@
-import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { BrokerConnection } from "../../../../common/wire/connection.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { partitionOutcome, type PartitionOutcome } from "../outcome.ts";
 import { PartitionIndex } from "./partition-index.ts";
-import { partitionSubject } from "./repeats.ts";
 import { byCoordinator } from "./routes.ts";
 import { resultOf } from "./settle.ts";
 
@@ -38,7 +37,7 @@ export async function changeGroupOffsets<Item extends TopicPartition>(
     items,
     deadline,
     keyOf: () => group,
-    subjectOf: partitionSubject,
+    subjectOf: nameOfPartition,
     contextOf: ({ topic, partition }) => ({ api, group, topic, partition }),
     async ask(connection, pending, settle) {
       const byTopic = [...Map.groupBy(pending, ({ topic }) => topic)];

@@ -1,8 +1,3 @@
-import {
-  topicPartitionName,
-  type TopicPartition,
-} from "../../../../common/core/topic-partition.ts";
-
 /** Divides items into lists in which no subject repeats. List n has the nth item of each subject. */
 export function withoutRepeats<Item>(
   items: readonly Item[],
@@ -17,9 +12,4 @@ export function withoutRepeats<Item>(
     (lists[index] ??= []).push(item);
   }
   return lists;
-}
-
-/** The subject of an item whose result a response names by topic and partition. */
-export function partitionSubject({ topic, partition }: TopicPartition): string {
-  return topicPartitionName(topic, partition);
 }

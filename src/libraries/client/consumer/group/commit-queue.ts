@@ -1,8 +1,5 @@
 import { messageOf } from "../../../../common/core/errors.ts";
-import {
-  topicPartitionName,
-  type TopicPartition,
-} from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import { ZERO_UUID, type Uuid } from "../../../../common/core/uuid.ts";
 import type { Timer } from "../../../../common/platform/clock.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
@@ -82,7 +79,7 @@ export class CommitQueue {
       offsets.map((given) => ({
         ...given,
         ...history
-          .find(nameOf(given))
+          .find(nameOfPartition(given))
           ?.identify(given, this.#core.find(given.topic, given.partition)?.position),
       })),
     );
@@ -199,7 +196,7 @@ export class CommitQueue {
     if (partitions.length === 0 || membership === undefined) return;
     const deadline = cluster.deadline({ timeoutMs: RENEWAL_FETCH_MS });
     const fetched = await membership.fetchCommitted(partitions, deadline);
-    const byName = new Map(fetched.map((offset) => [nameOf(offset), offset]));
+    const byName = new Map(fetched.map((offset) => [nameOfPartition(offset), offset]));
     const updates = partitions.flatMap((partition) => {
       if (!this.#exists(partition)) return [];
       const stored: StoredCommit =
@@ -286,8 +283,8 @@ export class CommitQueue {
     } catch (thrown) {
       // Offsets of partitions without an error were stored.
       if (thrown instanceof OffsetCommitError) {
-        const failed = new Set(thrown.failures.map(nameOf));
-        this.#stored(offsets.filter((offset) => !failed.has(nameOf(offset))));
+        const failed = new Set(thrown.failures.map(nameOfPartition));
+        this.#stored(offsets.filter((offset) => !failed.has(nameOfPartition(offset))));
       }
       throw thrown;
     } finally {
@@ -312,7 +309,7 @@ export class CommitQueue {
   #withStarts(offsets: readonly OffsetToCommit[]): readonly OffsetToCommit[] {
     const unsaved = [...this.#core.partitions.values()].filter(lacksStart);
     if (unsaved.length === 0) return offsets;
-    const names = new Set(offsets.map(nameOf));
+    const names = new Set(offsets.map(nameOfPartition));
     return [...offsets, ...this.#startsOf(unsaved.filter(({ name }) => !names.has(name)))];
   }
 
@@ -351,7 +348,7 @@ export class CommitQueue {
       try {
         const offsets = await this.#offsetsToRenew(membership, due);
         if (offsets.length > 0) await membership.commit(offsets, deadlineOf());
-        const renewed = new Map(offsets.map((offset) => [nameOf(offset), offset]));
+        const renewed = new Map(offsets.map((offset) => [nameOfPartition(offset), offset]));
         for (const partition of due.filter(({ name }) => renewed.has(name))) {
           partition.reads.lastCommit = renewed.get(partition.name);
           partition.progress.renewed(this.#nowMs());
@@ -376,7 +373,7 @@ export class CommitQueue {
     const { cluster } = this.#core;
     const deadline = cluster.deadline({ timeoutMs: RENEWAL_FETCH_MS });
     const fetched = await membership.fetchCommitted(partitions, deadline);
-    const byName = new Map(fetched.map((offset) => [nameOf(offset), offset]));
+    const byName = new Map(fetched.map((offset) => [nameOfPartition(offset), offset]));
     for (const { name, progress } of partitions) {
       if (progress.startReplaces(byName.get(name)?.offset)) byName.delete(name);
     }
@@ -440,8 +437,4 @@ function lostCommitOf(assigned: AssignedPartition): OffsetToCommit | undefined {
   const last = reads.lastCommit;
   const isValid = progress.start === undefined && last?.topicId === topicId && last.offset >= 0;
   return isValid ? { ...last, topic, partition } : undefined;
-}
-
-function nameOf({ topic, partition }: TopicPartition): string {
-  return topicPartitionName(topic, partition);
 }

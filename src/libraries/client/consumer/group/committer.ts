@@ -1,8 +1,5 @@
 import { messageOf } from "../../../../common/core/errors.ts";
-import {
-  topicPartitionName,
-  type TopicPartition,
-} from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { Timer } from "../../../../common/platform/clock.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
@@ -78,13 +75,14 @@ export class Committer {
     await this.queue.commit(() => {
       // Throws for a partition that this member never owned, which is a mistake of the program.
       for (const offset of offsets) {
-        if (this.#core.history.find(nameOf(offset)) === undefined) this.#core.assigned(offset);
+        if (this.#core.history.find(nameOfPartition(offset)) === undefined)
+          this.#core.assigned(offset);
       }
       const owned = offsets.filter(
         (offset, index) => this.#isOwned(offset) && before[index]?.isGone !== true,
       );
       if (owned.length < offsets.length) {
-        const left = offsets.filter((offset) => !owned.includes(offset)).map(nameOf);
+        const left = offsets.filter((offset) => !owned.includes(offset)).map(nameOfPartition);
         const { logger } = this.#core.cluster;
         logger.info("offsets of partitions that other members own were not committed", { left });
       }
@@ -170,8 +168,4 @@ export class Committer {
       this.#core.fail(thrown);
     }
   }
-}
-
-function nameOf({ topic, partition }: TopicPartition): string {
-  return topicPartitionName(topic, partition);
 }

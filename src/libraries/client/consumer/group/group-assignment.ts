@@ -1,8 +1,5 @@
 import { messageOf } from "../../../../common/core/errors.ts";
-import {
-  topicPartitionName,
-  type TopicPartition,
-} from "../../../../common/core/topic-partition.ts";
+import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { KafkaError } from "../../errors.ts";
 import type { MembershipListener, RevocationReason } from "../../group/membership.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
@@ -63,7 +60,7 @@ export class GroupAssignment implements MembershipListener {
     if (reason !== "closing") this.onJoining();
     const going: AssignedPartition[] = [];
     for (const { topic, partition } of partitions) {
-      const found = this.#core.partitions.get(topicPartitionName(topic, partition));
+      const found = this.#core.find(topic, partition);
       if (found === undefined) continue;
       going.push(found);
       // Records that were not taken belong to the next owner.
@@ -90,22 +87,7 @@ export class GroupAssignment implements MembershipListener {
       if (loop?.isAtWork !== true || core.isDrained || core.closing.aborted) return true;
       return !going.some((one) => loop.isAtWorkOn?.(one) ?? loop.firstUndone(one) !== undefined);
     };
-    if (isDone()) return Promise.resolve();
-    return new Promise((resolve) => {
-      const done = (): void => {
-        timer.cancel();
-        stop();
-        signal?.removeEventListener("abort", done);
-        resolve();
-      };
-      const timeoutMs = this.#rebalanceTimeoutMs * WORK_SHARE;
-      const timer = core.cluster.platform.clock.setTimer(timeoutMs, done);
-      const stop = core.onProgress(() => {
-        if (isDone()) done();
-      });
-      signal?.addEventListener("abort", done);
-      if (signal?.aborted === true) done();
-    });
+    return core.untilProgress(isDone, this.#rebalanceTimeoutMs * WORK_SHARE, signal);
   }
 
   async #commit(going: readonly AssignedPartition[]): Promise<void> {

@@ -1,7 +1,4 @@
-import {
-  topicPartitionName,
-  type TopicPartition,
-} from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import { clientError } from "../../errors.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
 import type { Position } from "../consumer-options.ts";
@@ -28,9 +25,9 @@ export function offsetsToCommit(
   });
   const ofEachLog = highestBy(
     given,
-    (offset) => `${nameOf(offset)} ${offset.topicId ?? ""} ${offset.leaderEpoch}`,
+    (offset) => `${nameOfPartition(offset)} ${offset.topicId ?? ""} ${offset.leaderEpoch}`,
   );
-  return highestBy(select(ofEachLog), nameOf);
+  return highestBy(select(ofEachLog), nameOfPartition);
 }
 
 function offsetAfter({
@@ -51,10 +48,6 @@ function highestBy(
   return [...Map.groupBy(offsets, keyOf).values()].map((those) =>
     those.reduce((highest, one) => (one.offset > highest.offset ? one : highest)),
   );
-}
-
-function nameOf({ topic, partition }: TopicPartition): string {
-  return topicPartitionName(topic, partition);
 }
 
 function isPosition(value: unknown): value is Position {

@@ -30,8 +30,6 @@ export class Poller implements ConsumerLoop {
   readonly #owner: ConsumerLoopOwner;
   readonly #taker: ConsumerRecordTaker;
   readonly #undone = new Map<AssignedPartition, number>();
-  /** An error that comes after the records of this call: the next call throws it. */
-  #failure: { readonly thrown: unknown } | undefined;
   /** Calls run one after the other. */
   #tail: Promise<unknown> = Promise.resolve();
 
@@ -72,7 +70,7 @@ export class Poller implements ConsumerLoop {
     const { core } = this.#owner;
     this.#undone.clear();
     if (core.watchesProgress) core.progressed();
-    this.#throwFailure();
+    this.#taker.throwDeferred();
     const onAbort = (): void => this.#taker.interrupt();
     signal?.addEventListener("abort", onAbort);
     if (signal?.aborted === true) onAbort();
@@ -108,15 +106,8 @@ export class Poller implements ConsumerLoop {
     try {
       return this.#taker.takeMore();
     } catch (thrown) {
-      this.#failure = { thrown };
+      this.#taker.defer(thrown);
       return undefined;
     }
-  }
-
-  #throwFailure(): void {
-    const failure = this.#failure;
-    if (failure === undefined) return;
-    this.#failure = undefined;
-    throw failure.thrown;
   }
 }

@@ -1,7 +1,4 @@
-import {
-  topicPartitionName,
-  type TopicPartition,
-} from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { JoinGroupResponse } from "../../../../common/protocol/messages/join-group.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { kafkaError, type KafkaError } from "../../errors.ts";
@@ -59,13 +56,15 @@ export async function watchOnly(
   const layouts = await watch.lead(wantedBy(read), hasRacks(read), deadline);
   let known: ReadonlySet<string>;
   try {
-    known = new Set((await assigned()).map(nameOf));
+    known = new Set((await assigned()).map(nameOfPartition));
   } catch {
     // Without permission to describe the group, the assignment stays as it is.
     return;
   }
   for (const [topic, partitions] of layouts) {
-    const isAssigned = partitions.every(({ partition }) => known.has(nameOf({ topic, partition })));
+    const isAssigned = partitions.every(({ partition }) =>
+      known.has(nameOfPartition({ topic, partition })),
+    );
     if (!isAssigned) watch.markOutdated(topic);
   }
 }
@@ -77,10 +76,6 @@ export function isSameGeneration(before: JoinGroupResponse, now: JoinGroupRespon
     return false;
   const known = new Map(before.members.map(({ memberId, metadata }) => [memberId, metadata]));
   return members.every(({ memberId, metadata }) => known.get(memberId)?.equals(metadata) === true);
-}
-
-function nameOf({ topic, partition }: TopicPartition): string {
-  return topicPartitionName(topic, partition);
 }
 
 function readMembers(members: JoinGroupResponse["members"]): AssignorMember[] {

@@ -1,4 +1,4 @@
-import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
+import { numbersByTopic, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { codecOf } from "../../../../common/protocol/codec.ts";
 import { Reader } from "../../../../common/protocol/reader.ts";
 import { consumerProtocolAssignment } from "../../../../common/protocol/records/common/consumer-protocol-assignment.ts";
@@ -40,7 +40,7 @@ export function encodeSubscription(
   return encode(consumerProtocolSubscription, version, {
     topics: [...topics].sort(),
     userData,
-    ownedPartitions: byTopic(owned),
+    ownedPartitions: numbersByTopic(owned),
     generationId: generation,
     rackId: rack,
   });
@@ -75,7 +75,7 @@ export function encodeAssignment(
   userData: Buffer | null = null,
 ): Buffer {
   return encode(consumerProtocolAssignment, ASSIGNMENT_VERSION, {
-    assignedPartitions: byTopic(partitions),
+    assignedPartitions: numbersByTopic(partitions),
     userData,
   });
 }
@@ -94,13 +94,6 @@ export function decodeAssignmentData(bytes: Buffer): Buffer | null {
 interface TopicPartitions {
   readonly topic: string;
   readonly partitions: readonly number[];
-}
-
-function byTopic(partitions: readonly TopicPartition[]): TopicPartitions[] {
-  return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
-    topic,
-    partitions: of.map(({ partition }) => partition),
-  }));
 }
 
 function partitionsOf(topics: readonly TopicPartitions[]): TopicPartition[] {

@@ -133,10 +133,6 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
     return this.#builder?.sizeBytes ?? this.#uncompressedBytes;
   }
 
-  get isSealed(): boolean {
-    return this.#bytes !== undefined;
-  }
-
   /** The encoded batch, after {@link seal}. */
   get bytes(): Buffer {
     assert(this.#bytes !== undefined, "a batch must be sealed before it is sent");

@@ -7,7 +7,7 @@ import { loggable, type FailedRecord, type RecordRetries } from "../../failures/
 import { asFirstDelivered } from "../../failures/rerun-decoder.ts";
 import { CompletionSignal } from "../../reading/completion-signal.ts";
 import { setAttempt, type ConsumerRecord } from "../../reading/consumer-record.ts";
-import { callBatchInSpan, callInSpan, isThenable } from "../../reading/record-work.ts";
+import { callInSpan, isThenable } from "../../reading/record-work.ts";
 import { CallWatch, type WatchPlan } from "./call-watch.ts";
 import { Call, type Around, type Given, type Work } from "./call.ts";
 import { OverlappingCalls } from "./overlapping-calls.ts";
@@ -224,9 +224,7 @@ class Engine implements Running, TurnContext {
       waiting === undefined
         ? this.#callNow(call, given)
         : waiting.then(() => this.#callNow(call, given));
-    return this.#plan.isBatched
-      ? callBatchInSpan(this.#tracing, run, records)
-      : callInSpan(this.#tracing, run, records[0]!);
+    return callInSpan(this.#tracing, run, this.#plan.isBatched ? records : records[0]!);
   }
 
   #callNow(call: Call, given: Given): unknown {

@@ -50,11 +50,8 @@ export class GroupSource implements Source, ConsumerLoop, KeySource {
     return this.#taker.begin(this);
   }
 
-  /** The records that were given to an asynchronous codec, and have not reached the function. */
   get decodings(): ReadonlyMap<ConsumerRecord, Promise<unknown>> {
-    const all = new Map(this.decoding.pendingCopies);
-    const { late } = this.#taker;
-    return late === undefined ? all : all.set(late.record, late.isWanted);
+    return this.#taker.decodings;
   }
 
   // Taking records

@@ -33,11 +33,8 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
     return this.#context.waiting;
   }
 
-  /** The records that were given to an asynchronous codec, and have not reached the function. */
   get decodings(): ReadonlyMap<ConsumerRecord, Promise<unknown>> {
-    const all = new Map(this.#context.decoding.pendingCopies);
-    const { late } = this.#taker;
-    return late === undefined ? all : all.set(late.record, late.isWanted);
+    return this.#taker.decodings;
   }
 
   take(): ReturnType<Source["take"]> {

@@ -12,7 +12,7 @@ import { ShareReruns } from "../../share/share-reruns.ts";
 import { CodecWatch } from "../codec-watch.ts";
 import type { Source } from "../engine/source.ts";
 import type { Reading } from "../reading.ts";
-import { registerWorker } from "../topic-warnings.ts";
+import { registerWorker } from "../running-workers.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import type { WorkerStatus } from "../worker-status.ts";
 import { OutageGuard } from "./job-failures.ts";

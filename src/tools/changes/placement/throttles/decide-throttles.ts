@@ -1,9 +1,6 @@
 /** Derives the throttles (KIP-73) from the moves that need them. */
 import { smallest } from "../../../../common/core/lists.ts";
-import {
-  topicPartitionName,
-  type TopicPartition,
-} from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { formatMoveRate, originOf, type RateOrigin } from "./move-rate.ts";
 import {
   FOLLOWER_RATE,
@@ -62,9 +59,9 @@ export function decideHold(
   bytesPerSecond: number,
 ): ThrottleDecision {
   const earlier = new Map(allClaims(state).map((claim) => [claimKey(claim), claim]));
-  const names = new Set(transfers.map(nameOf));
+  const names = new Set(transfers.map(nameOfPartition));
   const wanted = byTopic(transfers);
-  const others = byTopic(state.running.filter((transfer) => !names.has(nameOf(transfer))));
+  const others = byTopic(state.running.filter((transfer) => !names.has(nameOfPartition(transfer))));
   const touched: RateClaim[] = [];
   const lists = state.lists.map((list): TopicThrottle => {
     const needs = needsOf(list, wanted.get(list.topic) ?? []);
@@ -196,8 +193,4 @@ function needsOf(list: TopicThrottle, transfers: readonly Transfer[]): Needs {
 
 function byTopic(transfers: readonly Transfer[]): Map<string, Transfer[]> {
   return Map.groupBy(transfers, ({ topic }) => topic);
-}
-
-function nameOf({ topic, partition }: TopicPartition): string {
-  return topicPartitionName(topic, partition);
 }

@@ -3,10 +3,7 @@ import { listGroups, type GroupListing } from "../../../../libraries/client/admi
 import type { GroupLag, GroupPartitionLag } from "../../../../libraries/client/admin/lag.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
-import {
-  topicPartitionName,
-  type TopicPartition,
-} from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import { sleep } from "../../../../common/platform/waiting.ts";
 import { choice, duration, flag } from "../../command-line/option.ts";
 import { warnWith } from "../../command-line/flag-rules.ts";
@@ -245,16 +242,12 @@ function readersOf(
 ): number {
   if (description?.type === "Share") {
     // Several members can read the same partition.
-    const names = new Set(partitions.map(nameOf));
+    const names = new Set(partitions.map(nameOfPartition));
     return description.members.filter(({ assignment }) =>
-      assignment.some((one) => names.has(nameOf(one))),
+      assignment.some((one) => names.has(nameOfPartition(one))),
     ).length;
   }
   return new Set(partitions.flatMap(({ member }) => member?.memberId ?? [])).size;
-}
-
-function nameOf({ topic, partition }: TopicPartition): string {
-  return topicPartitionName(topic, partition);
 }
 
 function listingOf(items: readonly LagRow[], by: By): Listing<LagRow> {

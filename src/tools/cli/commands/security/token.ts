@@ -1,3 +1,4 @@
+import { principalOf } from "../../../apply/acl-words.ts";
 import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
 import {
   createDelegationToken,
@@ -15,11 +16,6 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
 import { queryCommand } from "../query-command.ts";
-
-/** A principal; names without a type are users. */
-function principalOf(text: string): string {
-  return text.includes(":") ? text : `User:${text}`;
-}
 
 function timeText(timestampMs: number): string {
   return new Date(timestampMs).toISOString();

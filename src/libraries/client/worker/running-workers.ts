@@ -42,19 +42,3 @@ export function registerWorker(core: Member, work: unknown, { sharesReruns = fal
   running.set(cluster, workers.set(core, work));
   signal.addEventListener("abort", () => workers.delete(core));
 }
-
-/** The consumer itself warns only of missing names. Never rejects. */
-export async function warnIfNothingMatches(core: ConsumerCore): Promise<void> {
-  const { cluster, options, selection, deadLetter, closing: signal } = core;
-  if (selection.names !== undefined) return;
-  const topics = await cluster.metadataOf(null, { signal }).catch(() => undefined);
-  const hasMatch = topics?.some(
-    ({ name, isInternal }) =>
-      name !== null && name !== deadLetter && selection.includes(name, isInternal),
-  );
-  if (hasMatch !== false) return;
-  cluster.logger.warn("no topic matches the pattern of a worker, so it waits for one", {
-    group: options.group,
-    remedy: "Check the pattern, and that the user may read the topics.",
-  });
-}
