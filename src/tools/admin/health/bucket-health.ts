@@ -1,6 +1,6 @@
 import { largest, smallest } from "../../../common/core/lists.ts";
 import { bytesText, countText, durationText } from "../../../common/core/quantity-text.ts";
-import { topicPartitionName } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition, topicPartitionName } from "../../../common/core/topic-partition.ts";
 import {
   MISSING_BUCKET_REMEDY,
   type BucketReport,
@@ -69,9 +69,7 @@ function tieringHealth(reports: readonly Report[], facts: ClusterFacts): HealthC
     ...restoreProblems(reports.filter(({ restore }) => !restore.isSupported)),
     ...unreplicatedMetadata(facts),
   ];
-  const items = [...lost, ...missing, ...unreadable].map((one) =>
-    topicPartitionName(one.topic, one.partition),
-  );
+  const items = [...lost, ...missing, ...unreadable].map(nameOfPartition);
   if (problems.length > 0) return checkWith("bucket", problems, [...new Set(items)]);
   const unknown = facts.nodes
     .filter(({ isFenced, bucket }) => !isFenced && bucket?.loadingPartitions !== 0)

@@ -8,7 +8,7 @@ import {
   type StreamsNode,
 } from "../../../libraries/client/admin/streams-groups.ts";
 import { remedyFor } from "../../../libraries/client/failures/failure-text.ts";
-import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type {
   GroupDetail,
   GroupPartition,
@@ -46,9 +46,6 @@ const BLOCKED_MAX = 3;
 /** Limit for the key and the value of that record. The page asks for it every two seconds. */
 const BLOCKING_BYTES_MAX = 16 * 1024;
 
-const keyOf = ({ topic, partition }: TopicPartition): string =>
-  topicPartitionName(topic, partition);
-
 /** A group with its members, its progress in each partition, and the reason if it makes none. */
 export async function groupDetail(state: ConsoleState, name: string): Promise<GroupDetail> {
   const { admin } = state.kafka;
@@ -57,14 +54,14 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   const description = await admin.describeGroup(name, { ...bounds, includeTopology: true });
   const found = await groupOffsetsOf(state.kafka, [description], bounds);
   const { positions: offsets, unstarted } = only(found);
-  const positions = new Map(offsets.map((offset) => [keyOf(offset), offset]));
+  const positions = new Map(offsets.map((offset) => [nameOfPartition(offset), offset]));
   const readers = new Map<string, MemberRow>();
   const known = await state.insight?.group(name, description.members);
   const memberRows = description.members.map((member, index) =>
     memberOf(member, known?.software[index]),
   );
   for (const member of memberRows)
-    for (const one of member.assignment) readers.set(keyOf(one), member);
+    for (const one of member.assignment) readers.set(nameOfPartition(one), member);
   const assigned = memberRows.flatMap(({ assignment }) => assignment);
   const sorted = inOrderOfNames([...offsets, ...unstarted, ...assigned]);
   const ends = await endsOf(state, sorted);
@@ -73,7 +70,7 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   const fetches = await fetchesOf(
     state,
     sorted.flatMap((one, index) =>
-      readersOf(readers.get(keyOf(one)), commits[index], known?.joined).map(
+      readersOf(readers.get(nameOfPartition(one)), commits[index], known?.joined).map(
         ({ clientId, host }) => ({ ...one, clientId, host }),
       ),
     ),
@@ -83,7 +80,7 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   const stalledSince = stallTimes(state, name);
   const deadLetterTopics = deadLetterTopicsOf(offsets);
   const partitionRows = sorted.map((partition, index): GroupPartition => {
-    const key = keyOf(partition);
+    const key = nameOfPartition(partition);
     const position = positions.get(key);
     const facts = { of: partition, nextRecordMs: times.get(key), ends: ends.get(key) };
     if (facts.ends === undefined) return withoutEnds(partition, position);
@@ -139,7 +136,7 @@ function withRemedies(
 ): GroupPartition[] {
   const deadLetterTopics = deadLetterTopicsOf([...positions.values()]);
   return rows.map((row) => {
-    const failure = positions.get(keyOf(row))?.failure;
+    const failure = positions.get(nameOfPartition(row))?.failure;
     if (failure === undefined) return row;
     const remedy = remedyFor(group, { ...row, ...failure }, deadLetterTopics);
     return { ...row, verdict: { ...row.verdict, remedy } };
@@ -153,13 +150,13 @@ function stallTimes(state: ConsoleState, group: string): (place: TopicPartition)
   return (place) =>
     Math.max(
       view.movedMs(group, place.topic, place.partition) ?? sinceMs,
-      waiting.get(keyOf(place)) ?? view.sample.atMs,
+      waiting.get(nameOfPartition(place)) ?? view.sample.atMs,
     );
 }
 
 /** Each partition once, by topic and number. */
 function inOrderOfNames(partitions: readonly TopicPartition[]): TopicPartition[] {
-  const distinct = new Map(partitions.map((one) => [keyOf(one), one]));
+  const distinct = new Map(partitions.map((one) => [nameOfPartition(one), one]));
   return [...distinct.values()]
     .map(({ topic, partition }) => ({ topic, partition }))
     .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
@@ -406,7 +403,7 @@ async function fetchesOf(
   if (answers === undefined) return undefined;
   const found = new Map<string, FetchAnswer>();
   for (const [index, answer] of answers.entries()) {
-    const key = keyOf(asked[index]!);
+    const key = nameOfPartition(asked[index]!);
     const before = found.get(key);
     if (before === undefined || lastFetchMs(answer.place) > lastFetchMs(before.place))
       found.set(key, answer);
@@ -470,8 +467,8 @@ function waitedFor(
 }
 
 function samePartitions(a: readonly TopicPartition[], b: readonly TopicPartition[]): boolean {
-  const keys = new Set(a.map(keyOf));
-  return a.length === b.length && b.every((one) => keys.has(keyOf(one)));
+  const keys = new Set(a.map(nameOfPartition));
+  return a.length === b.length && b.every((one) => keys.has(nameOfPartition(one)));
 }
 
 /** Adds the producer of an open transaction to the verdict. */
@@ -489,7 +486,8 @@ async function withProducers(
   const nowMs = kafka.cluster.platform.clock.nowMs();
   return rows.map((row) => {
     if (row.verdict.kind !== "open-transaction") return row;
-    const producers = found.find((one) => keyOf(one) === keyOf(row))?.value ?? [];
+    const producers =
+      found.find((one) => nameOfPartition(one) === nameOfPartition(row))?.value ?? [];
     const open = producers
       .filter(({ currentTransactionStartOffset }) => currentTransactionStartOffset !== null)
       .sort((a, b) => a.lastTimestamp - b.lastTimestamp)[0];

@@ -1,7 +1,4 @@
-import {
-  topicPartitionName,
-  type TopicPartition,
-} from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import {
@@ -85,11 +82,9 @@ export async function listOffsets(
   const { readCommitted, ...bounds } = listOffsetsOptions.read(options);
   const deadline = cluster.deadline(bounds);
   const found = new Map<string, PartitionOffset>();
-  const nameOf = ({ topic, partition }: TopicPartition): string =>
-    topicPartitionName(topic, partition);
   const attempt = async (): Promise<void> => {
     const missing = partitions
-      .filter((partition) => !found.has(nameOf(partition)))
+      .filter((partition) => !found.has(nameOfPartition(partition)))
       .map(({ topic, partition }) => ({ topic, partition, timestamp }));
     const byLeader = await groupByLeader(cluster, missing, deadline);
     const answers = await Promise.all(
@@ -97,11 +92,12 @@ export async function listOffsets(
         askOffsets(cluster, leader, queries, readCommitted, deadline),
       ),
     );
-    for (const answer of answers.flat()) if ("offset" in answer) found.set(nameOf(answer), answer);
+    for (const answer of answers.flat())
+      if ("offset" in answer) found.set(nameOfPartition(answer), answer);
     for (const answer of answers.flat()) if (!("offset" in answer)) throw answer;
   };
   await deadline.retry(attempt, (thrown) => cluster.forget(thrown));
-  return partitions.flatMap((partition) => found.get(nameOf(partition)) ?? []);
+  return partitions.flatMap((partition) => found.get(nameOfPartition(partition)) ?? []);
 }
 
 /** Asks one leader once. Returns an offset or an error for each partition. */

@@ -1,7 +1,7 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import {
+  comparePartitions,
   compareMembers,
-  compareText,
   type Assignment,
   type Assignor,
   type AssignorMember,
@@ -41,10 +41,6 @@ function assignRanges(members: readonly AssignorMember[], topics: TopicLayouts):
     for (const share of shares) share.assignInOrder(() => true);
   }
   return assignment;
-}
-
-function comparePartitions(a: TopicPartition, b: TopicPartition): number {
-  return compareText(a.topic, b.topic) || a.partition - b.partition;
 }
 
 /** Assigns the partitions with a replica in the members' own racks. Co-partitioned topics stay so. */

@@ -2,7 +2,12 @@ import {
   topicPartitionName,
   type TopicPartition,
 } from "../../../../common/core/topic-partition.ts";
-import { compareText, type AssignorMember, type TopicLayouts } from "./assignor.ts";
+import {
+  comparePartitions,
+  compareText,
+  type AssignorMember,
+  type TopicLayouts,
+} from "./assignor.ts";
 
 interface Place extends TopicPartition {
   readonly racks: readonly string[];
@@ -134,7 +139,7 @@ function fill(
 ): void {
   let open = plans.filter((plan) => (openings.get(plan) ?? 0) > 0);
   let turn = 0;
-  const sorted = [...free].sort(comparePlaces);
+  const sorted = [...free].sort(comparePartitions);
   for (const place of sorted) {
     if (open.length === 0) return;
     const at = firstFrom(open, turn, (plan) => mayHave(plan, place));
@@ -163,10 +168,6 @@ function firstFrom(
   return undefined;
 }
 
-function comparePlaces(a: Place, b: Place): number {
-  return compareText(a.topic, b.topic) || a.partition - b.partition;
-}
-
 /** Finds the members that subscribe to a topic. */
 type Wanting = (topic: string) => readonly MemberPlan[];
 
@@ -182,7 +183,7 @@ function wantingOf(plans: readonly MemberPlan[]): Wanting {
 /** Assigns each free partition to the subscribed member with the fewest. Topics with few subscribers go first. */
 function assignToLeast(free: ReadonlySet<Place>, wanting: Wanting): void {
   const sorted = [...free].sort(
-    (a, b) => wanting(a.topic).length - wanting(b.topic).length || comparePlaces(a, b),
+    (a, b) => wanting(a.topic).length - wanting(b.topic).length || comparePartitions(a, b),
   );
   for (const place of sorted) leastOf(wanting(place.topic), place)?.places.push(place);
 }

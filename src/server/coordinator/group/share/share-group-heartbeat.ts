@@ -7,7 +7,7 @@ import type {
 } from "../../../../common/protocol/messages/share-group-heartbeat.ts";
 import type { Decision } from "../../runtime/coordinator-machine.ts";
 import { GroupChange } from "../consumer/group-change.ts";
-import { refuse, type Refusal } from "../consumer/heartbeat-request.ts";
+import { LEAVE_EPOCH, refuse, type Refusal } from "../consumer/heartbeat-request.ts";
 import { samePartitions } from "../consumer/topic-partitions.ts";
 import type { GroupMachine } from "../group-machine.ts";
 import { groupTombstone, type GroupRecord } from "../group-records.ts";
@@ -22,7 +22,6 @@ import { initializeMissing } from "./share-state-partitions.ts";
 type Reply = ShareGroupHeartbeatResponseInput;
 
 const MEMBER_ID_LENGTH_MAX = 36;
-const LEAVE_EPOCH = -1;
 
 /** Why a request is refused whatever the state of its group is. */
 export function checkShareHeartbeat(request: ShareGroupHeartbeatRequest): Refusal | undefined {
