@@ -57,11 +57,14 @@ const BILLED = `console.log(attempts); await print("billing-dead"); await printO
 
 /** Runs a block that is only a call of `kafka.worker`. */
 function asBilling(before: string, results: string): Completion {
-  return (code, other) =>
-    inShop(
+  return (code, other) => {
+    // How often the records of a failed batch run again is not promised.
+    const calls = code.includes("batch:") ? "Object.keys(attempts)" : "attempts";
+    return inShop(
       BILLING + before,
-      `await billing.done; console.log(attempts); await print("${results}");`,
+      `await billing.done; console.log(${calls}); await print("${results}");`,
     )(`const billing = ${code}`, other);
+  };
 }
 
 /** Sends the same records to each source of a stream program, and prints the results after each record. */
