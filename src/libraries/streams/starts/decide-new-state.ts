@@ -153,7 +153,7 @@ function lossRemedy(plan: Plan, { step, from, consumed }: NewState): string {
     return `To include the earlier records, stop the program and run \`${resetCommand(plan.name, [step.name!])} --to earliest\`. When you add a step, the option startFrom makes this choice beforehand.`;
   const start = closesResults(step) ? plan.starts?.get(step.id) : undefined;
   if (start === undefined) return "Its results count only the records that it still gets.";
-  return `It withholds the results that need records from before ${formatStreamTime(start.time)}. To publish all results of the remaining records, even incomplete ones, stop the program, run \`${resetCommand(plan.name, [step.name!])} --to earliest\`, and start it once with acceptOffsets: true.`;
+  return `It withholds the results that need records from before ${formatStreamTime(start.time)}. To publish all results of the remaining records again, even incomplete ones, stop the program, run \`${resetCommand(plan.name, [step.name!])} --to earliest\`, and start it once with acceptOffsets: true.`;
 }
 
 /** A name without a step is not refused, because the choice of a removed or renamed step may stay in the code. */
