@@ -316,7 +316,8 @@ test("a job that waits for its next attempt goes to another member when its work
   });
   await scene.until("it has failed", () => runs.jobs.length === 1);
   await worker.stop();
-  await runs.finish("waiting");
+  await using _ = kafka.worker("waiting", options, (record) => runs.jobs.push(jobOf(record)));
+  await scene.pause(20_000);
   assert.deepEqual(runs.jobs, [0, 0]);
 });
 

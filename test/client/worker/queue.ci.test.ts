@@ -142,13 +142,62 @@ test("a job that cannot be moved keeps running, and is not lost", async () => {
   assert.deepEqual([successes, await queue.scene.broker.topic("jobs-dead").records()], [1, []]);
 });
 
-test("a job whose worker is stopped four times during an outage becomes a letter", async () => {
-  await using queue = await openQueue(1);
-  for (const _ of numbers(5)) {
+test("stops during an outage make no job a letter", async () => {
+  await using queue = await openQueue(5);
+  for (const _ of numbers(8)) {
     await using _worker = queue.kafka.worker(jobs, QUEUE, () => Promise.reject(new RetryLater()));
     await queue.scene.pause(8_000);
   }
-  assert.deepEqual(await queue.letters(), [0]);
+  const done: number[] = [];
+  await using _ = queue.kafka.worker(jobs, QUEUE, ({ value }) => done.push(value));
+  await queue.scene.pause(20_000);
+  assert.deepEqual([await queue.letters(), sorted(done)], [[], numbers(5)]);
+});
+
+test("a rerun that keeps failing moves only when it holds up others", async () => {
+  await using queue = await openQueue(1);
+  const { scene, kafka } = queue;
+  let [isFixed, done] = [false, 0];
+  await using _ = kafka.worker(jobs, { ...QUEUE, concurrency: 50 }, ({ value }) => {
+    if (value === 0) throw new RetryLater();
+    if (!isFixed) throw new Unprocessable("a bug");
+    done++;
+  });
+  const copies = async (): Promise<number> =>
+    (await scene.broker.topic("jobs-dead").records()).filter(({ value }) => String(value) === "0")
+      .length;
+  await scene.pause(200_000);
+  assert.equal(await copies(), 1);
+  await queue.send(numbers(1_101).slice(1));
+  await scene.pause(5_000);
+  isFixed = true;
+  await kafka.admin.rerunDeadLetters("jobs", { all: true });
+  await scene.pause(100_000);
+  assert.equal(done, 1_100);
+  assert.ok((await copies()) <= 3);
+});
+
+test("more than 500 failing jobs stop neither new jobs nor other reruns, and count as lag", async () => {
+  await using queue = await openQueue(600);
+  const { scene, kafka } = queue;
+  const done: number[] = [];
+  let failingBelow = 600;
+  const options = { ...QUEUE, concurrency: 50, retry: { delayMs: 300_000 } };
+  await using worker = kafka.worker(jobs, options, ({ value }) => {
+    if (value < failingBelow) throw new RetryLater();
+    done.push(value);
+  });
+  await scene.pause(25_000);
+  assert.equal(worker.status().lag, 600);
+  await scene.pause(55_000);
+  await queue.send([600]);
+  await scene.pause(15_000);
+  assert.deepEqual([done, worker.status().lag], [[600], 600]);
+  failingBelow = 599;
+  await scene.pause(520_000);
+  assert.deepEqual(done, [600, 599]);
+  const { length } = await scene.broker.topic("jobs-dead").records();
+  assert.ok(length <= 600 + 615, `${length} entries, which is more than one move a second`);
 });
 
 /** A supervisor restarts each instance after its crash. Every job but the one that crashes must finish, and get no letter. */

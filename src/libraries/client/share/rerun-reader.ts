@@ -55,7 +55,7 @@ export class RerunReader extends ShareCore {
   override get room(): number {
     const consumer = this.#consumer;
     if (this.isFailing || consumer.isEnding) return 0;
-    return Math.max(consumer.room, Math.min(2 * this.#skipped, SKIPPED_MAX));
+    return Math.max(consumer.roomFor(true), Math.min(2 * this.#skipped, SKIPPED_MAX));
   }
 
   override fail(thrown: unknown): void {

@@ -91,6 +91,8 @@ export class ShareCore
   onMembershipFailed: (() => void) | undefined;
   /** Called when a loop takes a record, or begins to wait for one. */
   onPolled: (() => void) | undefined;
+  /** Whether the loop holds too many reruns, or too many other jobs, to acquire more of them. */
+  isFull: ((ofReruns: boolean) => boolean) | undefined;
   readonly #fetcher: ShareFetcher;
   readonly #tracker: TopicTracker;
   #isLooping = false;
@@ -135,8 +137,12 @@ export class ShareCore
   }
 
   get room(): number {
+    return this.roomFor(false);
+  }
+
+  roomFor(reruns: boolean): number {
     const isEnding = this.isEnding || this.isStopping || this.#finishing.size > 0;
-    if (isEnding || this.isFailing || this.isHeldUp) return 0;
+    if (isEnding || this.isFailing || this.isHeldUp || this.isFull?.(reruns) === true) return 0;
     return this.isWaitedFor && this.buffer.needsRecords ? (this.loop?.room ?? 1) : 0;
   }
 

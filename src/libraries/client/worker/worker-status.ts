@@ -19,7 +19,7 @@ export interface WorkerStatus {
   /**
    * The number of offsets from the first unfinished record to the end, summed over this instance's partitions. It is `undefined`
    * until the brokers have answered for each, while they do not answer, and while the worker has lost its group. With
-   * `order: "none"` it is the number of unfinished jobs of the whole group, and up to ten seconds old.
+   * `order: "none"` it is the number of unfinished jobs and reruns of the whole group, and up to ten seconds old.
    */
   readonly lag: number | undefined;
   /** With `order: "key"`, how many keys fail or are set aside. */

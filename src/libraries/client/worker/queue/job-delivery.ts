@@ -10,6 +10,7 @@ import type { ShareRecord } from "../../share/share-record.ts";
 import type { Delivery } from "../engine/source.ts";
 import { JobFailures, type OutageGuard } from "./job-failures.ts";
 import { wasLetter, type JobMover } from "./job-mover.ts";
+import type { WaitingJobs } from "./waiting-jobs.ts";
 
 /** A broker delivers only 2,000 offsets beyond an unfinished job, so a job that has been failing for this long is moved. */
 const MOVE_AFTER_MS = 30_000;
@@ -25,8 +26,7 @@ export interface JobContext {
   readonly concurrency: number;
   /** Aborted when the source ends. */
   readonly ending: AbortSignal;
-  /** The jobs that have failed or are overdue. */
-  readonly waiting: Set<JobDelivery>;
+  readonly waiting: WaitingJobs<JobDelivery>;
   atWork: number;
 }
 
@@ -51,6 +51,7 @@ export class JobDelivery implements Delivery {
   readonly #error: Error | undefined;
   #wasCalled = false;
   #beganMs = 0;
+  #failedMs = Infinity;
   #wait: { readonly over: AbortController; readonly timer: Timer; forget(): void } | undefined;
 
   constructor(context: JobContext, chunk: AcquiredChunk, job: ShareRecord) {
@@ -123,18 +124,27 @@ export class JobDelivery implements Delivery {
   }
 
   running(_ageMs: number, isOverdue: boolean): void {
-    if (isOverdue) this.#context.waiting.add(this);
+    if (isOverdue) this.#context.waiting.of(this.#job.isRerun).add(this);
   }
 
   failed(): void {
     if (this.#wait !== undefined) return;
-    this.#context.waiting.add(this);
+    this.#context.waiting.of(this.#job.isRerun).add(this);
+    this.#failedMs = this.#chunk.nowMs();
     const timer = this.#chunk.setTimer(MOVE_AFTER_MS, () => {
-      // A rerun has nowhere else to wait, and a topic that refuses the letter would refuse the request too.
-      if (!this.#job.isRerun && this.failure?.heldBy !== "deadLetter") this.cancelWait();
+      if (!this.#job.isRerun) this.#move();
     });
     const forget = this.#chunk.onEnded(() => this.cancelWait());
     this.#wait = { over: new AbortController(), timer, forget };
+  }
+
+  moveIfFailingFor(durationMs: number): void {
+    if (this.#chunk.nowMs() - this.#failedMs >= Math.max(durationMs, MOVE_AFTER_MS)) this.#move();
+  }
+
+  /** A topic that refuses the letter would refuse the request too. */
+  #move(): void {
+    if (this.failure?.heldBy !== "deadLetter") this.cancelWait();
   }
 
   cancelWait(): void {
@@ -158,11 +168,12 @@ export class JobDelivery implements Delivery {
     const { core, mover, waiting, ending } = this.#context;
     this.#wait?.timer.cancel();
     this.#wait?.forget();
-    if (waiting.delete(this)) core.wakeLoop();
+    if (waiting.of(this.#job.isRerun).delete(this)) core.wakeLoop();
     if (this.records.length === 0) return;
     // This member may have acquired the job again, and an acknowledgement would apply to that delivery.
     if (this.isLost()) this.#chunk.forget(this.#job.offset);
-    else if (ending.aborted) this.#job.settle(AcknowledgeType.RELEASE);
+    // A release costs a delivery, so a few deployments during an outage would make a failed job a letter.
+    else if (ending.aborted && this.#wait === undefined) this.#job.settle(AcknowledgeType.RELEASE);
     else void mover.move(this.#chunk, this.#job, this.failure ?? {});
   }
 }

@@ -36,7 +36,9 @@ export class JobMover {
     const { group } = options;
     const { topic, partition, offset } = job;
     const fields = { group, topic, partition, offset };
-    const facts = { group, attempts: 0, error: cause.message, errorName: cause.name };
+    const attempts =
+      chunk.request === undefined ? 0 : readLetterEntry(chunk.request.headers)?.attempts;
+    const facts = { group, attempts, error: cause.message, errorName: cause.name };
     const moving: Promise<unknown> = this.#topic
       .sendRequest(chunk.request ?? chunk.originalOf(job), facts)
       .then(
@@ -59,7 +61,10 @@ export class JobMover {
   }
 
   async drained(): Promise<void> {
-    const deadline = this.#core.cluster.deadline({ timeoutMs: STOP_MS });
+    const { cluster } = this.#core;
+    // The jobs whose waits the stop has cancelled get here a few promises later.
+    await new Promise<void>((resolve) => cluster.platform.clock.defer(resolve));
+    const deadline = cluster.deadline({ timeoutMs: STOP_MS });
     await deadline.within(Promise.all(this.#moves)).catch(() => undefined);
   }
 

@@ -5,12 +5,11 @@ import type { AcquiredChunk } from "../../share/acquired-chunk.ts";
 import type { ShareRecord } from "../../share/share-record.ts";
 import type { Source } from "../engine/source.ts";
 import { isSuspect, JobDelivery, type JobContext } from "./job-delivery.ts";
-
-/** An instance acquires no more jobs while this many wait for their next attempt. Each keeps a response in memory. */
-const WAITING_MAX = 500;
+import { WaitingJobs } from "./waiting-jobs.ts";
 
 /** The jobs of a share group, for the engine. Each job is a lane. */
 export class JobSource implements Source, RecordLoop<AcquiredChunk> {
+  readonly waiting = new WaitingJobs<JobDelivery>();
   readonly #context: JobContext;
   readonly #taker: RecordTaker<AcquiredChunk, ShareRecord>;
   readonly #ending = new AbortController();
@@ -21,16 +20,13 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
     parts: Omit<JobContext, "ending" | "waiting" | "atWork">,
     start: () => Promise<void>,
   ) {
-    this.#context = { ...parts, ending: this.#ending.signal, waiting: new Set(), atWork: 0 };
+    this.#context = { ...parts, ending: this.#ending.signal, waiting: this.waiting, atWork: 0 };
+    parts.core.isFull = (ofReruns) => this.waiting.isFull(ofReruns);
     this.#taker = new RecordTaker({ ...parts, start, finish: () => Promise.resolve() });
   }
 
   open(): Promise<void> {
     return this.#taker.begin(this);
-  }
-
-  get waiting(): Iterable<JobDelivery> {
-    return this.#context.waiting;
   }
 
   get decodings(): ReadonlyMap<ConsumerRecord, Promise<unknown>> {
@@ -82,7 +78,7 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
   end(): void {
     this.#ending.abort();
     this.#taker.interrupt();
-    for (const job of this.#context.waiting) job.cancelWait();
+    for (const job of this.waiting.all) job.cancelWait();
   }
 
   close(): Promise<void> {
@@ -98,8 +94,7 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
 
   /** After a start or a redelivery, the next job may be one that must run alone. So the requests begin with one job, and then double. */
   get room(): number {
-    const { concurrency, atWork, waiting } = this.#context;
-    if (waiting.size >= WAITING_MAX) return 0;
+    const { concurrency, atWork } = this.#context;
     return Math.max(1, Math.min(concurrency - atWork, this.#freshInRow));
   }
 

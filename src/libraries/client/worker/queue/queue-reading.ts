@@ -1,6 +1,8 @@
+import { rerunGroupOf } from "../../admin/dead-letters/rerun-group.ts";
+import { groupLagOf, type GroupPartitionLag } from "../../admin/lag.ts";
 import { only } from "../../admin/outcome.ts";
-import { listShareGroupOffsets } from "../../admin/share-offsets.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
+import { listOffsets, OffsetSpec } from "../../consumer/positions/list-offsets.ts";
 import { isKafkaError, kafkaError } from "../../errors.ts";
 import { DeadLetterTopic } from "../../failures/dead-letter-topic.ts";
 import type { LetterListener } from "../../failures/record-retries.ts";
@@ -61,7 +63,7 @@ export class QueueReading implements Reading {
 
   get oldestFailure(): WorkerStatus["oldestFailure"] {
     let oldest: WorkerStatus["oldestFailure"];
-    for (const { failure } of this.#source?.waiting ?? [])
+    for (const { failure } of this.#source?.waiting.all ?? [])
       if (failure !== undefined && failure.sinceMs < (oldest?.sinceMs ?? Infinity))
         oldest = failure;
     return oldest;
@@ -111,15 +113,31 @@ export class QueueReading implements Reading {
     if (this.#source === undefined) return;
     this.#codecs.check(this.#source.decodings);
     this.lag = await this.#readLag().catch(() => undefined);
+    await this.#makeWay(this.#source).catch(() => undefined);
+  }
+
+  async #makeWay({ waiting }: JobSource): Promise<void> {
+    if (waiting.reruns.size === 0) return;
+    const { cluster, options, closing: signal } = this.#core;
+    const indexes = new Set(Array.from(waiting.reruns, (rerun) => rerun.partition.partition));
+    const places = Array.from(indexes, (partition) => ({ topic: options.deadLetter!, partition }));
+    const call = { timeoutMs: LAG_MS, signal, readCommitted: true };
+    const ends = await listOffsets(cluster, places, OffsetSpec.latest, call);
+    waiting.makeWay(new Map(ends.map(({ partition, offset }) => [partition, offset])));
   }
 
   async #readLag(): Promise<number | undefined> {
     const { cluster, options, closing: signal } = this.#core;
-    const call = { timeoutMs: LAG_MS, signal };
-    const offsets = only(await listShareGroupOffsets(cluster, [options.group], call));
-    const own = offsets.filter(({ topic }) => this.selection.includes(topic, false));
-    if (own.length === 0 || own.some(({ lag }) => lag === null)) return undefined;
-    return own.reduce((sum, { lag }) => sum + lag!, 0);
+    const call = { timeoutMs: LAG_MS, signal, withMembers: false };
+    const partitionsOf = async (group: string): Promise<readonly GroupPartitionLag[]> =>
+      only(await groupLagOf(cluster, [{ group, type: "Share" }], call)).partitions;
+    // In this order, a job that is being moved is not missed.
+    const jobs = await partitionsOf(options.group);
+    const reruns = await partitionsOf(rerunGroupOf(options.group));
+    const own = jobs.filter(({ topic }) => this.selection.includes(topic, false));
+    const all = [...own, ...reruns.filter(({ topic }) => topic === options.deadLetter)];
+    if (own.length === 0 || all.some(({ lag }) => lag === null)) return undefined;
+    return all.reduce((sum, { lag }) => sum + lag!, 0);
   }
 
   stop(): void {
