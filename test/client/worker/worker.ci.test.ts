@@ -122,6 +122,28 @@ for (const options of [{}, { order: "key" }, { batch: { max: 2 } }] as const) {
   });
 }
 
+test("afterMs holds up the calls that would begin while its transaction is aborted", async () => {
+  await using shop = await openShop("a");
+  await shop.fill("b".repeat(50), 1);
+  const options = { ...JOB, transactional: true } as const;
+  const starts: number[] = [];
+  let refusedMs = Infinity;
+  await shop.kafka.worker(orders, options, async ({ partition }, { send }) => {
+    starts.push(shop.nowMs());
+    if (partition === 1) return shop.scene.pause(100);
+    if (refusedMs !== Infinity) return;
+    await send("invoices", { value: "1" });
+    shop.broker.faults.answer("EndTxn", "CONCURRENT_TRANSACTIONS", { times: 6 });
+    refusedMs = shop.nowMs();
+    throw new RetryLater("busy", { afterMs: 20_000 });
+  }).done;
+  assert.equal(starts.length, 52);
+  assert.deepEqual(
+    starts.filter((ms) => ms > refusedMs && ms < refusedMs + 20_000),
+    [],
+  );
+});
+
 test("a call that takes too long fails, even if it returns", async () => {
   await using shop = await openShop("ab");
   const waits: number[] = [];

@@ -230,8 +230,20 @@ class Engine implements Running, TurnContext {
   #callNow(call: Call, given: Given): unknown {
     const { around } = this.#plan;
     const work = this.#work;
-    return around === undefined ? work(given, { signal: call.signal }) : around(given, call, work);
+    if (around === undefined) return work(given, { signal: call.signal });
+    return around(given, call, this.#workInTransaction);
   }
+
+  /** A pause begins when the function throws, or other calls would begin while its transaction is aborted. */
+  readonly #workInTransaction: Work = async (given, call) => {
+    const work = this.#work;
+    try {
+      return await work(given, call);
+    } catch (thrown) {
+      this.#pauseIfAsked(retryLaterIn(thrown));
+      throw thrown;
+    }
+  };
 
   #ended(call: Call): void {
     this.#watch.remove(call);
@@ -248,8 +260,7 @@ class Engine implements Running, TurnContext {
     if (this.#state === "over" || this.#failure !== undefined) return false;
     const later = retryLaterIn(thrown);
     // A rate limit also holds for the other records if this one is lost.
-    if (later?.afterMs !== undefined && (this.#plan.pausesAll || later.pauseAll))
-      this.#pause(later.afterMs);
+    this.#pauseIfAsked(later);
     if (delivery.signal.aborted) return false;
     delivery.failed();
     delivery.threw?.(thrown);
@@ -284,9 +295,10 @@ class Engine implements Running, TurnContext {
     return true;
   }
 
-  #pause(durationMs: number): void {
-    if (this.#state !== "running") return;
-    this.slots.pause(durationMs);
+  #pauseIfAsked(later: ReturnType<typeof retryLaterIn>): void {
+    if (later?.afterMs === undefined || this.#state !== "running") return;
+    if (!this.#plan.pausesAll && !later.pauseAll) return;
+    this.slots.pause(later.afterMs);
     this.#watch.wake();
   }
 
