@@ -271,7 +271,8 @@ for (const keptMs of [86_400_000, 0]) {
       const work = async (job: string): Promise<string[]> => {
         await backup.write(job);
         const done: string[] = [];
-        await using worker = kafka.share("orders", { group: "jobs" });
+        // The idle state of a group for reruns would hold back the pruning.
+        await using worker = kafka.share("orders", { group: "jobs", deadLetter: false });
         void worker.forEach(({ value }) => void done.push(String(value)));
         await tiered.cluster.pause(8_000);
         return done;

@@ -135,6 +135,9 @@ class Group {
     return dead;
   }
 
+  /** The workers of one client must have the same function. */
+  readonly #work = (job: AnyJob): Promise<void> => this.#handle(job);
+
   #start(): void {
     const random = this.#random;
     const options = { group: this.#group, deadLetter: `${this.#name}-dead` };
@@ -143,7 +146,7 @@ class Group {
       const worker = this.#kafka.worker(
         topicsOf(this.#name),
         { ...options, order: "none", retry, concurrency: random.between(1, 4) },
-        (job) => this.#handle(job),
+        this.#work,
       );
       worker.done.catch((thrown: unknown) => this.#faults.push(thrown));
       this.#members.push(() => worker.stop());
