@@ -29,7 +29,8 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   NestJS: "enableShutdownHooks",
   Node: "--jitless --permission --allow-fs-read --max-old-space-size --max-semi-space-size createRequire process.exit fs.statfs",
   OpenSSL: "emailAddress",
-  Testcontainers: "withWaitStrategy withEnvironment withEnv forLogMessage asCompatibleSubstituteFor",
+  Testcontainers:
+    "withWaitStrategy withEnvironment withEnv forLogMessage asCompatibleSubstituteFor",
   Vite: "noExternal",
   "zod and valibot": "strictObject toStandardJsonSchema",
 };

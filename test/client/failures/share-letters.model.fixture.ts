@@ -136,7 +136,7 @@ class Group {
   }
 
   /** The workers of one client must have the same function. */
-  readonly #work = (job: AnyJob): Promise<void> => this.#handle(job);
+  readonly #handler = (job: AnyJob): Promise<void> => this.#handle(job);
 
   #start(): void {
     const random = this.#random;
@@ -146,7 +146,7 @@ class Group {
       const worker = this.#kafka.worker(
         topicsOf(this.#name),
         { ...options, order: "none", retry, concurrency: random.between(1, 4) },
-        this.#work,
+        this.#handler,
       );
       worker.done.catch((thrown: unknown) => this.#faults.push(thrown));
       this.#members.push(() => worker.stop());

@@ -139,10 +139,7 @@ test("an outage costs giveUpMax letters, is reported in the commit, and delays n
   await scene.pass(2_000);
   assert.deepEqual([await scene.committed(), events], [[3, 3], []]);
   const { offset, name, message, heldBy, attempts = 0 } = (await scene.note())?.failure ?? {};
-  assert.deepEqual(
-    [offset, name, message, heldBy],
-    [3, "RangeError", undefined, "giveUpMax"],
-  );
+  assert.deepEqual([offset, name, message, heldBy], [3, "RangeError", undefined, "giveUpMax"]);
   const beganMs = scene.clock.monotonicMs();
   await start();
   await first.disconnect();

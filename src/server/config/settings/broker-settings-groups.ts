@@ -159,7 +159,8 @@ export const groupsSettings = settings(
   setting("offsets.retention.minutes", int32({ default: 10_080, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "How long committed offsets are kept after their group's last member left. If it is not set, older offsets stay too, in up to 2 MiB of memory for each partition of `__consumer_offsets`.",
+    about:
+      "How long committed offsets are kept after their group's last member left. If it is not set, older offsets stay too, in up to 2 MiB of memory for each partition of `__consumer_offsets`.",
   }),
   setting("offsets.topic.compression.codec", int32({ default: 0 }), {
     importance: "high",
