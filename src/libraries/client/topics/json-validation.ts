@@ -132,7 +132,7 @@ function explained(root: Holder, issue: Issue): Issue {
   return isAboutType ? { ...issue, path: issue.path, message } : issue;
 }
 
-/** Of a union it prefers a branch that has only issues which a change removes. Only zod tells the branches apart. */
+/** The changes that remove an issue. For a union, they come from a branch that they repair whole; only zod tells the branches apart. */
 function changesFor(root: Holder, issue: Issue, revives: boolean): Change[] {
   const inner = issue.errors ?? issue.issues;
   if (Array.isArray(inner)) {

@@ -39,7 +39,7 @@ export interface OverviewPoint {
   readonly inRecords?: number;
   /** Known only for Moldau. */
   readonly outBytes?: number;
-  /** Of the groups that the user sees. It is missing if the lag of one is unknown, or if all may be hidden. */
+  /** The lag of the groups that the user sees. It is missing if one group's lag is unknown, or if all groups may be hidden. */
   readonly totalLag?: number;
 }
 

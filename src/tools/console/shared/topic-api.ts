@@ -30,7 +30,7 @@ export interface TopicRow extends NoteRevision, Counted {
   /** Figures that are missing because this user may not see them. */
   readonly notAllowed: readonly ("size" | "settings")[];
   readonly groups: number;
-  /** Of the groups that the user sees. It is missing if the lag of one is unknown, or if all may be hidden. */
+  /** The lag of the groups that the user sees. It is missing if one group's lag is unknown, or if all groups may be hidden. */
   readonly lag?: number;
   readonly underReplicated: number;
   /** The number of partitions with a damaged replica. It is missing if it is unknown. */

@@ -19,7 +19,7 @@ export class Slots {
     return this.#pause !== undefined;
   }
 
-  /** Takes a slot if one is free, and nobody waits for it. */
+  /** Takes a slot if one is free and no other caller is waiting. */
   tryTake(isExclusive = false): boolean {
     return this.#waiting.size === 0 && this.#takeFree(isExclusive);
   }

@@ -55,7 +55,7 @@ export class GroupDelivery implements Delivery {
     return this.isStale ? AbortSignal.abort() : this.work.waits;
   }
 
-  /** It does not depend on the function's record, which the function may change. */
+  /** The name uses the stored hash and not the record's key, because the function may change the key. */
   get orderName(): string | undefined {
     const first = this.records[0]!;
     const { topic, partition } = first.isRerun ? first.origin : this.partition;

@@ -28,7 +28,7 @@ export interface GroupContext {
 
 /** After an assignment, each call is committed for this long. A record that kills its process would otherwise stop all partitions. */
 const EAGER_COMMITS_MS = 10_000;
-/** It ends after this many calls, because by then the partition has advanced, and commits would only cost time. */
+/** The commits after each call end after this many calls, because by then the partition has advanced, and commits would only cost time. */
 const EAGER_CALLS_MAX = 1_000;
 
 /** The work of a source on one partition, from its assignment to its revocation. */

@@ -32,7 +32,7 @@ export interface KeyContext {
 
 /** The unfinished records of one key. Keys with the same hash share a lane, which can delay one of them and breaks no order. */
 export class Lane {
-  /** It is signed, because V8 would allocate a larger number. */
+  /** The hash of the key, as a signed integer, because V8 would allocate a larger number. */
   readonly hash: number;
   /** The records in memory. The engine has the first one, or is about to take it. */
   queue: GroupDelivery[] = [];
