@@ -43,7 +43,12 @@ test("operations can be written in our way and in Kafka's", () => {
 });
 
 test("producer and consumer stand for their operations on each resource", () => {
-  assert.deepEqual(operationsFor("producer", "topic"), ["write", "describe", "create"]);
+  assert.deepEqual(operationsFor("producer", "topic"), [
+    "write",
+    "describe",
+    "create",
+    "describeConfigs",
+  ]);
   assert.deepEqual(operationsFor("consumer", "group"), ["read", "alterConfigs"]);
   assert.deepEqual(operationsFor("read,alter", "topic"), ["read", "alter"]);
   assert.throws(() => operationsFor("consumer", "transactionalId"), {

@@ -113,7 +113,7 @@ test("a worker is silent about what it may not describe", async () => {
   const users = { root: "secret", ada: { password: "secret", acls: [] } };
   await using shop = await openShop("a", { users });
   await shop.kafka.worker(orders, { group: "former", until: "end" }, ignore).done;
-  await runCommand(shop, "moldau acl create ada consumer topic:orders group:billing");
+  await runCommand(shop, "moldau acl create ada read topic:orders group:billing");
   const compacted = topic("orders", { partitions: 2, config: { "cleanup.policy": "compact" } });
   const ada = await shop.connect("ada");
   await using worker = ada.worker(compacted, { group, deadLetter: false }, ignore);

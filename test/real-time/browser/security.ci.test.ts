@@ -76,6 +76,7 @@ test("a consumer gets the rights for its topics and its group at once", async ()
     [
       "alterConfigs literal billing",
       "describe prefixed orders-",
+      "describeConfigs prefixed orders-",
       "read literal billing",
       "read prefixed orders-",
     ],

@@ -228,7 +228,7 @@ test("ACLs allow and deny access", async () => {
   const dry = await at("plaintext", words(`acl create somebody producer topic:${topic} --dry-run`));
   assert.deepEqual(
     jsonLines(dry.stdout).map(({ name, result }) => [name, result]),
-    ["write", "describe", "create"].map((operation) => [
+    ["write", "describe", "create", "describe-configs"].map((operation) => [
       `allow User:somebody ${operation} topic:${topic}`,
       "planned",
     ]),
@@ -258,6 +258,8 @@ test("ACLs allow and deny access", async () => {
     ["create", "literal"],
     ["describe", "literal"],
     ["describe", "prefixed"],
+    ["describe-configs", "literal"],
+    ["describe-configs", "prefixed"],
     ["read", "prefixed"],
     ["write", "literal"],
   ]);
@@ -268,7 +270,7 @@ test("ACLs allow and deny access", async () => {
   assert.match(text.stdout, /\(principal=User:carol.*, operation=READ, permissionType=DENY\)/);
 
   const gone = await at("plaintext", ["acl", "delete", "--principal", user, "--yes"]);
-  assert.equal(jsonLines(gone.stdout).length, 6);
+  assert.equal(jsonLines(gone.stdout).length, 8);
   assert.equal(
     (await at("plaintext", ["acl", "list", "--principal", user, "-o", "table"])).stdout,
     "",

@@ -1,9 +1,12 @@
-/** The operations that `producer` and `consumer` stand for, by type of resource. They are those of kafka-acls, but a share group's members also set its settings. */
+/**
+ * The operations that `producer` and `consumer` stand for, by type of resource. Beyond those of kafka-acls, the client reads
+ * the retention of topics, and a share group's members set its settings.
+ */
 export const ACL_ROLES = {
   producer: {
-    topic: ["write", "describe", "create"],
+    topic: ["write", "describe", "create", "describeConfigs"],
     transactionalId: ["write", "describe"],
     cluster: ["idempotentWrite"],
   },
-  consumer: { topic: ["read", "describe"], group: ["read", "alterConfigs"] },
+  consumer: { topic: ["read", "describe", "describeConfigs"], group: ["read", "alterConfigs"] },
 } as const;
