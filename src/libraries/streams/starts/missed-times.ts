@@ -64,28 +64,28 @@ export class MissedTimes {
       return isTimestamp || begin < offset ? sampled : Math.max(sampled, clock);
     }
     if (clock >= 0 && begin === offset) return clock;
-    const deleted = Math.min(await this.#firstTime(input), await this.#expiredTime(input, all));
+    const deleted = Math.min(await this.firstTime(input), await this.#expiredTime(input, all));
     return Math.min(deleted + graceMs, clock >= 0 && begin < offset ? clock : this.nowMs);
   }
 
   /**
-   * A quiet partition may have had no records for long before its first one, and retention by time deletes no record
-   * that is newer than `retention.ms`. But records may have been deleted by hand, or under a shorter
-   * retention. So a busy partition has no such bound, and one with records begins no earlier than its topic.
+   * A partition may have had no records for long before its first one, and retention by time deletes no record that is newer
+   * than `retention.ms`. A topic whose records are all newer may have been cut by hand, so it begins with its oldest record.
    */
   async #expiredTime(input: StepInput, all: readonly StepInput[]): Promise<number> {
     const { topic, begin, first, end } = input;
     const retention = this.#retentions.get(topic);
-    const isByTime = retention?.bytes === Infinity && !retention.isCompacted;
-    if (!isByTime || retention.ms > this.nowMs) return Infinity;
-    if (begin > first || end - first >= SAMPLE_OFFSETS) return Infinity;
+    if (retention === undefined || retention.isCompacted || begin > first) return Infinity;
+    // Retention by size leaves at least `retention.bytes` in a partition.
+    const mayBeFull = (end - first) * retention.batchBytes >= retention.bytes;
+    if (mayBeFull || retention.ms > this.nowMs) return Infinity;
     const expired = this.nowMs - retention.ms;
     if (first === end) return (await this.#wasWrittenAfter(input, expired)) ? Infinity : expired;
-    let oldest = await this.#firstTime(input);
+    let oldest = await this.firstTime(input);
     if (oldest === Infinity) return expired;
     for (const other of all)
       if (other.topic === topic && oldest > expired)
-        oldest = Math.min(oldest, await this.#firstTime(other));
+        oldest = Math.min(oldest, await this.firstTime(other));
     return Math.max(expired, oldest);
   }
 
@@ -98,7 +98,7 @@ export class MissedTimes {
     return found?.[0]?.value?.some(({ lastTimestamp }) => lastTimestamp > timeMs) === true;
   }
 
-  async #firstTime(input: StepInput): Promise<number> {
+  async firstTime(input: StepInput): Promise<number> {
     const { begin, end } = input;
     const after = await this.#sample(input, begin, Math.min(end, begin + SAMPLE_OFFSETS));
     return after.find(({ time }) => time >= 0)?.time ?? Infinity;

@@ -32,7 +32,12 @@ import {
 import { decideHistory, type History } from "./from-history.ts";
 import { MissedTimes } from "./missed-times.ts";
 import { findRetentions, readPlaces } from "./source-places.ts";
-import { findStartTimes, needsStartTime, downstreamWarnings } from "./start-times.ts";
+import {
+  findStartTimes,
+  needsStartTime,
+  downstreamWarnings,
+  undecidedMerge,
+} from "./start-times.ts";
 
 export interface PlannedStart {
   readonly plan: Plan;
@@ -90,6 +95,7 @@ export async function planStart(
   return {
     plan: timed,
     states,
+    refusal: await undecidedMerge(timed, states, missed),
     warnings: [
       ...warnings,
       ...unknownChoiceWarnings(plan),

@@ -1,5 +1,6 @@
 /** Gives each window, join and timer, and each total with a choice, the time from which its input is complete. */
 import { largest } from "../../../common/core/lists.ts";
+import { refusal, startFromLine } from "../manifest/refusal.ts";
 import { Calendar } from "../topology/calendar.ts";
 import { reachable, recordInputsOf, type Step } from "../topology/graph.ts";
 import type { Plan, StepStart } from "../topology/plan.ts";
@@ -39,6 +40,34 @@ export async function findStartTimes(
     if (time > 0) starts.set(step.id, { from: from ?? "history", time });
   }
   return starts;
+}
+
+/** A topic that is merged with the source of a loss may be its archive, which only the program knows. */
+export async function undecidedMerge(
+  plan: Plan,
+  states: readonly NewState[],
+  missed: MissedTimes,
+): Promise<Error | undefined> {
+  for (const { step, from, inputs } of states) {
+    const time = plan.starts?.get(step.id)?.time;
+    if (from !== undefined || time === undefined || !isMergedOnly(step)) continue;
+    const cut = new Set(inputs.flatMap(({ topic, first }) => (first > 0 ? topic : [])));
+    for (const input of inputs) {
+      if (cut.size === 0 || cut.has(input.topic)) continue;
+      if ((await missed.firstTime(input)) >= time) continue;
+      return refusal(
+        "TOPOLOGY_CHANGED",
+        `the step "${step.name}" lacks the deleted records of ${[...cut].join(" and ")}, but ${input.topic} has records from that time`,
+        `If ${input.topic} has the deleted records too, start once with acceptOffsets: true. Otherwise add \`${startFromLine(plan, [step.name!], "history")}\` to \`streams\`, which withholds the incomplete results.`,
+      );
+    }
+  }
+  return undefined;
+}
+
+function isMergedOnly(step: Step): boolean {
+  const kinds = new Set([...reachable([step], recordInputsOf)].map(({ kind }) => kind));
+  return kinds.has("merge") && !kinds.has("streamJoin");
 }
 
 /** The time after those of all results that a step withholds or misses. */
