@@ -10,7 +10,7 @@ import {
   type StreamsOptions,
 } from "../../../src/libraries/streams/index.ts";
 import { runCommand } from "../../client/worker/command.fixture.ts";
-import { counting, input, output, Scene } from "./scene.fixture.ts";
+import { counting, input, numbersIn, output, Scene } from "./scene.fixture.ts";
 
 const HOUR_MS = 3_600_000;
 const WEEK = { settings: { "log.retention.ms": 168 * HOUR_MS } };
@@ -95,6 +95,36 @@ for (const [source, sourceHours, hours, isRefused] of [
   }
 }
 
+for (const transactional of [false, true]) {
+  test(`a ${transactional ? "transactional " : ""}worker with the roles of acl create holds an old copy until the retention is raised`, async () => {
+    const users = { admin: "secret", root: "secret", ada: "secret" };
+    await using scene = await Scene.open(1, {
+      ...WEEK,
+      users: { ...users, ada: { password: "secret", acls: [] } },
+    });
+    const { broker } = scene.kit;
+    for (const grant of [
+      "consumer topic:in",
+      "consumer group:g",
+      "producer topic:out",
+      "producer txn:*",
+      "all topic:g-dead",
+    ])
+      await runCommand({ broker, hasUsers: true }, `moldau acl create ada ${grant}`);
+    await setRetention(scene, input.name, -1);
+    await sendAged(scene, 230, 1);
+    const ada = await scene.kit.logIn("ada");
+    const options = { group: "g", retry: { attempts: 1, delayMaxMs: 1_000 } };
+    await using worker = transactional
+      ? ada.worker(input, { ...options, transactional }, (record, { send }) => send(output, record))
+      : ada.worker(input, options, (record) => ada.producer().send(output, record));
+    await broker.clock.advance(20_000);
+    assert.deepEqual([await scene.results(), worker.status().deadLetters], [[], 0]);
+    await setRetention(scene, output.name, -1);
+    await scene.until("both are copied", async () => (await scene.results()).length === 2);
+  });
+}
+
 for (const hasRecent of [false, true]) {
   test(`a backdated result ${hasRecent ? "passes behind a recent one" : "is refused by an empty sink"}`, async () => {
     await using scene = await Scene.open(1, WEEK);
@@ -175,8 +205,10 @@ for (const [kind, others, config, published] of [
   ["empty", [], {}, [6, 5, 4, 3, 2]],
   ["emptied by hand", [], { "retention.ms": 500 * HOUR_MS }, []],
   ["quiet", [3], {}, [5, 4, 3, 2]],
-  ["busy", BUSY, {}, [2]],
-  ["quiet, with retention.bytes", [3], { "retention.bytes": 1e9 }, [2]],
+  ["busy", BUSY, {}, [5, 4, 3, 2]],
+  ["empty, with retention.bytes", [], { "retention.bytes": 1e6 }, [6, 5, 4, 3, 2]],
+  ["far from its retention.bytes", BUSY, { "retention.bytes": 1e9 }, [5, 4, 3, 2]],
+  ["possibly at its retention.bytes", BUSY, { "retention.bytes": 1e6 }, [2]],
   ["quiet, without retention", [3], { "retention.ms": -1 }, [2]],
   ["empty, with a short retention", [], { "retention.ms": 5 * HOUR_MS }, [4, 3, 2]],
 ] as const) {
@@ -208,6 +240,45 @@ for (const [kind, others, config, published] of [
     await runCommand({ broker: scene.kit.broker, hasUsers: false }, `${reset} --yes`);
     await using _ = await hourly().start(scene.kafka, { acceptOffsets: true });
     assert.deepEqual(await ages(), [...published, 6, 5, 4, 3, 2]);
+  });
+}
+
+for (const [choice, published] of [
+  ["acceptOffsets", [5, 4, 3, 2]],
+  ["startFrom", [2]],
+] as const) {
+  test(`a first start that merges an archive with a topic that has lost records needs ${choice}`, async () => {
+    await using scene = await Scene.open(1, WEEK);
+    const archive = numbersIn("archive");
+    const nowMs = Math.floor(scene.kit.broker.clock.nowMs() / HOUR_MS) * HOUR_MS;
+    await scene.kafka.admin.ensure(archive);
+    await scene.kafka.producer().sendAll(
+      archive,
+      [5, 4, 1].map((value) => ({ key: "k", value, timestamp: nowMs - value * HOUR_MS })),
+    );
+    await sendAged(scene, 4, 3, 2, 1);
+    await scene.kafka.admin.deleteRecords([{ topic: input.name, partition: 0, before: 1 }]);
+    const merging = (options: StreamsOptions = {}): App => {
+      const app = streams("app", options);
+      app
+        .stream(archive)
+        .merge(app.stream(input))
+        .window(tumbling({ sizeMs: HOUR_MS, graceMs: 0 }))
+        .count("n")
+        .final()
+        .map(({ start }) => (nowMs - start) / HOUR_MS)
+        .to(output);
+      return app;
+    };
+    const { remedy } = await failureOf(merging().start(scene.kafka));
+    assert.match(remedy!, /acceptOffsets: true.*`startFrom: { "n": "history" }`/);
+    await using _ = await (choice === "startFrom"
+      ? merging({ startFrom: { n: "history" } }).start(scene.kafka)
+      : merging().start(scene.kafka, { acceptOffsets: true }));
+    await scene.until("the last window has closed", async () =>
+      (await scene.results()).some(({ value }) => value === 2),
+    );
+    assert.deepEqual(await valuesOf(scene), published);
   });
 }
 

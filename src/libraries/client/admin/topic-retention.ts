@@ -3,12 +3,20 @@ import { MoldauError } from "../../../common/core/errors.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { describeConfigs } from "./configs.ts";
 
-const NAMES = ["cleanup.policy", "retention.ms", "retention.bytes", "message.timestamp.type"];
+const NAMES = [
+  "cleanup.policy",
+  "retention.ms",
+  "retention.bytes",
+  "message.timestamp.type",
+  "max.message.bytes",
+];
 
 /** A limit that the topic does not have is `Infinity`. */
 export interface TopicRetention {
   readonly ms: number;
   readonly bytes: number;
+  /** The size of the largest batch. */
+  readonly batchBytes: number;
   readonly isCompacted: boolean;
   /** Whether the broker replaces the timestamps of records. */
   readonly hasAppendTimes: boolean;
@@ -36,6 +44,7 @@ export async function readRetentions(
     retentions.set(topic, {
       ms: limitOf("retention.ms"),
       bytes: limitOf("retention.bytes"),
+      batchBytes: Number(values.get("max.message.bytes") ?? Infinity),
       isCompacted: policy.includes("compact"),
       hasAppendTimes: values.get("message.timestamp.type") === "LogAppendTime",
     });

@@ -1,5 +1,6 @@
 import { pushAll } from "../../../common/core/lists.ts";
 import { shareClasses } from "../../../common/core/package-copies.ts";
+import { isKafkaError } from "../errors.ts";
 
 /** A date in place of a duration would otherwise stop a service for decades. */
 const AFTER_MS_MAX = 3_600_000;
@@ -49,6 +50,9 @@ export function handlerErrorIn(thrown: unknown): RetryLater | Unprocessable | un
     for (const error of errors) {
       // If one part of a call has met an outage and another has refused the record, the first part must still run.
       if (error instanceof RetryLater) return error;
+      // The record is valid, and waits until an operator has raised the retention.
+      if (isKafkaError(error) && error.code === "RETENTION_TOO_SHORT")
+        return new RetryLater(error.message, { cause: error });
       if (error instanceof Unprocessable) unprocessable ??= error;
       else if (error instanceof Error && errors.length < SEARCHED_MAX) {
         errors.push(error.cause);

@@ -20,7 +20,7 @@ import { duration, abortSignal } from "../../options/kinds.ts";
 import { declareOptions } from "../../options/options.ts";
 import type { ResolvedOptions } from "../producer-options.ts";
 import { ParkedRecord, type EncodedRecord } from "../batches/parked-record.ts";
-import { OldCopies, RECENT_COPY_MS } from "./old-copies.ts";
+import { OldCopies } from "../copying/old-copies.ts";
 import { PostFailures, type FailureReports, type PostFailureReader } from "./post-failures.ts";
 import { RegistryRetries } from "./registry-retries.ts";
 import { bufferFull, closedProducer, errorOf, invalidOption } from "../records/producer-error.ts";
@@ -267,8 +267,8 @@ export class ProducerEngine {
     if (value instanceof Promise) value = this.#late(value, topic, "value", record.value);
     const { timestamp = this.#nowMs() } = record;
     if (record.timestamp !== undefined) checkTimestamp(record.timestamp);
-    if (record.offset !== undefined && timestamp < this.#nowMs() - RECENT_COPY_MS)
-      key = this.#oldCopies.keyAfterCheck(target.name, record.topic, key, timestamp);
+    if (record.offset !== undefined)
+      key = this.#oldCopies.checkedKey(target.name, record, key, this.#nowMs());
     const partition = chosenPartition(record);
     const tracing = this.createsSpans ? activeTracing(this.#cluster) : undefined;
     return tracing === undefined
