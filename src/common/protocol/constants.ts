@@ -144,5 +144,3 @@ export const InternalTopic = {
   SHARE_GROUP_STATE: "__share_group_state",
   CLUSTER_METADATA: "__cluster_metadata",
 } as const;
-/** Maximum length of a topic's name. */
-export const TOPIC_NAME_MAX = 249;

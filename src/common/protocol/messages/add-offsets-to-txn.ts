@@ -11,11 +11,9 @@ export const addOffsetsToTxnRequest = request(ApiKey.ADD_OFFSETS_TO_TXN, {
   groupId: string("0+", { entityType: "groupId" }),
 });
 export type AddOffsetsToTxnRequest = ValueOf<typeof addOffsetsToTxnRequest>;
-export type AddOffsetsToTxnRequestInput = InputOf<typeof addOffsetsToTxnRequest>;
 
 export const addOffsetsToTxnResponse = response(ApiKey.ADD_OFFSETS_TO_TXN, {
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
 });
-export type AddOffsetsToTxnResponse = ValueOf<typeof addOffsetsToTxnResponse>;
 export type AddOffsetsToTxnResponseInput = InputOf<typeof addOffsetsToTxnResponse>;

@@ -29,7 +29,6 @@ export const addPartitionsToTxnRequest = request(ApiKey.ADD_PARTITIONS_TO_TXN, {
   v3AndBelowTopics: array("0-3", addPartitionsToTxnTopic),
 });
 export type AddPartitionsToTxnRequest = ValueOf<typeof addPartitionsToTxnRequest>;
-export type AddPartitionsToTxnRequestInput = InputOf<typeof addPartitionsToTxnRequest>;
 
 const addPartitionsToTxnPartitionResult = struct("AddPartitionsToTxnPartitionResult", {
   partitionIndex: int32("0+", { mapKey: true }),
@@ -53,5 +52,4 @@ export const addPartitionsToTxnResponse = response(ApiKey.ADD_PARTITIONS_TO_TXN,
   ),
   resultsByTopicV3AndBelow: array("0-3", addPartitionsToTxnTopicResult),
 });
-export type AddPartitionsToTxnResponse = ValueOf<typeof addPartitionsToTxnResponse>;
 export type AddPartitionsToTxnResponseInput = InputOf<typeof addPartitionsToTxnResponse>;

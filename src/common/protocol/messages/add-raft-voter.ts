@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, bool, int16, int32, string, uuid } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 import { voterListener } from "../structs/quorum.ts";
 
 /** v1 may respond before the commit (KIP-1186). */
@@ -14,7 +14,6 @@ export const addRaftVoterRequest = request(ApiKey.ADD_RAFT_VOTER, {
   ackWhenCommitted: bool("1+", { default: true }),
 });
 export type AddRaftVoterRequest = ValueOf<typeof addRaftVoterRequest>;
-export type AddRaftVoterRequestInput = InputOf<typeof addRaftVoterRequest>;
 
 export const addRaftVoterResponse = response(ApiKey.ADD_RAFT_VOTER, {
   throttleTimeMs: int32("0+"),
@@ -22,4 +21,3 @@ export const addRaftVoterResponse = response(ApiKey.ADD_RAFT_VOTER, {
   errorMessage: string("0+", { nullableVersions: "0+", ignorable: true }),
 });
 export type AddRaftVoterResponse = ValueOf<typeof addRaftVoterResponse>;
-export type AddRaftVoterResponseInput = InputOf<typeof addRaftVoterResponse>;

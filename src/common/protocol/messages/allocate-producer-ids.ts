@@ -1,14 +1,13 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { int16, int32, int64 } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 export const allocateProducerIdsRequest = request(ApiKey.ALLOCATE_PRODUCER_IDS, {
   brokerId: int32("0+", { entityType: "brokerId" }),
   brokerEpoch: int64("0+", { default: -1 }),
 });
 export type AllocateProducerIdsRequest = ValueOf<typeof allocateProducerIdsRequest>;
-export type AllocateProducerIdsRequestInput = InputOf<typeof allocateProducerIdsRequest>;
 
 export const allocateProducerIdsResponse = response(ApiKey.ALLOCATE_PRODUCER_IDS, {
   throttleTimeMs: int32("0+"),
@@ -17,4 +16,3 @@ export const allocateProducerIdsResponse = response(ApiKey.ALLOCATE_PRODUCER_IDS
   producerIdLen: int32("0+"),
 });
 export type AllocateProducerIdsResponse = ValueOf<typeof allocateProducerIdsResponse>;
-export type AllocateProducerIdsResponseInput = InputOf<typeof allocateProducerIdsResponse>;

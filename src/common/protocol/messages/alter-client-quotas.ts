@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, bool, float64, int16, int32, string, struct } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 import { quotaEntity } from "../structs/quotas.ts";
 
 /** The same fields in all versions; the newest has compact lengths (KIP-482). */
@@ -19,7 +19,6 @@ export const alterClientQuotasRequest = request(ApiKey.ALTER_CLIENT_QUOTAS, {
   validateOnly: bool("0+"),
 });
 export type AlterClientQuotasRequest = ValueOf<typeof alterClientQuotasRequest>;
-export type AlterClientQuotasRequestInput = InputOf<typeof alterClientQuotasRequest>;
 
 export const alterClientQuotasResponse = response(ApiKey.ALTER_CLIENT_QUOTAS, {
   throttleTimeMs: int32("0+"),
@@ -33,4 +32,3 @@ export const alterClientQuotasResponse = response(ApiKey.ALTER_CLIENT_QUOTAS, {
   ),
 });
 export type AlterClientQuotasResponse = ValueOf<typeof alterClientQuotasResponse>;
-export type AlterClientQuotasResponseInput = InputOf<typeof alterClientQuotasResponse>;

@@ -23,7 +23,6 @@ export const alterConfigsRequest = request(ApiKey.ALTER_CONFIGS, {
   validateOnly: bool("0+"),
 });
 export type AlterConfigsRequest = ValueOf<typeof alterConfigsRequest>;
-export type AlterConfigsRequestInput = InputOf<typeof alterConfigsRequest>;
 
 export const alterConfigsResponse = response(ApiKey.ALTER_CONFIGS, {
   throttleTimeMs: int32("0+"),

@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, bool, int16, int32, string, struct } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 /** v1 may forbid another replication factor (KIP-860). */
 export const alterPartitionReassignmentsRequest = request(ApiKey.ALTER_PARTITION_REASSIGNMENTS, {
@@ -26,9 +26,6 @@ export const alterPartitionReassignmentsRequest = request(ApiKey.ALTER_PARTITION
   ),
 });
 export type AlterPartitionReassignmentsRequest = ValueOf<typeof alterPartitionReassignmentsRequest>;
-export type AlterPartitionReassignmentsRequestInput = InputOf<
-  typeof alterPartitionReassignmentsRequest
->;
 
 export const alterPartitionReassignmentsResponse = response(ApiKey.ALTER_PARTITION_REASSIGNMENTS, {
   throttleTimeMs: int32("0+"),
@@ -51,8 +48,5 @@ export const alterPartitionReassignmentsResponse = response(ApiKey.ALTER_PARTITI
   ),
 });
 export type AlterPartitionReassignmentsResponse = ValueOf<
-  typeof alterPartitionReassignmentsResponse
->;
-export type AlterPartitionReassignmentsResponseInput = InputOf<
   typeof alterPartitionReassignmentsResponse
 >;

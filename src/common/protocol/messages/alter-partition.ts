@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, int16, int32, int64, int8, struct, uuid } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 /** v3 broker epochs of in-sync replicas (KIP-903). */
 export const alterPartitionRequest = request(ApiKey.ALTER_PARTITION, {
@@ -32,7 +32,6 @@ export const alterPartitionRequest = request(ApiKey.ALTER_PARTITION, {
   ),
 });
 export type AlterPartitionRequest = ValueOf<typeof alterPartitionRequest>;
-export type AlterPartitionRequestInput = InputOf<typeof alterPartitionRequest>;
 
 export const alterPartitionResponse = response(ApiKey.ALTER_PARTITION, {
   throttleTimeMs: int32("0+"),
@@ -57,4 +56,3 @@ export const alterPartitionResponse = response(ApiKey.ALTER_PARTITION, {
   ),
 });
 export type AlterPartitionResponse = ValueOf<typeof alterPartitionResponse>;
-export type AlterPartitionResponseInput = InputOf<typeof alterPartitionResponse>;

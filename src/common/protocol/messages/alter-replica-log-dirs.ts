@@ -20,7 +20,6 @@ export const alterReplicaLogDirsRequest = request(ApiKey.ALTER_REPLICA_LOG_DIRS,
   ),
 });
 export type AlterReplicaLogDirsRequest = ValueOf<typeof alterReplicaLogDirsRequest>;
-export type AlterReplicaLogDirsRequestInput = InputOf<typeof alterReplicaLogDirsRequest>;
 
 export const alterReplicaLogDirsResponse = response(ApiKey.ALTER_REPLICA_LOG_DIRS, {
   throttleTimeMs: int32("0+"),
@@ -38,5 +37,4 @@ export const alterReplicaLogDirsResponse = response(ApiKey.ALTER_REPLICA_LOG_DIR
     }),
   ),
 });
-export type AlterReplicaLogDirsResponse = ValueOf<typeof alterReplicaLogDirsResponse>;
 export type AlterReplicaLogDirsResponseInput = InputOf<typeof alterReplicaLogDirsResponse>;

@@ -20,7 +20,6 @@ export const alterShareGroupOffsetsRequest = request(ApiKey.ALTER_SHARE_GROUP_OF
   ),
 });
 export type AlterShareGroupOffsetsRequest = ValueOf<typeof alterShareGroupOffsetsRequest>;
-export type AlterShareGroupOffsetsRequestInput = InputOf<typeof alterShareGroupOffsetsRequest>;
 
 export const alterShareGroupOffsetsResponse = response(ApiKey.ALTER_SHARE_GROUP_OFFSETS, {
   throttleTimeMs: int32("0+"),
@@ -42,5 +41,4 @@ export const alterShareGroupOffsetsResponse = response(ApiKey.ALTER_SHARE_GROUP_
     }),
   ),
 });
-export type AlterShareGroupOffsetsResponse = ValueOf<typeof alterShareGroupOffsetsResponse>;
 export type AlterShareGroupOffsetsResponseInput = InputOf<typeof alterShareGroupOffsetsResponse>;

@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, bytes, int16, int32, int8, string, struct } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 export const alterUserScramCredentialsRequest = request(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, {
   deletions: array(
@@ -20,9 +20,6 @@ export const alterUserScramCredentialsRequest = request(ApiKey.ALTER_USER_SCRAM_
   ),
 });
 export type AlterUserScramCredentialsRequest = ValueOf<typeof alterUserScramCredentialsRequest>;
-export type AlterUserScramCredentialsRequestInput = InputOf<
-  typeof alterUserScramCredentialsRequest
->;
 
 export const alterUserScramCredentialsResponse = response(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, {
   throttleTimeMs: int32("0+"),
@@ -36,6 +33,3 @@ export const alterUserScramCredentialsResponse = response(ApiKey.ALTER_USER_SCRA
   ),
 });
 export type AlterUserScramCredentialsResponse = ValueOf<typeof alterUserScramCredentialsResponse>;
-export type AlterUserScramCredentialsResponseInput = InputOf<
-  typeof alterUserScramCredentialsResponse
->;

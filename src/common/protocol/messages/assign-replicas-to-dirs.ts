@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, int16, int32, int64, struct, uuid } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 export const assignReplicasToDirsRequest = request(ApiKey.ASSIGN_REPLICAS_TO_DIRS, {
   brokerId: int32("0+", { entityType: "brokerId" }),
@@ -21,7 +21,6 @@ export const assignReplicasToDirsRequest = request(ApiKey.ASSIGN_REPLICAS_TO_DIR
   ),
 });
 export type AssignReplicasToDirsRequest = ValueOf<typeof assignReplicasToDirsRequest>;
-export type AssignReplicasToDirsRequestInput = InputOf<typeof assignReplicasToDirsRequest>;
 
 export const assignReplicasToDirsResponse = response(ApiKey.ASSIGN_REPLICAS_TO_DIRS, {
   throttleTimeMs: int32("0+"),
@@ -44,4 +43,3 @@ export const assignReplicasToDirsResponse = response(ApiKey.ASSIGN_REPLICAS_TO_D
   ),
 });
 export type AssignReplicasToDirsResponse = ValueOf<typeof assignReplicasToDirsResponse>;
-export type AssignReplicasToDirsResponseInput = InputOf<typeof assignReplicasToDirsResponse>;

@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, bool, int16, int32, int64 } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 /** v1 offline log directories (KIP-858). v2 cordoned ones (KIP-1066). */
 export const brokerHeartbeatRequest = request(ApiKey.BROKER_HEARTBEAT, {
@@ -19,7 +19,6 @@ export const brokerHeartbeatRequest = request(ApiKey.BROKER_HEARTBEAT, {
   }),
 });
 export type BrokerHeartbeatRequest = ValueOf<typeof brokerHeartbeatRequest>;
-export type BrokerHeartbeatRequestInput = InputOf<typeof brokerHeartbeatRequest>;
 
 export const brokerHeartbeatResponse = response(ApiKey.BROKER_HEARTBEAT, {
   throttleTimeMs: int32("0+"),
@@ -29,4 +28,3 @@ export const brokerHeartbeatResponse = response(ApiKey.BROKER_HEARTBEAT, {
   shouldShutDown: bool("0+"),
 });
 export type BrokerHeartbeatResponse = ValueOf<typeof brokerHeartbeatResponse>;
-export type BrokerHeartbeatResponseInput = InputOf<typeof brokerHeartbeatResponse>;

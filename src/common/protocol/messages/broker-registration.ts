@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, bool, int16, int32, int64, string, uuid } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 import { registeredFeature, registeredListener } from "../structs/registration.ts";
 
 /**
@@ -20,7 +20,6 @@ export const brokerRegistrationRequest = request(ApiKey.BROKER_REGISTRATION, {
   previousBrokerEpoch: int64("3+", { default: -1, ignorable: true }),
 });
 export type BrokerRegistrationRequest = ValueOf<typeof brokerRegistrationRequest>;
-export type BrokerRegistrationRequestInput = InputOf<typeof brokerRegistrationRequest>;
 
 export const brokerRegistrationResponse = response(ApiKey.BROKER_REGISTRATION, {
   throttleTimeMs: int32("0+"),
@@ -28,4 +27,3 @@ export const brokerRegistrationResponse = response(ApiKey.BROKER_REGISTRATION, {
   brokerEpoch: int64("0+", { default: -1 }),
 });
 export type BrokerRegistrationResponse = ValueOf<typeof brokerRegistrationResponse>;
-export type BrokerRegistrationResponseInput = InputOf<typeof brokerRegistrationResponse>;

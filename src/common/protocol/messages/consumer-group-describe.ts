@@ -10,7 +10,6 @@ export const consumerGroupDescribeRequest = request(ApiKey.CONSUMER_GROUP_DESCRI
   includeAuthorizedOperations: bool("0+"),
 });
 export type ConsumerGroupDescribeRequest = ValueOf<typeof consumerGroupDescribeRequest>;
-export type ConsumerGroupDescribeRequestInput = InputOf<typeof consumerGroupDescribeRequest>;
 
 const assignment = struct("Assignment", {
   topicPartitions: array("0+", namedTopicPartitions),

@@ -37,5 +37,4 @@ export const consumerGroupHeartbeatResponse = response(ApiKey.CONSUMER_GROUP_HEA
     { nullableVersions: "0+", default: null },
   ),
 });
-export type ConsumerGroupHeartbeatResponse = ValueOf<typeof consumerGroupHeartbeatResponse>;
 export type ConsumerGroupHeartbeatResponseInput = InputOf<typeof consumerGroupHeartbeatResponse>;

@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, bool, int16, int32, string, uuid } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 import { registeredFeature, registeredListener } from "../structs/registration.ts";
 
 export const controllerRegistrationRequest = request(ApiKey.CONTROLLER_REGISTRATION, {
@@ -12,7 +12,6 @@ export const controllerRegistrationRequest = request(ApiKey.CONTROLLER_REGISTRAT
   features: array("0+", registeredFeature),
 });
 export type ControllerRegistrationRequest = ValueOf<typeof controllerRegistrationRequest>;
-export type ControllerRegistrationRequestInput = InputOf<typeof controllerRegistrationRequest>;
 
 export const controllerRegistrationResponse = response(ApiKey.CONTROLLER_REGISTRATION, {
   throttleTimeMs: int32("0+"),
@@ -20,4 +19,3 @@ export const controllerRegistrationResponse = response(ApiKey.CONTROLLER_REGISTR
   errorMessage: string("0+", { nullableVersions: "0+" }),
 });
 export type ControllerRegistrationResponse = ValueOf<typeof controllerRegistrationResponse>;
-export type ControllerRegistrationResponseInput = InputOf<typeof controllerRegistrationResponse>;

@@ -32,4 +32,3 @@ export const createAclsResponse = response(ApiKey.CREATE_ACLS, {
   ),
 });
 export type CreateAclsResponse = ValueOf<typeof createAclsResponse>;
-export type CreateAclsResponseInput = InputOf<typeof createAclsResponse>;

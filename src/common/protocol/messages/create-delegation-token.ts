@@ -31,4 +31,3 @@ export const createDelegationTokenResponse = response(ApiKey.CREATE_DELEGATION_T
   throttleTimeMs: int32("0+"),
 });
 export type CreateDelegationTokenResponse = ValueOf<typeof createDelegationTokenResponse>;
-export type CreateDelegationTokenResponseInput = InputOf<typeof createDelegationTokenResponse>;

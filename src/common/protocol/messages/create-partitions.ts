@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, bool, int16, int32, string, struct } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 /** v3 THROTTLING_QUOTA_EXCEEDED (KIP-599). */
 export const createPartitionsRequest = request(ApiKey.CREATE_PARTITIONS, {
@@ -23,7 +23,6 @@ export const createPartitionsRequest = request(ApiKey.CREATE_PARTITIONS, {
   validateOnly: bool("0+"),
 });
 export type CreatePartitionsRequest = ValueOf<typeof createPartitionsRequest>;
-export type CreatePartitionsRequestInput = InputOf<typeof createPartitionsRequest>;
 
 export const createPartitionsResponse = response(ApiKey.CREATE_PARTITIONS, {
   throttleTimeMs: int32("0+"),
@@ -37,4 +36,3 @@ export const createPartitionsResponse = response(ApiKey.CREATE_PARTITIONS, {
   ),
 });
 export type CreatePartitionsResponse = ValueOf<typeof createPartitionsResponse>;
-export type CreatePartitionsResponseInput = InputOf<typeof createPartitionsResponse>;

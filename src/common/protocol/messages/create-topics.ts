@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, bool, int16, int32, int8, string, struct, uuid } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 /**
  * v4 default partitions and replicas (KIP-464). v5 configs in the response (KIP-525). v6
@@ -34,7 +34,6 @@ export const createTopicsRequest = request(ApiKey.CREATE_TOPICS, {
   validateOnly: bool("1+", { default: false }),
 });
 export type CreateTopicsRequest = ValueOf<typeof createTopicsRequest>;
-export type CreateTopicsRequestInput = InputOf<typeof createTopicsRequest>;
 
 export const createTopicsResponse = response(ApiKey.CREATE_TOPICS, {
   throttleTimeMs: int32("2+", { ignorable: true }),
@@ -63,4 +62,3 @@ export const createTopicsResponse = response(ApiKey.CREATE_TOPICS, {
   ),
 });
 export type CreateTopicsResponse = ValueOf<typeof createTopicsResponse>;
-export type CreateTopicsResponseInput = InputOf<typeof createTopicsResponse>;

@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, int16, int32, int8, string, struct } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 /** v3 user resources (KIP-373). */
 export const deleteAclsRequest = request(ApiKey.DELETE_ACLS, {
@@ -19,7 +19,6 @@ export const deleteAclsRequest = request(ApiKey.DELETE_ACLS, {
   ),
 });
 export type DeleteAclsRequest = ValueOf<typeof deleteAclsRequest>;
-export type DeleteAclsRequestInput = InputOf<typeof deleteAclsRequest>;
 
 export const deleteAclsResponse = response(ApiKey.DELETE_ACLS, {
   throttleTimeMs: int32("0+"),
@@ -46,4 +45,3 @@ export const deleteAclsResponse = response(ApiKey.DELETE_ACLS, {
   ),
 });
 export type DeleteAclsResponse = ValueOf<typeof deleteAclsResponse>;
-export type DeleteAclsResponseInput = InputOf<typeof deleteAclsResponse>;

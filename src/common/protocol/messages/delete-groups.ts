@@ -8,7 +8,6 @@ export const deleteGroupsRequest = request(ApiKey.DELETE_GROUPS, {
   groupsNames: array("0+", "string", { entityType: "groupId" }),
 });
 export type DeleteGroupsRequest = ValueOf<typeof deleteGroupsRequest>;
-export type DeleteGroupsRequestInput = InputOf<typeof deleteGroupsRequest>;
 
 export const deleteGroupsResponse = response(ApiKey.DELETE_GROUPS, {
   throttleTimeMs: int32("0+"),
@@ -21,5 +20,4 @@ export const deleteGroupsResponse = response(ApiKey.DELETE_GROUPS, {
     }),
   ),
 });
-export type DeleteGroupsResponse = ValueOf<typeof deleteGroupsResponse>;
 export type DeleteGroupsResponseInput = InputOf<typeof deleteGroupsResponse>;

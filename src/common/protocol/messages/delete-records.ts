@@ -18,7 +18,6 @@ export const deleteRecordsRequest = request(ApiKey.DELETE_RECORDS, {
   timeoutMs: int32("0+"),
 });
 export type DeleteRecordsRequest = ValueOf<typeof deleteRecordsRequest>;
-export type DeleteRecordsRequestInput = InputOf<typeof deleteRecordsRequest>;
 
 export const deleteRecordsResponse = response(ApiKey.DELETE_RECORDS, {
   throttleTimeMs: int32("0+"),

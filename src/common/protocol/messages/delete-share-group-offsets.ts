@@ -13,7 +13,6 @@ export const deleteShareGroupOffsetsRequest = request(ApiKey.DELETE_SHARE_GROUP_
   ),
 });
 export type DeleteShareGroupOffsetsRequest = ValueOf<typeof deleteShareGroupOffsetsRequest>;
-export type DeleteShareGroupOffsetsRequestInput = InputOf<typeof deleteShareGroupOffsetsRequest>;
 
 export const deleteShareGroupOffsetsResponse = response(ApiKey.DELETE_SHARE_GROUP_OFFSETS, {
   throttleTimeMs: int32("0+"),
@@ -29,5 +28,4 @@ export const deleteShareGroupOffsetsResponse = response(ApiKey.DELETE_SHARE_GROU
     }),
   ),
 });
-export type DeleteShareGroupOffsetsResponse = ValueOf<typeof deleteShareGroupOffsetsResponse>;
 export type DeleteShareGroupOffsetsResponseInput = InputOf<typeof deleteShareGroupOffsetsResponse>;

@@ -15,7 +15,6 @@ export const deleteShareGroupStateRequest = request(ApiKey.DELETE_SHARE_GROUP_ST
   ),
 });
 export type DeleteShareGroupStateRequest = ValueOf<typeof deleteShareGroupStateRequest>;
-export type DeleteShareGroupStateRequestInput = InputOf<typeof deleteShareGroupStateRequest>;
 
 export const deleteShareGroupStateResponse = response(ApiKey.DELETE_SHARE_GROUP_STATE, {
   results: array(
@@ -26,5 +25,4 @@ export const deleteShareGroupStateResponse = response(ApiKey.DELETE_SHARE_GROUP_
     }),
   ),
 });
-export type DeleteShareGroupStateResponse = ValueOf<typeof deleteShareGroupStateResponse>;
 export type DeleteShareGroupStateResponseInput = InputOf<typeof deleteShareGroupStateResponse>;

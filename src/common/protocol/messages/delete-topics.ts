@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, int16, int32, string, struct, uuid } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 /**
  * v3 TOPIC_DELETION_DISABLED (KIP-322). v5 error messages, THROTTLING_QUOTA_EXCEEDED (KIP-599). v6
@@ -19,7 +19,6 @@ export const deleteTopicsRequest = request(ApiKey.DELETE_TOPICS, {
   timeoutMs: int32("0+"),
 });
 export type DeleteTopicsRequest = ValueOf<typeof deleteTopicsRequest>;
-export type DeleteTopicsRequestInput = InputOf<typeof deleteTopicsRequest>;
 
 export const deleteTopicsResponse = response(ApiKey.DELETE_TOPICS, {
   throttleTimeMs: int32("1+", { ignorable: true }),
@@ -34,4 +33,3 @@ export const deleteTopicsResponse = response(ApiKey.DELETE_TOPICS, {
   ),
 });
 export type DeleteTopicsResponse = ValueOf<typeof deleteTopicsResponse>;
-export type DeleteTopicsResponseInput = InputOf<typeof deleteTopicsResponse>;

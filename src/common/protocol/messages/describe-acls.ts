@@ -14,7 +14,6 @@ export const describeAclsRequest = request(ApiKey.DESCRIBE_ACLS, {
   permissionType: int8("0+"),
 });
 export type DescribeAclsRequest = ValueOf<typeof describeAclsRequest>;
-export type DescribeAclsRequestInput = InputOf<typeof describeAclsRequest>;
 
 export const describeAclsResponse = response(ApiKey.DESCRIBE_ACLS, {
   throttleTimeMs: int32("0+"),

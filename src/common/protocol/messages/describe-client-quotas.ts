@@ -17,7 +17,6 @@ export const describeClientQuotasRequest = request(ApiKey.DESCRIBE_CLIENT_QUOTAS
   strict: bool("0+"),
 });
 export type DescribeClientQuotasRequest = ValueOf<typeof describeClientQuotasRequest>;
-export type DescribeClientQuotasRequestInput = InputOf<typeof describeClientQuotasRequest>;
 
 export const describeClientQuotasResponse = response(ApiKey.DESCRIBE_CLIENT_QUOTAS, {
   throttleTimeMs: int32("0+"),
@@ -32,5 +31,4 @@ export const describeClientQuotasResponse = response(ApiKey.DESCRIBE_CLIENT_QUOT
     { nullableVersions: "0+" },
   ),
 });
-export type DescribeClientQuotasResponse = ValueOf<typeof describeClientQuotasResponse>;
 export type DescribeClientQuotasResponseInput = InputOf<typeof describeClientQuotasResponse>;

@@ -17,7 +17,6 @@ export const describeConfigsRequest = request(ApiKey.DESCRIBE_CONFIGS, {
   includeDocumentation: bool("3+", { default: false }),
 });
 export type DescribeConfigsRequest = ValueOf<typeof describeConfigsRequest>;
-export type DescribeConfigsRequestInput = InputOf<typeof describeConfigsRequest>;
 
 export const describeConfigsResponse = response(ApiKey.DESCRIBE_CONFIGS, {
   throttleTimeMs: int32("0+"),

@@ -15,7 +15,6 @@ export const describeDelegationTokenRequest = request(ApiKey.DESCRIBE_DELEGATION
   ),
 });
 export type DescribeDelegationTokenRequest = ValueOf<typeof describeDelegationTokenRequest>;
-export type DescribeDelegationTokenRequestInput = InputOf<typeof describeDelegationTokenRequest>;
 
 export const describeDelegationTokenResponse = response(ApiKey.DESCRIBE_DELEGATION_TOKEN, {
   errorCode: int16("0+"),
@@ -43,5 +42,4 @@ export const describeDelegationTokenResponse = response(ApiKey.DESCRIBE_DELEGATI
   ),
   throttleTimeMs: int32("0+"),
 });
-export type DescribeDelegationTokenResponse = ValueOf<typeof describeDelegationTokenResponse>;
 export type DescribeDelegationTokenResponseInput = InputOf<typeof describeDelegationTokenResponse>;

@@ -12,7 +12,6 @@ export const describeGroupsRequest = request(ApiKey.DESCRIBE_GROUPS, {
   includeAuthorizedOperations: bool("3+"),
 });
 export type DescribeGroupsRequest = ValueOf<typeof describeGroupsRequest>;
-export type DescribeGroupsRequestInput = InputOf<typeof describeGroupsRequest>;
 
 export const describeGroupsResponse = response(ApiKey.DESCRIBE_GROUPS, {
   throttleTimeMs: int32("1+", { ignorable: true }),

@@ -13,7 +13,6 @@ export const describeProducersRequest = request(ApiKey.DESCRIBE_PRODUCERS, {
   ),
 });
 export type DescribeProducersRequest = ValueOf<typeof describeProducersRequest>;
-export type DescribeProducersRequestInput = InputOf<typeof describeProducersRequest>;
 
 export const describeProducersResponse = response(ApiKey.DESCRIBE_PRODUCERS, {
   throttleTimeMs: int32("0+"),

@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, int16, int32, int64, string, struct, uuid } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 import { voterListener } from "../structs/quorum.ts";
 
 /** v1 times of fetches (KIP-836). v2 directory ids and addresses (KIP-853). */
@@ -15,7 +15,6 @@ export const describeQuorumRequest = request(ApiKey.DESCRIBE_QUORUM, {
   ),
 });
 export type DescribeQuorumRequest = ValueOf<typeof describeQuorumRequest>;
-export type DescribeQuorumRequestInput = InputOf<typeof describeQuorumRequest>;
 
 const replicaState = struct("ReplicaState", {
   replicaId: int32("0+", { entityType: "brokerId" }),
@@ -56,4 +55,3 @@ export const describeQuorumResponse = response(ApiKey.DESCRIBE_QUORUM, {
   ),
 });
 export type DescribeQuorumResponse = ValueOf<typeof describeQuorumResponse>;
-export type DescribeQuorumResponseInput = InputOf<typeof describeQuorumResponse>;

@@ -21,9 +21,6 @@ export const describeShareGroupOffsetsRequest = request(ApiKey.DESCRIBE_SHARE_GR
   ),
 });
 export type DescribeShareGroupOffsetsRequest = ValueOf<typeof describeShareGroupOffsetsRequest>;
-export type DescribeShareGroupOffsetsRequestInput = InputOf<
-  typeof describeShareGroupOffsetsRequest
->;
 
 export const describeShareGroupOffsetsResponse = response(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, {
   throttleTimeMs: int32("0+"),

@@ -15,7 +15,6 @@ export const describeTopicPartitionsRequest = request(ApiKey.DESCRIBE_TOPIC_PART
   cursor: nested("0+", cursor, { nullableVersions: "0+", default: null }),
 });
 export type DescribeTopicPartitionsRequest = ValueOf<typeof describeTopicPartitionsRequest>;
-export type DescribeTopicPartitionsRequestInput = InputOf<typeof describeTopicPartitionsRequest>;
 
 export const describeTopicPartitionsResponse = response(ApiKey.DESCRIBE_TOPIC_PARTITIONS, {
   throttleTimeMs: int32("0+", { ignorable: true }),

@@ -7,7 +7,6 @@ export const describeTransactionsRequest = request(ApiKey.DESCRIBE_TRANSACTIONS,
   transactionalIds: array("0+", "string", { entityType: "transactionalId" }),
 });
 export type DescribeTransactionsRequest = ValueOf<typeof describeTransactionsRequest>;
-export type DescribeTransactionsRequestInput = InputOf<typeof describeTransactionsRequest>;
 
 export const describeTransactionsResponse = response(ApiKey.DESCRIBE_TRANSACTIONS, {
   throttleTimeMs: int32("0+"),
@@ -31,5 +30,4 @@ export const describeTransactionsResponse = response(ApiKey.DESCRIBE_TRANSACTION
     }),
   ),
 });
-export type DescribeTransactionsResponse = ValueOf<typeof describeTransactionsResponse>;
 export type DescribeTransactionsResponseInput = InputOf<typeof describeTransactionsResponse>;

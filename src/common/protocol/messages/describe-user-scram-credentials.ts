@@ -9,9 +9,6 @@ export const describeUserScramCredentialsRequest = request(ApiKey.DESCRIBE_USER_
 export type DescribeUserScramCredentialsRequest = ValueOf<
   typeof describeUserScramCredentialsRequest
 >;
-export type DescribeUserScramCredentialsRequestInput = InputOf<
-  typeof describeUserScramCredentialsRequest
->;
 
 export const describeUserScramCredentialsResponse = response(
   ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS,

@@ -17,7 +17,6 @@ export const electLeadersRequest = request(ApiKey.ELECT_LEADERS, {
   timeoutMs: int32("0+", { default: 60000 }),
 });
 export type ElectLeadersRequest = ValueOf<typeof electLeadersRequest>;
-export type ElectLeadersRequestInput = InputOf<typeof electLeadersRequest>;
 
 export const electLeadersResponse = response(ApiKey.ELECT_LEADERS, {
   throttleTimeMs: int32("0+"),

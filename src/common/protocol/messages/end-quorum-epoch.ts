@@ -40,5 +40,4 @@ export const endQuorumEpochResponse = response(ApiKey.END_QUORUM_EPOCH, {
   topics: array("0+", knownLeaderOfTopic),
   nodeEndpoints: array("1+", quorumNodeEndpoint, { taggedVersions: "1+", tag: 0 }),
 });
-export type EndQuorumEpochResponse = ValueOf<typeof endQuorumEpochResponse>;
 export type EndQuorumEpochResponseInput = InputOf<typeof endQuorumEpochResponse>;

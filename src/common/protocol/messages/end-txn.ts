@@ -14,7 +14,6 @@ export const endTxnRequest = request(ApiKey.END_TXN, {
   committed: bool("0+"),
 });
 export type EndTxnRequest = ValueOf<typeof endTxnRequest>;
-export type EndTxnRequestInput = InputOf<typeof endTxnRequest>;
 
 export const endTxnResponse = response(ApiKey.END_TXN, {
   throttleTimeMs: int32("0+"),
@@ -22,5 +21,4 @@ export const endTxnResponse = response(ApiKey.END_TXN, {
   producerId: int64("5+", { default: -1, ignorable: true, entityType: "producerId" }),
   producerEpoch: int16("5+", { default: -1, ignorable: true }),
 });
-export type EndTxnResponse = ValueOf<typeof endTxnResponse>;
 export type EndTxnResponseInput = InputOf<typeof endTxnResponse>;

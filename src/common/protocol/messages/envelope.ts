@@ -15,5 +15,4 @@ export const envelopeResponse = response(ApiKey.ENVELOPE, {
   responseData: bytes("0+", { nullableVersions: "0+", default: null }),
   errorCode: int16("0+"),
 });
-export type EnvelopeResponse = ValueOf<typeof envelopeResponse>;
 export type EnvelopeResponseInput = InputOf<typeof envelopeResponse>;

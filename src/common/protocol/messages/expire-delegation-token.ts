@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { bytes, int16, int32, int64 } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 /** The same fields in all versions; the newest has compact lengths (KIP-482). */
 export const expireDelegationTokenRequest = request(ApiKey.EXPIRE_DELEGATION_TOKEN, {
@@ -9,7 +9,6 @@ export const expireDelegationTokenRequest = request(ApiKey.EXPIRE_DELEGATION_TOK
   expiryTimePeriodMs: int64("0+", { saturates: true }),
 });
 export type ExpireDelegationTokenRequest = ValueOf<typeof expireDelegationTokenRequest>;
-export type ExpireDelegationTokenRequestInput = InputOf<typeof expireDelegationTokenRequest>;
 
 export const expireDelegationTokenResponse = response(ApiKey.EXPIRE_DELEGATION_TOKEN, {
   errorCode: int16("0+"),
@@ -17,4 +16,3 @@ export const expireDelegationTokenResponse = response(ApiKey.EXPIRE_DELEGATION_T
   throttleTimeMs: int32("0+"),
 });
 export type ExpireDelegationTokenResponse = ValueOf<typeof expireDelegationTokenResponse>;
-export type ExpireDelegationTokenResponseInput = InputOf<typeof expireDelegationTokenResponse>;

@@ -13,7 +13,6 @@ export const findCoordinatorRequest = request(ApiKey.FIND_COORDINATOR, {
   coordinatorKeys: array("4+", "string"),
 });
 export type FindCoordinatorRequest = ValueOf<typeof findCoordinatorRequest>;
-export type FindCoordinatorRequestInput = InputOf<typeof findCoordinatorRequest>;
 
 export const findCoordinatorResponse = response(ApiKey.FIND_COORDINATOR, {
   throttleTimeMs: int32("1+", { ignorable: true }),

@@ -6,10 +6,6 @@ import type { InputOf, ValueOf } from "../schema.ts";
 export const getTelemetrySubscriptionsRequest = request(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, {
   clientInstanceId: uuid("0+"),
 });
-export type GetTelemetrySubscriptionsRequest = ValueOf<typeof getTelemetrySubscriptionsRequest>;
-export type GetTelemetrySubscriptionsRequestInput = InputOf<
-  typeof getTelemetrySubscriptionsRequest
->;
 
 export const getTelemetrySubscriptionsResponse = response(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, {
   throttleTimeMs: int32("0+"),

@@ -1,5 +1,5 @@
 import { int16, int32, message, string } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 export const requestHeader = message(
   "RequestHeader",
@@ -12,12 +12,9 @@ export const requestHeader = message(
   },
 );
 export type RequestHeader = ValueOf<typeof requestHeader>;
-export type RequestHeaderInput = InputOf<typeof requestHeader>;
 
 export const responseHeader = message(
   "ResponseHeader",
   { kind: "header", versions: "0-1", flexibleVersions: "1+" },
   { correlationId: int32("0+") },
 );
-export type ResponseHeader = ValueOf<typeof responseHeader>;
-export type ResponseHeaderInput = InputOf<typeof responseHeader>;

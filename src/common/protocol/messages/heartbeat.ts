@@ -11,7 +11,6 @@ export const heartbeatRequest = request(ApiKey.HEARTBEAT, {
   groupInstanceId: string("3+", { nullableVersions: "3+", default: null }),
 });
 export type HeartbeatRequest = ValueOf<typeof heartbeatRequest>;
-export type HeartbeatRequestInput = InputOf<typeof heartbeatRequest>;
 
 export const heartbeatResponse = response(ApiKey.HEARTBEAT, {
   throttleTimeMs: int32("1+", { ignorable: true }),

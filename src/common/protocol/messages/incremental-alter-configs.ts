@@ -24,7 +24,6 @@ export const incrementalAlterConfigsRequest = request(ApiKey.INCREMENTAL_ALTER_C
   validateOnly: bool("0+"),
 });
 export type IncrementalAlterConfigsRequest = ValueOf<typeof incrementalAlterConfigsRequest>;
-export type IncrementalAlterConfigsRequestInput = InputOf<typeof incrementalAlterConfigsRequest>;
 
 export const incrementalAlterConfigsResponse = response(ApiKey.INCREMENTAL_ALTER_CONFIGS, {
   throttleTimeMs: int32("0+"),

@@ -22,9 +22,6 @@ export const initializeShareGroupStateRequest = request(ApiKey.INITIALIZE_SHARE_
   ),
 });
 export type InitializeShareGroupStateRequest = ValueOf<typeof initializeShareGroupStateRequest>;
-export type InitializeShareGroupStateRequestInput = InputOf<
-  typeof initializeShareGroupStateRequest
->;
 
 export const initializeShareGroupStateResponse = response(ApiKey.INITIALIZE_SHARE_GROUP_STATE, {
   results: array(
@@ -35,7 +32,6 @@ export const initializeShareGroupStateResponse = response(ApiKey.INITIALIZE_SHAR
     }),
   ),
 });
-export type InitializeShareGroupStateResponse = ValueOf<typeof initializeShareGroupStateResponse>;
 export type InitializeShareGroupStateResponseInput = InputOf<
   typeof initializeShareGroupStateResponse
 >;

@@ -25,7 +25,6 @@ export const joinGroupRequest = request(ApiKey.JOIN_GROUP, {
   reason: string("8+", { nullableVersions: "8+", default: null, ignorable: true }),
 });
 export type JoinGroupRequest = ValueOf<typeof joinGroupRequest>;
-export type JoinGroupRequestInput = InputOf<typeof joinGroupRequest>;
 
 export const joinGroupResponse = response(ApiKey.JOIN_GROUP, {
   throttleTimeMs: int32("2+", { ignorable: true }),

@@ -17,7 +17,6 @@ export const leaveGroupRequest = request(ApiKey.LEAVE_GROUP, {
   ),
 });
 export type LeaveGroupRequest = ValueOf<typeof leaveGroupRequest>;
-export type LeaveGroupRequestInput = InputOf<typeof leaveGroupRequest>;
 
 export const leaveGroupResponse = response(ApiKey.LEAVE_GROUP, {
   throttleTimeMs: int32("1+", { ignorable: true }),
@@ -31,5 +30,4 @@ export const leaveGroupResponse = response(ApiKey.LEAVE_GROUP, {
     }),
   ),
 });
-export type LeaveGroupResponse = ValueOf<typeof leaveGroupResponse>;
 export type LeaveGroupResponseInput = InputOf<typeof leaveGroupResponse>;

@@ -8,7 +8,6 @@ export const listConfigResourcesRequest = request(ApiKey.LIST_CONFIG_RESOURCES, 
   resourceTypes: array("1+", "int8"),
 });
 export type ListConfigResourcesRequest = ValueOf<typeof listConfigResourcesRequest>;
-export type ListConfigResourcesRequestInput = InputOf<typeof listConfigResourcesRequest>;
 
 export const listConfigResourcesResponse = response(ApiKey.LIST_CONFIG_RESOURCES, {
   throttleTimeMs: int32("0+"),

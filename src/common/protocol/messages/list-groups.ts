@@ -9,7 +9,6 @@ export const listGroupsRequest = request(ApiKey.LIST_GROUPS, {
   typesFilter: array("5+", "string"),
 });
 export type ListGroupsRequest = ValueOf<typeof listGroupsRequest>;
-export type ListGroupsRequestInput = InputOf<typeof listGroupsRequest>;
 
 export const listGroupsResponse = response(ApiKey.LIST_GROUPS, {
   throttleTimeMs: int32("1+", { ignorable: true }),
@@ -24,5 +23,4 @@ export const listGroupsResponse = response(ApiKey.LIST_GROUPS, {
     }),
   ),
 });
-export type ListGroupsResponse = ValueOf<typeof listGroupsResponse>;
 export type ListGroupsResponseInput = InputOf<typeof listGroupsResponse>;

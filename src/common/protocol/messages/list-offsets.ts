@@ -28,7 +28,6 @@ export const listOffsetsRequest = request(ApiKey.LIST_OFFSETS, {
   timeoutMs: int32("10+", { ignorable: true }),
 });
 export type ListOffsetsRequest = ValueOf<typeof listOffsetsRequest>;
-export type ListOffsetsRequestInput = InputOf<typeof listOffsetsRequest>;
 
 export const listOffsetsResponse = response(ApiKey.LIST_OFFSETS, {
   throttleTimeMs: int32("2+", { ignorable: true }),

@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, int16, int32, string, struct } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 export const listPartitionReassignmentsRequest = request(ApiKey.LIST_PARTITION_REASSIGNMENTS, {
   timeoutMs: int32("0+", { default: 60000 }),
@@ -15,9 +15,6 @@ export const listPartitionReassignmentsRequest = request(ApiKey.LIST_PARTITION_R
   ),
 });
 export type ListPartitionReassignmentsRequest = ValueOf<typeof listPartitionReassignmentsRequest>;
-export type ListPartitionReassignmentsRequestInput = InputOf<
-  typeof listPartitionReassignmentsRequest
->;
 
 export const listPartitionReassignmentsResponse = response(ApiKey.LIST_PARTITION_REASSIGNMENTS, {
   throttleTimeMs: int32("0+"),
@@ -40,6 +37,3 @@ export const listPartitionReassignmentsResponse = response(ApiKey.LIST_PARTITION
   ),
 });
 export type ListPartitionReassignmentsResponse = ValueOf<typeof listPartitionReassignmentsResponse>;
-export type ListPartitionReassignmentsResponseInput = InputOf<
-  typeof listPartitionReassignmentsResponse
->;

@@ -11,7 +11,6 @@ export const listTransactionsRequest = request(ApiKey.LIST_TRANSACTIONS, {
   transactionalIdPattern: string("2+", { nullableVersions: "2+", default: null }),
 });
 export type ListTransactionsRequest = ValueOf<typeof listTransactionsRequest>;
-export type ListTransactionsRequestInput = InputOf<typeof listTransactionsRequest>;
 
 export const listTransactionsResponse = response(ApiKey.LIST_TRANSACTIONS, {
   throttleTimeMs: int32("0+"),
@@ -26,5 +25,4 @@ export const listTransactionsResponse = response(ApiKey.LIST_TRANSACTIONS, {
     }),
   ),
 });
-export type ListTransactionsResponse = ValueOf<typeof listTransactionsResponse>;
 export type ListTransactionsResponseInput = InputOf<typeof listTransactionsResponse>;

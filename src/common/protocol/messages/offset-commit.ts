@@ -31,7 +31,6 @@ export const offsetCommitRequest = request(ApiKey.OFFSET_COMMIT, {
   ),
 });
 export type OffsetCommitRequest = ValueOf<typeof offsetCommitRequest>;
-export type OffsetCommitRequestInput = InputOf<typeof offsetCommitRequest>;
 
 export const offsetCommitResponse = response(ApiKey.OFFSET_COMMIT, {
   throttleTimeMs: int32("3+", { ignorable: true }),

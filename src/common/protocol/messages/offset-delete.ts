@@ -17,7 +17,6 @@ export const offsetDeleteRequest = request(ApiKey.OFFSET_DELETE, {
   ),
 });
 export type OffsetDeleteRequest = ValueOf<typeof offsetDeleteRequest>;
-export type OffsetDeleteRequestInput = InputOf<typeof offsetDeleteRequest>;
 
 export const offsetDeleteResponse = response(ApiKey.OFFSET_DELETE, {
   errorCode: int16("0+"),
@@ -36,5 +35,4 @@ export const offsetDeleteResponse = response(ApiKey.OFFSET_DELETE, {
     }),
   ),
 });
-export type OffsetDeleteResponse = ValueOf<typeof offsetDeleteResponse>;
 export type OffsetDeleteResponseInput = InputOf<typeof offsetDeleteResponse>;

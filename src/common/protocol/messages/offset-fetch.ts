@@ -37,7 +37,6 @@ export const offsetFetchRequest = request(ApiKey.OFFSET_FETCH, {
   requireStable: bool("7+", { default: false }),
 });
 export type OffsetFetchRequest = ValueOf<typeof offsetFetchRequest>;
-export type OffsetFetchRequestInput = InputOf<typeof offsetFetchRequest>;
 
 export const offsetFetchResponse = response(ApiKey.OFFSET_FETCH, {
   throttleTimeMs: int32("3+", { ignorable: true }),

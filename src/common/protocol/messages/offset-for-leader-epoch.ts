@@ -22,7 +22,6 @@ export const offsetForLeaderEpochRequest = request(ApiKey.OFFSET_FOR_LEADER_EPOC
   ),
 });
 export type OffsetForLeaderEpochRequest = ValueOf<typeof offsetForLeaderEpochRequest>;
-export type OffsetForLeaderEpochRequestInput = InputOf<typeof offsetForLeaderEpochRequest>;
 
 export const offsetForLeaderEpochResponse = response(ApiKey.OFFSET_FOR_LEADER_EPOCH, {
   throttleTimeMs: int32("2+", { ignorable: true }),

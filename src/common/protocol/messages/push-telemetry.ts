@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { bool, bytes, int16, int32, int8, uuid } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 export const pushTelemetryRequest = request(ApiKey.PUSH_TELEMETRY, {
   clientInstanceId: uuid("0+"),
@@ -11,11 +11,8 @@ export const pushTelemetryRequest = request(ApiKey.PUSH_TELEMETRY, {
   metrics: bytes("0+"),
 });
 export type PushTelemetryRequest = ValueOf<typeof pushTelemetryRequest>;
-export type PushTelemetryRequestInput = InputOf<typeof pushTelemetryRequest>;
 
 export const pushTelemetryResponse = response(ApiKey.PUSH_TELEMETRY, {
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
 });
-export type PushTelemetryResponse = ValueOf<typeof pushTelemetryResponse>;
-export type PushTelemetryResponseInput = InputOf<typeof pushTelemetryResponse>;

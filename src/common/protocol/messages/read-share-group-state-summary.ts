@@ -16,9 +16,6 @@ export const readShareGroupStateSummaryRequest = request(ApiKey.READ_SHARE_GROUP
   ),
 });
 export type ReadShareGroupStateSummaryRequest = ValueOf<typeof readShareGroupStateSummaryRequest>;
-export type ReadShareGroupStateSummaryRequestInput = InputOf<
-  typeof readShareGroupStateSummaryRequest
->;
 
 export const readShareGroupStateSummaryResponse = response(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, {
   results: array(
@@ -40,7 +37,6 @@ export const readShareGroupStateSummaryResponse = response(ApiKey.READ_SHARE_GRO
     }),
   ),
 });
-export type ReadShareGroupStateSummaryResponse = ValueOf<typeof readShareGroupStateSummaryResponse>;
 export type ReadShareGroupStateSummaryResponseInput = InputOf<
   typeof readShareGroupStateSummaryResponse
 >;

@@ -15,7 +15,6 @@ export const readShareGroupStateRequest = request(ApiKey.READ_SHARE_GROUP_STATE,
   ),
 });
 export type ReadShareGroupStateRequest = ValueOf<typeof readShareGroupStateRequest>;
-export type ReadShareGroupStateRequestInput = InputOf<typeof readShareGroupStateRequest>;
 
 export const readShareGroupStateResponse = response(ApiKey.READ_SHARE_GROUP_STATE, {
   results: array(
@@ -36,5 +35,4 @@ export const readShareGroupStateResponse = response(ApiKey.READ_SHARE_GROUP_STAT
     }),
   ),
 });
-export type ReadShareGroupStateResponse = ValueOf<typeof readShareGroupStateResponse>;
 export type ReadShareGroupStateResponseInput = InputOf<typeof readShareGroupStateResponse>;

@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { int16, int32, string, uuid } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 export const removeRaftVoterRequest = request(ApiKey.REMOVE_RAFT_VOTER, {
   clusterId: string("0+", { nullableVersions: "0+" }),
@@ -9,7 +9,6 @@ export const removeRaftVoterRequest = request(ApiKey.REMOVE_RAFT_VOTER, {
   voterDirectoryId: uuid("0+"),
 });
 export type RemoveRaftVoterRequest = ValueOf<typeof removeRaftVoterRequest>;
-export type RemoveRaftVoterRequestInput = InputOf<typeof removeRaftVoterRequest>;
 
 export const removeRaftVoterResponse = response(ApiKey.REMOVE_RAFT_VOTER, {
   throttleTimeMs: int32("0+"),
@@ -17,4 +16,3 @@ export const removeRaftVoterResponse = response(ApiKey.REMOVE_RAFT_VOTER, {
   errorMessage: string("0+", { nullableVersions: "0+", ignorable: true }),
 });
 export type RemoveRaftVoterResponse = ValueOf<typeof removeRaftVoterResponse>;
-export type RemoveRaftVoterResponseInput = InputOf<typeof removeRaftVoterResponse>;

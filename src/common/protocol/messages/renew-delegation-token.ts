@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { bytes, int16, int32, int64 } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 /** The same fields in all versions; the newest has compact lengths (KIP-482). */
 export const renewDelegationTokenRequest = request(ApiKey.RENEW_DELEGATION_TOKEN, {
@@ -9,7 +9,6 @@ export const renewDelegationTokenRequest = request(ApiKey.RENEW_DELEGATION_TOKEN
   renewPeriodMs: int64("0+", { saturates: true }),
 });
 export type RenewDelegationTokenRequest = ValueOf<typeof renewDelegationTokenRequest>;
-export type RenewDelegationTokenRequestInput = InputOf<typeof renewDelegationTokenRequest>;
 
 export const renewDelegationTokenResponse = response(ApiKey.RENEW_DELEGATION_TOKEN, {
   errorCode: int16("0+"),
@@ -17,4 +16,3 @@ export const renewDelegationTokenResponse = response(ApiKey.RENEW_DELEGATION_TOK
   throttleTimeMs: int32("0+"),
 });
 export type RenewDelegationTokenResponse = ValueOf<typeof renewDelegationTokenResponse>;
-export type RenewDelegationTokenResponseInput = InputOf<typeof renewDelegationTokenResponse>;

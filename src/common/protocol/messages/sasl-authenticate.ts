@@ -7,8 +7,6 @@ import type { InputOf, ValueOf } from "../schema.ts";
 export const saslAuthenticateRequest = request(ApiKey.SASL_AUTHENTICATE, {
   authBytes: bytes("0+"),
 });
-export type SaslAuthenticateRequest = ValueOf<typeof saslAuthenticateRequest>;
-export type SaslAuthenticateRequestInput = InputOf<typeof saslAuthenticateRequest>;
 
 export const saslAuthenticateResponse = response(ApiKey.SASL_AUTHENTICATE, {
   errorCode: int16("0+"),

@@ -9,7 +9,6 @@ export const shareGroupDescribeRequest = request(ApiKey.SHARE_GROUP_DESCRIBE, {
   includeAuthorizedOperations: bool("0+"),
 });
 export type ShareGroupDescribeRequest = ValueOf<typeof shareGroupDescribeRequest>;
-export type ShareGroupDescribeRequestInput = InputOf<typeof shareGroupDescribeRequest>;
 
 const assignment = struct("Assignment", {
   topicPartitions: array("0+", namedTopicPartitions),

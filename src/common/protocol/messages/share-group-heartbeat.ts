@@ -16,7 +16,6 @@ export const shareGroupHeartbeatRequest = request(ApiKey.SHARE_GROUP_HEARTBEAT, 
   }),
 });
 export type ShareGroupHeartbeatRequest = ValueOf<typeof shareGroupHeartbeatRequest>;
-export type ShareGroupHeartbeatRequestInput = InputOf<typeof shareGroupHeartbeatRequest>;
 
 export const shareGroupHeartbeatResponse = response(ApiKey.SHARE_GROUP_HEARTBEAT, {
   throttleTimeMs: int32("0+"),
@@ -31,5 +30,4 @@ export const shareGroupHeartbeatResponse = response(ApiKey.SHARE_GROUP_HEARTBEAT
     { nullableVersions: "0+", default: null },
   ),
 });
-export type ShareGroupHeartbeatResponse = ValueOf<typeof shareGroupHeartbeatResponse>;
 export type ShareGroupHeartbeatResponseInput = InputOf<typeof shareGroupHeartbeatResponse>;

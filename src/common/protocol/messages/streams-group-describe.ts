@@ -18,7 +18,6 @@ export const streamsGroupDescribeRequest = request(ApiKey.STREAMS_GROUP_DESCRIBE
   includeTopologyDescription: bool("1+", { default: false }),
 });
 export type StreamsGroupDescribeRequest = ValueOf<typeof streamsGroupDescribeRequest>;
-export type StreamsGroupDescribeRequestInput = InputOf<typeof streamsGroupDescribeRequest>;
 
 const assignment = struct("Assignment", {
   activeTasks: array("0+", taskIds),

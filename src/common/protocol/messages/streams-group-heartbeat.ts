@@ -85,5 +85,4 @@ export const streamsGroupHeartbeatResponse = response(ApiKey.STREAMS_GROUP_HEART
     { nullableVersions: "0+", default: null },
   ),
 });
-export type StreamsGroupHeartbeatResponse = ValueOf<typeof streamsGroupHeartbeatResponse>;
 export type StreamsGroupHeartbeatResponseInput = InputOf<typeof streamsGroupHeartbeatResponse>;

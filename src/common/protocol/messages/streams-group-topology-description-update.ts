@@ -28,9 +28,6 @@ export const streamsGroupTopologyDescriptionUpdateResponse = response(
     errorMessage: string("0+", { nullableVersions: "0+", default: null }),
   },
 );
-export type StreamsGroupTopologyDescriptionUpdateResponse = ValueOf<
-  typeof streamsGroupTopologyDescriptionUpdateResponse
->;
 export type StreamsGroupTopologyDescriptionUpdateResponseInput = InputOf<
   typeof streamsGroupTopologyDescriptionUpdateResponse
 >;

@@ -17,7 +17,6 @@ export const syncGroupRequest = request(ApiKey.SYNC_GROUP, {
   ),
 });
 export type SyncGroupRequest = ValueOf<typeof syncGroupRequest>;
-export type SyncGroupRequestInput = InputOf<typeof syncGroupRequest>;
 
 export const syncGroupResponse = response(ApiKey.SYNC_GROUP, {
   throttleTimeMs: int32("1+", { ignorable: true }),

@@ -33,7 +33,6 @@ export const txnOffsetCommitRequest = request(ApiKey.TXN_OFFSET_COMMIT, {
   ),
 });
 export type TxnOffsetCommitRequest = ValueOf<typeof txnOffsetCommitRequest>;
-export type TxnOffsetCommitRequestInput = InputOf<typeof txnOffsetCommitRequest>;
 
 export const txnOffsetCommitResponse = response(ApiKey.TXN_OFFSET_COMMIT, {
   throttleTimeMs: int32("0+"),
@@ -52,5 +51,4 @@ export const txnOffsetCommitResponse = response(ApiKey.TXN_OFFSET_COMMIT, {
     }),
   ),
 });
-export type TxnOffsetCommitResponse = ValueOf<typeof txnOffsetCommitResponse>;
 export type TxnOffsetCommitResponseInput = InputOf<typeof txnOffsetCommitResponse>;

@@ -1,13 +1,12 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { int16, int32, string } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 export const unregisterBrokerRequest = request(ApiKey.UNREGISTER_BROKER, {
   brokerId: int32("0+", { entityType: "brokerId" }),
 });
 export type UnregisterBrokerRequest = ValueOf<typeof unregisterBrokerRequest>;
-export type UnregisterBrokerRequestInput = InputOf<typeof unregisterBrokerRequest>;
 
 export const unregisterBrokerResponse = response(ApiKey.UNREGISTER_BROKER, {
   throttleTimeMs: int32("0+"),
@@ -15,4 +14,3 @@ export const unregisterBrokerResponse = response(ApiKey.UNREGISTER_BROKER, {
   errorMessage: string("0+", { nullableVersions: "0+" }),
 });
 export type UnregisterBrokerResponse = ValueOf<typeof unregisterBrokerResponse>;
-export type UnregisterBrokerResponseInput = InputOf<typeof unregisterBrokerResponse>;

@@ -1,13 +1,12 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { int16, int32, string } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 export const unregisterControllerRequest = request(ApiKey.UNREGISTER_CONTROLLER, {
   controllerId: int32("0+"),
 });
 export type UnregisterControllerRequest = ValueOf<typeof unregisterControllerRequest>;
-export type UnregisterControllerRequestInput = InputOf<typeof unregisterControllerRequest>;
 
 export const unregisterControllerResponse = response(ApiKey.UNREGISTER_CONTROLLER, {
   throttleTimeMs: int32("0+"),
@@ -15,4 +14,3 @@ export const unregisterControllerResponse = response(ApiKey.UNREGISTER_CONTROLLE
   errorMessage: string("0+", { nullableVersions: "0+" }),
 });
 export type UnregisterControllerResponse = ValueOf<typeof unregisterControllerResponse>;
-export type UnregisterControllerResponseInput = InputOf<typeof unregisterControllerResponse>;

@@ -35,4 +35,3 @@ export const updateFeaturesResponse = response(ApiKey.UPDATE_FEATURES, {
   ),
 });
 export type UpdateFeaturesResponse = ValueOf<typeof updateFeaturesResponse>;
-export type UpdateFeaturesResponseInput = InputOf<typeof updateFeaturesResponse>;

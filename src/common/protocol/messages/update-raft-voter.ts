@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, int16, int32, nested, string, struct, uuid } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 import { kraftVersionFeature, voterListener } from "../structs/quorum.ts";
 
 export const updateRaftVoterRequest = request(ApiKey.UPDATE_RAFT_VOTER, {
@@ -13,7 +13,6 @@ export const updateRaftVoterRequest = request(ApiKey.UPDATE_RAFT_VOTER, {
   kRaftVersionFeature: nested("0+", kraftVersionFeature),
 });
 export type UpdateRaftVoterRequest = ValueOf<typeof updateRaftVoterRequest>;
-export type UpdateRaftVoterRequestInput = InputOf<typeof updateRaftVoterRequest>;
 
 export const updateRaftVoterResponse = response(ApiKey.UPDATE_RAFT_VOTER, {
   throttleTimeMs: int32("0+"),
@@ -30,4 +29,3 @@ export const updateRaftVoterResponse = response(ApiKey.UPDATE_RAFT_VOTER, {
   ),
 });
 export type UpdateRaftVoterResponse = ValueOf<typeof updateRaftVoterResponse>;
-export type UpdateRaftVoterResponseInput = InputOf<typeof updateRaftVoterResponse>;

@@ -26,7 +26,6 @@ export const writeShareGroupStateRequest = request(ApiKey.WRITE_SHARE_GROUP_STAT
   ),
 });
 export type WriteShareGroupStateRequest = ValueOf<typeof writeShareGroupStateRequest>;
-export type WriteShareGroupStateRequestInput = InputOf<typeof writeShareGroupStateRequest>;
 
 export const writeShareGroupStateResponse = response(ApiKey.WRITE_SHARE_GROUP_STATE, {
   results: array(
@@ -37,5 +36,4 @@ export const writeShareGroupStateResponse = response(ApiKey.WRITE_SHARE_GROUP_ST
     }),
   ),
 });
-export type WriteShareGroupStateResponse = ValueOf<typeof writeShareGroupStateResponse>;
 export type WriteShareGroupStateResponseInput = InputOf<typeof writeShareGroupStateResponse>;

@@ -1,7 +1,7 @@
 import { request, response } from "../api-message.ts";
 import { ApiKey } from "../apis.ts";
 import { array, bool, int16, int32, int64, int8, string, struct } from "../schema.ts";
-import type { InputOf, ValueOf } from "../schema.ts";
+import type { ValueOf } from "../schema.ts";
 
 /** v2 version of the transaction protocol (KIP-1228). */
 export const writeTxnMarkersRequest = request(ApiKey.WRITE_TXN_MARKERS, {
@@ -24,7 +24,6 @@ export const writeTxnMarkersRequest = request(ApiKey.WRITE_TXN_MARKERS, {
   ),
 });
 export type WriteTxnMarkersRequest = ValueOf<typeof writeTxnMarkersRequest>;
-export type WriteTxnMarkersRequestInput = InputOf<typeof writeTxnMarkersRequest>;
 
 export const writeTxnMarkersResponse = response(ApiKey.WRITE_TXN_MARKERS, {
   markers: array(
@@ -48,4 +47,3 @@ export const writeTxnMarkersResponse = response(ApiKey.WRITE_TXN_MARKERS, {
   ),
 });
 export type WriteTxnMarkersResponse = ValueOf<typeof writeTxnMarkersResponse>;
-export type WriteTxnMarkersResponseInput = InputOf<typeof writeTxnMarkersResponse>;

@@ -1,5 +1,4 @@
 import { int64, message } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
 
 export const abortedTxn = message(
   "AbortedTxn",
@@ -11,5 +10,3 @@ export const abortedTxn = message(
     lastStableOffset: int64("0+"),
   },
 );
-export type AbortedTxn = ValueOf<typeof abortedTxn>;
-export type AbortedTxnInput = InputOf<typeof abortedTxn>;

@@ -1,5 +1,5 @@
 import { array, bytes, message, string, struct } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 /** The same fields in all versions. */
 export const consumerProtocolAssignment = message(
@@ -17,4 +17,3 @@ export const consumerProtocolAssignment = message(
   },
 );
 export type ConsumerProtocolAssignment = ValueOf<typeof consumerProtocolAssignment>;
-export type ConsumerProtocolAssignmentInput = InputOf<typeof consumerProtocolAssignment>;

@@ -1,5 +1,5 @@
 import { array, bytes, int32, message, string, struct } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 /**
  * v1 owned partitions, for cooperative rebalances (KIP-429). v2 generation (KIP-792). v3 rack
@@ -24,4 +24,3 @@ export const consumerProtocolSubscription = message(
   },
 );
 export type ConsumerProtocolSubscription = ValueOf<typeof consumerProtocolSubscription>;
-export type ConsumerProtocolSubscriptionInput = InputOf<typeof consumerProtocolSubscription>;

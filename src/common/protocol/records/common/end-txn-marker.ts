@@ -1,5 +1,5 @@
 import { int32, message } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const endTxnMarker = message(
   "EndTxnMarker",
@@ -7,4 +7,3 @@ export const endTxnMarker = message(
   { coordinatorEpoch: int32("0+") },
 );
 export type EndTxnMarker = ValueOf<typeof endTxnMarker>;
-export type EndTxnMarkerInput = InputOf<typeof endTxnMarker>;

@@ -1,5 +1,5 @@
 import { int16, message } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const kraftVersionRecord = message(
   "KRaftVersionRecord",
@@ -7,4 +7,3 @@ export const kraftVersionRecord = message(
   { version: int16("0+"), kRaftVersion: int16("0+") },
 );
 export type KRaftVersionRecord = ValueOf<typeof kraftVersionRecord>;
-export type KRaftVersionRecordInput = InputOf<typeof kraftVersionRecord>;

@@ -1,5 +1,5 @@
 import { array, int16, int32, message, struct, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 const voter = struct("Voter", { voterId: int32("0+"), voterDirectoryId: uuid("1+") });
 
@@ -15,4 +15,3 @@ export const leaderChangeMessage = message(
   },
 );
 export type LeaderChangeMessage = ValueOf<typeof leaderChangeMessage>;
-export type LeaderChangeMessageInput = InputOf<typeof leaderChangeMessage>;

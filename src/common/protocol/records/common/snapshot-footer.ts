@@ -1,5 +1,5 @@
 import { int16, message } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const snapshotFooterRecord = message(
   "SnapshotFooterRecord",
@@ -7,4 +7,3 @@ export const snapshotFooterRecord = message(
   { version: int16("0+") },
 );
 export type SnapshotFooterRecord = ValueOf<typeof snapshotFooterRecord>;
-export type SnapshotFooterRecordInput = InputOf<typeof snapshotFooterRecord>;

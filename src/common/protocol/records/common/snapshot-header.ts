@@ -1,5 +1,5 @@
 import { int16, int64, message } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const snapshotHeaderRecord = message(
   "SnapshotHeaderRecord",
@@ -7,4 +7,3 @@ export const snapshotHeaderRecord = message(
   { version: int16("0+"), lastContainedLogTimestamp: int64("0+") },
 );
 export type SnapshotHeaderRecord = ValueOf<typeof snapshotHeaderRecord>;
-export type SnapshotHeaderRecordInput = InputOf<typeof snapshotHeaderRecord>;

@@ -9,7 +9,7 @@ import {
   uint16,
   uuid,
 } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 import { kraftVersionFeature } from "../../structs/quorum.ts";
 
 export const votersRecord = message(
@@ -36,4 +36,3 @@ export const votersRecord = message(
   },
 );
 export type VotersRecord = ValueOf<typeof votersRecord>;
-export type VotersRecordInput = InputOf<typeof votersRecord>;

@@ -1,17 +1,11 @@
 import { array, int32, int8, message, string, struct, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const consumerGroupCurrentMemberAssignmentKey = message(
   "ConsumerGroupCurrentMemberAssignmentKey",
   { kind: "coordinator-key", apiKey: 8, versions: "0", flexibleVersions: "none" },
   { groupId: string("0"), memberId: string("0") },
 );
-export type ConsumerGroupCurrentMemberAssignmentKey = ValueOf<
-  typeof consumerGroupCurrentMemberAssignmentKey
->;
-export type ConsumerGroupCurrentMemberAssignmentKeyInput = InputOf<
-  typeof consumerGroupCurrentMemberAssignmentKey
->;
 
 const topicPartitions = struct("TopicPartitions", {
   topicId: uuid("0+"),
@@ -31,8 +25,5 @@ export const consumerGroupCurrentMemberAssignmentValue = message(
   },
 );
 export type ConsumerGroupCurrentMemberAssignmentValue = ValueOf<
-  typeof consumerGroupCurrentMemberAssignmentValue
->;
-export type ConsumerGroupCurrentMemberAssignmentValueInput = InputOf<
   typeof consumerGroupCurrentMemberAssignmentValue
 >;

@@ -1,13 +1,11 @@
 import { array, bytes, int32, message, nested, string, struct } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const consumerGroupMemberMetadataKey = message(
   "ConsumerGroupMemberMetadataKey",
   { kind: "coordinator-key", apiKey: 5, versions: "0", flexibleVersions: "none" },
   { groupId: string("0"), memberId: string("0") },
 );
-export type ConsumerGroupMemberMetadataKey = ValueOf<typeof consumerGroupMemberMetadataKey>;
-export type ConsumerGroupMemberMetadataKeyInput = InputOf<typeof consumerGroupMemberMetadataKey>;
 
 export const consumerGroupMemberMetadataValue = message(
   "ConsumerGroupMemberMetadataValue",
@@ -35,6 +33,3 @@ export const consumerGroupMemberMetadataValue = message(
   },
 );
 export type ConsumerGroupMemberMetadataValue = ValueOf<typeof consumerGroupMemberMetadataValue>;
-export type ConsumerGroupMemberMetadataValueInput = InputOf<
-  typeof consumerGroupMemberMetadataValue
->;

@@ -1,13 +1,11 @@
 import { bigint64, int32, message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const consumerGroupMetadataKey = message(
   "ConsumerGroupMetadataKey",
   { kind: "coordinator-key", apiKey: 3, versions: "0", flexibleVersions: "none" },
   { groupId: string("0") },
 );
-export type ConsumerGroupMetadataKey = ValueOf<typeof consumerGroupMetadataKey>;
-export type ConsumerGroupMetadataKeyInput = InputOf<typeof consumerGroupMetadataKey>;
 
 export const consumerGroupMetadataValue = message(
   "ConsumerGroupMetadataValue",
@@ -18,4 +16,3 @@ export const consumerGroupMetadataValue = message(
   },
 );
 export type ConsumerGroupMetadataValue = ValueOf<typeof consumerGroupMetadataValue>;
-export type ConsumerGroupMetadataValueInput = InputOf<typeof consumerGroupMetadataValue>;

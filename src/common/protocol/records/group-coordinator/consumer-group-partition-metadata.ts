@@ -1,15 +1,10 @@
 import { array, int32, message, string, struct, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
 
 export const consumerGroupPartitionMetadataKey = message(
   "ConsumerGroupPartitionMetadataKey",
   { kind: "coordinator-key", apiKey: 4, versions: "0", flexibleVersions: "none" },
   { groupId: string("0") },
 );
-export type ConsumerGroupPartitionMetadataKey = ValueOf<typeof consumerGroupPartitionMetadataKey>;
-export type ConsumerGroupPartitionMetadataKeyInput = InputOf<
-  typeof consumerGroupPartitionMetadataKey
->;
 
 export const consumerGroupPartitionMetadataValue = message(
   "ConsumerGroupPartitionMetadataValue",
@@ -29,9 +24,3 @@ export const consumerGroupPartitionMetadataValue = message(
     ),
   },
 );
-export type ConsumerGroupPartitionMetadataValue = ValueOf<
-  typeof consumerGroupPartitionMetadataValue
->;
-export type ConsumerGroupPartitionMetadataValueInput = InputOf<
-  typeof consumerGroupPartitionMetadataValue
->;

@@ -1,5 +1,5 @@
 import { array, message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 import { targetPartitions } from "../../structs/groups.ts";
 
 export const consumerGroupTargetAssignmentMemberKey = message(
@@ -7,12 +7,6 @@ export const consumerGroupTargetAssignmentMemberKey = message(
   { kind: "coordinator-key", apiKey: 7, versions: "0", flexibleVersions: "none" },
   { groupId: string("0"), memberId: string("0") },
 );
-export type ConsumerGroupTargetAssignmentMemberKey = ValueOf<
-  typeof consumerGroupTargetAssignmentMemberKey
->;
-export type ConsumerGroupTargetAssignmentMemberKeyInput = InputOf<
-  typeof consumerGroupTargetAssignmentMemberKey
->;
 
 export const consumerGroupTargetAssignmentMemberValue = message(
   "ConsumerGroupTargetAssignmentMemberValue",
@@ -22,8 +16,5 @@ export const consumerGroupTargetAssignmentMemberValue = message(
   },
 );
 export type ConsumerGroupTargetAssignmentMemberValue = ValueOf<
-  typeof consumerGroupTargetAssignmentMemberValue
->;
-export type ConsumerGroupTargetAssignmentMemberValueInput = InputOf<
   typeof consumerGroupTargetAssignmentMemberValue
 >;

@@ -1,13 +1,11 @@
 import { array, bytes, int32, int64, message, string, struct } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const groupMetadataKey = message(
   "GroupMetadataKey",
   { kind: "coordinator-key", apiKey: 2, versions: "0", flexibleVersions: "none" },
   { group: string("0") },
 );
-export type GroupMetadataKey = ValueOf<typeof groupMetadataKey>;
-export type GroupMetadataKeyInput = InputOf<typeof groupMetadataKey>;
 
 const memberMetadata = struct("MemberMetadata", {
   memberId: string("0+"),
@@ -34,4 +32,3 @@ export const groupMetadataValue = message(
   },
 );
 export type GroupMetadataValue = ValueOf<typeof groupMetadataValue>;
-export type GroupMetadataValueInput = InputOf<typeof groupMetadataValue>;

@@ -1,5 +1,5 @@
 import { int32, int64, message, string, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const offsetCommitKey = message(
   "OffsetCommitKey",
@@ -7,7 +7,6 @@ export const offsetCommitKey = message(
   { group: string("0"), topic: string("0"), partition: int32("0") },
 );
 export type OffsetCommitKey = ValueOf<typeof offsetCommitKey>;
-export type OffsetCommitKeyInput = InputOf<typeof offsetCommitKey>;
 
 /** v1 time of expiry, gone in v2 (KIP-211). v3 leader epoch (KIP-320). v4 topic id (KIP-848). */
 export const offsetCommitValue = message(
@@ -23,4 +22,3 @@ export const offsetCommitValue = message(
   },
 );
 export type OffsetCommitValue = ValueOf<typeof offsetCommitValue>;
-export type OffsetCommitValueInput = InputOf<typeof offsetCommitValue>;

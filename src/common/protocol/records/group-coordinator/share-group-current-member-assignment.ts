@@ -1,5 +1,5 @@
 import { array, int32, int8, message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 import { topicPartitions } from "../../structs/groups.ts";
 
 export const shareGroupCurrentMemberAssignmentKey = message(
@@ -7,12 +7,6 @@ export const shareGroupCurrentMemberAssignmentKey = message(
   { kind: "coordinator-key", apiKey: 14, versions: "0", flexibleVersions: "none" },
   { groupId: string("0"), memberId: string("0") },
 );
-export type ShareGroupCurrentMemberAssignmentKey = ValueOf<
-  typeof shareGroupCurrentMemberAssignmentKey
->;
-export type ShareGroupCurrentMemberAssignmentKeyInput = InputOf<
-  typeof shareGroupCurrentMemberAssignmentKey
->;
 
 export const shareGroupCurrentMemberAssignmentValue = message(
   "ShareGroupCurrentMemberAssignmentValue",
@@ -25,8 +19,5 @@ export const shareGroupCurrentMemberAssignmentValue = message(
   },
 );
 export type ShareGroupCurrentMemberAssignmentValue = ValueOf<
-  typeof shareGroupCurrentMemberAssignmentValue
->;
-export type ShareGroupCurrentMemberAssignmentValueInput = InputOf<
   typeof shareGroupCurrentMemberAssignmentValue
 >;

@@ -1,13 +1,11 @@
 import { array, message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const shareGroupMemberMetadataKey = message(
   "ShareGroupMemberMetadataKey",
   { kind: "coordinator-key", apiKey: 10, versions: "0", flexibleVersions: "none" },
   { groupId: string("0"), memberId: string("0") },
 );
-export type ShareGroupMemberMetadataKey = ValueOf<typeof shareGroupMemberMetadataKey>;
-export type ShareGroupMemberMetadataKeyInput = InputOf<typeof shareGroupMemberMetadataKey>;
 
 export const shareGroupMemberMetadataValue = message(
   "ShareGroupMemberMetadataValue",
@@ -20,4 +18,3 @@ export const shareGroupMemberMetadataValue = message(
   },
 );
 export type ShareGroupMemberMetadataValue = ValueOf<typeof shareGroupMemberMetadataValue>;
-export type ShareGroupMemberMetadataValueInput = InputOf<typeof shareGroupMemberMetadataValue>;

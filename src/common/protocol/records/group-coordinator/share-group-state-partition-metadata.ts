@@ -1,17 +1,11 @@
 import { array, message, string, struct, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const shareGroupStatePartitionMetadataKey = message(
   "ShareGroupStatePartitionMetadataKey",
   { kind: "coordinator-key", apiKey: 15, versions: "0", flexibleVersions: "none" },
   { groupId: string("0") },
 );
-export type ShareGroupStatePartitionMetadataKey = ValueOf<
-  typeof shareGroupStatePartitionMetadataKey
->;
-export type ShareGroupStatePartitionMetadataKeyInput = InputOf<
-  typeof shareGroupStatePartitionMetadataKey
->;
 
 const topicPartitionsInfo = struct("TopicPartitionsInfo", {
   topicId: uuid("0+"),
@@ -31,8 +25,5 @@ export const shareGroupStatePartitionMetadataValue = message(
   },
 );
 export type ShareGroupStatePartitionMetadataValue = ValueOf<
-  typeof shareGroupStatePartitionMetadataValue
->;
-export type ShareGroupStatePartitionMetadataValueInput = InputOf<
   typeof shareGroupStatePartitionMetadataValue
 >;

@@ -1,5 +1,5 @@
 import { array, message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 import { targetPartitions } from "../../structs/groups.ts";
 
 export const shareGroupTargetAssignmentMemberKey = message(
@@ -7,12 +7,6 @@ export const shareGroupTargetAssignmentMemberKey = message(
   { kind: "coordinator-key", apiKey: 13, versions: "0", flexibleVersions: "none" },
   { groupId: string("0"), memberId: string("0") },
 );
-export type ShareGroupTargetAssignmentMemberKey = ValueOf<
-  typeof shareGroupTargetAssignmentMemberKey
->;
-export type ShareGroupTargetAssignmentMemberKeyInput = InputOf<
-  typeof shareGroupTargetAssignmentMemberKey
->;
 
 export const shareGroupTargetAssignmentMemberValue = message(
   "ShareGroupTargetAssignmentMemberValue",
@@ -22,8 +16,5 @@ export const shareGroupTargetAssignmentMemberValue = message(
   },
 );
 export type ShareGroupTargetAssignmentMemberValue = ValueOf<
-  typeof shareGroupTargetAssignmentMemberValue
->;
-export type ShareGroupTargetAssignmentMemberValueInput = InputOf<
   typeof shareGroupTargetAssignmentMemberValue
 >;

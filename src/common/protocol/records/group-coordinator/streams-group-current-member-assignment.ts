@@ -1,17 +1,11 @@
 import { array, int32, int8, message, string, struct } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const streamsGroupCurrentMemberAssignmentKey = message(
   "StreamsGroupCurrentMemberAssignmentKey",
   { kind: "coordinator-key", apiKey: 22, versions: "0", flexibleVersions: "none" },
   { groupId: string("0"), memberId: string("0") },
 );
-export type StreamsGroupCurrentMemberAssignmentKey = ValueOf<
-  typeof streamsGroupCurrentMemberAssignmentKey
->;
-export type StreamsGroupCurrentMemberAssignmentKeyInput = InputOf<
-  typeof streamsGroupCurrentMemberAssignmentKey
->;
 
 const taskIds = struct("TaskIds", {
   subtopologyId: string("0+"),
@@ -35,8 +29,5 @@ export const streamsGroupCurrentMemberAssignmentValue = message(
   },
 );
 export type StreamsGroupCurrentMemberAssignmentValue = ValueOf<
-  typeof streamsGroupCurrentMemberAssignmentValue
->;
-export type StreamsGroupCurrentMemberAssignmentValueInput = InputOf<
   typeof streamsGroupCurrentMemberAssignmentValue
 >;

@@ -1,5 +1,5 @@
 import { array, int32, message, nested, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 import { endpoint, keyValue } from "../../structs/streams-groups.ts";
 
 export const streamsGroupMemberMetadataKey = message(
@@ -7,8 +7,6 @@ export const streamsGroupMemberMetadataKey = message(
   { kind: "coordinator-key", apiKey: 19, versions: "0", flexibleVersions: "none" },
   { groupId: string("0"), memberId: string("0") },
 );
-export type StreamsGroupMemberMetadataKey = ValueOf<typeof streamsGroupMemberMetadataKey>;
-export type StreamsGroupMemberMetadataKeyInput = InputOf<typeof streamsGroupMemberMetadataKey>;
 
 export const streamsGroupMemberMetadataValue = message(
   "StreamsGroupMemberMetadataValue",
@@ -26,4 +24,3 @@ export const streamsGroupMemberMetadataValue = message(
   },
 );
 export type StreamsGroupMemberMetadataValue = ValueOf<typeof streamsGroupMemberMetadataValue>;
-export type StreamsGroupMemberMetadataValueInput = InputOf<typeof streamsGroupMemberMetadataValue>;

@@ -1,13 +1,11 @@
 import { array, bigint64, int32, message, string, struct } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const streamsGroupMetadataKey = message(
   "StreamsGroupMetadataKey",
   { kind: "coordinator-key", apiKey: 17, versions: "0", flexibleVersions: "none" },
   { groupId: string("0") },
 );
-export type StreamsGroupMetadataKey = ValueOf<typeof streamsGroupMetadataKey>;
-export type StreamsGroupMetadataKeyInput = InputOf<typeof streamsGroupMetadataKey>;
 
 const lastAssignmentConfig = struct("LastAssignmentConfig", {
   key: string("0+"),
@@ -31,4 +29,3 @@ export const streamsGroupMetadataValue = message(
   },
 );
 export type StreamsGroupMetadataValue = ValueOf<typeof streamsGroupMetadataValue>;
-export type StreamsGroupMetadataValueInput = InputOf<typeof streamsGroupMetadataValue>;

@@ -1,5 +1,5 @@
 import { array, message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 import { taskIds } from "../../structs/streams-groups.ts";
 
 export const streamsGroupTargetAssignmentMemberKey = message(
@@ -7,12 +7,6 @@ export const streamsGroupTargetAssignmentMemberKey = message(
   { kind: "coordinator-key", apiKey: 21, versions: "0", flexibleVersions: "none" },
   { groupId: string("0"), memberId: string("0") },
 );
-export type StreamsGroupTargetAssignmentMemberKey = ValueOf<
-  typeof streamsGroupTargetAssignmentMemberKey
->;
-export type StreamsGroupTargetAssignmentMemberKeyInput = InputOf<
-  typeof streamsGroupTargetAssignmentMemberKey
->;
 
 export const streamsGroupTargetAssignmentMemberValue = message(
   "StreamsGroupTargetAssignmentMemberValue",
@@ -24,8 +18,5 @@ export const streamsGroupTargetAssignmentMemberValue = message(
   },
 );
 export type StreamsGroupTargetAssignmentMemberValue = ValueOf<
-  typeof streamsGroupTargetAssignmentMemberValue
->;
-export type StreamsGroupTargetAssignmentMemberValueInput = InputOf<
   typeof streamsGroupTargetAssignmentMemberValue
 >;

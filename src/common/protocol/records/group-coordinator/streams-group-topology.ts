@@ -1,5 +1,5 @@
 import { array, int16, int32, message, string, struct } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 import { copartitionGroup } from "../../structs/streams-groups.ts";
 
 export const streamsGroupTopologyKey = message(
@@ -7,8 +7,6 @@ export const streamsGroupTopologyKey = message(
   { kind: "coordinator-key", apiKey: 23, versions: "0", flexibleVersions: "none" },
   { groupId: string("0") },
 );
-export type StreamsGroupTopologyKey = ValueOf<typeof streamsGroupTopologyKey>;
-export type StreamsGroupTopologyKeyInput = InputOf<typeof streamsGroupTopologyKey>;
 
 const topicConfig = struct("TopicConfig", { key: string("0+"), value: string("0+") });
 
@@ -39,4 +37,3 @@ export const streamsGroupTopologyValue = message(
   },
 );
 export type StreamsGroupTopologyValue = ValueOf<typeof streamsGroupTopologyValue>;
-export type StreamsGroupTopologyValueInput = InputOf<typeof streamsGroupTopologyValue>;

@@ -1,5 +1,5 @@
 import { message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const abortTransactionRecord = message(
   "AbortTransactionRecord",
@@ -7,4 +7,3 @@ export const abortTransactionRecord = message(
   { reason: string("0+", { nullableVersions: "0+", taggedVersions: "0+", tag: 0, default: null }) },
 );
 export type AbortTransactionRecord = ValueOf<typeof abortTransactionRecord>;
-export type AbortTransactionRecordInput = InputOf<typeof abortTransactionRecord>;

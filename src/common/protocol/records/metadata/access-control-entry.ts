@@ -1,5 +1,5 @@
 import { int8, message, string, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const accessControlEntryRecord = message(
   "AccessControlEntryRecord",
@@ -16,4 +16,3 @@ export const accessControlEntryRecord = message(
   },
 );
 export type AccessControlEntryRecord = ValueOf<typeof accessControlEntryRecord>;
-export type AccessControlEntryRecordInput = InputOf<typeof accessControlEntryRecord>;

@@ -1,5 +1,5 @@
 import { message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const beginTransactionRecord = message(
   "BeginTransactionRecord",
@@ -7,4 +7,3 @@ export const beginTransactionRecord = message(
   { name: string("0+", { nullableVersions: "0+", taggedVersions: "0+", tag: 0, default: null }) },
 );
 export type BeginTransactionRecord = ValueOf<typeof beginTransactionRecord>;
-export type BeginTransactionRecordInput = InputOf<typeof beginTransactionRecord>;

@@ -1,5 +1,5 @@
 import { array, int32, int64, int8, message } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 /** v1 controlled shutdowns. v2 log directories (KIP-858). v3 cordoned ones (KIP-1066). */
 export const brokerRegistrationChangeRecord = message(
@@ -20,4 +20,3 @@ export const brokerRegistrationChangeRecord = message(
   },
 );
 export type BrokerRegistrationChangeRecord = ValueOf<typeof brokerRegistrationChangeRecord>;
-export type BrokerRegistrationChangeRecordInput = InputOf<typeof brokerRegistrationChangeRecord>;

@@ -1,5 +1,5 @@
 import { message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const clearElrRecord = message(
   "ClearElrRecord",
@@ -7,4 +7,3 @@ export const clearElrRecord = message(
   { topicName: string("0+", { entityType: "topicName" }) },
 );
 export type ClearElrRecord = ValueOf<typeof clearElrRecord>;
-export type ClearElrRecordInput = InputOf<typeof clearElrRecord>;

@@ -1,5 +1,5 @@
 import { array, bool, float64, message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 import { quotaEntity } from "../../structs/quotas.ts";
 
 export const clientQuotaRecord = message(
@@ -13,4 +13,3 @@ export const clientQuotaRecord = message(
   },
 );
 export type ClientQuotaRecord = ValueOf<typeof clientQuotaRecord>;
-export type ClientQuotaRecordInput = InputOf<typeof clientQuotaRecord>;

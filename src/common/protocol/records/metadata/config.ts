@@ -1,5 +1,5 @@
 import { int8, message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const configRecord = message(
   "ConfigRecord",
@@ -12,4 +12,3 @@ export const configRecord = message(
   },
 );
 export type ConfigRecord = ValueOf<typeof configRecord>;
-export type ConfigRecordInput = InputOf<typeof configRecord>;

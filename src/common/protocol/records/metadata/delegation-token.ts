@@ -1,5 +1,5 @@
 import { array, int64, message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const delegationTokenRecord = message(
   "DelegationTokenRecord",
@@ -15,4 +15,3 @@ export const delegationTokenRecord = message(
   },
 );
 export type DelegationTokenRecord = ValueOf<typeof delegationTokenRecord>;
-export type DelegationTokenRecordInput = InputOf<typeof delegationTokenRecord>;

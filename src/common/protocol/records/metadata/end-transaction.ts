@@ -1,5 +1,5 @@
 import { message } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const endTransactionRecord = message(
   "EndTransactionRecord",
@@ -7,4 +7,3 @@ export const endTransactionRecord = message(
   {},
 );
 export type EndTransactionRecord = ValueOf<typeof endTransactionRecord>;
-export type EndTransactionRecordInput = InputOf<typeof endTransactionRecord>;

@@ -1,5 +1,5 @@
 import { int16, message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const featureLevelRecord = message(
   "FeatureLevelRecord",
@@ -7,4 +7,3 @@ export const featureLevelRecord = message(
   { name: string("0+"), featureLevel: int16("0+") },
 );
 export type FeatureLevelRecord = ValueOf<typeof featureLevelRecord>;
-export type FeatureLevelRecordInput = InputOf<typeof featureLevelRecord>;

@@ -1,5 +1,5 @@
 import { int32, int64, message } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const fenceBrokerRecord = message(
   "FenceBrokerRecord",
@@ -7,4 +7,3 @@ export const fenceBrokerRecord = message(
   { id: int32("0+", { entityType: "brokerId" }), epoch: int64("0+") },
 );
 export type FenceBrokerRecord = ValueOf<typeof fenceBrokerRecord>;
-export type FenceBrokerRecordInput = InputOf<typeof fenceBrokerRecord>;

@@ -1,5 +1,5 @@
 import { message } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const noOpRecord = message(
   "NoOpRecord",
@@ -7,4 +7,3 @@ export const noOpRecord = message(
   {},
 );
 export type NoOpRecord = ValueOf<typeof noOpRecord>;
-export type NoOpRecordInput = InputOf<typeof noOpRecord>;

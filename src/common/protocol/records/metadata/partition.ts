@@ -1,5 +1,5 @@
 import { array, int32, int8, message, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 /** v1 log directories (KIP-858). v2 eligible leader replicas (KIP-966). */
 export const partitionRecord = message(
@@ -34,4 +34,3 @@ export const partitionRecord = message(
   },
 );
 export type PartitionRecord = ValueOf<typeof partitionRecord>;
-export type PartitionRecordInput = InputOf<typeof partitionRecord>;

@@ -1,5 +1,5 @@
 import { int32, int64, message } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const producerIdsRecord = message(
   "ProducerIdsRecord",
@@ -11,4 +11,3 @@ export const producerIdsRecord = message(
   },
 );
 export type ProducerIdsRecord = ValueOf<typeof producerIdsRecord>;
-export type ProducerIdsRecordInput = InputOf<typeof producerIdsRecord>;

@@ -10,7 +10,7 @@ import {
   uint16,
   uuid,
 } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 /**
  * v1 controlled shutdowns. v2 brokers that migrate from ZooKeeper (KIP-866). v3 log directories
@@ -54,4 +54,3 @@ export const registerBrokerRecord = message(
   },
 );
 export type RegisterBrokerRecord = ValueOf<typeof registerBrokerRecord>;
-export type RegisterBrokerRecordInput = InputOf<typeof registerBrokerRecord>;

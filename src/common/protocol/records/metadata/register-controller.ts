@@ -1,5 +1,5 @@
 import { array, bool, int16, int32, message, string, struct, uint16, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const registerControllerRecord = message(
   "RegisterControllerRecord",
@@ -28,4 +28,3 @@ export const registerControllerRecord = message(
   },
 );
 export type RegisterControllerRecord = ValueOf<typeof registerControllerRecord>;
-export type RegisterControllerRecordInput = InputOf<typeof registerControllerRecord>;

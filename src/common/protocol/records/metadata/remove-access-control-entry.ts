@@ -1,5 +1,5 @@
 import { message, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const removeAccessControlEntryRecord = message(
   "RemoveAccessControlEntryRecord",
@@ -7,4 +7,3 @@ export const removeAccessControlEntryRecord = message(
   { id: uuid("0+") },
 );
 export type RemoveAccessControlEntryRecord = ValueOf<typeof removeAccessControlEntryRecord>;
-export type RemoveAccessControlEntryRecordInput = InputOf<typeof removeAccessControlEntryRecord>;

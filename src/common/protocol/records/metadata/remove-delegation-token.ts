@@ -1,5 +1,5 @@
 import { message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const removeDelegationTokenRecord = message(
   "RemoveDelegationTokenRecord",
@@ -7,4 +7,3 @@ export const removeDelegationTokenRecord = message(
   { tokenId: string("0+") },
 );
 export type RemoveDelegationTokenRecord = ValueOf<typeof removeDelegationTokenRecord>;
-export type RemoveDelegationTokenRecordInput = InputOf<typeof removeDelegationTokenRecord>;

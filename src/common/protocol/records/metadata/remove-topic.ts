@@ -1,5 +1,5 @@
 import { message, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const removeTopicRecord = message(
   "RemoveTopicRecord",
@@ -7,4 +7,3 @@ export const removeTopicRecord = message(
   { topicId: uuid("0+") },
 );
 export type RemoveTopicRecord = ValueOf<typeof removeTopicRecord>;
-export type RemoveTopicRecordInput = InputOf<typeof removeTopicRecord>;

@@ -1,5 +1,5 @@
 import { int8, message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const removeUserScramCredentialRecord = message(
   "RemoveUserScramCredentialRecord",
@@ -7,4 +7,3 @@ export const removeUserScramCredentialRecord = message(
   { name: string("0+"), mechanism: int8("0+") },
 );
 export type RemoveUserScramCredentialRecord = ValueOf<typeof removeUserScramCredentialRecord>;
-export type RemoveUserScramCredentialRecordInput = InputOf<typeof removeUserScramCredentialRecord>;

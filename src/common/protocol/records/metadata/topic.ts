@@ -1,5 +1,5 @@
 import { message, string, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const topicRecord = message(
   "TopicRecord",
@@ -7,4 +7,3 @@ export const topicRecord = message(
   { name: string("0+", { entityType: "topicName" }), topicId: uuid("0+") },
 );
 export type TopicRecord = ValueOf<typeof topicRecord>;
-export type TopicRecordInput = InputOf<typeof topicRecord>;

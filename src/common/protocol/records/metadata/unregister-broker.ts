@@ -1,5 +1,5 @@
 import { int32, int64, message } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const unregisterBrokerRecord = message(
   "UnregisterBrokerRecord",
@@ -7,4 +7,3 @@ export const unregisterBrokerRecord = message(
   { brokerId: int32("0+", { entityType: "brokerId" }), brokerEpoch: int64("0+") },
 );
 export type UnregisterBrokerRecord = ValueOf<typeof unregisterBrokerRecord>;
-export type UnregisterBrokerRecordInput = InputOf<typeof unregisterBrokerRecord>;

@@ -1,5 +1,5 @@
 import { int32, message } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const unregisterControllerRecord = message(
   "UnregisterControllerRecord",
@@ -7,4 +7,3 @@ export const unregisterControllerRecord = message(
   { controllerId: int32("0+") },
 );
 export type UnregisterControllerRecord = ValueOf<typeof unregisterControllerRecord>;
-export type UnregisterControllerRecordInput = InputOf<typeof unregisterControllerRecord>;

@@ -1,5 +1,5 @@
 import { bytes, int32, int8, message, string } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const userScramCredentialRecord = message(
   "UserScramCredentialRecord",
@@ -14,4 +14,3 @@ export const userScramCredentialRecord = message(
   },
 );
 export type UserScramCredentialRecord = ValueOf<typeof userScramCredentialRecord>;
-export type UserScramCredentialRecordInput = InputOf<typeof userScramCredentialRecord>;

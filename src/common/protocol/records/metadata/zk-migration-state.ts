@@ -1,5 +1,5 @@
 import { int8, message } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const zkMigrationStateRecord = message(
   "ZkMigrationStateRecord",
@@ -7,4 +7,3 @@ export const zkMigrationStateRecord = message(
   { zkMigrationState: int8("0+") },
 );
 export type ZkMigrationStateRecord = ValueOf<typeof zkMigrationStateRecord>;
-export type ZkMigrationStateRecordInput = InputOf<typeof zkMigrationStateRecord>;

@@ -1,5 +1,4 @@
 import { array, int32, int64, message, string, struct, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
 
 /** v1 directory id of the vote; the voters are in the log (KIP-853). */
 export const quorumStateData = message(
@@ -15,5 +14,3 @@ export const quorumStateData = message(
     currentVoters: array("0", struct("Voter", { voterId: int32("0") }), { nullableVersions: "0" }),
   },
 );
-export type QuorumStateData = ValueOf<typeof quorumStateData>;
-export type QuorumStateDataInput = InputOf<typeof quorumStateData>;

@@ -1,5 +1,5 @@
 import { array, int32, int64, message, string, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 import { stateBatch } from "../../structs/share-groups.ts";
 
 export const shareSnapshotKey = message(
@@ -7,8 +7,6 @@ export const shareSnapshotKey = message(
   { kind: "coordinator-key", apiKey: 0, versions: "0", flexibleVersions: "none" },
   { groupId: string("0"), topicId: uuid("0"), partition: int32("0") },
 );
-export type ShareSnapshotKey = ValueOf<typeof shareSnapshotKey>;
-export type ShareSnapshotKeyInput = InputOf<typeof shareSnapshotKey>;
 
 export const shareSnapshotValue = message(
   "ShareSnapshotValue",
@@ -25,4 +23,3 @@ export const shareSnapshotValue = message(
   },
 );
 export type ShareSnapshotValue = ValueOf<typeof shareSnapshotValue>;
-export type ShareSnapshotValueInput = InputOf<typeof shareSnapshotValue>;

@@ -1,5 +1,5 @@
 import { array, int32, int64, message, string, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 import { stateBatch } from "../../structs/share-groups.ts";
 
 export const shareUpdateKey = message(
@@ -7,8 +7,6 @@ export const shareUpdateKey = message(
   { kind: "coordinator-key", apiKey: 1, versions: "0", flexibleVersions: "none" },
   { groupId: string("0"), topicId: uuid("0"), partition: int32("0") },
 );
-export type ShareUpdateKey = ValueOf<typeof shareUpdateKey>;
-export type ShareUpdateKeyInput = InputOf<typeof shareUpdateKey>;
 
 export const shareUpdateValue = message(
   "ShareUpdateValue",
@@ -22,4 +20,3 @@ export const shareUpdateValue = message(
   },
 );
 export type ShareUpdateValue = ValueOf<typeof shareUpdateValue>;
-export type ShareUpdateValueInput = InputOf<typeof shareUpdateValue>;

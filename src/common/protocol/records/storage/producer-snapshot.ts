@@ -1,5 +1,5 @@
 import { array, int16, int32, int64, message, struct, uint32 } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
+import type { ValueOf } from "../../schema.ts";
 
 export const producerSnapshot = message(
   "ProducerSnapshot",
@@ -22,4 +22,3 @@ export const producerSnapshot = message(
   },
 );
 export type ProducerSnapshot = ValueOf<typeof producerSnapshot>;
-export type ProducerSnapshotInput = InputOf<typeof producerSnapshot>;

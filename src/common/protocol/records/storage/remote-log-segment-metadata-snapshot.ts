@@ -1,5 +1,4 @@
 import { array, bool, bytes, int32, int64, int8, message, uuid } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
 import { segmentLeaderEpoch } from "../../structs/remote-storage.ts";
 
 export const remoteLogSegmentMetadataSnapshotRecord = message(
@@ -19,9 +18,3 @@ export const remoteLogSegmentMetadataSnapshotRecord = message(
     txnIndexEmpty: bool("0+", { taggedVersions: "0+", tag: 0 }),
   },
 );
-export type RemoteLogSegmentMetadataSnapshotRecord = ValueOf<
-  typeof remoteLogSegmentMetadataSnapshotRecord
->;
-export type RemoteLogSegmentMetadataSnapshotRecordInput = InputOf<
-  typeof remoteLogSegmentMetadataSnapshotRecord
->;

@@ -1,5 +1,4 @@
 import { bytes, int32, int64, int8, message, nested } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
 import { remoteLogSegmentId } from "../../structs/remote-storage.ts";
 
 export const remoteLogSegmentMetadataUpdateRecord = message(
@@ -13,9 +12,3 @@ export const remoteLogSegmentMetadataUpdateRecord = message(
     remoteLogSegmentState: int8("0+"),
   },
 );
-export type RemoteLogSegmentMetadataUpdateRecord = ValueOf<
-  typeof remoteLogSegmentMetadataUpdateRecord
->;
-export type RemoteLogSegmentMetadataUpdateRecordInput = InputOf<
-  typeof remoteLogSegmentMetadataUpdateRecord
->;

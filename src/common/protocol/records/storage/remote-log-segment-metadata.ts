@@ -1,5 +1,4 @@
 import { array, bool, bytes, int32, int64, int8, message, nested } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
 import { remoteLogSegmentId, segmentLeaderEpoch } from "../../structs/remote-storage.ts";
 
 export const remoteLogSegmentMetadataRecord = message(
@@ -19,5 +18,3 @@ export const remoteLogSegmentMetadataRecord = message(
     txnIndexEmpty: bool("0+", { taggedVersions: "0+", tag: 0 }),
   },
 );
-export type RemoteLogSegmentMetadataRecord = ValueOf<typeof remoteLogSegmentMetadataRecord>;
-export type RemoteLogSegmentMetadataRecordInput = InputOf<typeof remoteLogSegmentMetadataRecord>;

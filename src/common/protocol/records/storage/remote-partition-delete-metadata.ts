@@ -1,5 +1,4 @@
 import { int32, int64, int8, message, nested } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
 import { topicIdPartition } from "../../structs/remote-storage.ts";
 
 export const remotePartitionDeleteMetadataRecord = message(
@@ -12,9 +11,3 @@ export const remotePartitionDeleteMetadataRecord = message(
     remotePartitionDeleteState: int8("0+"),
   },
 );
-export type RemotePartitionDeleteMetadataRecord = ValueOf<
-  typeof remotePartitionDeleteMetadataRecord
->;
-export type RemotePartitionDeleteMetadataRecordInput = InputOf<
-  typeof remotePartitionDeleteMetadataRecord
->;

@@ -1,13 +1,10 @@
 import { array, int16, int32, int64, int8, message, string, struct } from "../../schema.ts";
-import type { InputOf, ValueOf } from "../../schema.ts";
 
 export const transactionLogKey = message(
   "TransactionLogKey",
   { kind: "coordinator-key", apiKey: 0, versions: "0", flexibleVersions: "none" },
   { transactionalId: string("0") },
 );
-export type TransactionLogKey = ValueOf<typeof transactionLogKey>;
-export type TransactionLogKeyInput = InputOf<typeof transactionLogKey>;
 
 /** v1 ids and epochs before and after, version of the client's protocol (KIP-890). */
 export const transactionLogValue = message(
@@ -31,5 +28,3 @@ export const transactionLogValue = message(
     clientTransactionVersion: int16("1+", { taggedVersions: "1+", tag: 2, default: 0 }),
   },
 );
-export type TransactionLogValue = ValueOf<typeof transactionLogValue>;
-export type TransactionLogValueInput = InputOf<typeof transactionLogValue>;
