@@ -204,7 +204,6 @@ export async function messages(note: Note, records: number): Promise<void> {
     ["oldest messages", "messages?from=oldest"],
     ["messages from an offset", `messages?from=offset:${half}&partition=0`],
     ["a message with the one of its key before it", `messages/0/${half}`],
-    ["records over time", "timeline?buckets=80"],
     ["a search of one request, in vain", "messages?search=nothing-like-it"],
   ] as const) {
     for (let turn = 0; turn < 5; turn++) {

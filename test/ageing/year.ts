@@ -52,7 +52,7 @@ export class Year {
     await operator.producer().send(QUIET, { value: "first" });
     const console_ = await site.startConsole();
     await console_.watch("/api/live");
-    await console_.watch("/api/flow");
+    await console_.watch("/api/live?flow=1");
     return new Year(site, await site.connect(RESIDENT, RESIDENT), console_);
   }
 
@@ -102,7 +102,7 @@ export class Year {
     await kafka.producer().send(QUIET, { value: "new" });
     await sleep(this.#site.world.clock, 3000);
     type Flow = { readonly producers: readonly { readonly clientId: string }[] };
-    const [flow] = await this.#console.events<Flow>("/api/flow", "flow", () => true);
+    const [flow] = await this.#console.events<Flow>("/api/live?flow=1", "flow", () => true);
     return flow?.producers.map(({ clientId }) => clientId) ?? [];
   }
 

@@ -51,11 +51,11 @@ const COMMANDS_WITHOUT_POSITIONS = listOf(`
   kafka-producer-perf-test`);
 
 const ROUTES_WITHOUT_POSITIONS = listOf(`
-  GET /api/cluster, GET /api/live, GET /api/flow, GET /api/requests, GET /api/brokers/:id/config,
+  GET /api/cluster, GET /api/live, GET /api/requests, GET /api/brokers/:id/config,
   PATCH /api/brokers/:id/config, GET /api/nodes, DELETE /api/nodes/:id, POST /api/moves, DELETE /api/moves,
   PUT /api/throttle, POST /api/elections, POST /api/topics, GET /api/topics/:name, DELETE /api/topics/:name,
   POST /api/topics/:name/partitions, GET /api/topics/:name/config, PATCH /api/topics/:name/config,
-  GET /api/topics/:name/note, PUT /api/topics/:name/note, GET /api/topics/:name/timeline,
+  GET /api/topics/:name/note, PUT /api/topics/:name/note,
   POST /api/topics/:name/messages, GET /api/groups/:name, DELETE /api/groups/:name, GET /api/groups/:name/history,
   GET /api/groups/:name/config, PATCH /api/groups/:name/config, GET /api/streams, GET /api/streams/:name,
   GET /api/backup, GET /api/backup/activity, POST /api/topics/:name/restore, POST /api/bulk, GET /api/schemas,

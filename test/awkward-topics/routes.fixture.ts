@@ -448,20 +448,6 @@ const ALL: readonly FrontEnd[] = [
       }),
   },
   {
-    name: "the records that a retention deletes",
-    covers: ["GET /api/topics/:name/older"],
-    takes: "from.minute",
-    accepts: hasStart,
-    meaning: "deletes",
-    async ask(cluster, { topic, from }) {
-      const ms = Math.ceil(
-        cluster.kit.clock.nowMs() - spell(from!, { offset: Number, time: Number }),
-      );
-      const answer = await json(cluster, `/api/topics/${topic}/older?ms=${ms}`);
-      return { countMax: Number(answer["older"]), said: saidIn(answer) };
-    },
-  },
-  {
     name: "the console's reset of offsets",
     covers: ["POST /api/groups/:name/offsets"],
     takes: "from.offset from.minute partition",

@@ -96,7 +96,7 @@ test("the overview has the traffic, the clients and the processes of all brokers
 
 test("a producer of several brokers is one on the flow page, with its library", async () => {
   await using _working = cluster.repeat(200, () => produce(3));
-  const samples = await console_.events<FlowSample>("/api/flow", "flow", ({ edges }) =>
+  const samples = await console_.events<FlowSample>("/api/live?flow=1", "flow", ({ edges }) =>
     edges.some(({ from, records = 0 }) => from.startsWith("producer:shop@") && records > 0),
   );
   const { producers, edges } = samples.at(-1)!;

@@ -14,7 +14,7 @@ import { AS_ADA, loginAccessOf, WITH_LOGINS } from "./logins.fixture.ts";
 
 const MINUTE_MS = 60_000;
 const KIM = { user: "kim", mechanism: "SCRAM-SHA-256", password: "first" } as const;
-const STREAMS = ["/api/live", "/api/flow", "/api/topics/orders/tail"];
+const STREAMS = ["/api/live", "/api/live?flow=1", "/api/topics/orders/tail"];
 
 function may(operation: NewAcl["operation"], topic?: string): NewAcl {
   const resourceType = topic === undefined ? "cluster" : "topic";
@@ -135,7 +135,7 @@ test("a topic and its producers leave an open page with the ACL, and the page st
     // The counters of the broker arrive with the next sample.
     const sentMs = cluster.clock.nowMs();
     const isLater = ({ atMs }: FlowSample): boolean => atMs > sentMs;
-    const flow = (await page.events("/api/flow", "flow", isLater, session)).at(-1);
+    const flow = (await page.events("/api/live?flow=1", "flow", isLater, session)).at(-1);
     return [
       rows?.changed.some(({ name }) => name === "orders"),
       flow?.producers.some(({ clientId }) => clientId === "shop"),
@@ -145,7 +145,7 @@ test("a topic and its producers leave an open page with the ACL, and the page st
   valuesOf(await admin.deleteAcls([may("read", "orders")]));
   await sleep(cluster.clock, MINUTE_MS);
   assert.deepEqual(await isShown(), [false, false]);
-  assert.deepEqual([...openStreams], ["/api/live", "/api/flow"]);
+  assert.deepEqual([...openStreams], ["/api/live", "/api/live?flow=1"]);
   assert.deepEqual(await statuses(), all(200));
 });
 

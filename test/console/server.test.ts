@@ -2,8 +2,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { OpenStreams } from "../../src/tools/console/http/event-stream.ts";
-import { MessageReader } from "../../src/tools/console/messages/message-reader.ts";
-import { timelineOf } from "../../src/tools/console/messages/timeline.ts";
 import type { ConfigRow, Problem } from "../../src/tools/console/shared/api.ts";
 import type { ClusterInfo } from "../../src/tools/console/shared/cluster-api.ts";
 import type { FlowSample } from "../../src/tools/console/shared/flow-api.ts";
@@ -13,7 +11,6 @@ import type {
   MessageDetail,
   MessagePage,
   ReplayProgress,
-  Timeline,
 } from "../../src/tools/console/shared/message-api.ts";
 import type { TopicDetail } from "../../src/tools/console/shared/topic-api.ts";
 import { eventually } from "../../src/common/platform/simulated/eventually.fixture.ts";
@@ -120,30 +117,6 @@ test("a single message comes whole, with the previous one of its key", async () 
   assert.equal(value.previous?.value.text, '{"number":109,"region":"US"}');
   const missing = await ask<Problem>("GET", "/api/topics/orders/messages/0/100000");
   assert.equal(missing.status, 400);
-});
-
-test("the timeline counts every record once", async () => {
-  const { value } = await ask<Timeline>("GET", "/api/topics/orders/timeline?buckets=12");
-  assert.equal(value.fromMs, 1_700_000_000_000);
-  assert.equal(value.toMs, 1_700_000_119_000);
-  assert.equal(
-    value.counts.reduce((sum, count) => sum + count, 0),
-    120,
-  );
-  assert.ok(Math.max(...value.counts) <= 12);
-});
-
-test("a timeline does not fill the connection with its lookups", async (context) => {
-  const { kafka } = cluster;
-  const listOffsets = kafka.admin.listOffsets.bind(kafka.admin);
-  let [pending, most] = [0, 0];
-  const counted: typeof listOffsets = (queries, options) => {
-    most = Math.max(most, ++pending);
-    return listOffsets(queries, options).finally(() => pending--);
-  };
-  context.mock.method(kafka.admin, "listOffsets", counted);
-  const { counts } = await timelineOf(kafka, new MessageReader(kafka), "orders", 14);
-  assert.deepEqual([counts.length, most], [14, 4]);
 });
 
 test("topics can be created, described, configured, extended and deleted", async () => {
@@ -300,7 +273,7 @@ test("the flow has the rate from a producer to its topic", async () => {
     edges.find(({ from, to }) => from.startsWith("producer:shop@") && to === "topic:orders")
       ?.records ?? 0;
   const samples = await console_.events<FlowSample>(
-    "/api/flow",
+    "/api/live?flow=1",
     "flow",
     (sample) => rateOf(sample) > 20,
   );
@@ -443,7 +416,7 @@ test("closed pages leave no connections open", async () => {
   const before_ = await connections();
   const bodies = await Promise.all(
     aborts.map(async ({ signal }, index) => {
-      const path = ["/api/live", "/api/flow", "/api/topics/orders/tail"][index % 3] ?? "";
+      const path = ["/api/live", "/api/live?flow=1", "/api/topics/orders/tail"][index % 3] ?? "";
       const response = await console_.fetch(path, { signal });
       assert.equal(response.status, 200);
       return response;

@@ -42,7 +42,7 @@ test("the rates of topics, partitions and groups leave out markers", async () =>
   await using features = await Features.start();
   const { cluster, kafka } = features;
   const client = await features.console();
-  await using _page = await client.watch("/api/flow");
+  await using _page = await client.watch("/api/live?flow=1");
   await using _writer = cluster.repeat(200, async () => {
     const { offset } = await kafka.transaction("pay", (transaction) =>
       transaction.send("orders", { value: "x" }),
@@ -50,7 +50,7 @@ test("the rates of topics, partitions and groups leave out markers", async () =>
     await kafka.admin.alterGroupOffsets("mail", at(offset + 1));
   });
   await sleep(cluster.clock, 6000);
-  const [flow] = await client.events<FlowSample>("/api/flow", "flow", () => true);
+  const [flow] = await client.events<FlowSample>("/api/live?flow=1", "flow", () => true);
   const topic = await client.get<TopicDetail>("/api/topics/orders");
   const read = flow?.edges.find(({ to }) => to === "group:mail");
   for (const rate of [

@@ -235,7 +235,7 @@ test("share groups × three brokers: list, topic, group, flow and metrics have t
   await features.kafka.producer().send("orders", { value: "job", partition: 1 });
   const console_ = await features.console();
   const lags = async (): Promise<unknown[]> => {
-    const [flow] = await console_.events<FlowSample>("/api/flow", "flow", () => true);
+    const [flow] = await console_.events<FlowSample>("/api/live?flow=1", "flow", () => true);
     const isConnected = flow?.edges.some(
       ({ from, to }) => from === "topic:orders" && to === "group:mail",
     );

@@ -77,8 +77,7 @@ function ClusterScreen({ first, name }: { first: string; name: string }): JSX.El
     return (
       <Lazy key="backup" load={() => import("./pages/backup.tsx")} pick={(m) => <m.Backup />} />
     );
-  // Old links have the name brokers.
-  if (first === "nodes" || first === "brokers") {
+  if (first === "nodes") {
     return <Lazy key="nodes" load={() => import("./pages/nodes.tsx")} pick={(m) => <m.Nodes />} />;
   }
   return first === "" ? <Overview /> : <NoPage />;

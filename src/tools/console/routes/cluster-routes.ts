@@ -23,11 +23,6 @@ const TAIL_RETRY_MS = 3000;
 export function clusterRoutes(app: Hono, state: ConsoleState): void {
   app.get("/api/cluster", async (context) => context.json(await state.cluster()));
 
-  const listenToFlow = (listener: LiveListener): (() => void) => {
-    const unlisten = state.live.listenToFlow(listener);
-    if (state.view.sample.atMs > 0) listener(eventText("flow", state.figures.flow()));
-    return unlisten;
-  };
   app.get("/api/live", async (context) => {
     // A sample of the recording may have old warnings, and lacks the figures that only pages need.
     if (state.live.isAnswered) await state.firstSample();
@@ -37,7 +32,9 @@ export function clusterRoutes(app: Hono, state: ConsoleState): void {
       state,
       (listener) => {
         const unlisten = state.live.listen(listener);
-        const unlistenFlow = flow === "1" ? listenToFlow(listener) : undefined;
+        const unlistenFlow = flow === "1" ? state.live.listenToFlow(listener) : undefined;
+        if (flow === "1" && state.view.sample.atMs > 0)
+          listener(eventText("flow", state.figures.flow()));
         return () => {
           unlisten();
           unlistenFlow?.();
@@ -54,7 +51,6 @@ export function clusterRoutes(app: Hono, state: ConsoleState): void {
             ),
     );
   });
-  app.get("/api/flow", () => follow(state, listenToFlow));
 
   app.get("/api/requests", async (context) => {
     const { insight, observed } = state;

@@ -33,7 +33,6 @@ import { parseExactJson } from "../../../common/core/exact-json.ts";
 import { csvHead, csvLine } from "../shared/message-csv.ts";
 import { readColumns } from "../shared/message-fields.ts";
 import { PageNotes } from "../shared/page-notes.ts";
-import { timelineOf } from "../messages/timeline.ts";
 import { LINE_BYTES_MAX, WHOLE_BYTES_MAX } from "../messages/payload.ts";
 import { problemOf } from "../http/problem.ts";
 import { planProduce, produce } from "../messages/produce.ts";
@@ -50,7 +49,6 @@ const LIMIT = 50;
 const LIMIT_MAX = 500;
 /** The same for `order=any`, with which filters in the browser read large parts of a topic. */
 const ANY_ORDER_LIMIT_MAX = 2000;
-const BUCKETS_MAX = 200;
 const DOWNLOAD_CHUNK_CHARACTERS = 64 * 1024;
 
 export function messageRoutes(app: Hono, state: ConsoleState): void {
@@ -71,16 +69,6 @@ export function messageRoutes(app: Hono, state: ConsoleState): void {
 
   app.get("/api/topics/:name/messages/:partition/:offset", async (context) => {
     return context.json(await detailOf(state, await recordIn(state, context.req.param())));
-  });
-
-  app.get("/api/topics/:name/timeline", async (context) => {
-    const buckets = Math.min(
-      BUCKETS_MAX,
-      wholeNumber(context.req.query("buckets") ?? "60", "number"),
-    );
-    return context.json(
-      await timelineOf(state.kafka, state.reader, context.req.param("name"), Math.max(2, buckets)),
-    );
   });
 
   app.get("/api/topics/:name/tail", async (context) => {
@@ -117,8 +105,7 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
     if (!["", "last", "only"].includes(withNotes))
       throw new BadRequest(`"${withNotes}" is not a valid place for notes.`, "Use last or only.");
     const columns = readColumns(context.req.query("columns") ?? "");
-    const showsKeys = context.req.query("showKeys") === "1";
-    const layout = { columns, hasTransactions: asked.withUncommitted === true, showsKeys };
+    const layout = { columns, hasTransactions: asked.withUncommitted === true };
     const lineOf = (message: MessageRow): string =>
       format === "csv"
         ? csvLine(request.topic, message, layout, parseExactJson)

@@ -11,7 +11,6 @@ import { deleteRecords } from "../messages/delete-records.ts";
 import {
   morePartitions,
   newTopic,
-  type OlderRecords,
   type PartitionRow,
   type TopicDetail,
 } from "../shared/topic-api.ts";
@@ -19,12 +18,10 @@ import { totalOf } from "../../../common/core/counts/lag.ts";
 import { lagFields, partitionLags, skips, topicsOf, unread } from "../state/group-lag.ts";
 import { AuthorizationError } from "../../../libraries/client/errors.ts";
 import type { GroupSample } from "../sampling/cluster-sample.ts";
-import { resolveRanges, unavailableNotes } from "../../selection/partition-ranges.ts";
-import { warned } from "../shared/warned.ts";
 import { configRoutes } from "./config-routes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { topicRowOf } from "../state/topic-row.ts";
-import { readBody, wholeNumber } from "../http/request.ts";
+import { readBody } from "../http/request.ts";
 import { topicOwners } from "../../admin/stream-programs/topic-owners.ts";
 import {
   countRecords,
@@ -81,11 +78,6 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
     deleteRecords(context, state, context.req.param("name")),
   );
 
-  app.get("/api/topics/:name/older", async (context) => {
-    const ageMs = wholeNumber(context.req.query("ms"), "number of milliseconds");
-    return context.json(await olderThan(state, context.req.param("name"), ageMs));
-  });
-
   configRoutes(app, state.kafka, {
     path: "/api/topics/:name/config",
     resourceOf: (context) => ({
@@ -94,27 +86,6 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
     }),
     onChanged: ({ name }) => state.forgetRetention(name),
   });
-}
-
-async function olderThan(
-  { kafka }: ConsoleState,
-  topic: string,
-  ageMs: number,
-): Promise<OlderRecords> {
-  const timestampMs = Math.max(0, kafka.cluster.platform.clock.nowMs() - ageMs);
-  const { ranges, unavailable } = await resolveRanges(kafka.cluster, {
-    topics: [topic],
-    withUncommitted: true,
-    from: { kind: "time", timestampMs },
-    until: { kind: "latest" },
-  });
-  let older = 0;
-  let total = 0;
-  for (const { first, from, end } of ranges) {
-    older += from - first;
-    total += end - first;
-  }
-  return { older, total, ...warned(unavailableNotes(unavailable)) };
 }
 
 async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail> {

@@ -7,11 +7,11 @@ import type { TopicRows } from "./topic-api.ts";
 import type { Counted } from "./upper-bounds.ts";
 
 /**
- * `GET /api/live` and `GET /api/flow`: server-sent events. `event:` is a key of this interface, `data:` the JSON of its
+ * `GET /api/live`: server-sent events. `event:` is a key of this interface, `data:` the JSON of its
  * value. The first event of each kind comes at once, then about two a second if something changed.
  *
- * Browsers allow six connections to a server, so a page has only one stream: `/api/live?flow=1` also has the events of
- * `/api/flow`, and `/api/live?tail=TOPIC` those of `TailEvents`, with their query parameters.
+ * Browsers allow six connections to a server, so a page has only one stream: `/api/live?flow=1` also has the event
+ * `flow`, and `/api/live?tail=TOPIC` those of `TailEvents`, with their query parameters.
  */
 export interface LiveEvents {
   /** Figures of the last hour, as far as they were recorded, sent once. */
@@ -23,7 +23,7 @@ export interface LiveEvents {
     /** The diagnosis, if some brokers still answer. */
     readonly health?: HealthInfo;
   };
-  /** Sent by `/api/flow`, and by `/api/live?flow=1`. */
+  /** Sent by `/api/live?flow=1`. */
   readonly flow: FlowSample;
   /** Rows that changed since the last event. The first event has all rows. */
   readonly topics: TopicRows;

@@ -109,13 +109,6 @@ export interface MessageDetail {
   readonly previous?: MessageRow;
   readonly scanned: number;
 }
-/** `GET /api/topics/:name/timeline?buckets=N`: records over time, for the slider. */
-export interface Timeline {
-  readonly fromMs: number;
-  readonly toMs: number;
-  /** Records of each bucket of equal length. */
-  readonly counts: readonly number[];
-}
 /** A key, a value or the value of a header to write. A `null` value writes a tombstone. */
 export type Content = string | null | { readonly base64: string };
 /**

@@ -53,14 +53,10 @@ test("a column is found below objects, lists and names with dots", () => {
   assert.deepEqual(readColumns(writeColumns(odd)), odd);
 });
 
-test("a binary key is written as Base64, or on request as lists show it", () => {
+test("a binary key is written as lists show it", () => {
   const keys = { "AAAAAAAAABE=": "17", "//////////8=": "-1", "/wEC": "0xff0102" };
   for (const [base64, shown] of Object.entries(keys)) {
     const message = messageOf(payload("v"), payload(base64, "binary"));
-    const cells = [false, true].map(
-      (showsKeys) =>
-        csvLine("t", message, { columns: [], showsKeys }, parseExactJson).split(",")[5],
-    );
-    assert.deepEqual(cells, [base64, shown]);
+    assert.equal(csvLine("t", message, { columns: [] }, parseExactJson).split(",")[5], shown);
   }
 });

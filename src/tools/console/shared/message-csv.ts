@@ -19,8 +19,6 @@ export interface CsvLayout {
   readonly columns: readonly string[];
   /** Adds a last column that says whether a record is committed. */
   readonly hasTransactions?: boolean;
-  /** Writes a binary key as lists show it, in place of Base64. */
-  readonly showsKeys?: boolean;
 }
 
 /** The first line of a download for spreadsheets. */
@@ -33,11 +31,11 @@ export function csvHead({ columns, hasTransactions = false }: CsvLayout): string
   return `${BYTE_ORDER_MARK}${heads.map(csvField).join(",")}\r\n`;
 }
 
-/** A message as a line of CSV, with the chosen fields as columns. Bytes that are not text are Base64. */
+/** A message as a line of CSV, with the chosen fields as columns. A binary key is written as lists show it, and other bytes as Base64. */
 export function csvLine(
   topic: string,
   message: MessageRow,
-  { columns, hasTransactions = false, showsKeys = false }: CsvLayout,
+  { columns, hasTransactions = false }: CsvLayout,
   parse: ParseJson,
 ): string {
   const { partition, offset, timestamp, key, value, headers } = message;
@@ -47,7 +45,7 @@ export function csvLine(
     offset,
     timestamp,
     timestamp < 0 ? "" : new Date(timestamp).toISOString().replace("T", " ").slice(0, -1),
-    showsKeys ? keyCell(key) : escapeFormula(textOf(key)),
+    keyCell(key),
     escapeFormula(textOf(value)),
     escapeFormula(headers.map((header) => `${header.key}=${textOf(header.value)}`).join("&")),
     ...fieldsOf(message, columns, parse).map((field) => {

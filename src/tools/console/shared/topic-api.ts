@@ -4,7 +4,6 @@ import { fields, mapOf, optional, text, whole } from "./checks.ts";
 import type { GroupRow } from "./group-api.ts";
 import type { NoteRevision } from "./topic-note.ts";
 import type { Counted } from "./upper-bounds.ts";
-import type { Warned } from "./warned.ts";
 
 const PARTITIONS_MAX = 10_000;
 const REPLICAS_MAX = 100;
@@ -91,12 +90,6 @@ export const newTopic = fields({
 /** `POST /api/topics/:name/partitions`. */
 export type MorePartitions = ReturnType<typeof morePartitions>;
 export const morePartitions = fields({ count: partitionCount });
-
-/** `GET /api/topics/:name/older?ms=N`: at most how many records are older than that, which a retention of `ms` deletes. Both figures count offsets. */
-export interface OlderRecords extends Warned {
-  readonly older: number;
-  readonly total: number;
-}
 
 /** `POST /api/topics/:name/delete-records`. */
 export interface RecordsToDelete {

@@ -206,7 +206,7 @@ export async function readMatches(
 
 function layoutOf(wanted: Wanted): CsvLayout {
   const hasTransactions = valuesOf(wanted, "uncommitted").length > 0;
-  return { columns: readColumns(wanted.columns), hasTransactions, showsKeys: true };
+  return { columns: readColumns(wanted.columns), hasTransactions };
 }
 
 /** Whether a cursor has reached the given end offset of each of its partitions. */
@@ -238,7 +238,6 @@ async function lineOf(
     partition,
     columns: wanted.columns,
     uncommitted: valuesOf(wanted, "uncommitted")[0],
-    showKeys: 1,
     until: `${partition}:${offset + 1}`,
   });
   const text = await (await fetch(path, { signal })).text();

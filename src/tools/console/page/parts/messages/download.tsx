@@ -108,7 +108,7 @@ function downloadPath(
   file: DownloadFormat,
   more: Readonly<Record<string, string>>,
 ): string {
-  const layout = file === "csv" ? { columns: wanted.columns, showKeys: 1 } : {};
+  const layout = file === "csv" ? { columns: wanted.columns } : {};
   const query = { from: startOf(wanted) || "oldest", to: wanted.to, ...layout, ...more };
   return apiPath(["topics", topic, `messages.${file}`], query, pairsOf(wanted.conditions));
 }
