@@ -14,14 +14,13 @@ const LOGIN = "--user ada -X sasl.password=secret";
 
 /** The flags of the first column are added to `count orders` with those of the second. */
 const COMBINATIONS: readonly (readonly [added: string, beside: string, Verdict])[] = [
-  ["--key k1", "", "refused"],
-  ["--key k1", LOGIN, "refused"],
-  ["--key k1", "--tls -X ssl.keystore.location=@/ec.pem", "refused"],
-  ["--key @/ec.key", "", "refused"],
-  ["--key @/ec.key", "--tls", "refused"],
-  ["--key @/ec.key", "--cert @/ec.crt", "effect"],
-  ["--key @/ec.key", "--command-config @/certificate.properties", "effect"],
-  ["--key @/ec.key", "--tls -X ssl.keystore.location=@/ec.pem", "warned"],
+  ["--cert-key k1", "", "refused"],
+  ["--cert-key k1", LOGIN, "refused"],
+  ["--cert-key k1", "--tls -X ssl.keystore.location=@/ec.pem", "refused"],
+  ["--cert-key @/ec.key", "", "refused"],
+  ["--cert-key @/ec.key", "--tls", "refused"],
+  ["--cert-key @/ec.key", "--command-config @/certificate.properties", "effect"],
+  ["--cert-key @/ec.key", "--tls -X ssl.keystore.location=@/ec.pem", "warned"],
   ["--cert-key @/ec.key", "--cert @/ec.crt", "effect"],
   ["--cert-key @/ec.key", "--ca @/root.crt", "refused"],
   ["--ca @/root.crt", "--tls", "effect"],
@@ -33,7 +32,7 @@ const COMBINATIONS: readonly (readonly [added: string, beside: string, Verdict])
   ["--password-file @/password", "--cert @/ec.pem", "warned"],
   ["--password-file @/password", "-X security.protocol=PLAINTEXT", "warned"],
   ["--password-file @/password", "--command-config @/plain.properties", "warned"],
-  ["--key k1", "--command-config @/plain.properties", "refused"],
+  ["--cert-key k1", "--command-config @/plain.properties", "refused"],
   ["-X sasl.mechanism=PLAIN", "", "warned"],
   ["-X sasl.jaas.config=x", "", "refused"],
   ["--password-file @/password", "--user ada", "effect"],
@@ -91,15 +90,15 @@ test("a property of -X causes a warning only in the commands that do not use it"
   }
 });
 
-test("--key without a certificate names the flag that selects records", async () => {
+test("--key is refused with the flag that selects records, or else that of a private key", async () => {
   await using observer = new Observer(WORLDS.records);
   for (const line of ["count orders", "consume orders", "replay orders copy"]) {
     const { stderr, facts } = await observer.observe(`${line} --key k1`.split(" "), "");
-    assert.match(stderr, /use --key-is/);
+    assert.match(stderr, /did you mean: --key-is/);
     assert.equal(facts.get("state"), "");
   }
   const { stderr } = await observer.observe("topic list --key k1".split(" "), "");
-  assert.match(stderr, /fix: add --cert, or leave it out/);
+  assert.match(stderr, /did you mean: --cert-key/);
 });
 
 test("settings of a file or of the environment that do not apply cause no message", async () => {

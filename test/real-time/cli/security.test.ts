@@ -121,7 +121,6 @@ test("broker and client can have certificates", async () => {
   assert.equal((await at("tls", ["topic", "list", "--insecure"])).code, 0);
   const key = file("alice.key", alice.key);
   assert.equal((await at("mutual", [...list, ...cert, "--cert-key", key])).code, 0);
-  assert.equal((await at("mutual", [...list, ...cert, "--key", key])).code, 0);
   const both = file("both.pem", alice.key + alice.cert);
   const store = ["-X", `ssl.keystore.location=${both}`];
   assert.equal((await at("mutualOld", [...list, ...store])).code, 0);

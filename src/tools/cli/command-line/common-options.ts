@@ -57,7 +57,7 @@ export const moreConnectionOptions = {
   }),
   "cert-key": text({
     takes: "file",
-    about: "PEM file with its private key; also --key",
+    about: "PEM file with its private key",
     completes: "files",
     section,
   }),
@@ -90,23 +90,11 @@ export const moreConnectionOptions = {
   verbose: flag({ about: "log what the client does, on stderr", section }),
 };
 
-/** Not for commands that produce records: there, `--key` is the key of a record. */
-const keyAlias = text({
-  takes: "file",
-  sameAs: "cert-key",
-  about: "the same as --cert-key",
-  hidden: true,
-  completes: "files",
-  section,
-});
-
-export const connectionOptionsBesideKey = {
+/** Options of every command that connects to a cluster. */
+export const connectionOptions = {
   ...shownConnectionOptions,
   ...allRare(moreConnectionOptions),
 };
-
-/** Options of every command that connects to a cluster. */
-export const connectionOptions = { ...connectionOptionsBesideKey, key: keyAlias };
 
 /** Shows `--registry` in the help of a command that uses a schema registry. */
 export const shownRegistry = { registry: moreConnectionOptions.registry };
@@ -165,7 +153,7 @@ export const waitOptions = {
 
 /** How to connect. Every part may be missing, because Kafka's tools and `profile create` have only some of them. */
 export type ConnectionOptions = Partial<
-  Omit<Values<typeof connectionOptionsBesideKey>, "command-config">
+  Omit<Values<typeof connectionOptions>, "command-config">
 > & {
   /** Kafka's tools have several flags for files. */
   readonly "command-config"?: string | readonly string[] | undefined;

@@ -3,9 +3,6 @@ import { test } from "node:test";
 import { allCommands, entryOf } from "./catalog.ts";
 import { parseFlags, type CommandSpec } from "./command.ts";
 import { findPlainCommand, parseCommandLine, type Parsed } from "./parse.ts";
-import { propertiesOfOptions } from "../connection/settings.ts";
-import { connectionOptions } from "./common-options.ts";
-import { readOptions } from "./option.ts";
 
 /** The command, arguments and options of a command line. */
 async function read(line: string | readonly string[]) {
@@ -198,20 +195,6 @@ test("a value for another tool's flag is refused with the right flag", async () 
     );
   }
   assert.equal((await read("consume orders -t %k")).given.get("template"), "%k");
-});
-
-test("--key is the key of a certificate, except where it is the key of a record", async () => {
-  const keys = "--cert me.pem --cert-key me.key --key other";
-  for (const [command, file] of [
-    ["topic list", "other"],
-    ["consume orders", "other"],
-    ["produce orders", "me.key"],
-    ["record produce orders", "me.key"],
-  ]) {
-    const { given } = await read(`${command} ${keys}`);
-    const properties = propertiesOfOptions(readOptions(connectionOptions, given));
-    assert.equal(properties.get("ssl.key.location"), file, command);
-  }
 });
 
 test("-r is the number of replicas in topic create, and refuses a number where it is --regex", async () => {

@@ -393,8 +393,9 @@ class Reading {
     const known = [...this.#byFlag.keys()].filter((one) => one.startsWith("--"));
     // Flags such as --console take a port or an address, although their names do not say so.
     const stem = flag.replace(/-(?:port|host|address)$/, "");
+    const meant = flag === "--key" ? ["--key-is", "--cert-key"] : [stem];
     const near = flag.startsWith("--")
-      ? (known.find((one) => one === stem) ?? nearest(flag, known))
+      ? (meant.find((one) => known.includes(one)) ?? nearest(flag, known))
       : undefined;
     return usageProblem(
       `"moldau ${this.#spec.name}" has no ${flag}`,

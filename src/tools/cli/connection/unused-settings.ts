@@ -71,10 +71,8 @@ export function watchSettings(
       else if (name in recordProperties && !options["dry-run"]) report.given.set(label, name);
       continue;
     }
-    const isOfRecords = source === "--cert-key" && "key-is" in options;
-    const shown = source === "--cert-key" ? "--cert-key (or --key)" : label;
-    const message = `${shown} has no effect ${unused.reason}`;
-    const advice = `${isOfRecords ? "to select records by key, use --key-is; to log in, " : ""}${unused.advice}${unused.advice.startsWith("add") ? ", or leave it out" : ""}`;
+    const message = `${label} has no effect ${unused.reason}`;
+    const advice = `${unused.advice}${unused.advice.startsWith("add") ? ", or leave it out" : ""}`;
     if (source === KAFKA_PROPERTY) report.warnings.add(message);
     else if (unused.changesLogin) throw usageProblem(message, advice);
     else report.warnings.add(`${message}; ${advice}`);

@@ -8,7 +8,7 @@ import { countText } from "../../../../common/core/quantity-text.ts";
 import { command, alias, type Options } from "../../command-line/command.ts";
 import {
   changeOptions,
-  connectionOptionsBesideKey,
+  connectionOptions,
   outputOptions,
   shownRegistry,
   type ConnectionOptions,
@@ -219,7 +219,7 @@ export const produceCommand = command({
       ...outputOptions.output,
       about: "print the offset of each record: table, json, ndjson, yaml, csv, spreadsheet or id",
     },
-    ...connectionOptionsBesideKey,
+    ...connectionOptions,
     ...shownRegistry,
   },
   examples: [
