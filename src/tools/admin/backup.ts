@@ -11,11 +11,6 @@ import { throwOnError, type RequestContext } from "../../libraries/client/errors
 import { describeLogDirsCall } from "../../libraries/client/admin/log-dirs.ts";
 import { brokerIds } from "../../libraries/client/admin/requests/routes.ts";
 
-interface BackupCallOptions extends CallOptions {
-  /** The broker to ask, if it is running. */
-  readonly brokerId?: number | undefined;
-}
-
 /** The settings and recovery points of the backup; `undefined` if no broker makes backups. */
 export function describeBackup(
   cluster: Cluster,
@@ -32,7 +27,7 @@ export function describeBackup(
 export async function requestBackup(
   cluster: Cluster,
   request: Partial<BackupRequest>,
-  options: BackupCallOptions = {},
+  options: CallOptions = {},
 ): Promise<BackupResponse> {
   const response = await askBrokers(cluster, request, options);
   if (response !== undefined) return response;
@@ -53,14 +48,14 @@ function permissionsOf({ action, read }: Partial<BackupRequest>): RequestContext
 async function askBrokers(
   cluster: Cluster,
   request: Partial<BackupRequest>,
-  options: BackupCallOptions,
+  options: CallOptions,
 ): Promise<BackupResponse | undefined> {
   const body = {
     topics: [],
     backup: { ...request, operationId: randomUuid(cluster.platform.random) },
   };
   const unsupported = new Set<number>();
-  let chosen = options.brokerId;
+  let chosen: number | undefined;
   for (;;) {
     const deadline = cluster.deadline(options);
     const response = await deadline.retry(async () => {

@@ -50,7 +50,7 @@ export async function planRestore(
 ): Promise<TopicRestorePlan> {
   const plan = await prepare(cluster, choice, { isDryRun: true });
   if (plan.isUnderWay) return plan;
-  await checkBrokers(cluster, plan);
+  await checkBrokers(cluster);
   const error = await checkCreation(cluster, choice.target, plan);
   if (error !== undefined && !isOvertaken(choice, error)) throw error;
   const isCopy = choice.target !== choice.topic && plan.replacedId === ZERO_UUID;
@@ -194,7 +194,6 @@ export async function bucketReports(
   return answers.map(([id, answer]) => ({ ...answer, id }));
 }
 
-/** During an upgrade a broker of the earlier version makes the plan, because all brokers can carry out its plans. */
 async function prepare(
   cluster: Cluster,
   choice: RestoreChoice,
@@ -202,38 +201,17 @@ async function prepare(
 ): Promise<TopicRestorePlan> {
   const restore = { replace: false, skipDamaged: false, ...choice };
   const request = { action: BackupAction.PREPARE_RESTORE, restore, isDryRun };
-  const earlier = (await bucketReports(cluster)).find(
-    ({ bucket }) => bucket?.restore.isSupported === true && !bucket.restore.supportsGaps,
-  );
-  if (earlier === undefined) return (await requestBackup(cluster, request)).plan;
-  const cause = `${earlier.broker} runs an earlier version of Moldau`;
-  try {
-    const { plan } = await requestBackup(cluster, request, { brokerId: earlier.id });
-    const warning = `Because ${cause}, the topic gets the state of recovery point ${plan.point}, even if you have asked for a later time. The plan may not name all differences, and deny rules, share groups and stream programs do not follow the topic. To avoid that, upgrade all nodes first.`;
-    return { ...plan, warnings: [...plan.warnings, warning] };
-  } catch (error) {
-    if (!(error instanceof MoldauError) || !(restore.replace || restore.skipDamaged)) throw error;
-    throw new MoldauError(error.message, {
-      code: error.code,
-      cause: error,
-      remedy:
-        `For --replace and --skip-damaged, upgrade all nodes: ${cause}. ${error.remedy ?? ""}`.trim(),
-    });
-  }
+  return (await requestBackup(cluster, request)).plan;
 }
 
 /** Apache Kafka or an older version would serve its partitions of the topic empty. */
-async function checkBrokers(cluster: Cluster, { gaps }: TopicRestorePlan): Promise<void> {
+async function checkBrokers(cluster: Cluster): Promise<void> {
   const unable = (await bucketReports(cluster)).find(
-    ({ bucket }) =>
-      bucket?.restore.isSupported !== true || (gaps !== "" && !bucket.restore.supportsGaps),
+    ({ bucket }) => bucket?.restore.isSupported !== true || !bucket.restore.supportsGaps,
   );
   if (unable === undefined) return;
-  throw new MoldauError(
-    `${unable.broker} cannot restore topics${gaps === "" ? "" : " with gaps"}`,
-    {
-      code: "TOPIC_RESTORE_REFUSED",
-      remedy: "Run this version of Moldau on all brokers, with backups on.",
-    },
-  );
+  throw new MoldauError(`${unable.broker} cannot restore topics`, {
+    code: "TOPIC_RESTORE_REFUSED",
+    remedy: "Run this version of Moldau on all brokers, with backups on.",
+  });
 }

@@ -93,16 +93,13 @@ test("a topic that is created after the plan is replaced too, and a repeated com
     assert.deepEqual(await operator.records(), records);
   }));
 
-test("during an upgrade the earlier version plans a restore, and the command says what that means", () =>
+test("a restore is refused until no broker of version 0.2.0 is left", () =>
   withOperator({ brokers: 2 }, async (operator, tiered, backup) => {
     await backup.next();
     const { restores } = tiered.node(2).broker.backup!;
-    const [report, plan] = [restores.report.bind(restores), restores.plan.bind(restores)];
+    const report = restores.report.bind(restores);
     restores.report = (point) => ({ ...report(point), supportsGaps: false });
-    restores.plan = (choice, ...rest) => plan({ ...choice, replace: false }, ...rest);
-    assert.match(
-      await operator.ok("topic restore orders --as copy --dry-run"),
-      /node-2.* runs an earlier version/,
-    );
-    await operator.fails("topic restore orders --replace --yes", /upgrade all nodes: .*node-2/);
+    await operator.fails("topic restore orders --as copy --yes", /node-2.* cannot restore topics/);
+    restores.report = report;
+    await operator.ok("topic restore orders --as copy --yes");
   }));
