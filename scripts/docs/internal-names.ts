@@ -5,8 +5,6 @@ const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 
 /** The internal exports of each folder. */
 export const INTERNAL_EXPORTS: Readonly<Record<string, readonly string[]>> = {
-  "src/libraries/client": words(`
-    CoordinatorType KafkaOptions LeaderAndEpoch listOffsets OffsetSpec PartitionMetadata PartitionOffset TopicMetadata`),
   "src/common/protocol": words(`
     decodeRequestBodyInSteps encodeResponseInSteps heapFactorOf interpretedCodecOf refusalOf refuseTrailing`),
 };

@@ -14,7 +14,6 @@ import type {
   TopicLike,
   UntypedRecord,
 } from "../libraries/client/producer/records/producer-record.ts";
-import { configWithAlias } from "../libraries/client/topics/config-alias.ts";
 import { headersToWrite, type HeaderValue } from "../libraries/client/topics/headers.ts";
 import { pushAll } from "../common/core/lists.ts";
 import { newUuid } from "../common/platform/uuid-v4.ts";
@@ -32,8 +31,6 @@ export const createOptions = declareOptions({
   partitions: whole({ min: 1 }),
   /** Settings by Kafka's names, such as `cleanup.policy`. */
   config: settings(),
-  /** @deprecated Use `config`. This name has the same effect. */
-  configs: settings(),
 });
 
 /** Options of {@link TopicView.create}, which override those of the declared topic. */
@@ -59,7 +56,7 @@ export class TopicView<T extends TopicLike> {
       admin.createTopic({
         name,
         partitions: given.partitions ?? partitions,
-        config: { ...config, ...configWithAlias(given) },
+        config: { ...config, ...given.config },
       }),
     );
     return this;

@@ -208,10 +208,6 @@ export {
   type CallOptions,
   type ClientPlatform,
   type ClusterOptions,
-  type CoordinatorType,
-  type LeaderAndEpoch,
-  type PartitionMetadata,
-  type TopicMetadata,
 } from "./cluster/cluster.ts";
 export type { BatchesOptions } from "./reading/batch-loop.ts";
 export type {
@@ -242,7 +238,7 @@ export type { Rebalance } from "./consumer/group/rebalance-events.ts";
 export { RecordDecodeError } from "./reading/topic-decoder.ts";
 export type { RecordOf, TopicsToRead } from "./reading/topic-selection.ts";
 export { connect, type ConnectOptions } from "./connect.ts";
-export { Kafka, type KafkaOptions } from "./kafka.ts";
+export { Kafka } from "./kafka.ts";
 export {
   createLogger,
   type CreateLoggerOptions,
@@ -316,11 +312,6 @@ export type {
 } from "./diagnostics/client-metrics.ts";
 export type { GroupMetadata, OffsetToCommit } from "./group/membership.ts";
 export { OffsetCommitError, type OffsetFailure } from "./group/group-offsets.ts";
-export {
-  listOffsets,
-  OffsetSpec,
-  type PartitionOffset,
-} from "./consumer/positions/list-offsets.ts";
 export type { CloseOptions, FlushOptions, SendOptions } from "./producer/engine/engine.ts";
 export type { FailedRecord, FailedRecords } from "./producer/batches/failed-records.ts";
 export type {

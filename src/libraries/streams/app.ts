@@ -1,10 +1,5 @@
 import type { Kafka } from "../client/kafka.ts";
-import {
-  startStreams,
-  type InstanceWithout,
-  type RunningInstance,
-  type StartOptions,
-} from "./runtime/start.ts";
+import { startStreams, type Running, type StartOptions } from "./runtime/start.ts";
 import type { Sources } from "./topology/api.ts";
 import { compile } from "./topology/compile.ts";
 import type { TopologyDescription } from "./topology/description.ts";
@@ -20,15 +15,7 @@ export interface App extends Sources {
   /** The steps as JSON. No step can be added afterwards. */
   describe(): TopologyDescription;
   /** Starts an instance. All instances with the same program name share the partitions. */
-  start<Lacks extends never = never>(
-    kafka: Kafka,
-    options?: StartOptions,
-  ): Promise<InstanceWithout<Lacks>>;
-  // TypeScript ignores the type parameters of overloads when it checks a fake, which can therefore return a plain `Running`.
-  start<Lacks extends never = never>(
-    kafka: Kafka,
-    options?: StartOptions,
-  ): Promise<InstanceWithout<Lacks>>;
+  start(kafka: Kafka, options?: StartOptions): Promise<Running>;
 }
 
 class Program extends SourceSteps {
@@ -51,7 +38,7 @@ class Program extends SourceSteps {
     return this.plan.description;
   }
 
-  async start(kafka: Kafka, options?: StartOptions): Promise<RunningInstance> {
+  async start(kafka: Kafka, options?: StartOptions): Promise<Running> {
     return startStreams(this.plan, kafka, options);
   }
 }

@@ -59,7 +59,7 @@ export {
 } from "./topology/windows.ts";
 export { ProgramRefused } from "./manifest/refusal.ts";
 export { StateError } from "./state/state-error.ts";
-export type { InstanceWithout, Running, RunningInstance, StartOptions } from "./runtime/start.ts";
+export type { Running, StartOptions } from "./runtime/start.ts";
 export type { EndpointOptions } from "./queries/endpoint.ts";
 export type {
   QueryOptions,

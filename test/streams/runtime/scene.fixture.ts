@@ -12,7 +12,6 @@ import {
   streams,
   type App,
   type Running,
-  type RunningInstance,
   type StartOptions,
 } from "../../../src/libraries/streams/index.ts";
 import type { TestBrokerOptions } from "../../../src/testing/index.ts";
@@ -94,7 +93,7 @@ export class Scene implements AsyncDisposable {
     app: App,
     options: StartOptions = {},
     client: ConnectOptions = {},
-  ): Promise<RunningInstance> {
+  ): Promise<Running> {
     const ignore = (): void => undefined;
     const logger = {
       error: ignore,

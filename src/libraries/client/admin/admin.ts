@@ -17,7 +17,7 @@ import * as Tokens from "./delegation-tokens.ts";
 import * as GroupInfo from "./describe-groups.ts";
 import * as TopicInfo from "./describe-topics.ts";
 import { ensureOptions, ensureTopic, ensureTopics } from "./ensure.ts";
-import type { AnyForm, EnsuredTopic, EnsureOptions } from "./ensure.ts";
+import type { EnsuredTopic, EnsureOptions } from "./ensure.ts";
 import * as Features from "./features.ts";
 import * as GroupOffsets from "./group-offsets.ts";
 import * as Groups from "./groups.ts";
@@ -150,11 +150,6 @@ export class Admin implements AsyncDisposable {
   ensure(topic: AnyTopic, options?: EnsureOptions): Promise<EnsuredTopic>;
   /** Ensures several topics, with results in the same order. If some fail, it ensures the others and rejects with the first error. */
   ensure(topic: readonly AnyTopic[], options?: EnsureOptions): Promise<readonly EnsuredTopic[]>;
-  /** `Parameters` and `ReturnType` read this last signature, which fits both forms above. */
-  ensure<T extends AnyTopic, Form extends AnyForm = [T, EnsuredTopic & readonly EnsuredTopic[]]>(
-    topic: T | Form[0],
-    options?: EnsureOptions,
-  ): Promise<Form[1]>;
   async ensure(
     topic: AnyTopic | readonly AnyTopic[],
     options: EnsureOptions = {},

@@ -272,7 +272,3 @@ function remedyFor(differences: readonly TopicDifference[]): string {
     ? `Pass { ${options} } to add partitions; keys then go to other partitions than before.`
     : "A topic cannot lose partitions: declare as many as it has, or make a new topic.";
 }
-
-/** The argument and the result of `ensure`. */
-// oxlint-disable-next-line typescript/no-explicit-any -- no other type can be used as one topic and as a list
-export type AnyForm = [topic: any, result: any];

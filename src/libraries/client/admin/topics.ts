@@ -19,7 +19,6 @@ import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { brokerError, clientError } from "../errors.ts";
-import { configWithAlias } from "../topics/config-alias.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Kind, Named, TypeOf } from "../options/kind.ts";
@@ -73,7 +72,7 @@ export const newTopic = declareOptions({
   assignments,
   /** Settings by Kafka's names, such as `retention.ms`. */
   config: settings(),
-  /** @deprecated Use `config`. This name has the same effect. */
+  /** The same as `config`. */
   configs: settings(),
 });
 
@@ -190,7 +189,10 @@ function requestTopics(
     contextOf: (topic) => ({
       api: "CreateTopics",
       topic: topic.name,
-      needs: REPLACES_SETTING in configWithAlias(topic) ? { topic: "create,delete" } : undefined,
+      needs:
+        REPLACES_SETTING in { ...topic.configs, ...topic.config }
+          ? { topic: "create,delete" }
+          : undefined,
     }),
     async ask(connection, items, settle) {
       const version = connection.versionOf(createTopicsCall) ?? 0;
@@ -223,7 +225,7 @@ function creatable(topic: NewTopic, version: number) {
       partitionIndex,
       brokerIds,
     })),
-    configs: Object.entries(configWithAlias(topic)).map(([key, value]) => ({
+    configs: Object.entries({ ...topic.configs, ...topic.config }).map(([key, value]) => ({
       name: key,
       value: String(value),
     })),

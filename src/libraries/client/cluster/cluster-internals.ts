@@ -13,15 +13,15 @@ export const internals = sharedByCopies("cluster-internals", new WeakMap<object,
 
 /** The error of the last request for metadata, if it has failed. */
 export function metadataErrorOf(cluster: object): unknown {
-  return internals.get(cluster)?.metadataError();
+  return internals.get(cluster)!.metadataError();
 }
 
-/** Producers, consumers and members of groups keep the watch running while they work. The client of an older copy has none. */
-export function leaderWatchOf(cluster: object): LeaderWatch | undefined {
-  return internals.get(cluster)?.watch;
+/** Producers, consumers and members of groups keep the watch running while they work. */
+export function leaderWatchOf(cluster: object): LeaderWatch {
+  return internals.get(cluster)!.watch;
 }
 
 /** When a broker last failed to answer in time, by the monotonic clock. */
 export function lastSilenceMsOf(cluster: object): number {
-  return internals.get(cluster)?.lastSilenceMs() ?? -Infinity;
+  return internals.get(cluster)!.lastSilenceMs();
 }

@@ -154,7 +154,7 @@ export class ShareFetcher {
     if (this.#isClosed) return;
     const nowMs = this.#nowMs();
     const { cluster, room, options } = this.#context;
-    this.#stopWatching ??= leaderWatchOf(cluster)?.subscribe(() => this.wake());
+    this.#stopWatching ??= leaderWatchOf(cluster).subscribe(() => this.wake());
     const wanted = room > 0 ? this.#wanted(nowMs) : new Map<number, SharePartition[]>();
     const leaders = [...wanted.keys()].map((nodeId) => this.#broker(nodeId));
     let waitMs = options.fetchWaitMs;

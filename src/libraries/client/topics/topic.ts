@@ -2,7 +2,6 @@ import { MoldauError } from "../../../common/core/errors.ts";
 import { flag, mapOf, oneOf, settings, unchecked, whole } from "../options/kinds.ts";
 import { checkArgument, unionOf } from "../options/options.ts";
 import { codecFor, type Codec, type CodecLike, type InputOf, type OutputOf } from "./codec.ts";
-import { configWithAlias } from "./config-alias.ts";
 
 /** The headers of a typed topic by name; those with a `?` are optional. All are UTF-8 strings. */
 export type HeaderShape = Readonly<Record<string, "string" | "string?">>;
@@ -39,8 +38,6 @@ export interface TopicOptions<
   readonly replicationFactor?: number;
   /** The settings for `admin.ensure`, by Kafka's names, such as `cleanup.policy`. */
   readonly config?: C;
-  /** @deprecated Use `config`. This name has the same effect. */
-  readonly configs?: C;
 }
 
 type AnyTopicOptions = TopicOptions<
@@ -57,7 +54,6 @@ const topicOptions = unionOf<AnyTopicOptions>({
   partitions: whole({ min: 1 }),
   replicationFactor: whole({ min: 1 }),
   config: settings(),
-  configs: settings(),
 });
 
 /** Whether the topic is compacted, so that values may be null. */
@@ -129,7 +125,7 @@ export function topic<
   checkTopicName(name);
   checkArgument(topicOptions, options, "");
   const config: Record<string, string> = {};
-  for (const [setting, value] of Object.entries(configWithAlias(options))) {
+  for (const [setting, value] of Object.entries(options.config ?? {})) {
     config[setting] = `${value}`;
   }
   return {

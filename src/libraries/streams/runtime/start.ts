@@ -24,7 +24,7 @@ import { findGlobalSources } from "./tasks/global-sources.ts";
 export type { StartOptions };
 
 /** A running instance of a stream program. It waits indefinitely for unavailable brokers. */
-export interface RunningInstance extends TableQueries, AsyncDisposable {
+export interface Running extends TableQueries, AsyncDisposable {
   /** Resolves when the instance is closed. Rejects with the error that has stopped it, which also goes to the client's logger. */
   readonly ended: Promise<void>;
   /** The tasks of this instance, with their lag and state, and the counters of its steps. */
@@ -43,25 +43,12 @@ export interface RunningInstance extends TableQueries, AsyncDisposable {
   ready(): Promise<void>;
 }
 
-/** A {@link RunningInstance} without `isReady` and `ready`, so that a fake needs neither. */
-// The index keeps the name `InstanceWithout`, by which TypeScript compares this type.
-export type Running = [InstanceWithout<"readiness">][0];
-
-/** `InstanceWithout<never>` is a whole {@link RunningInstance}, but a variable of this type also accepts a {@link Running}. */
-// TypeScript compares two uses of one alias by their arguments, and accepts both directions for the subject of a condition.
-export type InstanceWithout<Lacks> = Pick<
-  RunningInstance,
-  [Lacks] extends [never]
-    ? keyof RunningInstance
-    : Exclude<keyof RunningInstance, "isReady" | "ready">
->;
-
 /** Starts an instance. Resolves when its global tables are loaded and its first tasks are restored. */
 export async function startStreams(
   plan: Plan,
   kafka: Kafka,
   options?: StartOptions,
-): Promise<RunningInstance> {
+): Promise<Running> {
   const settings = startOptions.read(options);
   if (settings.loadFirst && settings.folder === undefined) {
     throw invalidArgument({
@@ -145,7 +132,7 @@ async function loadKeptState(
   }
 }
 
-async function run(supervisor: Supervisor): Promise<RunningInstance> {
+async function run(supervisor: Supervisor): Promise<Running> {
   const { queries } = supervisor;
   await supervisor.started;
   return {

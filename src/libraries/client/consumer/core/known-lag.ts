@@ -26,7 +26,7 @@ export function isEndCurrent(
   const { cluster } = core;
   const leader = leaderOf(cluster, partition);
   if (leader === undefined || !isRecent(core, answeredMs)) return false;
-  return leaderWatchOf(cluster)?.confirms(leader.leaderId, cluster.brokers.size) ?? true;
+  return leaderWatchOf(cluster).confirms(leader.leaderId, cluster.brokers.size);
 }
 
 /** Whether the last Fetch tells the lag. A full buffer stops the fetching, and its records are a lower bound. */

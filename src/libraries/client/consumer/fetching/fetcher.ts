@@ -135,7 +135,7 @@ export class Fetcher {
   #fetchAll(): void {
     const { closing, cluster, isFailing } = this.#context;
     if (closing.aborted || isFailing || this.#isSuspended) return;
-    this.#stopWatching ??= leaderWatchOf(cluster)?.subscribe((topics) => this.#onWatched(topics));
+    this.#stopWatching ??= leaderWatchOf(cluster).subscribe((topics) => this.#onWatched(topics));
     const nowMs = cluster.platform.clock.monotonicMs();
     const fetchable = Array.from(
       this.#fetchable(nowMs),

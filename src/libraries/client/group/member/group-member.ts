@@ -79,7 +79,7 @@ export abstract class GroupMember<
     this.#polls = new PollWatch(clock, options.maxPollIntervalMs, () =>
       this.dispatch({ kind: "pollExpired" }),
     );
-    this.#stopWatching = leaderWatchOf(cluster)?.subscribe(() => undefined);
+    this.#stopWatching = leaderWatchOf(cluster).subscribe(() => undefined);
     this.#session = new SessionWatch(clock, () => this.dispatch({ kind: "sessionExpired" }));
   }
 

@@ -326,7 +326,7 @@ export class Sender {
     const request = new ProduceRequest(batches, connection, this.#parameters());
     if (this.#expireAtMs === Infinity) this.#expireAtMs = nowMs + this.#timeout.checkMs;
     // Without acks=all, a former leader takes records without an error, and they are lost.
-    leaderWatchOf(this.#parts.cluster)?.extend(nowMs);
+    leaderWatchOf(this.#parts.cluster).extend(nowMs);
     if (acks === 0) {
       this.#post(link, connection, request);
       return;

@@ -17,7 +17,7 @@ export async function highWatermarks(
   partitions: readonly TopicPartition[],
   signal: AbortSignal,
 ): Promise<OffsetOf> {
-  if (partitions.length > 0) await leaderWatchOf(cluster)?.catchUp(cluster.deadline({ signal }));
+  if (partitions.length > 0) await leaderWatchOf(cluster).catchUp(cluster.deadline({ signal }));
   return await listed(cluster, partitions, OffsetSpec.latest, signal);
 }
 
