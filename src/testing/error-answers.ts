@@ -5,6 +5,10 @@ import { assert } from "../common/core/assert.ts";
 import { ApiKey } from "../common/protocol/apis.ts";
 import { ErrorCode } from "../common/protocol/error-code.ts";
 import {
+  addPartitionsToTxnRequest,
+  addPartitionsToTxnResponse,
+} from "../common/protocol/messages/add-partitions-to-txn.ts";
+import {
   alterConfigsRequest,
   alterConfigsResponse,
 } from "../common/protocol/messages/alter-configs.ts";
@@ -239,29 +243,17 @@ const byApi: ReadonlyMap<number, ErrorAnswer> = new Map([
     ),
   ],
   [
-    ApiKey.CREATE_ACLS,
-    errorAnswer(createAclsRequest, createAclsResponse, ({ creations }, errorCode) => ({
-      results: creations.map(() => ({ errorCode, errorMessage: null })),
-    })),
-  ],
-  [
-    ApiKey.DELETE_ACLS,
-    errorAnswer(deleteAclsRequest, deleteAclsResponse, ({ filters }, errorCode) => ({
-      filterResults: filters.map(() => ({ errorCode, errorMessage: null })),
-    })),
-  ],
-  [
-    ApiKey.DESCRIBE_TRANSACTIONS,
-    errorAnswer(
-      describeTransactionsRequest,
-      describeTransactionsResponse,
-      ({ transactionalIds }, errorCode) => ({
-        transactionStates: transactionalIds.map((transactionalId) => ({
-          transactionalId,
-          errorCode,
+    ApiKey.ADD_PARTITIONS_TO_TXN,
+    errorAnswer(addPartitionsToTxnRequest, addPartitionsToTxnResponse, (request, errorCode) => ({
+      errorCode,
+      resultsByTopicV3AndBelow: request.v3AndBelowTopics.map(({ name, partitions }) => ({
+        name,
+        resultsByPartition: partitions.map((partitionIndex) => ({
+          partitionIndex,
+          partitionErrorCode: errorCode,
         })),
-      }),
-    ),
+      })),
+    })),
   ],
   [
     ApiKey.FIND_COORDINATOR,

@@ -116,6 +116,26 @@ for (const version of [1, 2]) {
       assert.deepEqual(await admin.groupOffsets("billing"), []);
     });
 
+    test("calls beside a failed one get the same refusal as later calls, and not its error", async () => {
+      await using scene = await sceneOf(version);
+      const producer = await scene.connect(config);
+      await commit(producer, "a");
+      const transaction = await producer.transaction();
+      const [failed, ...others] = await Promise.allSettled([
+        transaction.send(orders("x".repeat(1_100_000))),
+        ...Array.from({ length: 10 }, () => transaction.send(orders("y".repeat(900_000)))),
+      ]);
+      assert.equal(failed.status === "rejected" && failed.reason.type, "MESSAGE_TOO_LARGE");
+      const refusals = others.flatMap((one) => (one.status === "rejected" ? [one.reason] : []));
+      const later: unknown = await transaction.commit().catch((thrown: unknown) => thrown);
+      assert.notEqual(refusals.length, 0);
+      assert.deepEqual(new Set(refusals.map(String)), new Set([String(later)]));
+      await transaction.abort();
+      if (version !== 1) return;
+      scene.broker.faults.answer("AddPartitionsToTxn", "TOPIC_AUTHORIZATION_FAILED");
+      assert.equal(await failureOf(commit(producer, "b")), "TOPIC_AUTHORIZATION_FAILED");
+    });
+
     test("a fenced producer stays fenced, also after it has reconnected", async () => {
       await using scene = await sceneOf(version);
       const open = await scene.connect(config);

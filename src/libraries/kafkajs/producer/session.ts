@@ -10,6 +10,7 @@ import { KafkaJSNumberOfRetriesExceeded } from "../errors/errors.ts";
 import { protocolError, translateError } from "../errors/translate.ts";
 import type { Logger } from "../logger.ts";
 import { numberOr } from "../number-option.ts";
+import { AbortOnlyError } from "./abort-only.ts";
 import { Engines, sharedOptions } from "./engines.ts";
 import { MessageWriter, type Engine } from "./message-writer.ts";
 import { PendingCalls } from "./pending-calls.ts";
@@ -95,7 +96,12 @@ export class Session {
       return protocolError(ErrorCode.INVALID_PRODUCER_EPOCH, message);
     }
     if (cause !== thrown && cause.errorCode !== undefined) {
-      return protocolError(cause.errorCode, thrown.message);
+      // Records and offsets fail with their own error, so these were those of another call.
+      const { api } = cause.context;
+      const isOfOtherCall = api !== "AddPartitionsToTxn" && api !== "EndTxn";
+      return thrown.code === "TRANSACTION_ABORTED" && isOfOtherCall
+        ? new AbortOnlyError(this.errorOf(cause))
+        : protocolError(cause.errorCode, thrown.message);
     }
     if (!cause.retriable && cause.code !== "TIMED_OUT") return translateError(cause);
     // The client reports a transient error only after the last retry.

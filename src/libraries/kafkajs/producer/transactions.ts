@@ -5,9 +5,9 @@ import {
   type TransactionalProducer,
 } from "../../client/producer/transactional-producer.ts";
 import type { Transaction as ClientTransaction } from "../../client/producer/transactions/transaction.ts";
-import { messageOf } from "../../../common/core/errors.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
 import type { SentOffsets } from "../sent-offsets.ts";
+import { AbortOnlyError } from "./abort-only.ts";
 import { PendingCalls } from "./pending-calls.ts";
 import { batchOf, type Batch, type SendCall } from "./send-call.ts";
 import type { Session } from "./session.ts";
@@ -104,8 +104,8 @@ class OpenTransaction {
   readonly #offsetListeners: (() => void)[] = [];
   #hasCalls = false;
   #state: "open" | "ending" | "ended" = "open";
-  /** The error of the first call that failed. */
-  #loss: { readonly cause: unknown } | undefined;
+  /** Set by the first call that fails. */
+  #refusal: AbortOnlyError | undefined;
 
   constructor(
     host: OpenTransactionHost,
@@ -177,13 +177,15 @@ class OpenTransaction {
 
   async #add<T>(call: () => Promise<T>): Promise<T> {
     this.#checkActive();
-    this.#checkComplete();
+    if (this.#refusal !== undefined) throw this.#refusal;
     this.#hasCalls = true;
     return await this.#pending.during(async () => {
       try {
         return await call();
       } catch (cause) {
-        this.#loss ??= { cause };
+        // The batches behind a failed one fail too, but their calls are not at fault.
+        if (this.#refusal !== undefined && this.isOngoing) throw this.#refusal;
+        if (!(cause instanceof AbortOnlyError)) this.#refusal = new AbortOnlyError(cause);
         throw cause;
       }
     });
@@ -229,15 +231,8 @@ class OpenTransaction {
     }
   }
 
-  /** Unlike kafkajs, which would commit the other calls, and so a debit without its credit. */
-  #checkComplete(): void {
-    if (this.#loss === undefined) return;
-    const message = `The transaction can only be aborted, because one of its calls failed: ${messageOf(this.#loss.cause)}. Call abort(), and repeat the whole transaction`;
-    throw new KafkaJSNonRetriableError(message, this.#loss);
-  }
-
   #commit(): Promise<void> {
-    this.#checkComplete();
+    if (this.#refusal !== undefined) throw this.#refusal;
     return this.#transaction.commit();
   }
 }
