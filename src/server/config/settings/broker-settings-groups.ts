@@ -160,7 +160,7 @@ export const groupsSettings = settings(
     importance: "high",
     implemented: true,
     about:
-      "How long committed offsets are kept after their group's last member left. If it is not set, older offsets stay too, in up to 2 MiB of memory for each partition of `__consumer_offsets`.",
+      "How long committed offsets are kept after their group's last member left. If it is not set, they stay 100 days longer than the records of their topics, in up to 2 MiB for each partition of `__consumer_offsets`.",
   }),
   setting("offsets.topic.compression.codec", int32({ default: 0 }), {
     importance: "high",

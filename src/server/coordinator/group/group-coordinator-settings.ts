@@ -1,4 +1,5 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
+import { logConfigOf } from "../../config/log-config.ts";
 import { consumerGroupSettingsOf } from "./consumer/consumer-group-settings.ts";
 import { codecOfId } from "../../../common/records/compression.ts";
 import { defaultGroupSettings, type GroupSettings } from "./group-settings.ts";
@@ -38,6 +39,10 @@ export function groupCoordinatorSettingsOf(config: BrokerConfig): GroupCoordinat
       idleOffsetsBytesMax: config.isExplicit("offsets.retention.minutes")
         ? 0
         : IDLE_OFFSETS_BYTES_MAX,
+      recordLifeMs: (overrides) => {
+        const log = logConfigOf(config, overrides);
+        return log.delete && log.retentionMs >= 0 ? log.segmentMs + log.retentionMs : Infinity;
+      },
       offsetsRetentionCheckIntervalMs: config.get("offsets.retention.check.interval.ms"),
       consumer: consumerGroupSettingsOf(config),
       share: shareGroupSettingsOf(config),

@@ -1,3 +1,4 @@
+import type { TopicOverrides } from "../../config/log-config.ts";
 import {
   defaultConsumerGroupSettings,
   type ConsumerGroupSettings,
@@ -28,6 +29,8 @@ export interface GroupSettings {
   readonly offsetsRetentionMs: number;
   /** The memory in each shard for offsets that have outlived that time. It is 0 if the time is set. */
   readonly idleOffsetsBytesMax: number;
+  /** The longest time for which a topic with these settings can have a record. */
+  readonly recordLifeMs: (overrides: TopicOverrides) => number;
   /** `offsets.retention.check.interval.ms` */
   readonly offsetsRetentionCheckIntervalMs: number;
   readonly consumer: ConsumerGroupSettings;
@@ -44,6 +47,7 @@ export const defaultGroupSettings: GroupSettings = {
   offsetMetadataMaxLength: 4096,
   offsetsRetentionMs: 10_080 * 60_000,
   idleOffsetsBytesMax: 0,
+  recordLifeMs: () => Infinity,
   offsetsRetentionCheckIntervalMs: 600_000,
   consumer: defaultConsumerGroupSettings,
   share: defaultShareGroupSettings,

@@ -5,7 +5,7 @@ import { NO_DECISION, type Decision } from "../../runtime/coordinator-machine.ts
 import { groupTombstones } from "../delete-groups.ts";
 import type { Group, GroupMachine } from "../group-machine.ts";
 import { NO_EXPIRE_TIME, offsetTombstone, type GroupRecord } from "../group-records.ts";
-import { keptOffsets } from "./idle-offsets.ts";
+import { keptOffsets, retentionBaseMs } from "./idle-offsets.ts";
 import type { StoredOffset } from "./offset-store.ts";
 
 const EXPIRY_TIMER = "expire-offsets";
@@ -82,11 +82,4 @@ function isExpired(
 ): boolean {
   if (offset.expireTimestampMs !== NO_EXPIRE_TIME) return nowMs >= offset.expireTimestampMs;
   return nowMs - retentionBaseMs(group, offset) >= retentionMs;
-}
-
-/** Start of the retention time of an offset. */
-function retentionBaseMs(group: Group, offset: StoredOffset): number {
-  const sinceEmpty =
-    group.type === "classic" && group.protocolType !== null && group.state === "Empty";
-  return sinceEmpty ? (group.stateSinceMs ?? offset.commitTimestampMs) : offset.commitTimestampMs;
 }

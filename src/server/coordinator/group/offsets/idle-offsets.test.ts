@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { World } from "../group-world.fixture.ts";
+import { BrokerConfig } from "../../../config/broker-config.ts";
+import { MetadataDelta } from "../../../metadata/delta.ts";
+import { ConfigResourceType } from "../../../metadata/image.ts";
+import { groupCoordinatorSettingsOf } from "../group-coordinator-settings.ts";
+import { ORDERS, PAYMENTS, World } from "../group-world.fixture.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -45,6 +49,47 @@ test("metadata counts, and a group that cannot fit displaces no other", () => {
   commitAll(world, "large", "x".repeat(4000));
   world.clock.advance(8 * DAY_MS);
   assert.deepEqual(offsetCounts(world), { small: 4 });
+});
+
+/** A world with the defaults of a broker, in which `orders` has this setting. */
+function worldWith(name: string, value: string): World {
+  const { groups } = groupCoordinatorSettingsOf(
+    new BrokerConfig(new Map([["node.id", "1"]]), new Set()),
+  );
+  const world = new World({ settings: { ...groups, offsetsRetentionCheckIntervalMs: DAY_MS } });
+  const delta = new MetadataDelta(world.image);
+  const resource = { resourceType: ConfigResourceType.TOPIC, resourceName: ORDERS };
+  delta.applyRecord({ kind: "ConfigRecord", version: 0, value: { ...resource, name, value } });
+  world.changeMetadata(delta);
+  return world;
+}
+
+test("a group stays whole for 100 days after the last of its topics has deleted what it has read", () => {
+  for (const [name, value, days] of [
+    ["retention.bytes", "1", 114],
+    ["retention.ms", `${365 * DAY_MS}`, 472],
+    ["segment.ms", `${30 * DAY_MS}`, 137],
+    ["cleanup.policy", "compact,delete", 114],
+    ["cleanup.policy", "compact", Infinity],
+    ["retention.ms", "-1", Infinity],
+  ] as const) {
+    const world = worldWith(name, value);
+    for (const topic of [ORDERS, PAYMENTS]) world.commitError({ topic });
+    world.clock.advance((Math.min(days, 1000) - 1) * DAY_MS);
+    assert.deepEqual(offsetCounts(world), { g: 2 }, `${name}=${value}`);
+    world.clock.advance(2 * DAY_MS);
+    assert.deepEqual(offsetCounts(world), days === Infinity ? { g: 2 } : {}, `${name}=${value}`);
+  }
+});
+
+test("a monthly job keeps the offset of a partition that has been quiet for a year", () => {
+  const world = worldWith("cleanup.policy", "delete");
+  world.commitError({ partition: 0 });
+  for (let month = 0; month < 12; month++) {
+    world.commitError({ partition: 1 });
+    world.clock.advance(31 * DAY_MS);
+  }
+  assert.deepEqual(offsetCounts(world), { g: 2 });
 });
 
 test("a commit with its own retention time expires", () => {

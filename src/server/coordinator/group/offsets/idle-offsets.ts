@@ -1,5 +1,7 @@
 /** Chooses the offsets that outlive Kafka's retention time. Without them, a job that pauses for a week repeats or skips records. */
 
+import { largest } from "../../../../common/core/lists.ts";
+import { ConfigResourceType } from "../../../metadata/image.ts";
 import type { Group, GroupMachine } from "../group-machine.ts";
 import { NO_EXPIRE_TIME } from "../group-records.ts";
 import type { StoredOffset } from "./offset-store.ts";
@@ -8,27 +10,44 @@ import type { StoredOffset } from "./offset-store.ts";
 const GROUP_BYTES = 4000;
 const OFFSET_BYTES = 400;
 const CHARACTER_BYTES = 2;
+/**
+ * Once a topic has deleted all that a group has read, the group can repeat nothing, and its offsets only let it report
+ * the records that it has missed. They stay for a quarter with a margin, so that abandoned groups still end.
+ */
+const AFTER_RECORDS_MS = 100 * 86_400_000;
 
 /**
- * Keeps the groups with the newest commits that fit into the shard's memory for them. A group keeps all of these offsets
+ * Keeps the most recently used groups that fit into the shard's memory for them. A group keeps all of these offsets
  * or none, because a part would make it continue in some partitions and begin again in others.
  */
 export function keptOffsets(
-  { image, inputs }: GroupMachine,
+  machine: GroupMachine,
   overdue: ReadonlyMap<Group, readonly StoredOffset[]>,
 ): Set<StoredOffset> {
+  const { image, inputs } = machine;
   const kept = new Set<StoredOffset>();
   let bytesLeft = inputs.settings.idleOffsetsBytesMax;
   if (bytesLeft === 0) return kept;
-  const idleGroups = Array.from(overdue, ([{ groupId }, all]) => {
+  const lives = new Map<string, number>();
+  const recordLifeMs = ({ topic }: StoredOffset): number => {
+    if (!lives.has(topic))
+      lives.set(
+        topic,
+        inputs.settings.recordLifeMs(image.configsOf(ConfigResourceType.TOPIC, topic)),
+      );
+    return lives.get(topic)!;
+  };
+  const idleGroups = Array.from(overdue).flatMap(([group, all]) => {
     const offsets = all.filter(
       ({ topic, expireTimestampMs }) =>
         expireTimestampMs === NO_EXPIRE_TIME && image.topic(topic) !== undefined,
     );
-    const lastCommitMs = offsets.reduce((ms, offset) => Math.max(ms, offset.commitTimestampMs), 0);
-    return { groupId, offsets, lastCommitMs };
-  }).filter(({ offsets }) => offsets.length > 0);
-  for (const { groupId, offsets } of idleGroups.sort((a, b) => b.lastCommitMs - a.lastCommitMs)) {
+    if (offsets.length === 0) return [];
+    const idleMs = inputs.nowMs() - lastUseMs(machine, group);
+    const isUseful = offsets.some((offset) => idleMs < recordLifeMs(offset) + AFTER_RECORDS_MS);
+    return isUseful ? [{ groupId: group.groupId, offsets, idleMs }] : [];
+  });
+  for (const { groupId, offsets } of idleGroups.sort((a, b) => a.idleMs - b.idleMs)) {
     const bytes = bytesOf(groupId, offsets);
     if (bytes > bytesLeft) {
       inputs.logger.warn(
@@ -41,6 +60,21 @@ export function keptOffsets(
     for (const offset of offsets) kept.add(offset);
   }
   return kept;
+}
+
+/** The offset of a quiet partition can be much older than the group's last run. */
+function lastUseMs({ offsets }: GroupMachine, group: Group): number {
+  return largest(
+    Array.from(offsets.ofGroup(group.groupId), (one) => retentionBaseMs(group, one)),
+    0,
+  );
+}
+
+/** Start of the retention time of an offset. */
+export function retentionBaseMs(group: Group, offset: StoredOffset): number {
+  const sinceEmpty =
+    group.type === "classic" && group.protocolType !== null && group.state === "Empty";
+  return sinceEmpty ? (group.stateSinceMs ?? offset.commitTimestampMs) : offset.commitTimestampMs;
 }
 
 /** An offset has the group's id once, and the topic's name also in its key. */
