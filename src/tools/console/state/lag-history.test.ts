@@ -73,6 +73,17 @@ test("a sample is kept every five seconds, and of equal samples only the first a
   );
 });
 
+test("abandoned groups do not keep a group with members from its history", () => {
+  const history = new LagHistory();
+  const names = Array.from({ length: 2500 }, (_, index) => `left-${index}`);
+  for (const atMs of [0, 5 * SECOND]) {
+    for (const name of names) history.take({ atMs }, group({ name, members: 0 }), 5);
+    history.take({ atMs }, group(), 5);
+  }
+  assert.equal(history.of("billing").samples.length, 2);
+  assert.equal(names.filter((name) => history.of(name).samples.length > 0).length, 1999);
+});
+
 test("an hour of samples is kept, and a deleted group has none", () => {
   const history = new LagHistory();
   for (let at = 0; at < 2000; at++) history.take({ atMs: at * 5 * SECOND }, group(), at);

@@ -7,7 +7,7 @@ import { sumOfCommitted, topicsOf } from "./group-lag.ts";
 /** A little less than the five seconds between two samples of a console without visitors, so that none is skipped. */
 const SAMPLE_EVERY_MS = 4500;
 const EVENTS_MAX = 200;
-/** Groups with a history. Groups beyond this limit have none. */
+/** Groups with a history. At this limit, a group with members takes the place of one without. */
 const GROUPS_MAX = 2000;
 
 type Event = GroupHistory["events"][number];
@@ -32,18 +32,23 @@ interface Kept {
 /** Lag and events of each group, in memory. */
 export class LagHistory {
   readonly #groups = new Map<string, Kept>();
+  readonly #idle = new Set<string>();
 
   take(
     { atMs, isAfterGap }: Pick<ClusterSample, "atMs" | "isAfterGap">,
     group: GroupSample,
     lag: number | undefined,
   ): void {
-    if (group.missing === "not allowed") this.#groups.delete(group.name);
+    if (group.missing === "not allowed") this.forget([group.name]);
     let kept = this.#groups.get(group.name);
     if (kept !== undefined) kept.hasGap ||= isAfterGap === true || lag === undefined;
     if (lag === undefined) return;
     if (kept === undefined) {
-      if (this.#groups.size >= GROUPS_MAX) return;
+      if (this.#groups.size >= GROUPS_MAX) {
+        const [idle] = this.#idle;
+        if (group.members === 0 || idle === undefined) return;
+        this.forget([idle]);
+      }
       const sum = sumOfCommitted(group);
       kept = { atMs: [], lags: [], committed: [], events: [], last: group, sum, hasGap: false };
       this.#groups.set(group.name, kept);
@@ -53,11 +58,16 @@ export class LagHistory {
       kept.last = group;
       kept.sum = sumOfCommitted(group);
     }
+    if (group.members === 0) this.#idle.add(group.name);
+    else this.#idle.delete(group.name);
     addSample(kept, atMs, lag, kept.sum);
   }
 
   forget(names: readonly string[]): void {
-    for (const name of names) this.#groups.delete(name);
+    for (const name of names) {
+      this.#groups.delete(name);
+      this.#idle.delete(name);
+    }
   }
 
   of(name: string): GroupHistory {
