@@ -144,16 +144,24 @@ async function checkAvro(readerText: string, writerText: string): Promise<number
     ({ name }) => name,
   );
   for (let count = 0; count < 5; count++) {
-    const bytes = other.toBuffer(other.random());
+    const random: unknown = other.random();
+    const bytes = other.toBuffer(random);
     assert.deepEqual(
       other.fromBuffer(writer.encode(writer.decode(bytes))),
       other.fromBuffer(bytes),
     );
-    const value = writer.decode(bytes, undefined, { reader }) as object;
+    // Only bytes that are UTF-8 can be read as a string.
+    makeAscii(random);
+    const value = writer.decode(other.toBuffer(random), undefined, { reader }) as object;
     assert.deepEqual(Object.keys(value), names);
     assert.deepEqual(reader.decode(reader.encode(value)), value);
   }
   return 5;
+}
+
+function makeAscii(value: unknown): void {
+  if (Buffer.isBuffer(value)) value.set(value.map((byte) => byte & 0x7f));
+  else if (typeof value === "object" && value !== null) Object.values(value).forEach(makeAscii);
 }
 
 const PROTO_VALUES: Readonly<Record<string, readonly unknown[]>> = {

@@ -142,7 +142,11 @@ class Run {
     const batches = member.batches({ max: count, withinMs: this.random.below(20) });
     for await (const batch of batches) {
       for (const record of batch) this.#note(record);
-      for (const record of batch) await this.#workOn(record);
+      const rest = batch.values();
+      const lanes = Array.from({ length: this.random.between(1, 5) }, async () => {
+        for (const record of rest) await this.#workOn(record);
+      });
+      await Promise.all(lanes);
       if (this.random.chance(0.5) || this.isOver) {
         await Promise.all(batch.map((record) => this.#accept(record)));
         break;
