@@ -35,7 +35,7 @@ step("a release is restored from its bucket alone, and then replaces a lost volu
   };
   fs.writeFileSync(host.at("kafka.yaml"), JSON.stringify(values));
   await recipe("install");
-  await admin("produce orders saved");
+  await admin("produce orders saved --create");
   await admin("backup now");
   await deleteRelease();
   await shell(markedBlock("helm-restore").replaceAll("s3://logs/shop", values.tier.url));
