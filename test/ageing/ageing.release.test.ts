@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { liveMemory } from "../../src/common/core/live-memory.fixture.ts";
 import { promisesSettled } from "../../src/common/platform/simulated/clock.ts";
-import { ApiKey } from "../../src/common/protocol/apis.ts";
 import { fetchRequest, fetchResponse } from "../../src/common/protocol/messages/fetch.ts";
 import { apiCall } from "../../src/common/wire/api-call.ts";
 import { BOUNDED_KINDS, NAME_CACHES } from "./bounded-kinds.ts";
@@ -18,7 +17,7 @@ const JOBS = 18;
 /** Each of the three nodes may remember the last name that it has used for something. */
 const OLD_MONTHS_MAX = 3;
 
-const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
+const fetchCall = apiCall(fetchRequest, fetchResponse);
 
 /**
  * A node ends its abandoned fetch sessions when it creates the next one. Until then they keep their connections, so

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { apiCall } from "../../src/common/wire/api-call.ts";
 import { Cluster } from "../../src/libraries/client/cluster/cluster.ts";
-import { ApiKey } from "../../src/common/protocol/apis.ts";
 import { produceRequest, produceResponse } from "../../src/common/protocol/messages/produce.ts";
 import { buildBatch } from "../../src/common/records/build.ts";
 import { uniqueName } from "../client/target.fixture.ts";
@@ -179,7 +178,7 @@ async function writeUnseen(topic: string): Promise<void> {
       isTransactional: true,
     },
   );
-  const call = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 11);
+  const call = apiCall(produceRequest, produceResponse, 11);
   const cluster = await Cluster.connect({
     platform: moldau.target.platform(),
     bootstrap: [moldau.target.bootstrap],

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { apiCall } from "../../src/common/wire/api-call.ts";
 import { throwOnError } from "../../src/libraries/client/errors.ts";
-import { ApiKey } from "../../src/common/protocol/apis.ts";
 import {
   addPartitionsToTxnRequest,
   addPartitionsToTxnResponse,
@@ -14,13 +13,8 @@ import { startAdmin, type AdminScene } from "./admin-scene.fixture.ts";
 import { uniqueName } from "./target.fixture.ts";
 
 /** The last versions in which a client adds partitions itself (transaction.version 1). */
-const addPartitionsCall = apiCall(
-  ApiKey.ADD_PARTITIONS_TO_TXN,
-  addPartitionsToTxnRequest,
-  addPartitionsToTxnResponse,
-  3,
-);
-const produceCall = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 11);
+const addPartitionsCall = apiCall(addPartitionsToTxnRequest, addPartitionsToTxnResponse, 3);
+const produceCall = apiCall(produceRequest, produceResponse, 11);
 
 let scene: AdminScene;
 

@@ -3,7 +3,6 @@ import { after, before, test } from "node:test";
 import { apiCall } from "../../src/common/wire/api-call.ts";
 import type { Cluster } from "../../src/libraries/client/cluster/cluster.ts";
 import { KafkaError } from "../../src/libraries/client/errors.ts";
-import { ApiKey } from "../../src/common/protocol/apis.ts";
 import { ErrorCode } from "../../src/common/protocol/error-code.ts";
 import { fetchRequest, fetchResponse } from "../../src/common/protocol/messages/fetch.ts";
 import { produceRequest, produceResponse } from "../../src/common/protocol/messages/produce.ts";
@@ -12,8 +11,8 @@ import { BrokerConnection } from "../../src/common/wire/connection.ts";
 import { createServedTopic } from "./served-topic.fixture.ts";
 import { startTarget, uniqueName, type Target } from "./target.fixture.ts";
 
-const produceCall = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse);
-const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
+const produceCall = apiCall(produceRequest, produceResponse);
+const fetchCall = apiCall(fetchRequest, fetchResponse);
 
 let target: Target;
 let cluster: Cluster;

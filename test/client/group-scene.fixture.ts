@@ -11,7 +11,6 @@ import type {
   OffsetToCommit,
   RevocationReason,
 } from "../../src/libraries/client/group/membership.ts";
-import { ApiKey } from "../../src/common/protocol/apis.ts";
 import { ErrorCode, errorName } from "../../src/common/protocol/error-code.ts";
 import {
   createPartitionsRequest,
@@ -30,17 +29,9 @@ import { eventually } from "../../src/common/platform/simulated/eventually.fixtu
 import { createServedTopic } from "./served-topic.fixture.ts";
 import { uniqueName, type Target } from "./target.fixture.ts";
 
-const createPartitionsCall = apiCall(
-  ApiKey.CREATE_PARTITIONS,
-  createPartitionsRequest,
-  createPartitionsResponse,
-);
-const deleteTopicsCall = apiCall(ApiKey.DELETE_TOPICS, deleteTopicsRequest, deleteTopicsResponse);
-const alterConfigsCall = apiCall(
-  ApiKey.INCREMENTAL_ALTER_CONFIGS,
-  incrementalAlterConfigsRequest,
-  incrementalAlterConfigsResponse,
-);
+const createPartitionsCall = apiCall(createPartitionsRequest, createPartitionsResponse);
+const deleteTopicsCall = apiCall(deleteTopicsRequest, deleteTopicsResponse);
+const alterConfigsCall = apiCall(incrementalAlterConfigsRequest, incrementalAlterConfigsResponse);
 const SET = 0;
 const GROUP_RESOURCE = 32;
 const REST_MS = 500;

@@ -1,7 +1,6 @@
 import { apiCall } from "../../src/common/wire/api-call.ts";
 import type { Cluster } from "../../src/libraries/client/cluster/cluster.ts";
 import { throwOnError } from "../../src/libraries/client/errors.ts";
-import { ApiKey } from "../../src/common/protocol/apis.ts";
 import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,
@@ -11,16 +10,8 @@ import {
   streamsGroupHeartbeatResponse,
 } from "../../src/common/protocol/messages/streams-group-heartbeat.ts";
 
-const shareCall = apiCall(
-  ApiKey.SHARE_GROUP_HEARTBEAT,
-  shareGroupHeartbeatRequest,
-  shareGroupHeartbeatResponse,
-);
-const streamsCall = apiCall(
-  ApiKey.STREAMS_GROUP_HEARTBEAT,
-  streamsGroupHeartbeatRequest,
-  streamsGroupHeartbeatResponse,
-);
+const shareCall = apiCall(shareGroupHeartbeatRequest, shareGroupHeartbeatResponse);
+const streamsCall = apiCall(streamsGroupHeartbeatRequest, streamsGroupHeartbeatResponse);
 /** Member epochs of heartbeats that join and leave. */
 const JOINING = 0;
 const LEAVING = -1;

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { byCoordinator } from "../../src/libraries/client/admin/requests/routes.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
-import { ApiKey } from "../../src/common/protocol/apis.ts";
 import { errorName } from "../../src/common/protocol/error-code.ts";
 import {
   streamsGroupHeartbeatRequest,
@@ -17,13 +16,8 @@ import { eventually } from "../../src/common/platform/simulated/eventually.fixtu
 import { apiCall } from "../../src/common/wire/api-call.ts";
 import type { BrokerConnection, RequestOptions } from "../../src/common/wire/connection.ts";
 
-const heartbeatCall = apiCall(
-  ApiKey.STREAMS_GROUP_HEARTBEAT,
-  streamsGroupHeartbeatRequest,
-  streamsGroupHeartbeatResponse,
-);
+const heartbeatCall = apiCall(streamsGroupHeartbeatRequest, streamsGroupHeartbeatResponse);
 const descriptionCall = apiCall(
-  ApiKey.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE,
   streamsGroupTopologyDescriptionUpdateRequest,
   streamsGroupTopologyDescriptionUpdateResponse,
 );

@@ -4,7 +4,6 @@
  * function prepares the next lines.
  */
 import { buildBatch } from "../../src/common/records/build.ts";
-import { ApiKey } from "../../src/common/protocol/apis.ts";
 import { produceRequest, produceResponse } from "../../src/common/protocol/messages/produce.ts";
 import { apiCall } from "../../src/common/wire/api-call.ts";
 import type { Machines } from "../cli/machines.fixture.ts";
@@ -66,7 +65,7 @@ async function leaveHangingTransaction({ kafka }: Features): Promise<void> {
   );
   const topicData = [{ name: "hanging", partitionData: [{ index: 0, records }] }];
   await cluster.ask(
-    apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 11),
+    apiCall(produceRequest, produceResponse, 11),
     { transactionalId: "unknown", acks: -1, timeoutMs: 5_000, topicData },
     cluster.deadline(),
   );

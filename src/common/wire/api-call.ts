@@ -1,5 +1,5 @@
 import { assert } from "../core/assert.ts";
-import { apiOf, type Api, type ApiKey } from "../protocol/apis.ts";
+import { apiOf, type Api } from "../protocol/apis.ts";
 import type { Fields, Message, Struct } from "../protocol/schema.ts";
 
 /** An API with its messages and the versions in which this side calls it. */
@@ -15,13 +15,12 @@ export interface ApiCall<Request extends Fields, Response extends Fields> {
 
 /** The stable versions of an API, up to `maxVersion`. */
 export function apiCall<Request extends Fields, Response extends Fields>(
-  key: ApiKey,
   request: Message<Request>,
   response: Message<Response>,
   maxVersion = Infinity,
 ): ApiCall<Request, Response> {
-  const api = apiOf(key);
-  assert(api !== undefined, "a call must be for a known API", { key });
+  const api = apiOf(request.traits.apiKey ?? -1);
+  assert(api !== undefined, "a call must be for a known API", { name: request.name });
   return {
     api,
     request,

@@ -23,7 +23,7 @@ import { WireError } from "./wire-error.ts";
 
 type Answer = FakeAnswer<typeof saslAuthenticateResponse>;
 
-const heartbeatCall = apiCall(ApiKey.HEARTBEAT, heartbeatRequest, heartbeatResponse);
+const heartbeatCall = apiCall(heartbeatRequest, heartbeatResponse);
 const beat = { groupId: "g", memberId: "m", generationId: 1 };
 const patient = { timeoutMs: 30_000 };
 const plain: SaslOptions = { mechanism: "PLAIN", username: "alice", password: "open sesame" };

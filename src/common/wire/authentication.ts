@@ -1,7 +1,7 @@
 import type { Clock } from "../platform/clock.ts";
 import type { TlsOptions } from "../platform/network.ts";
 import type { Platform } from "../platform/platform.ts";
-import { ApiKey, type Api } from "../protocol/apis.ts";
+import type { Api } from "../protocol/apis.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import {
   saslAuthenticateRequest,
@@ -22,14 +22,10 @@ import { apiCall, type ApiCall } from "./api-call.ts";
 import type { BrokerVersions } from "./broker-versions.ts";
 import { refused, WireError } from "./wire-error.ts";
 
-const handshakeCall = apiCall(ApiKey.SASL_HANDSHAKE, saslHandshakeRequest, saslHandshakeResponse);
+const handshakeCall = apiCall(saslHandshakeRequest, saslHandshakeResponse);
 /** Version 0 is followed by tokens without headers, as before Kafka 1.0 (KIP-152). */
 const bareHandshakeCall = { ...handshakeCall, maxVersion: 0 };
-const authenticateCall = apiCall(
-  ApiKey.SASL_AUTHENTICATE,
-  saslAuthenticateRequest,
-  saslAuthenticateResponse,
-);
+const authenticateCall = apiCall(saslAuthenticateRequest, saslAuthenticateResponse);
 
 /** SaslAuthenticate requests of one authentication. SCRAM needs two, more than the other mechanisms. */
 const ROUNDS_MAX = 5;

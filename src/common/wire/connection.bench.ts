@@ -16,8 +16,8 @@ import { apiCall } from "./api-call.ts";
 import { BrokerConnection } from "./connection.ts";
 
 const FETCH_VERSION = 16;
-const heartbeatCall = apiCall(ApiKey.HEARTBEAT, heartbeatRequest, heartbeatResponse);
-const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse, FETCH_VERSION);
+const heartbeatCall = apiCall(heartbeatRequest, heartbeatResponse);
+const fetchCall = apiCall(fetchRequest, fetchResponse, FETCH_VERSION);
 const served = [ApiKey.API_VERSIONS, ApiKey.HEARTBEAT, ApiKey.FETCH];
 const records = Buffer.alloc(16 * 1024 * 1024, 7);
 const patient = { timeoutMs: 30_000 };

@@ -14,9 +14,9 @@ import { FakeBroker } from "./fake-broker.fixture.ts";
 import { RESPONSE_BYTES_MAX } from "./frame-receiver.ts";
 import { WireError } from "./wire-error.ts";
 
-const heartbeatCall = apiCall(ApiKey.HEARTBEAT, heartbeatRequest, heartbeatResponse);
-const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
-const produceCall = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 12);
+const heartbeatCall = apiCall(heartbeatRequest, heartbeatResponse);
+const fetchCall = apiCall(fetchRequest, fetchResponse);
+const produceCall = apiCall(produceRequest, produceResponse, 12);
 const beat = { groupId: "g", memberId: "m", generationId: 1 };
 const patient = { timeoutMs: 30_000 };
 

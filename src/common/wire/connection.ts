@@ -42,7 +42,7 @@ import {
 } from "./versions-response.ts";
 import { refused, WireError } from "./wire-error.ts";
 
-const apiVersionsCall = apiCall(ApiKey.API_VERSIONS, apiVersionsRequest, apiVersionsResponse);
+const apiVersionsCall = apiCall(apiVersionsRequest, apiVersionsResponse);
 const SOFTWARE = { clientSoftwareName: "moldau", clientSoftwareVersion: moldauVersion };
 
 /** Requests of one connection that wait for their responses at a time; more are refused. */

@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ApiKey } from "../protocol/apis.ts";
 import { heartbeatRequest, heartbeatResponse } from "../protocol/messages/heartbeat.ts";
 import { Reader } from "../protocol/reader.ts";
 import { apiCall } from "./api-call.ts";
 import { TypedExchange } from "./exchange.ts";
 import { WireError } from "./wire-error.ts";
 
-const call = apiCall(ApiKey.HEARTBEAT, heartbeatRequest, heartbeatResponse);
+const call = apiCall(heartbeatRequest, heartbeatResponse);
 const times = { startedMs: 0, deadlineMs: 1_000 };
 
 test("a settled exchange keeps neither its response nor the promise of it", async () => {

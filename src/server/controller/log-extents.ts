@@ -3,7 +3,6 @@
  * take its place, which its brokers answer as Moldau's do, also without a leader.
  */
 import type { PeerConnections } from "../raft/peers/peer-connections.ts";
-import { ApiKey } from "../../common/protocol/apis.ts";
 import { AclOperation } from "../../common/protocol/constants.ts";
 import { ErrorCode } from "../../common/protocol/error-code.ts";
 import { fetchRequest, fetchResponse } from "../../common/protocol/messages/fetch.ts";
@@ -17,9 +16,9 @@ import { apiCall } from "../../common/wire/api-call.ts";
 import { WireError } from "../../common/wire/wire-error.ts";
 import type { LogExtent } from "./rules/log-comparison.ts";
 
-const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
-const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
-const metadataCall = apiCall(ApiKey.METADATA, metadataRequest, metadataResponse);
+const fetchCall = apiCall(fetchRequest, fetchResponse);
+const listOffsetsCall = apiCall(listOffsetsRequest, listOffsetsResponse);
+const metadataCall = apiCall(metadataRequest, metadataResponse);
 /** With this replica id any replica answers ListOffsets, and counts records that are not committed. */
 const DEBUGGING_REPLICA_ID = -2;
 /** Timestamps of ListOffsets. */

@@ -1,5 +1,4 @@
 import { MoldauError } from "../../common/core/errors.ts";
-import { ApiKey } from "../../common/protocol/apis.ts";
 import { EndpointType } from "../../common/protocol/constants.ts";
 import {
   clusterWithDamageRequest,
@@ -19,11 +18,7 @@ import type { StallReport } from "../../common/protocol/stall-report.ts";
 /** The broker reads or rewrites whole segments before it responds. */
 const LOSS_TIMEOUT_MS = 3_600_000;
 
-const controllerCall = apiCall(
-  ApiKey.DESCRIBE_CLUSTER,
-  clusterWithDamageRequest,
-  clusterWithDamageResponse,
-);
+const controllerCall = apiCall(clusterWithDamageRequest, clusterWithDamageResponse);
 
 /** Asks one node, once. Resolves with `undefined` if the node does not report damage. */
 export async function describeDamageAt(

@@ -4,7 +4,6 @@ import { after, test } from "node:test";
 import { inspect } from "node:util";
 import { apiCall } from "../../../src/common/wire/api-call.ts";
 import { topic, type Kafka } from "../../../src/index.ts";
-import { ApiKey } from "../../../src/common/protocol/apis.ts";
 import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
@@ -118,11 +117,7 @@ test("names and passwords with characters that need escaping", async () => {
 
 /** Creates a SCRAM user like an admin client: the client salts the password. */
 async function storeScramUser(kafka: Kafka, name: string, password: string): Promise<void> {
-  const call = apiCall(
-    ApiKey.ALTER_USER_SCRAM_CREDENTIALS,
-    alterUserScramCredentialsRequest,
-    alterUserScramCredentialsResponse,
-  );
+  const call = apiCall(alterUserScramCredentialsRequest, alterUserScramCredentialsResponse);
   const salt = Buffer.from("salt of the test");
   const iterations = 5000;
   const saltedPassword = pbkdf2Sync(password, salt, iterations, 64, "sha512");
@@ -140,11 +135,7 @@ test("a delegation token authenticates as its owner", async () => {
   await using kafka = await connectTo(target, "sasl", {
     sasl: { mechanism: "SCRAM-SHA-256", ...alice },
   });
-  const call = apiCall(
-    ApiKey.CREATE_DELEGATION_TOKEN,
-    createDelegationTokenRequest,
-    createDelegationTokenResponse,
-  );
+  const call = apiCall(createDelegationTokenRequest, createDelegationTokenResponse);
   const body = {
     ownerPrincipalType: null,
     ownerPrincipalName: null,

@@ -10,7 +10,6 @@ import {
 } from "../../../src/common/platform/node/certificates.fixture.ts";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import { nodeNetwork } from "../../../src/common/platform/node/network.ts";
-import { ApiKey } from "../../../src/common/protocol/apis.ts";
 import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
@@ -26,7 +25,7 @@ import { ConnectionSecurity } from "../../../src/common/wire/authentication.ts";
 import { BrokerConnection } from "../../../src/common/wire/connection.ts";
 import { startTestNode } from "./server.fixture.ts";
 
-const metadataCall = apiCall(ApiKey.METADATA, metadataRequest, metadataResponse);
+const metadataCall = apiCall(metadataRequest, metadataResponse);
 const TIMEOUT_MS = 60_000;
 
 /** Whether a client gets an answer if it trusts one authority and has a certificate of another. */

@@ -114,7 +114,7 @@ function callOf<Q extends Fields, R extends Fields>(
 ): ApiCall<Q, R> {
   const api = apiOf(request.traits.apiKey ?? -1);
   assert(api !== undefined, "a request must be for a known API", { name: request.name });
-  const call = apiCall(api.key, request, response);
+  const call = apiCall(request, response);
   return { ...call, minVersion: version, maxVersion: version };
 }
 

@@ -1,6 +1,5 @@
 import { throwOnError, KafkaError } from "../../../src/libraries/client/errors.ts";
 import type { Timer } from "../../../src/common/platform/clock.ts";
-import { ApiKey } from "../../../src/common/protocol/apis.ts";
 import {
   streamsGroupHeartbeatRequest,
   streamsGroupHeartbeatResponse,
@@ -27,11 +26,7 @@ const LEAVE_PROBABILITY = 0.05;
 const LOSS_PROBABILITY = 0.3;
 const AWAY_MS_MAX = 3000;
 
-const heartbeatCall = apiCall(
-  ApiKey.STREAMS_GROUP_HEARTBEAT,
-  streamsGroupHeartbeatRequest,
-  streamsGroupHeartbeatResponse,
-);
+const heartbeatCall = apiCall(streamsGroupHeartbeatRequest, streamsGroupHeartbeatResponse);
 
 /** The coordinator has removed the member, so it joins again. */
 const fencedErrors = [

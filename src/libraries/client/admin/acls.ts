@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   createAclsRequest,
@@ -25,13 +24,9 @@ import { askAny, byController } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { enumeration, type NameOf } from "./names/enumeration.ts";
 
-export const createAclsCall = apiCall(ApiKey.CREATE_ACLS, createAclsRequest, createAclsResponse);
-export const deleteAclsCall = apiCall(ApiKey.DELETE_ACLS, deleteAclsRequest, deleteAclsResponse);
-export const describeAclsCall = apiCall(
-  ApiKey.DESCRIBE_ACLS,
-  describeAclsRequest,
-  describeAclsResponse,
-);
+export const createAclsCall = apiCall(createAclsRequest, createAclsResponse);
+export const deleteAclsCall = apiCall(deleteAclsRequest, deleteAclsResponse);
+export const describeAclsCall = apiCall(describeAclsRequest, describeAclsResponse);
 
 const resourceTypes = enumeration([
   ["any", 1],

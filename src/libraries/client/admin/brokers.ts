@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { EndpointType } from "../../../common/protocol/constants.ts";
 import {
   describeClusterRequest,
@@ -27,21 +26,9 @@ import { describeMetadataQuorum, type QuorumEndpoint } from "./quorum.ts";
 import { askController, brokerIds, callOptions } from "./requests/routes.ts";
 import { orNull } from "./names/enumeration.ts";
 
-const describeClusterCall = apiCall(
-  ApiKey.DESCRIBE_CLUSTER,
-  describeClusterRequest,
-  describeClusterResponse,
-);
-const unregisterBrokerCall = apiCall(
-  ApiKey.UNREGISTER_BROKER,
-  unregisterBrokerRequest,
-  unregisterBrokerResponse,
-);
-const unregisterControllerCall = apiCall(
-  ApiKey.UNREGISTER_CONTROLLER,
-  unregisterControllerRequest,
-  unregisterControllerResponse,
-);
+const describeClusterCall = apiCall(describeClusterRequest, describeClusterResponse);
+const unregisterBrokerCall = apiCall(unregisterBrokerRequest, unregisterBrokerResponse);
+const unregisterControllerCall = apiCall(unregisterControllerRequest, unregisterControllerResponse);
 /** Since this version fenced brokers can be listed (KIP-1073). */
 const FENCED_BROKERS_VERSION = 2;
 

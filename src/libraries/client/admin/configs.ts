@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { AlterConfigOp } from "../../../common/protocol/constants.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
@@ -41,21 +40,9 @@ import { byBroker } from "./requests/routes.ts";
 import { resultOf, type ErrorContext } from "./requests/settle.ts";
 import type { ValidateOption } from "./topics.ts";
 
-export const describeConfigsCall = apiCall(
-  ApiKey.DESCRIBE_CONFIGS,
-  describeConfigsRequest,
-  describeConfigsResponse,
-);
-const alterConfigsCall = apiCall(
-  ApiKey.INCREMENTAL_ALTER_CONFIGS,
-  incrementalAlterConfigsRequest,
-  incrementalAlterConfigsResponse,
-);
-const listResourcesCall = apiCall(
-  ApiKey.LIST_CONFIG_RESOURCES,
-  listConfigResourcesRequest,
-  listConfigResourcesResponse,
-);
+export const describeConfigsCall = apiCall(describeConfigsRequest, describeConfigsResponse);
+const alterConfigsCall = apiCall(incrementalAlterConfigsRequest, incrementalAlterConfigsResponse);
+const listResourcesCall = apiCall(listConfigResourcesRequest, listConfigResourcesResponse);
 /** Older versions only list client metrics (KIP-1142). */
 const LIST_RESOURCES_TYPES_VERSION = 1;
 

@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   createDelegationTokenRequest,
   createDelegationTokenResponse,
@@ -24,26 +23,10 @@ import { duration, listOf, text, unchecked } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import { askAny, askController } from "./requests/routes.ts";
 
-const createTokenCall = apiCall(
-  ApiKey.CREATE_DELEGATION_TOKEN,
-  createDelegationTokenRequest,
-  createDelegationTokenResponse,
-);
-const renewTokenCall = apiCall(
-  ApiKey.RENEW_DELEGATION_TOKEN,
-  renewDelegationTokenRequest,
-  renewDelegationTokenResponse,
-);
-const expireTokenCall = apiCall(
-  ApiKey.EXPIRE_DELEGATION_TOKEN,
-  expireDelegationTokenRequest,
-  expireDelegationTokenResponse,
-);
-const describeTokensCall = apiCall(
-  ApiKey.DESCRIBE_DELEGATION_TOKEN,
-  describeDelegationTokenRequest,
-  describeDelegationTokenResponse,
-);
+const createTokenCall = apiCall(createDelegationTokenRequest, createDelegationTokenResponse);
+const renewTokenCall = apiCall(renewDelegationTokenRequest, renewDelegationTokenResponse);
+const expireTokenCall = apiCall(expireDelegationTokenRequest, expireDelegationTokenResponse);
+const describeTokensCall = apiCall(describeDelegationTokenRequest, describeDelegationTokenResponse);
 /** Makes the broker choose the time. */
 const BROKER_DEFAULT_MS = -1;
 

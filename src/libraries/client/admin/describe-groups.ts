@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   consumerGroupDescribeRequest,
@@ -40,22 +39,10 @@ import { byCoordinator } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { streamsGroupOf, type StreamsGroupDescription } from "./streams-groups.ts";
 
-const classicCall = apiCall(ApiKey.DESCRIBE_GROUPS, describeGroupsRequest, describeGroupsResponse);
-const consumerCall = apiCall(
-  ApiKey.CONSUMER_GROUP_DESCRIBE,
-  consumerGroupDescribeRequest,
-  consumerGroupDescribeResponse,
-);
-const shareCall = apiCall(
-  ApiKey.SHARE_GROUP_DESCRIBE,
-  shareGroupDescribeRequest,
-  shareGroupDescribeResponse,
-);
-const streamsCall = apiCall(
-  ApiKey.STREAMS_GROUP_DESCRIBE,
-  streamsGroupDescribeRequest,
-  streamsGroupDescribeResponse,
-);
+const classicCall = apiCall(describeGroupsRequest, describeGroupsResponse);
+const consumerCall = apiCall(consumerGroupDescribeRequest, consumerGroupDescribeResponse);
+const shareCall = apiCall(shareGroupDescribeRequest, shareGroupDescribeResponse);
+const streamsCall = apiCall(streamsGroupDescribeRequest, streamsGroupDescribeResponse);
 /** Since this version the response has the topology of streams groups (KIP-1331). */
 const STREAMS_TOPOLOGY_VERSION = 1;
 /** Groups in one request, which limits the time for decoding a response. */

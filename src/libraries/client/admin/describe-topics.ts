@@ -1,6 +1,5 @@
 import { pushAll } from "../../../common/core/lists.ts";
 import { ZERO_UUID } from "../../../common/core/uuid.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   describeTopicPartitionsRequest,
@@ -29,11 +28,10 @@ import { selectorContext, selectorName, type TopicSelector } from "./topics.ts";
 import { orNull } from "./names/enumeration.ts";
 
 const describePartitionsCall = apiCall(
-  ApiKey.DESCRIBE_TOPIC_PARTITIONS,
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
 );
-const metadataCall = apiCall(ApiKey.METADATA, metadataRequest, metadataResponse);
+const metadataCall = apiCall(metadataRequest, metadataResponse);
 /** The largest page of a broker by default (`max.request.partition.size.limit`). */
 const PARTITIONS_PER_ANSWER = 2_000;
 

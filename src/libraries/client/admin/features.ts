@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { FeatureUpgradeType } from "../../../common/protocol/constants.ts";
 import {
   apiVersionsRequest,
@@ -22,12 +21,8 @@ import type { ValidateOption } from "./topics.ts";
 import { orNull } from "./names/enumeration.ts";
 
 // Version 5 names the expected broker, which does not matter here.
-const apiVersionsCall = apiCall(ApiKey.API_VERSIONS, apiVersionsRequest, apiVersionsResponse, 4);
-const updateFeaturesCall = apiCall(
-  ApiKey.UPDATE_FEATURES,
-  updateFeaturesRequest,
-  updateFeaturesResponse,
-);
+const apiVersionsCall = apiCall(apiVersionsRequest, apiVersionsResponse, 4);
+const updateFeaturesCall = apiCall(updateFeaturesRequest, updateFeaturesResponse);
 /** Since this version there are types of downgrades, and updates that are only validated (KIP-778). */
 const UPGRADE_TYPES_VERSION = 1;
 /** Up to this version the response has a result for each feature. */

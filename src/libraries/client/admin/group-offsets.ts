@@ -1,6 +1,5 @@
 import { doneNoteOf, type WaitingKey } from "../../../common/records/done-note.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   offsetCommitRequest,
@@ -38,14 +37,9 @@ import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
 
 // Version 10 needs topic ids, which an admin may not know.
-const offsetCommitCall = apiCall(
-  ApiKey.OFFSET_COMMIT,
-  offsetCommitRequest,
-  offsetCommitResponse,
-  9,
-);
-const offsetFetchCall = apiCall(ApiKey.OFFSET_FETCH, offsetFetchRequest, offsetFetchResponse, 9);
-const offsetDeleteCall = apiCall(ApiKey.OFFSET_DELETE, offsetDeleteRequest, offsetDeleteResponse);
+const offsetCommitCall = apiCall(offsetCommitRequest, offsetCommitResponse, 9);
+const offsetFetchCall = apiCall(offsetFetchRequest, offsetFetchResponse, 9);
+const offsetDeleteCall = apiCall(offsetDeleteRequest, offsetDeleteResponse);
 /** Since this version the offsets of several groups are in one request (KIP-709). */
 const OFFSET_FETCH_GROUPS_VERSION = 8;
 /** Groups in one request, which limits the time for decoding a response. */

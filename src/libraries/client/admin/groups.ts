@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   deleteGroupsRequest,
@@ -33,9 +32,9 @@ import { only, valueOf, type Outcome } from "./outcome.ts";
 import { byCoordinator, callOptions, everyBroker } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 
-const listGroupsCall = apiCall(ApiKey.LIST_GROUPS, listGroupsRequest, listGroupsResponse);
-const deleteGroupsCall = apiCall(ApiKey.DELETE_GROUPS, deleteGroupsRequest, deleteGroupsResponse);
-const leaveGroupCall = apiCall(ApiKey.LEAVE_GROUP, leaveGroupRequest, leaveGroupResponse);
+const listGroupsCall = apiCall(listGroupsRequest, listGroupsResponse);
+const deleteGroupsCall = apiCall(deleteGroupsRequest, deleteGroupsResponse);
+const leaveGroupCall = apiCall(leaveGroupRequest, leaveGroupResponse);
 /** Since these versions a listing has states (KIP-518) and types (KIP-848) and can filter by them. */
 const LIST_STATES_VERSION = 4;
 const LIST_TYPES_VERSION = 5;

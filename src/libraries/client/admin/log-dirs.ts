@@ -3,7 +3,6 @@ import {
   nameOfPartition,
   type TopicPartition,
 } from "../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   logDirsAndBucketRequest,
   logDirsAndBucketResponse,
@@ -34,16 +33,8 @@ import { orNull } from "./names/enumeration.ts";
 import type { SettingsReport } from "../../../common/protocol/settings-report.ts";
 import type { StallReport } from "../../../common/protocol/stall-report.ts";
 
-export const describeLogDirsCall = apiCall(
-  ApiKey.DESCRIBE_LOG_DIRS,
-  logDirsAndBucketRequest,
-  logDirsAndBucketResponse,
-);
-const alterReplicaLogDirsCall = apiCall(
-  ApiKey.ALTER_REPLICA_LOG_DIRS,
-  alterReplicaLogDirsRequest,
-  alterReplicaLogDirsResponse,
-);
+export const describeLogDirsCall = apiCall(logDirsAndBucketRequest, logDirsAndBucketResponse);
+const alterReplicaLogDirsCall = apiCall(alterReplicaLogDirsRequest, alterReplicaLogDirsResponse);
 
 /** A replica of a partition in a log directory. */
 export interface LogDirReplica extends TopicPartition {

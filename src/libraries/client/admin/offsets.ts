@@ -1,5 +1,4 @@
 import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   IsolationLevel,
   ListOffsetsTimestamp,
@@ -31,12 +30,8 @@ import { brokerTimeoutMs, byLeader, callOptions, type Ask } from "./requests/rou
 import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
 
-const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
-const deleteRecordsCall = apiCall(
-  ApiKey.DELETE_RECORDS,
-  deleteRecordsRequest,
-  deleteRecordsResponse,
-);
+const listOffsetsCall = apiCall(listOffsetsRequest, listOffsetsResponse);
+const deleteRecordsCall = apiCall(deleteRecordsRequest, deleteRecordsResponse);
 
 /** The offset to find. */
 export type OffsetPlace =

@@ -1,5 +1,4 @@
 import { ZERO_UUID } from "../../../common/core/uuid.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { InternalTopic } from "../../../common/protocol/constants.ts";
 import {
   addRaftVoterRequest,
@@ -27,17 +26,9 @@ import { declareData, declareOptions, without } from "../options/options.ts";
 import { askAny, askController, brokerTimeoutMs } from "./requests/routes.ts";
 import { orNull } from "./names/enumeration.ts";
 
-const describeQuorumCall = apiCall(
-  ApiKey.DESCRIBE_QUORUM,
-  quorumWithRecoveryRequest,
-  quorumWithRecoveryResponse,
-);
-const addVoterCall = apiCall(ApiKey.ADD_RAFT_VOTER, addRaftVoterRequest, addRaftVoterResponse);
-const removeVoterCall = apiCall(
-  ApiKey.REMOVE_RAFT_VOTER,
-  removeRaftVoterRequest,
-  removeRaftVoterResponse,
-);
+const describeQuorumCall = apiCall(quorumWithRecoveryRequest, quorumWithRecoveryResponse);
+const addVoterCall = apiCall(addRaftVoterRequest, addRaftVoterResponse);
+const removeVoterCall = apiCall(removeRaftVoterRequest, removeRaftVoterResponse);
 const METADATA_PARTITION = 0;
 
 export const quorumEndpoint = declareData({

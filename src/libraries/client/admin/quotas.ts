@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   alterClientQuotasRequest,
   alterClientQuotasResponse,
@@ -20,16 +19,8 @@ import { askAny, byController } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import type { ValidateOption } from "./topics.ts";
 
-const describeQuotasCall = apiCall(
-  ApiKey.DESCRIBE_CLIENT_QUOTAS,
-  describeClientQuotasRequest,
-  describeClientQuotasResponse,
-);
-const alterQuotasCall = apiCall(
-  ApiKey.ALTER_CLIENT_QUOTAS,
-  alterClientQuotasRequest,
-  alterClientQuotasResponse,
-);
+const describeQuotasCall = apiCall(describeClientQuotasRequest, describeClientQuotasResponse);
+const alterQuotasCall = apiCall(alterClientQuotasRequest, alterClientQuotasResponse);
 /** Ways in which a part of a filter matches. */
 const MatchType = { EXACT: 0, DEFAULT: 1, ANY: 2 } as const;
 

@@ -3,7 +3,6 @@ import {
   nameOfPartition,
   type TopicPartition,
 } from "../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ElectionType as ElectionTypeCode } from "../../../common/protocol/constants.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
@@ -34,14 +33,12 @@ import { PartitionIndex } from "./requests/partition-index.ts";
 import { askController, brokerTimeoutMs, byController } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 
-const electLeadersCall = apiCall(ApiKey.ELECT_LEADERS, electLeadersRequest, electLeadersResponse);
+const electLeadersCall = apiCall(electLeadersRequest, electLeadersResponse);
 export const alterReassignmentsCall = apiCall(
-  ApiKey.ALTER_PARTITION_REASSIGNMENTS,
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
 );
 export const listReassignmentsCall = apiCall(
-  ApiKey.LIST_PARTITION_REASSIGNMENTS,
   listPartitionReassignmentsRequest,
   listPartitionReassignmentsResponse,
 );

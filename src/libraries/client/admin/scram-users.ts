@@ -1,7 +1,6 @@
 import { text, unchecked, whole } from "../options/kinds.ts";
 import { unionOf } from "../options/options.ts";
 import { pbkdf2Sync } from "node:crypto";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   alterUserScramCredentialsRequest,
@@ -23,15 +22,10 @@ import { resultOf } from "./requests/settle.ts";
 import { enumeration, type NameOf } from "./names/enumeration.ts";
 
 const describeScramCall = apiCall(
-  ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS,
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
 );
-const alterScramCall = apiCall(
-  ApiKey.ALTER_USER_SCRAM_CREDENTIALS,
-  alterUserScramCredentialsRequest,
-  alterUserScramCredentialsResponse,
-);
+const alterScramCall = apiCall(alterUserScramCredentialsRequest, alterUserScramCredentialsResponse);
 
 const mechanisms = enumeration([
   ["SCRAM-SHA-256", 1],

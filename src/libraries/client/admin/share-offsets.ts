@@ -1,5 +1,4 @@
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   alterShareGroupOffsetsRequest,
@@ -30,20 +29,11 @@ import { isTransient, resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
 
 const describeOffsetsCall = apiCall(
-  ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS,
   describeShareGroupOffsetsRequest,
   describeShareGroupOffsetsResponse,
 );
-const alterOffsetsCall = apiCall(
-  ApiKey.ALTER_SHARE_GROUP_OFFSETS,
-  alterShareGroupOffsetsRequest,
-  alterShareGroupOffsetsResponse,
-);
-const deleteOffsetsCall = apiCall(
-  ApiKey.DELETE_SHARE_GROUP_OFFSETS,
-  deleteShareGroupOffsetsRequest,
-  deleteShareGroupOffsetsResponse,
-);
+const alterOffsetsCall = apiCall(alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse);
+const deleteOffsetsCall = apiCall(deleteShareGroupOffsetsRequest, deleteShareGroupOffsetsResponse);
 /** Groups in one request, which limits the time for decoding a response. */
 const GROUPS_PER_REQUEST_MAX = 100;
 

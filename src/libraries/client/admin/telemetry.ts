@@ -1,5 +1,4 @@
 import { ZERO_UUID } from "../../../common/core/uuid.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   getTelemetrySubscriptionsRequest,
   getTelemetrySubscriptionsResponse,
@@ -10,7 +9,6 @@ import { throwOnError } from "../errors.ts";
 import { askAny } from "./requests/routes.ts";
 
 const subscriptionsCall = apiCall(
-  ApiKey.GET_TELEMETRY_SUBSCRIPTIONS,
   getTelemetrySubscriptionsRequest,
   getTelemetrySubscriptionsResponse,
 );

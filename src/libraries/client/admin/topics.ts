@@ -1,5 +1,4 @@
 import { ZERO_UUID } from "../../../common/core/uuid.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   createPartitionsRequest,
@@ -36,21 +35,9 @@ import { expectedError, resultOf, type Settle } from "./requests/settle.ts";
 import { REPLACES_SETTING } from "../../../common/core/restored-topic.ts";
 import type { ErrorContext } from "./requests/settle.ts";
 
-export const createTopicsCall = apiCall(
-  ApiKey.CREATE_TOPICS,
-  createTopicsRequest,
-  createTopicsResponse,
-);
-export const deleteTopicsCall = apiCall(
-  ApiKey.DELETE_TOPICS,
-  deleteTopicsRequest,
-  deleteTopicsResponse,
-);
-export const createPartitionsCall = apiCall(
-  ApiKey.CREATE_PARTITIONS,
-  createPartitionsRequest,
-  createPartitionsResponse,
-);
+export const createTopicsCall = apiCall(createTopicsRequest, createTopicsResponse);
+export const deleteTopicsCall = apiCall(deleteTopicsRequest, deleteTopicsResponse);
+export const createPartitionsCall = apiCall(createPartitionsRequest, createPartitionsResponse);
 
 /** Since this version the request has names or ids of topics (KIP-516). */
 const DELETE_TOPICS_STATES_VERSION = 6;

@@ -1,5 +1,4 @@
 import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from "../../../common/protocol/constants.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
@@ -44,31 +43,11 @@ import {
 import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
 
-const listTransactionsCall = apiCall(
-  ApiKey.LIST_TRANSACTIONS,
-  listTransactionsRequest,
-  listTransactionsResponse,
-);
-const describeTransactionsCall = apiCall(
-  ApiKey.DESCRIBE_TRANSACTIONS,
-  describeTransactionsRequest,
-  describeTransactionsResponse,
-);
-const describeProducersCall = apiCall(
-  ApiKey.DESCRIBE_PRODUCERS,
-  describeProducersRequest,
-  describeProducersResponse,
-);
-const writeMarkersCall = apiCall(
-  ApiKey.WRITE_TXN_MARKERS,
-  writeTxnMarkersRequest,
-  writeTxnMarkersResponse,
-);
-const initProducerIdCall = apiCall(
-  ApiKey.INIT_PRODUCER_ID,
-  initProducerIdRequest,
-  initProducerIdResponse,
-);
+const listTransactionsCall = apiCall(listTransactionsRequest, listTransactionsResponse);
+const describeTransactionsCall = apiCall(describeTransactionsRequest, describeTransactionsResponse);
+const describeProducersCall = apiCall(describeProducersRequest, describeProducersResponse);
+const writeMarkersCall = apiCall(writeTxnMarkersRequest, writeTxnMarkersResponse);
+const initProducerIdCall = apiCall(initProducerIdRequest, initProducerIdResponse);
 /** Since these versions a listing can filter by duration (KIP-994) and pattern (KIP-1152). */
 const DURATION_FILTER_VERSION = 1;
 const PATTERN_FILTER_VERSION = 2;

@@ -10,7 +10,6 @@ import {
   heartbeatRequest,
   heartbeatResponse,
 } from "../../../common/protocol/messages/heartbeat.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   metadataRequest,
   metadataResponse,
@@ -26,7 +25,7 @@ import { FakeBroker } from "../../../common/wire/fake-broker.fixture.ts";
 const STEPS = 60;
 const BROKERS = 3;
 const PARTITIONS = 4;
-const heartbeatCall = apiCall(ApiKey.HEARTBEAT, heartbeatRequest, heartbeatResponse);
+const heartbeatCall = apiCall(heartbeatRequest, heartbeatResponse);
 
 interface FakeNode {
   readonly nodeId: number;

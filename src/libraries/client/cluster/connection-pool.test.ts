@@ -21,7 +21,7 @@ import { isKafkaError, KafkaError } from "../errors.ts";
 import { ConnectionPool, SHARED_CHANNEL } from "./connection-pool.ts";
 import { Deadline } from "./deadline.ts";
 
-const heartbeatCall = apiCall(ApiKey.HEARTBEAT, heartbeatRequest, heartbeatResponse);
+const heartbeatCall = apiCall(heartbeatRequest, heartbeatResponse);
 const beat = { groupId: "g", memberId: "m", generationId: 1 };
 const patient = { timeoutMs: 30_000 };
 

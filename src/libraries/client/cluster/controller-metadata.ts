@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { EndpointType } from "../../../common/protocol/constants.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
@@ -10,11 +9,7 @@ import { apiCall } from "../../../common/wire/api-call.ts";
 import type { BrokerConnection, RequestOptions } from "../../../common/wire/connection.ts";
 import { clientError, throwOnError, type KafkaError } from "../errors.ts";
 
-const describeClusterCall = apiCall(
-  ApiKey.DESCRIBE_CLUSTER,
-  describeClusterRequest,
-  describeClusterResponse,
-);
+const describeClusterCall = apiCall(describeClusterRequest, describeClusterResponse);
 
 /** Asks a controller for the controllers, which then take the place of the brokers in the metadata (KIP-919). */
 export async function requestControllers(

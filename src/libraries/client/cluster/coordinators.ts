@@ -1,5 +1,4 @@
 import type { Clock } from "../../../common/platform/clock.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   findCoordinatorRequest,
@@ -13,11 +12,7 @@ import { Coalesced } from "./coalesced.ts";
 import type { BrokerConnection } from "../../../common/wire/connection.ts";
 import { notInMoldau } from "./missing-api.ts";
 
-const findCoordinatorCall = apiCall(
-  ApiKey.FIND_COORDINATOR,
-  findCoordinatorRequest,
-  findCoordinatorResponse,
-);
+const findCoordinatorCall = apiCall(findCoordinatorRequest, findCoordinatorResponse);
 /** Since this version one request can ask for several coordinators. */
 const LIST_VERSION = 4;
 /** The cache is emptied at most this often, because a program may use ever new groups and transactional ids. */

@@ -1,6 +1,5 @@
 import type { Timer } from "../../../common/platform/clock.ts";
 import type { Platform } from "../../../common/platform/platform.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   metadataRequest,
@@ -17,7 +16,7 @@ import { Coalesced } from "./coalesced.ts";
 import type { BrokerConnection, RequestOptions } from "../../../common/wire/connection.ts";
 import type { MetadataCache } from "./metadata-cache.ts";
 
-const metadataCall = apiCall(ApiKey.METADATA, metadataRequest, metadataResponse);
+const metadataCall = apiCall(metadataRequest, metadataResponse);
 /** Since this version null asks for all topics, and an empty list for none. */
 const NULL_IS_ALL_VERSION = 1;
 const AUTO_CREATE_VERSION = 4;

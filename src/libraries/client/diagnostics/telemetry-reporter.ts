@@ -4,7 +4,6 @@ import { moldauVersion } from "../../../common/core/version.ts";
 import type { Timer } from "../../../common/platform/clock.ts";
 import type { Platform } from "../../../common/platform/platform.ts";
 import { loadModule } from "../../../common/platform/waiting.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode, errorName } from "../../../common/protocol/error-code.ts";
 import {
   getTelemetrySubscriptionsRequest,
@@ -29,11 +28,10 @@ import { Measurer } from "./measurements.ts";
 import type { encodeMetrics } from "./otlp-metrics.ts";
 
 const subscriptionsCall = apiCall(
-  ApiKey.GET_TELEMETRY_SUBSCRIPTIONS,
   getTelemetrySubscriptionsRequest,
   getTelemetrySubscriptionsResponse,
 );
-const pushCall = apiCall(ApiKey.PUSH_TELEMETRY, pushTelemetryRequest, pushTelemetryResponse);
+const pushCall = apiCall(pushTelemetryRequest, pushTelemetryResponse);
 
 /** The interval if the broker sends none, and for brokers that do not support this. */
 const INTERVAL_DEFAULT_MS = 5 * 60 * 1000;

@@ -1,5 +1,4 @@
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   describeGroupsRequest,
   describeGroupsResponse,
@@ -22,11 +21,7 @@ import type {
   Subscription,
 } from "./membership.ts";
 
-const describeGroupsCall = apiCall(
-  ApiKey.DESCRIBE_GROUPS,
-  describeGroupsRequest,
-  describeGroupsResponse,
-);
+const describeGroupsCall = apiCall(describeGroupsRequest, describeGroupsResponse);
 /** The most changes of protocol without a successful join: one there, one back. */
 const SWITCHES_MAX = 2;
 /** States of a classic group without members. A group that does not exist is `Dead`. */

@@ -1,6 +1,5 @@
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { ZERO_UUID, type Uuid } from "../../../common/core/uuid.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   offsetCommitRequest,
@@ -22,8 +21,8 @@ import type { OffsetToCommit } from "./membership.ts";
 import { namesById, offsetsOfUnknownIds, topicIds } from "./topic-ids.ts";
 import { findOnBrokers } from "./unknown-partitions.ts";
 
-const offsetCommitCall = apiCall(ApiKey.OFFSET_COMMIT, offsetCommitRequest, offsetCommitResponse);
-const offsetFetchCall = apiCall(ApiKey.OFFSET_FETCH, offsetFetchRequest, offsetFetchResponse);
+const offsetCommitCall = apiCall(offsetCommitRequest, offsetCommitResponse);
+const offsetFetchCall = apiCall(offsetFetchRequest, offsetFetchResponse);
 /** Since this version OffsetCommit and OffsetFetch name topics by id. */
 const TOPIC_ID_VERSION = 10;
 const commitByNameCall = { ...offsetCommitCall, maxVersion: TOPIC_ID_VERSION - 1 };

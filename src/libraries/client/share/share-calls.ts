@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   shareAcknowledgeRequest,
   shareAcknowledgeResponse,
@@ -20,12 +19,8 @@ import type { ResolvedShareOptions } from "./share-options.ts";
 import type { SharePartition } from "./share-partition.ts";
 import type { ShareSessionRequest } from "./share-session.ts";
 
-export const shareFetchCall = apiCall(ApiKey.SHARE_FETCH, shareFetchRequest, shareFetchResponse);
-export const shareAcknowledgeCall = apiCall(
-  ApiKey.SHARE_ACKNOWLEDGE,
-  shareAcknowledgeRequest,
-  shareAcknowledgeResponse,
-);
+export const shareFetchCall = apiCall(shareFetchRequest, shareFetchResponse);
+export const shareAcknowledgeCall = apiCall(shareAcknowledgeRequest, shareAcknowledgeResponse);
 /** Since version 2 locks can be renewed (KIP-1222), and the number of records limited (KIP-1206). */
 export const RENEW_VERSION = 2;
 

@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,
@@ -18,11 +17,7 @@ import type { EpochGroupKind } from "../group/epoch/epoch-member.ts";
 import { JOIN_EPOCH, type EpochConfig } from "../group/epoch/epoch-state.ts";
 import type { MembershipOptions, Subscription } from "../group/membership.ts";
 
-const shareGroupHeartbeatCall = apiCall(
-  ApiKey.SHARE_GROUP_HEARTBEAT,
-  shareGroupHeartbeatRequest,
-  shareGroupHeartbeatResponse,
-);
+const shareGroupHeartbeatCall = apiCall(shareGroupHeartbeatRequest, shareGroupHeartbeatResponse);
 
 /**
  * Sends ShareGroupHeartbeat: with the topics when the member joins, after a failed heartbeat, and when they changed.

@@ -2,7 +2,6 @@ import { valueOf } from "../../client/admin/outcome.ts";
 import { brokerIds, byBroker } from "../../client/admin/requests/routes.ts";
 import { describeConfigsCall } from "../../client/admin/configs.ts";
 import { resultOf } from "../../client/admin/requests/settle.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   alterConfigsRequest,
   alterConfigsResponse,
@@ -16,7 +15,7 @@ import { asDeclared, type Call, type Result, type Run } from "./call.ts";
 import type { DescribeConfigResponse, ResourceConfigQuery } from "./types.ts";
 
 // The client's own function changes single settings. This older API replaces all settings of a resource.
-const alterConfigsCall = apiCall(ApiKey.ALTER_CONFIGS, alterConfigsRequest, alterConfigsResponse);
+const alterConfigsCall = apiCall(alterConfigsRequest, alterConfigsResponse);
 
 interface Resource {
   readonly resourceType: number;

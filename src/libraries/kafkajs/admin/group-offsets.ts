@@ -2,7 +2,6 @@ import { alterGroupOffsets } from "../../client/admin/group-offsets.ts";
 import { valueOf, valuesOf } from "../../client/admin/outcome.ts";
 import { byCoordinator, callOptions } from "../../client/admin/requests/routes.ts";
 import { resultOf } from "../../client/admin/requests/settle.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ListOffsetsTimestamp } from "../../../common/protocol/constants.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
@@ -28,7 +27,7 @@ import type { CommittedOffsets, SeekEntry } from "./types.ts";
 
 // The client's own function leaves out negative offsets, which kafkajs commits to mean the start or the end.
 // Until version 7, a request is about one group.
-const offsetFetchCall = apiCall(ApiKey.OFFSET_FETCH, offsetFetchRequest, offsetFetchResponse, 7);
+const offsetFetchCall = apiCall(offsetFetchRequest, offsetFetchResponse, 7);
 const { EARLIEST, LATEST } = ListOffsetsTimestamp;
 
 /** Reads committed offsets. As in kafkajs, `resolveOffsets` also commits the resolved offsets. */

@@ -3,7 +3,6 @@ import { valueOf } from "../../client/admin/outcome.ts";
 import { brokerIds, byCoordinator, callOptions } from "../../client/admin/requests/routes.ts";
 import { resultOf } from "../../client/admin/requests/settle.ts";
 import { KafkaError } from "../../client/errors.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   describeGroupsRequest,
@@ -23,12 +22,7 @@ import type {
 } from "./types.ts";
 
 // Until version 5, a group that does not exist has the state `Dead` and no error, as kafkajs reports it.
-const describeGroupsCall = apiCall(
-  ApiKey.DESCRIBE_GROUPS,
-  describeGroupsRequest,
-  describeGroupsResponse,
-  5,
-);
+const describeGroupsCall = apiCall(describeGroupsRequest, describeGroupsResponse, 5);
 
 export function checkGroupIds(groupIds: readonly string[]): void {
   checkArray(groupIds, "groupIds array");

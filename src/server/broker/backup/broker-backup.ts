@@ -5,7 +5,6 @@ import type { SettingsRecorder } from "../../backup/timeline/settings-recorder.t
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import type { Uuid } from "../../../common/core/uuid.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import type { RestoreReport } from "../../../common/protocol/topic-restore.ts";
 import { storageSettingsOf } from "../../storage/storage-settings.ts";
 import type { RepeatedTask } from "../../tiering/tasks/repeated-task.ts";
@@ -86,7 +85,7 @@ export class BrokerBackup {
   readonly #maker: PointMaker;
   readonly #selfCheck: SelfCheck;
   readonly #peers: BrokerPeers;
-  readonly #call = apiCall(ApiKey.WRITE_TXN_MARKERS, markersOrStepRequest, markersOrStepResponse);
+  readonly #call = apiCall(markersOrStepRequest, markersOrStepResponse);
   readonly #group: TaskGroup;
   readonly #tasks: RepeatedTask[] = [];
   #removal: RepeatedTask | undefined;

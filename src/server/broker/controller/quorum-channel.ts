@@ -4,7 +4,6 @@ import { apiError, type ApiError } from "../../controller/rules/decision.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode, errorName } from "../../../common/protocol/error-code.ts";
 import { envelopeRequest, envelopeResponse } from "../../../common/protocol/messages/envelope.ts";
 import type { PeerConnections } from "../../raft/peers/peer-connections.ts";
@@ -14,7 +13,7 @@ import { WireError } from "../../../common/wire/wire-error.ts";
 import type { ApiRanges, ControllerChannel, ForwardedContext } from "./controller-channel.ts";
 import { enclose } from "./envelope.ts";
 
-const envelope = apiCall(ApiKey.ENVELOPE, envelopeRequest, envelopeResponse);
+const envelope = apiCall(envelopeRequest, envelopeResponse);
 /** Above the versions of every API. */
 const NEWEST_VERSION = 0x7fff;
 /** How long a client's request waits for an active controller. */

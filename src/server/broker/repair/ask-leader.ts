@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import { fetchRequest, fetchResponse } from "../../../common/protocol/messages/fetch.ts";
 import {
@@ -12,12 +11,8 @@ import type { BrokerPeers } from "../peers/broker-peers.ts";
 import { lossOf } from "./loss.ts";
 import type { Supply } from "./repair-step.ts";
 
-const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
-const epochEndCall = apiCall(
-  ApiKey.OFFSET_FOR_LEADER_EPOCH,
-  offsetForLeaderEpochRequest,
-  offsetForLeaderEpochResponse,
-);
+const fetchCall = apiCall(fetchRequest, fetchResponse);
+const epochEndCall = apiCall(offsetForLeaderEpochRequest, offsetForLeaderEpochResponse);
 
 /** With these answers to a fetch a follower gets on. */
 const usual: ReadonlySet<number> = new Set([

@@ -2,7 +2,6 @@ import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { Clock, Timer } from "../../../common/platform/clock.ts";
 import type { Network } from "../../../common/platform/network.ts";
 import type { Random } from "../../../common/platform/random.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   fetchWithBasesResponse,
   type FetchWithBasesResponse,
@@ -45,7 +44,7 @@ import {
 import { EARLIEST, LATEST, LeaderOffsets } from "./leader-offsets.ts";
 import { TieredStarts, type TieredSegments } from "./tiered-start.ts";
 
-const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchWithBasesResponse);
+const fetchCall = apiCall(fetchRequest, fetchWithBasesResponse);
 /**
  * The pause after the first failure; later ones double up to `replica.fetch.backoff.ms`. A new leader often has the
  * metadata some milliseconds after its followers, and until they fetch, producers wait.

@@ -1,6 +1,5 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   epochEndsWithBasesRequest,
   epochEndsWithBasesResponse,
@@ -16,12 +15,8 @@ import type { BrokerConnection } from "../../../common/wire/connection.ts";
 import { fetchPartitionKey } from "../fetch/session.ts";
 import type { Followed } from "./followed-partitions.ts";
 
-const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
-const epochEndCall = apiCall(
-  ApiKey.OFFSET_FOR_LEADER_EPOCH,
-  epochEndsWithBasesRequest,
-  epochEndsWithBasesResponse,
-);
+const listOffsetsCall = apiCall(listOffsetsRequest, listOffsetsResponse);
+const epochEndCall = apiCall(epochEndsWithBasesRequest, epochEndsWithBasesResponse);
 
 /** Timestamps of ListOffsets. */
 export const LATEST = -1;

@@ -10,7 +10,6 @@ import { SHARE_VERSION } from "../../metadata/features.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode, errorName, isRetriable } from "../../../common/protocol/error-code.ts";
 import { produceRequest, produceResponse } from "../../../common/protocol/messages/produce.ts";
 import { buildBatch, recordBytesMax, type NewRecord } from "../../../common/records/build.ts";
@@ -57,7 +56,7 @@ export interface DeadLettersOptions {
   readonly tieredReader?: TieredReader | undefined;
 }
 
-const produceCall = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse);
+const produceCall = apiCall(produceRequest, produceResponse);
 /** The feature level of `share.version` with dead letter queues. */
 const DEAD_LETTER_LEVEL = 2;
 const ATTEMPTS_MAX = 5;

@@ -6,7 +6,6 @@ import type {
   WrittenState,
 } from "../../coordinator/share/share-coordinator.ts";
 import type { SharePartitionKey } from "../../coordinator/share/share-state-records.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   deleteShareGroupStateRequest,
@@ -44,38 +43,14 @@ import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { BrokerPeers } from "../peers/broker-peers.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
 
-const initializeCall = apiCall(
-  ApiKey.INITIALIZE_SHARE_GROUP_STATE,
-  initializeShareGroupStateRequest,
-  initializeShareGroupStateResponse,
-);
-const readCall = apiCall(
-  ApiKey.READ_SHARE_GROUP_STATE,
-  readShareGroupStateRequest,
-  readShareGroupStateResponse,
-);
-const summaryCall = apiCall(
-  ApiKey.READ_SHARE_GROUP_STATE_SUMMARY,
-  readShareGroupStateSummaryRequest,
-  readShareGroupStateSummaryResponse,
-);
-const writeCall = apiCall(
-  ApiKey.WRITE_SHARE_GROUP_STATE,
-  writeShareGroupStateRequest,
-  writeShareGroupStateResponse,
-);
-const deleteCall = apiCall(
-  ApiKey.DELETE_SHARE_GROUP_STATE,
-  deleteShareGroupStateRequest,
-  deleteShareGroupStateResponse,
-);
+const initializeCall = apiCall(initializeShareGroupStateRequest, initializeShareGroupStateResponse);
+const readCall = apiCall(readShareGroupStateRequest, readShareGroupStateResponse);
+const summaryCall = apiCall(readShareGroupStateSummaryRequest, readShareGroupStateSummaryResponse);
+const writeCall = apiCall(writeShareGroupStateRequest, writeShareGroupStateResponse);
+const deleteCall = apiCall(deleteShareGroupStateRequest, deleteShareGroupStateResponse);
 
-const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
-const epochEndCall = apiCall(
-  ApiKey.OFFSET_FOR_LEADER_EPOCH,
-  offsetForLeaderEpochRequest,
-  offsetForLeaderEpochResponse,
-);
+const listOffsetsCall = apiCall(listOffsetsRequest, listOffsetsResponse);
+const epochEndCall = apiCall(offsetForLeaderEpochRequest, offsetForLeaderEpochResponse);
 
 /** Timestamp of ListOffsets. */
 const LATEST = -1;

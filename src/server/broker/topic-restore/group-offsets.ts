@@ -2,7 +2,6 @@ import { metadataIn } from "../../../common/records/done-note.ts";
 import { isShareGroup, type SavedOffset } from "../../backup/topic-restore/saved-offsets.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode, errorName } from "../../../common/protocol/error-code.ts";
 import {
   offsetCommitRequest,
@@ -23,15 +22,11 @@ import {
 } from "../../../common/protocol/messages/alter-share-group-offsets.ts";
 import { DeliveryState } from "../share/share-records.ts";
 
-const commitCall = apiCall(ApiKey.OFFSET_COMMIT, offsetCommitRequest, offsetCommitResponse);
+const commitCall = apiCall(offsetCommitRequest, offsetCommitResponse);
 /** From version 10 on topics are named by their ids. */
 const OWN_CLIENT = { apiVersion: 10, clientId: "topic-restore", clientHost: "" };
 
-const alterCall = apiCall(
-  ApiKey.ALTER_SHARE_GROUP_OFFSETS,
-  alterShareGroupOffsetsRequest,
-  alterShareGroupOffsetsResponse,
-);
+const alterCall = apiCall(alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse);
 
 /** Sets offsets as an admin client does. A group with members accepts that only while the topic is being restored. */
 export function commitSavedOffsets(

@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { endTxnRequest, endTxnResponse } from "../../../common/protocol/messages/end-txn.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import { EXCLUSIVE_CONNECTIONS_MAX, ExclusivePeers } from "./exclusive-peers.ts";
 import { PeerBrokers } from "./peer-brokers.fixture.ts";
 
-const call = apiCall(ApiKey.END_TXN, endTxnRequest, endTxnResponse);
+const call = apiCall(endTxnRequest, endTxnResponse);
 
 /** Broker 0 answers a request as its transactional id says. */
 async function start() {

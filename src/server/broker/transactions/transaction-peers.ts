@@ -5,7 +5,6 @@ import type { TransactionPartition } from "../../coordinator/transaction/transac
 import { partitionOfKey } from "../../coordinator/runtime/partition-of-key.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 import { yieldToEventLoop } from "../../../common/platform/waiting.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   addPartitionsToTxnRequest,
@@ -24,15 +23,11 @@ import type { BrokerPeers } from "../peers/broker-peers.ts";
 import type { ExclusivePeers } from "./exclusive-peers.ts";
 
 const addPartitionsCall = {
-  ...apiCall(ApiKey.ADD_PARTITIONS_TO_TXN, addPartitionsToTxnRequest, addPartitionsToTxnResponse),
+  ...apiCall(addPartitionsToTxnRequest, addPartitionsToTxnResponse),
   // Earlier versions are for clients.
   minVersion: 4,
 };
-const writeMarkersCall = apiCall(
-  ApiKey.WRITE_TXN_MARKERS,
-  writeTxnMarkersRequest,
-  writeTxnMarkersResponse,
-);
+const writeMarkersCall = apiCall(writeTxnMarkersRequest, writeTxnMarkersResponse);
 
 /** The end of the client id of {@link TransactionPeersOptions.exclusiveJoins}. */
 export const JOINER_PURPOSE = "txn-joiner";

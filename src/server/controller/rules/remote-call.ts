@@ -1,5 +1,4 @@
-import { assert } from "../../../common/core/assert.ts";
-import { apiOf, type Api } from "../../../common/protocol/apis.ts";
+import type { Api } from "../../../common/protocol/apis.ts";
 import {
   decodeRequestBody,
   decodeResponse,
@@ -8,7 +7,7 @@ import {
   type RequestOptions,
 } from "../../../common/protocol/framing.ts";
 import type { Reader } from "../../../common/protocol/reader.ts";
-import type { Fields, InputOf, Message } from "../../../common/protocol/schema.ts";
+import type { AnyMessage, Fields, InputOf, Message } from "../../../common/protocol/schema.ts";
 import type { PeerConnections } from "../../raft/peers/peer-connections.ts";
 import type { BrokerAddress } from "../../../common/wire/address.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
@@ -16,6 +15,8 @@ import { apiCall } from "../../../common/wire/api-call.ts";
 /** How the request of an API reaches a controller in another process. */
 export interface RemoteCall<Request, Response> {
   readonly api: Api;
+  readonly request: AnyMessage;
+  readonly response: AnyMessage;
   /** Sends the request itself, in the newest version that both sides have. */
   send(connections: PeerConnections, to: BrokerAddress, request: Request): Promise<Response>;
   /** A whole request with its size and header, for an Envelope. */
@@ -33,11 +34,11 @@ export function remoteCall<Req extends Fields, Res extends Fields>(
   request: Message<Req>,
   response: Message<Res>,
 ) {
-  const api = apiOf(request.traits.apiKey ?? -1);
-  assert(api !== undefined, "a call must be for a known API", { name: request.name });
-  const call = apiCall(api.key, request, response);
+  const call = apiCall(request, response);
   return {
-    api,
+    api: call.api,
+    request,
+    response,
     send: (connections: PeerConnections, to: BrokerAddress, body: InputOf<Message<Req>>) =>
       connections.request(to, call, body),
     encode: (body: InputOf<Message<Req>>, apiVersion: number, options: RequestOptions) =>

@@ -153,7 +153,7 @@ for (const [what, then, ends] of [
 
 // ---- the connections
 
-const apiVersions = apiCall(ApiKey.API_VERSIONS, apiVersionsRequest, apiVersionsResponse);
+const apiVersions = apiCall(apiVersionsRequest, apiVersionsResponse);
 const address = endpointsOf(2)[0]!;
 const NOT_NOW = { code: "CONNECTION_FAILED", message: "not connecting to controller-2:9093 now" };
 

@@ -1,5 +1,4 @@
 import { messageOf } from "../../../common/core/errors.ts";
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   beginQuorumEpochRequest,
@@ -44,24 +43,12 @@ import {
 import { VoterRequests } from "../voters/voter-requests.ts";
 import type { VoterEndpoint } from "../voters/voter-set.ts";
 
-const vote = apiCall(ApiKey.VOTE, voteRequest, voteResponse);
-const beginQuorumEpoch = apiCall(
-  ApiKey.BEGIN_QUORUM_EPOCH,
-  beginQuorumEpochRequest,
-  beginQuorumEpochResponse,
-);
-const endQuorumEpoch = apiCall(
-  ApiKey.END_QUORUM_EPOCH,
-  endQuorumEpochRequest,
-  endQuorumEpochResponse,
-);
-const fetch = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
-const fetchSnapshot = apiCall(ApiKey.FETCH_SNAPSHOT, fetchSnapshotRequest, fetchSnapshotResponse);
-const describeQuorum = apiCall(
-  ApiKey.DESCRIBE_QUORUM,
-  describeQuorumRequest,
-  describeQuorumResponse,
-);
+const vote = apiCall(voteRequest, voteResponse);
+const beginQuorumEpoch = apiCall(beginQuorumEpochRequest, beginQuorumEpochResponse);
+const endQuorumEpoch = apiCall(endQuorumEpochRequest, endQuorumEpochResponse);
+const fetch = apiCall(fetchRequest, fetchResponse);
+const fetchSnapshot = apiCall(fetchSnapshotRequest, fetchSnapshotResponse);
+const describeQuorum = apiCall(describeQuorumRequest, describeQuorumResponse);
 
 export type Destination = Pick<OutboundRequest, "to" | "endpoints">;
 

@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../common/protocol/apis.ts";
 import {
   addRaftVoterRequest,
   addRaftVoterResponse,
@@ -23,18 +22,10 @@ import type { PeerConnections } from "../peers/peer-connections.ts";
 import type { KraftVersionRange, VoterAddress } from "./voter-changes.ts";
 import type { ReplicaKey, Voter, VoterEndpoint } from "./voter-set.ts";
 
-const apiVersions = apiCall(ApiKey.API_VERSIONS, apiVersionsRequest, apiVersionsResponse);
-const addRaftVoter = apiCall(ApiKey.ADD_RAFT_VOTER, addRaftVoterRequest, addRaftVoterResponse);
-const removeRaftVoter = apiCall(
-  ApiKey.REMOVE_RAFT_VOTER,
-  removeRaftVoterRequest,
-  removeRaftVoterResponse,
-);
-const updateRaftVoter = apiCall(
-  ApiKey.UPDATE_RAFT_VOTER,
-  updateRaftVoterRequest,
-  updateRaftVoterResponse,
-);
+const apiVersions = apiCall(apiVersionsRequest, apiVersionsResponse);
+const addRaftVoter = apiCall(addRaftVoterRequest, addRaftVoterResponse);
+const removeRaftVoter = apiCall(removeRaftVoterRequest, removeRaftVoterResponse);
+const updateRaftVoter = apiCall(updateRaftVoterRequest, updateRaftVoterResponse);
 
 const KRAFT_VERSION = "kraft.version";
 const SOFTWARE = { clientSoftwareName: "moldau", clientSoftwareVersion: "0" };

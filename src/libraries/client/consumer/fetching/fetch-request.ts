@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { fetchWithAdviceResponse } from "../../../../common/protocol/damage-advice.ts";
 import {
   fetchRequest,
@@ -9,10 +8,9 @@ import type { SessionPartition, SessionRequest } from "./fetch-session.ts";
 
 /** Since this version topics are named by id. */
 export const FETCH_BY_ID_VERSION = 13;
-export const fetchByIdCall = apiCall(ApiKey.FETCH, fetchRequest, fetchWithAdviceResponse);
+export const fetchByIdCall = apiCall(fetchRequest, fetchWithAdviceResponse);
 /** For brokers and topics without ids. */
 export const fetchByNameCall = apiCall(
-  ApiKey.FETCH,
   fetchRequest,
   fetchWithAdviceResponse,
   FETCH_BY_ID_VERSION - 1,

@@ -1,5 +1,4 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import {
   offsetForLeaderEpochRequest,
@@ -12,7 +11,6 @@ import type { KafkaError } from "../../errors.ts";
 import { lookupError } from "./lookup-error.ts";
 
 export const offsetForLeaderEpochCall = apiCall(
-  ApiKey.OFFSET_FOR_LEADER_EPOCH,
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
 );

@@ -1,5 +1,4 @@
 import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import {
   listOffsetsRequest,
@@ -15,7 +14,7 @@ import { flag } from "../../options/kinds.ts";
 import { declareOptions } from "../../options/options.ts";
 import { lookupError } from "./lookup-error.ts";
 
-const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
+const listOffsetsCall = apiCall(listOffsetsRequest, listOffsetsResponse);
 const CONSUMER_REPLICA_ID = -1;
 
 /** Special timestamps of ListOffsets. */

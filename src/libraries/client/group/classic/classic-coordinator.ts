@@ -1,5 +1,4 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import type { Fields, InputOf, Message, ValueOf } from "../../../../common/protocol/schema.ts";
 import {
   describeGroupsRequest,
@@ -32,15 +31,11 @@ import type { GroupMetadata } from "../membership.ts";
 import type { EncodedAssignment } from "./lead.ts";
 import { CONSUMER_PROTOCOL_TYPE, decodeAssignment } from "./member-bytes.ts";
 
-const joinGroupCall = apiCall(ApiKey.JOIN_GROUP, joinGroupRequest, joinGroupResponse);
-const syncGroupCall = apiCall(ApiKey.SYNC_GROUP, syncGroupRequest, syncGroupResponse);
-const heartbeatCall = apiCall(ApiKey.HEARTBEAT, heartbeatRequest, heartbeatResponse);
-const describeGroupsCall = apiCall(
-  ApiKey.DESCRIBE_GROUPS,
-  describeGroupsRequest,
-  describeGroupsResponse,
-);
-const leaveGroupCall = apiCall(ApiKey.LEAVE_GROUP, leaveGroupRequest, leaveGroupResponse);
+const joinGroupCall = apiCall(joinGroupRequest, joinGroupResponse);
+const syncGroupCall = apiCall(syncGroupRequest, syncGroupResponse);
+const heartbeatCall = apiCall(heartbeatRequest, heartbeatResponse);
+const describeGroupsCall = apiCall(describeGroupsRequest, describeGroupsResponse);
+const leaveGroupCall = apiCall(leaveGroupRequest, leaveGroupResponse);
 
 /** Since these versions members can be static (KIP-345). */
 const JOIN_STATIC_VERSION = 5;

@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
@@ -23,11 +22,7 @@ import type { TopicIdPartitions } from "./topic-names.ts";
 /** Since version 1 members choose their ids (KIP-1082), and may subscribe to a pattern. */
 const HEARTBEAT_VERSION_MIN = 1;
 export const consumerGroupHeartbeatCall = {
-  ...apiCall(
-    ApiKey.CONSUMER_GROUP_HEARTBEAT,
-    consumerGroupHeartbeatRequest,
-    consumerGroupHeartbeatResponse,
-  ),
+  ...apiCall(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse),
   minVersion: HEARTBEAT_VERSION_MIN,
 };
 

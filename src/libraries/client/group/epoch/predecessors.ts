@@ -1,6 +1,5 @@
 import { messageOf } from "../../../../common/core/errors.ts";
 import { randomUuid } from "../../../../common/platform/random.ts";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import {
   consumerGroupDescribeRequest,
@@ -22,11 +21,7 @@ const JOIN_WAIT_MS = 1_000;
 /** A later removal would gain little over the end of the session. */
 const REMOVAL_MS = 30_000;
 
-const describeCall = apiCall(
-  ApiKey.CONSUMER_GROUP_DESCRIBE,
-  consumerGroupDescribeRequest,
-  consumerGroupDescribeResponse,
-);
+const describeCall = apiCall(consumerGroupDescribeRequest, consumerGroupDescribeResponse);
 
 type Member = ConsumerGroupDescribeResponse["groups"][number]["members"][number];
 

@@ -1,7 +1,6 @@
 import { messageOf } from "../../../../common/core/errors.ts";
 import type { Uuid } from "../../../../common/core/uuid.ts";
 import type { Timer } from "../../../../common/platform/clock.ts";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import {
   metadataRequest,
@@ -13,7 +12,7 @@ import type { Cluster } from "../../cluster/cluster.ts";
 /** Since version 12 topics can be asked for by id alone. */
 const METADATA_BY_ID_VERSION = 12;
 const metadataByIdCall = {
-  ...apiCall(ApiKey.METADATA, metadataRequest, metadataResponse),
+  ...apiCall(metadataRequest, metadataResponse),
   minVersion: METADATA_BY_ID_VERSION,
 };
 /** Until metadata is requested again for topics that the broker did not know. */

@@ -1,5 +1,4 @@
 import type { Clock, Timer } from "../../../../common/platform/clock.ts";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import {
   initProducerIdRequest,
@@ -20,11 +19,7 @@ export interface ProducerIdentity {
 /** The last usable epoch of a producer id. */
 export const PRODUCER_EPOCH_MAX = 0x7fff - 1;
 
-export const initProducerIdCall = apiCall(
-  ApiKey.INIT_PRODUCER_ID,
-  initProducerIdRequest,
-  initProducerIdResponse,
-);
+export const initProducerIdCall = apiCall(initProducerIdRequest, initProducerIdResponse);
 /** Brokers ignore the timeout without a transactional id. */
 const NO_TRANSACTION_TIMEOUT_MS = 0x7fff_ffff;
 

@@ -1,5 +1,4 @@
 import { ZERO_UUID } from "../../../../common/core/uuid.ts";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import {
   produceRequest,
   produceResponse,
@@ -12,11 +11,11 @@ import type { BrokerConnection } from "../../../../common/wire/connection.ts";
 import type { QueuedBatch } from "../batches/producer-topic.ts";
 
 /** Topics by id (KIP-516): if a topic was deleted and created again, it does not get records for the old one. */
-const byId = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse);
+const byId = apiCall(produceRequest, produceResponse);
 /** Topics by name. Since version 12 writing to a partition adds it to the transaction (KIP-890). */
-const byName = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 12);
+const byName = apiCall(produceRequest, produceResponse, 12);
 /** The last version before that. */
-export const beforeImplicit = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 11);
+export const beforeImplicit = apiCall(produceRequest, produceResponse, 11);
 const TOPIC_ID_VERSION = 13;
 /** For so few batches, searching the response costs less than indexing it. */
 const SEARCHED_BATCHES_MAX = 16;

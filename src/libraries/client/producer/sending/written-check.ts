@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import {
   describeProducersRequest,
@@ -10,11 +9,7 @@ import { brokerError, KafkaError, throwOnError } from "../../errors.ts";
 import { ProduceRequest, type ProduceParameters } from "./produce-request.ts";
 import type { QueuedBatch } from "../batches/producer-topic.ts";
 
-const describeProducersCall = apiCall(
-  ApiKey.DESCRIBE_PRODUCERS,
-  describeProducersRequest,
-  describeProducersResponse,
-);
+const describeProducersCall = apiCall(describeProducersRequest, describeProducersResponse);
 /** Sequences wrap around to 0 after the greatest int32. */
 const SEQUENCES = 2 ** 31;
 

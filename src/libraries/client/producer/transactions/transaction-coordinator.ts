@@ -1,6 +1,5 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { ZERO_UUID } from "../../../../common/core/uuid.ts";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import {
   addOffsetsToTxnRequest,
@@ -27,24 +26,11 @@ import { findOnBrokers } from "../../group/unknown-partitions.ts";
 import { initProducerIdCall, type ProducerIdentity } from "../batches/identity.ts";
 
 /** Version 4 is for brokers: it has several transactions. */
-const addPartitionsCall = apiCall(
-  ApiKey.ADD_PARTITIONS_TO_TXN,
-  addPartitionsToTxnRequest,
-  addPartitionsToTxnResponse,
-  3,
-);
-const addOffsetsCall = apiCall(
-  ApiKey.ADD_OFFSETS_TO_TXN,
-  addOffsetsToTxnRequest,
-  addOffsetsToTxnResponse,
-);
+const addPartitionsCall = apiCall(addPartitionsToTxnRequest, addPartitionsToTxnResponse, 3);
+const addOffsetsCall = apiCall(addOffsetsToTxnRequest, addOffsetsToTxnResponse);
 /** Since this version TxnOffsetCommit names topics by id. */
 const TOPIC_ID_VERSION = 6;
-const commitByIdCall = apiCall(
-  ApiKey.TXN_OFFSET_COMMIT,
-  txnOffsetCommitRequest,
-  txnOffsetCommitResponse,
-);
+const commitByIdCall = apiCall(txnOffsetCommitRequest, txnOffsetCommitResponse);
 /** Version 5 adds the group to the transaction by itself (KIP-890). */
 const commitByNameCall = { ...commitByIdCall, maxVersion: 5 };
 const commitAddedOffsetsCall = { ...commitByIdCall, maxVersion: 4 };
@@ -54,8 +40,8 @@ const generationCodes: ReadonlySet<number> = new Set<number>([
   ErrorCode.STALE_MEMBER_EPOCH,
 ]);
 /** Version 5 returns the identity of the next transaction (KIP-890). */
-const endCall = apiCall(ApiKey.END_TXN, endTxnRequest, endTxnResponse);
-const endSameEpochCall = apiCall(ApiKey.END_TXN, endTxnRequest, endTxnResponse, 4);
+const endCall = apiCall(endTxnRequest, endTxnResponse);
+const endSameEpochCall = apiCall(endTxnRequest, endTxnResponse, 4);
 /** Since this version a producer sends its old identity, and learns whether another one has fenced it (KIP-360). */
 const BUMP_VERSION = 3;
 

@@ -1,6 +1,5 @@
 import { listOffsets, OffsetSpec } from "../../../client/consumer/positions/list-offsets.ts";
 import { throwOnError } from "../../../client/errors.ts";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,
@@ -19,12 +18,7 @@ import { readPosition } from "../arguments.ts";
 import { fetchAt, produceAt, type FetchQuery, type Production } from "./broker-records.ts";
 
 // Until version 9, a request names its topics.
-const offsetCommitCall = apiCall(
-  ApiKey.OFFSET_COMMIT,
-  offsetCommitRequest,
-  offsetCommitResponse,
-  9,
-);
+const offsetCommitCall = apiCall(offsetCommitRequest, offsetCommitResponse, 9);
 
 interface OffsetsQuery {
   readonly isolationLevel?: number;

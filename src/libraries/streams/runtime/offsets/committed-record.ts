@@ -2,7 +2,6 @@
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { lookupError } from "../../../client/consumer/positions/lookup-error.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import {
   fetchRequest,
@@ -13,7 +12,7 @@ import { batchesIn, type RecordBatchView } from "../../../../common/records/reco
 import { apiCall } from "../../../../common/wire/api-call.ts";
 import { fingerprintOf } from "./last-batches.ts";
 
-const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
+const fetchCall = apiCall(fetchRequest, fetchResponse);
 const READ_COMMITTED = 1;
 /** A throttled fetch must not delay the requests of other tasks. */
 const CHANNEL = "committed-records";

@@ -1,4 +1,3 @@
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import {
   fetchRequest,
@@ -20,8 +19,8 @@ import type { ReplicaManager } from "../../partition/replica-manager.ts";
 import type { BrokerPeers } from "../../peers/broker-peers.ts";
 import type { MetadataPartition } from "./metadata-partition.ts";
 
-const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
-const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
+const fetchCall = apiCall(fetchRequest, fetchResponse);
+const listOffsetsCall = apiCall(listOffsetsRequest, listOffsetsResponse);
 const CONSUMER_REPLICA_ID = -1;
 const LATEST_TIMESTAMP = -1;
 const EARLIEST_TIMESTAMP = -2;

@@ -1,6 +1,5 @@
 import { Semaphore } from "../../../../common/core/semaphore.ts";
 import type { Clock } from "../../../../common/platform/clock.ts";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { produceRequest, produceResponse } from "../../../../common/protocol/messages/produce.ts";
 import { buildBatch } from "../../../../common/records/build.ts";
@@ -18,7 +17,7 @@ import { ACKS_ALL } from "../../partition/waiting-appends.ts";
 import type { BrokerPeers } from "../../peers/broker-peers.ts";
 import type { MetadataPartition } from "./metadata-partition.ts";
 
-const produceCall = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse);
+const produceCall = apiCall(produceRequest, produceResponse);
 const PRODUCE_MS_MAX = 5000;
 const RETRY_MS = 200;
 /** Errors for which retrying the same batch cannot help. */

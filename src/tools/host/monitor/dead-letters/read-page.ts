@@ -2,7 +2,6 @@
 import { LETTERS_REQUEST_MS_MAX, type Broker } from "../../../../server/broker/broker.ts";
 import type { Partition } from "../../../../server/broker/partition/partition.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { fetchRequest, fetchResponse } from "../../../../common/protocol/messages/fetch.ts";
 import {
@@ -12,8 +11,8 @@ import {
 import { apiCall } from "../../../../common/wire/api-call.ts";
 import type { LogPlace, StoredPage } from "./letter-page.ts";
 
-const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
-const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
+const fetchCall = apiCall(fetchRequest, fetchResponse);
+const listOffsetsCall = apiCall(listOffsetsRequest, listOffsetsResponse);
 const CONSUMER_REPLICA_ID = -1;
 const EARLIEST_TIMESTAMP = -2;
 const READ_COMMITTED = 1;

@@ -3,7 +3,6 @@ import {
   topicPartitionName,
   type TopicPartition,
 } from "../../../../common/core/topic-partition.ts";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import type { CountedLog } from "../../../../common/core/counts/record-counts.ts";
 import { ListOffsetsTimestamp, ReplicaId } from "../../../../common/protocol/constants.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
@@ -14,7 +13,7 @@ import {
 import { apiCall } from "../../../../common/wire/api-call.ts";
 import { WireError } from "../../../../common/wire/wire-error.ts";
 
-const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
+const listOffsetsCall = apiCall(listOffsetsRequest, listOffsetsResponse);
 /** Partitions in one request, so that it is a short step for both brokers. */
 const REQUEST_PARTITIONS_MAX = 2000;
 
