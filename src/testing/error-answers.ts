@@ -121,12 +121,13 @@ interface ErrorAnswer {
   answer(request: unknown, errorCode: ErrorCode, version: number): object | "close";
 }
 
+/** An entry of the table, with the key of the request's API. */
 function errorAnswer<Q extends AnyMessage, R extends AnyMessage>(
-  _request: Q,
+  { traits }: Q,
   _response: R,
   answer: (request: ValueOf<Q>, errorCode: ErrorCode, version: number) => InputOf<R> | "close",
-): ErrorAnswer {
-  return { answer };
+): [number | undefined, ErrorAnswer] {
+  return [traits.apiKey, { answer }];
 }
 
 const NO_OFFSET = -1;
@@ -142,325 +143,231 @@ const sessionErrors: readonly ErrorCode[] = [
   ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR,
 ];
 
-const byApi: ReadonlyMap<number, ErrorAnswer> = new Map([
-  [
-    ApiKey.ELECT_LEADERS,
-    errorAnswer(
-      electLeadersRequest,
-      electLeadersResponse,
-      ({ topicPartitions }, errorCode, version) => ({
-        ...(version === 0 ? {} : { errorCode }),
-        replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => ({
-          topic,
-          partitionResult: partitions.map((partitionId) => ({ partitionId, errorCode })),
-        })),
-      }),
-    ),
-  ],
-  [
-    ApiKey.PRODUCE,
-    errorAnswer(produceRequest, produceResponse, ({ acks, topicData }, errorCode) => {
-      // With acks=0 there is no response: an error closes the connection.
-      if (acks === NO_ACKS) return "close";
-      return {
-        responses: topicData.map(({ name, topicId, partitionData }) => ({
-          name,
-          topicId,
-          partitionResponses: partitionData.map(({ index }) => ({
-            index,
-            errorCode,
-            baseOffset: NO_OFFSET,
-          })),
-        })),
-      };
-    }),
-  ],
-  [
-    ApiKey.FETCH,
-    errorAnswer(fetchRequest, fetchResponse, ({ topics }, errorCode) => {
-      if (sessionErrors.includes(errorCode)) return { errorCode };
-      return {
-        responses: topics.map(({ topic, topicId, partitions }) => ({
-          topic,
-          topicId,
-          partitions: partitions.map(({ partition }) => ({
-            partitionIndex: partition,
-            errorCode,
-            highWatermark: NO_OFFSET,
-            records: null,
-          })),
-        })),
-      };
-    }),
-  ],
-  [
-    ApiKey.LIST_OFFSETS,
-    errorAnswer(listOffsetsRequest, listOffsetsResponse, ({ topics }, errorCode) => ({
-      topics: topics.map(({ name, partitions }) => ({
-        name,
-        partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+const byApi: ReadonlyMap<number | undefined, ErrorAnswer> = new Map([
+  errorAnswer(
+    electLeadersRequest,
+    electLeadersResponse,
+    ({ topicPartitions }, errorCode, version) => ({
+      ...(version === 0 ? {} : { errorCode }),
+      replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => ({
+        topic,
+        partitionResult: partitions.map((partitionId) => ({ partitionId, errorCode })),
       })),
-    })),
-  ],
-  [
-    ApiKey.OFFSET_FOR_LEADER_EPOCH,
-    errorAnswer(
-      offsetForLeaderEpochRequest,
-      offsetForLeaderEpochResponse,
-      ({ topics }, errorCode) => ({
-        topics: topics.map(({ topic, partitions }) => ({
-          topic,
-          partitions: partitions.map(({ partition }) => ({ partition, errorCode })),
-        })),
-      }),
-    ),
-  ],
-  [
-    ApiKey.OFFSET_COMMIT,
-    errorAnswer(offsetCommitRequest, offsetCommitResponse, ({ topics }, errorCode) => ({
-      topics: topics.map(({ name, topicId, partitions }) => ({
+    }),
+  ),
+  errorAnswer(produceRequest, produceResponse, ({ acks, topicData }, errorCode) => {
+    // With acks=0 there is no response: an error closes the connection.
+    if (acks === NO_ACKS) return "close";
+    return {
+      responses: topicData.map(({ name, topicId, partitionData }) => ({
         name,
         topicId,
-        partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
-      })),
-    })),
-  ],
-  [
-    ApiKey.TXN_OFFSET_COMMIT,
-    errorAnswer(txnOffsetCommitRequest, txnOffsetCommitResponse, ({ topics }, errorCode) => ({
-      topics: topics.map(({ name, partitions }) => ({
-        name,
-        partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
-      })),
-    })),
-  ],
-  [
-    ApiKey.OFFSET_FETCH,
-    errorAnswer(offsetFetchRequest, offsetFetchResponse, ({ groups }, errorCode, version) =>
-      version < OFFSET_FETCH_GROUPS_VERSION
-        ? { errorCode }
-        : { groups: groups.map(({ groupId }) => ({ groupId, errorCode })) },
-    ),
-  ],
-  [
-    ApiKey.ADD_PARTITIONS_TO_TXN,
-    errorAnswer(addPartitionsToTxnRequest, addPartitionsToTxnResponse, (request, errorCode) => ({
-      errorCode,
-      resultsByTopicV3AndBelow: request.v3AndBelowTopics.map(({ name, partitions }) => ({
-        name,
-        resultsByPartition: partitions.map((partitionIndex) => ({
-          partitionIndex,
-          partitionErrorCode: errorCode,
-        })),
-      })),
-    })),
-  ],
-  [
-    ApiKey.FIND_COORDINATOR,
-    errorAnswer(
-      findCoordinatorRequest,
-      findCoordinatorResponse,
-      ({ coordinatorKeys }, errorCode, version) => {
-        const none = { nodeId: -1, port: -1, errorCode };
-        return version < FIND_COORDINATOR_LIST_VERSION
-          ? none
-          : { coordinators: coordinatorKeys.map((key) => ({ key, ...none })) };
-      },
-    ),
-  ],
-  [
-    ApiKey.LEAVE_GROUP,
-    errorAnswer(leaveGroupRequest, leaveGroupResponse, ({ members }, errorCode) => ({
-      errorCode,
-      members: members.map(({ memberId, groupInstanceId }) => ({
-        memberId,
-        groupInstanceId,
-        errorCode,
-      })),
-    })),
-  ],
-  [
-    ApiKey.DESCRIBE_GROUPS,
-    errorAnswer(describeGroupsRequest, describeGroupsResponse, ({ groups }, errorCode) => ({
-      groups: groups.map((groupId) => ({ groupId, errorCode })),
-    })),
-  ],
-  [
-    ApiKey.SHARE_GROUP_DESCRIBE,
-    errorAnswer(
-      shareGroupDescribeRequest,
-      shareGroupDescribeResponse,
-      ({ groupIds }, errorCode) => ({
-        groups: groupIds.map((groupId) => undescribedShareGroup(groupId, errorCode)),
-      }),
-    ),
-  ],
-  [
-    ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS,
-    errorAnswer(
-      describeShareGroupOffsetsRequest,
-      describeShareGroupOffsetsResponse,
-      ({ groups }, errorCode) => ({
-        groups: groups.map(({ groupId }) => ({ groupId, topics: [], errorCode })),
-      }),
-    ),
-  ],
-  [
-    ApiKey.ALTER_REPLICA_LOG_DIRS,
-    errorAnswer(alterReplicaLogDirsRequest, alterReplicaLogDirsResponse, ({ dirs }, errorCode) => ({
-      results: dirs.flatMap(({ topics }) =>
-        topics.map(({ name, partitions }) => ({
-          topicName: name,
-          partitions: partitions.map((partitionIndex) => ({ partitionIndex, errorCode })),
-        })),
-      ),
-    })),
-  ],
-  [
-    ApiKey.STREAMS_GROUP_DESCRIBE,
-    errorAnswer(
-      streamsGroupDescribeRequest,
-      streamsGroupDescribeResponse,
-      ({ groupIds }, errorCode) => ({
-        groups: groupIds.map((groupId) => undescribedStreamsGroup(groupId, errorCode)),
-      }),
-    ),
-  ],
-  [
-    ApiKey.ALTER_CLIENT_QUOTAS,
-    errorAnswer(alterClientQuotasRequest, alterClientQuotasResponse, ({ entries }, errorCode) => ({
-      entries: entries.map(({ entity }) => ({ errorCode, errorMessage: null, entity })),
-    })),
-  ],
-  [
-    ApiKey.ALTER_USER_SCRAM_CREDENTIALS,
-    errorAnswer(
-      alterUserScramCredentialsRequest,
-      alterUserScramCredentialsResponse,
-      ({ deletions, upsertions }, errorCode) => ({
-        results: [...new Set([...deletions, ...upsertions].map(({ name }) => name))].map((user) => {
-          return { user, errorCode, errorMessage: null };
-        }),
-      }),
-    ),
-  ],
-  [
-    ApiKey.CONSUMER_GROUP_DESCRIBE,
-    errorAnswer(
-      consumerGroupDescribeRequest,
-      consumerGroupDescribeResponse,
-      ({ groupIds }, errorCode) => ({
-        groups: groupIds.map((groupId) => ({
+        partitionResponses: partitionData.map(({ index }) => ({
+          index,
           errorCode,
-          groupId,
-          groupState: "",
-          groupEpoch: 0,
-          assignmentEpoch: 0,
-          assignorName: "",
-          members: [],
+          baseOffset: NO_OFFSET,
         })),
-      }),
-    ),
-  ],
-  [
-    ApiKey.DELETE_GROUPS,
-    errorAnswer(deleteGroupsRequest, deleteGroupsResponse, ({ groupsNames }, errorCode) => ({
-      results: groupsNames.map((groupId) => ({ groupId, errorCode })),
-    })),
-  ],
-  [
-    ApiKey.CREATE_TOPICS,
-    errorAnswer(createTopicsRequest, createTopicsResponse, ({ topics }, errorCode) => ({
-      topics: topics.map(({ name }) => ({ name, errorCode, errorMessage: null })),
-    })),
-  ],
-  [
-    ApiKey.DELETE_TOPICS,
-    errorAnswer(deleteTopicsRequest, deleteTopicsResponse, (request, errorCode) => ({
-      responses: [
-        ...request.topicNames.map((name) => ({ name, errorCode })),
-        ...request.topics.map(({ name, topicId }) => ({ name, topicId, errorCode })),
-      ],
-    })),
-  ],
-  [
-    ApiKey.CREATE_PARTITIONS,
-    errorAnswer(createPartitionsRequest, createPartitionsResponse, ({ topics }, errorCode) => ({
-      results: topics.map(({ name }) => ({ name, errorCode })),
-    })),
-  ],
-  [
-    ApiKey.DELETE_RECORDS,
-    errorAnswer(deleteRecordsRequest, deleteRecordsResponse, ({ topics }, errorCode) => ({
-      topics: topics.map(({ name, partitions }) => ({
-        name,
-        partitions: partitions.map(({ partitionIndex }) => ({
-          partitionIndex,
+      })),
+    };
+  }),
+  errorAnswer(fetchRequest, fetchResponse, ({ topics }, errorCode) => {
+    if (sessionErrors.includes(errorCode)) return { errorCode };
+    return {
+      responses: topics.map(({ topic, topicId, partitions }) => ({
+        topic,
+        topicId,
+        partitions: partitions.map(({ partition }) => ({
+          partitionIndex: partition,
           errorCode,
-          lowWatermark: NO_OFFSET,
+          highWatermark: NO_OFFSET,
+          records: null,
         })),
       })),
+    };
+  }),
+  errorAnswer(listOffsetsRequest, listOffsetsResponse, ({ topics }, errorCode) => ({
+    topics: topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
     })),
-  ],
-  [
-    ApiKey.DESCRIBE_CONFIGS,
-    errorAnswer(describeConfigsRequest, describeConfigsResponse, ({ resources }, errorCode) => ({
-      results: resources.map(({ resourceType, resourceName }) => ({
-        resourceType,
-        resourceName,
-        errorCode,
+  })),
+  errorAnswer(
+    offsetForLeaderEpochRequest,
+    offsetForLeaderEpochResponse,
+    ({ topics }, errorCode) => ({
+      topics: topics.map(({ topic, partitions }) => ({
+        topic,
+        partitions: partitions.map(({ partition }) => ({ partition, errorCode })),
+      })),
+    }),
+  ),
+  errorAnswer(offsetCommitRequest, offsetCommitResponse, ({ topics }, errorCode) => ({
+    topics: topics.map(({ name, topicId, partitions }) => ({
+      name,
+      topicId,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+    })),
+  })),
+  errorAnswer(txnOffsetCommitRequest, txnOffsetCommitResponse, ({ topics }, errorCode) => ({
+    topics: topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+    })),
+  })),
+  errorAnswer(offsetFetchRequest, offsetFetchResponse, ({ groups }, errorCode, version) =>
+    version < OFFSET_FETCH_GROUPS_VERSION
+      ? { errorCode }
+      : { groups: groups.map(({ groupId }) => ({ groupId, errorCode })) },
+  ),
+  errorAnswer(addPartitionsToTxnRequest, addPartitionsToTxnResponse, (request, errorCode) => ({
+    errorCode,
+    resultsByTopicV3AndBelow: request.v3AndBelowTopics.map(({ name, partitions }) => ({
+      name,
+      resultsByPartition: partitions.map((partitionIndex) => ({
+        partitionIndex,
+        partitionErrorCode: errorCode,
       })),
     })),
-  ],
-  [
-    ApiKey.ALTER_CONFIGS,
-    errorAnswer(alterConfigsRequest, alterConfigsResponse, ({ resources }, errorCode) => ({
+  })),
+  errorAnswer(
+    findCoordinatorRequest,
+    findCoordinatorResponse,
+    ({ coordinatorKeys }, errorCode, version) => {
+      const none = { nodeId: -1, port: -1, errorCode };
+      return version < FIND_COORDINATOR_LIST_VERSION
+        ? none
+        : { coordinators: coordinatorKeys.map((key) => ({ key, ...none })) };
+    },
+  ),
+  errorAnswer(leaveGroupRequest, leaveGroupResponse, ({ members }, errorCode) => ({
+    errorCode,
+    members: members.map(({ memberId, groupInstanceId }) => ({
+      memberId,
+      groupInstanceId,
+      errorCode,
+    })),
+  })),
+  errorAnswer(describeGroupsRequest, describeGroupsResponse, ({ groups }, errorCode) => ({
+    groups: groups.map((groupId) => ({ groupId, errorCode })),
+  })),
+  errorAnswer(shareGroupDescribeRequest, shareGroupDescribeResponse, ({ groupIds }, errorCode) => ({
+    groups: groupIds.map((groupId) => undescribedShareGroup(groupId, errorCode)),
+  })),
+  errorAnswer(
+    describeShareGroupOffsetsRequest,
+    describeShareGroupOffsetsResponse,
+    ({ groups }, errorCode) => ({
+      groups: groups.map(({ groupId }) => ({ groupId, topics: [], errorCode })),
+    }),
+  ),
+  errorAnswer(alterReplicaLogDirsRequest, alterReplicaLogDirsResponse, ({ dirs }, errorCode) => ({
+    results: dirs.flatMap(({ topics }) =>
+      topics.map(({ name, partitions }) => ({
+        topicName: name,
+        partitions: partitions.map((partitionIndex) => ({ partitionIndex, errorCode })),
+      })),
+    ),
+  })),
+  errorAnswer(
+    streamsGroupDescribeRequest,
+    streamsGroupDescribeResponse,
+    ({ groupIds }, errorCode) => ({
+      groups: groupIds.map((groupId) => undescribedStreamsGroup(groupId, errorCode)),
+    }),
+  ),
+  errorAnswer(alterClientQuotasRequest, alterClientQuotasResponse, ({ entries }, errorCode) => ({
+    entries: entries.map(({ entity }) => ({ errorCode, errorMessage: null, entity })),
+  })),
+  errorAnswer(
+    alterUserScramCredentialsRequest,
+    alterUserScramCredentialsResponse,
+    ({ deletions, upsertions }, errorCode) => ({
+      results: [...new Set([...deletions, ...upsertions].map(({ name }) => name))].map((user) => {
+        return { user, errorCode, errorMessage: null };
+      }),
+    }),
+  ),
+  errorAnswer(
+    consumerGroupDescribeRequest,
+    consumerGroupDescribeResponse,
+    ({ groupIds }, errorCode) => ({
+      groups: groupIds.map((groupId) => ({
+        errorCode,
+        groupId,
+        groupState: "",
+        groupEpoch: 0,
+        assignmentEpoch: 0,
+        assignorName: "",
+        members: [],
+      })),
+    }),
+  ),
+  errorAnswer(deleteGroupsRequest, deleteGroupsResponse, ({ groupsNames }, errorCode) => ({
+    results: groupsNames.map((groupId) => ({ groupId, errorCode })),
+  })),
+  errorAnswer(createTopicsRequest, createTopicsResponse, ({ topics }, errorCode) => ({
+    topics: topics.map(({ name }) => ({ name, errorCode, errorMessage: null })),
+  })),
+  errorAnswer(deleteTopicsRequest, deleteTopicsResponse, (request, errorCode) => ({
+    responses: [
+      ...request.topicNames.map((name) => ({ name, errorCode })),
+      ...request.topics.map(({ name, topicId }) => ({ name, topicId, errorCode })),
+    ],
+  })),
+  errorAnswer(createPartitionsRequest, createPartitionsResponse, ({ topics }, errorCode) => ({
+    results: topics.map(({ name }) => ({ name, errorCode })),
+  })),
+  errorAnswer(deleteRecordsRequest, deleteRecordsResponse, ({ topics }, errorCode) => ({
+    topics: topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }) => ({
+        partitionIndex,
+        errorCode,
+        lowWatermark: NO_OFFSET,
+      })),
+    })),
+  })),
+  errorAnswer(describeConfigsRequest, describeConfigsResponse, ({ resources }, errorCode) => ({
+    results: resources.map(({ resourceType, resourceName }) => ({
+      resourceType,
+      resourceName,
+      errorCode,
+    })),
+  })),
+  errorAnswer(alterConfigsRequest, alterConfigsResponse, ({ resources }, errorCode) => ({
+    responses: resources.map(({ resourceType, resourceName }) => ({
+      resourceType,
+      resourceName,
+      errorCode,
+    })),
+  })),
+  errorAnswer(
+    incrementalAlterConfigsRequest,
+    incrementalAlterConfigsResponse,
+    ({ resources }, errorCode) => ({
       responses: resources.map(({ resourceType, resourceName }) => ({
         resourceType,
         resourceName,
         errorCode,
       })),
-    })),
-  ],
-  [
-    ApiKey.INCREMENTAL_ALTER_CONFIGS,
-    errorAnswer(
-      incrementalAlterConfigsRequest,
-      incrementalAlterConfigsResponse,
-      ({ resources }, errorCode) => ({
-        responses: resources.map(({ resourceType, resourceName }) => ({
-          resourceType,
-          resourceName,
-          errorCode,
-        })),
-      }),
-    ),
-  ],
-  [
-    ApiKey.CREATE_ACLS,
-    errorAnswer(createAclsRequest, createAclsResponse, ({ creations }, errorCode) => ({
-      results: creations.map(() => ({ errorCode })),
-    })),
-  ],
-  [
-    ApiKey.DELETE_ACLS,
-    errorAnswer(deleteAclsRequest, deleteAclsResponse, ({ filters }, errorCode) => ({
-      filterResults: filters.map(() => ({ errorCode })),
-    })),
-  ],
-  [
-    ApiKey.DESCRIBE_TRANSACTIONS,
-    errorAnswer(
-      describeTransactionsRequest,
-      describeTransactionsResponse,
-      ({ transactionalIds }, errorCode) => ({
-        transactionStates: transactionalIds.map((transactionalId) => ({
-          transactionalId,
-          errorCode,
-        })),
-      }),
-    ),
-  ],
+    }),
+  ),
+  errorAnswer(createAclsRequest, createAclsResponse, ({ creations }, errorCode) => ({
+    results: creations.map(() => ({ errorCode })),
+  })),
+  errorAnswer(deleteAclsRequest, deleteAclsResponse, ({ filters }, errorCode) => ({
+    filterResults: filters.map(() => ({ errorCode })),
+  })),
+  errorAnswer(
+    describeTransactionsRequest,
+    describeTransactionsResponse,
+    ({ transactionalIds }, errorCode) => ({
+      transactionStates: transactionalIds.map((transactionalId) => ({
+        transactionalId,
+        errorCode,
+      })),
+    }),
+  ),
 ]);
 
 /** A response with an error. */

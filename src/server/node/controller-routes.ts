@@ -3,7 +3,7 @@ import {
   withoutSize,
   type ClientOfEnvelope,
 } from "../broker/controller/envelope.ts";
-import { route, type Route } from "../broker/handlers/route.ts";
+import { controllerRoute, route, type Route } from "../broker/handlers/route.ts";
 import type { Controller } from "../controller/controller.ts";
 import { addRaftVoter } from "../controller/decisions/add-raft-voter.ts";
 import { allocateProducerIds } from "../controller/decisions/allocate-producer-ids.ts";
@@ -39,77 +39,27 @@ import type { ControllerApi } from "../controller/rules/controller-api.ts";
 import { ErrorCode } from "../../common/protocol/error-code.ts";
 import { decodeRequestHead, type RequestHead } from "../../common/protocol/framing.ts";
 import {
-  addRaftVoterRequest,
-  addRaftVoterResponse,
-} from "../../common/protocol/messages/add-raft-voter.ts";
-import {
-  allocateProducerIdsRequest,
-  allocateProducerIdsResponse,
-} from "../../common/protocol/messages/allocate-producer-ids.ts";
-import {
-  alterPartitionRequest,
-  alterPartitionResponse,
-} from "../../common/protocol/messages/alter-partition.ts";
-import {
-  assignReplicasToDirsRequest,
-  assignReplicasToDirsResponse,
-} from "../../common/protocol/messages/assign-replicas-to-dirs.ts";
-import { brokerRegistrationRequest } from "../../common/protocol/messages/broker-registration.ts";
-import {
-  controllerRegistrationRequest,
-  controllerRegistrationResponse,
-} from "../../common/protocol/messages/controller-registration.ts";
-import {
   envelopeRequest,
   envelopeResponse,
   type EnvelopeRequest,
   type EnvelopeResponseInput,
 } from "../../common/protocol/messages/envelope.ts";
-import {
-  removeRaftVoterRequest,
-  removeRaftVoterResponse,
-} from "../../common/protocol/messages/remove-raft-voter.ts";
-import {
-  updateRaftVoterRequest,
-  updateRaftVoterResponse,
-} from "../../common/protocol/messages/update-raft-voter.ts";
-import { registrationWithBucketResponse } from "../../common/protocol/bucket-report.ts";
 import { Reader } from "../../common/protocol/reader.ts";
-import {
-  heartbeatWithLogsRequest,
-  heartbeatWithLogsResponse,
-} from "../../common/protocol/recovery-report.ts";
 
 /** The APIs with which other nodes reach the active controller. */
 export function controllerRoutes(controller: Controller): readonly Route[] {
+  const direct = <Request, Response>(api: ControllerApi<Request, Response>): Route =>
+    controllerRoute(api, (request, context) => controller.answerClient(api, request, context));
   return [
-    route(brokerRegistrationRequest, registrationWithBucketResponse, (body, context) =>
-      controller.answerClient(brokerRegistration, body, context),
-    ),
-    route(heartbeatWithLogsRequest, heartbeatWithLogsResponse, (body, context) =>
-      controller.answerClient(brokerHeartbeat, body, context),
-    ),
-    route(controllerRegistrationRequest, controllerRegistrationResponse, (body, context) =>
-      controller.answerClient(controllerRegistration, body, context),
-    ),
-    route(allocateProducerIdsRequest, allocateProducerIdsResponse, (body, context) =>
-      controller.answerClient(allocateProducerIds, body, context),
-    ),
-    route(alterPartitionRequest, alterPartitionResponse, (body, context) =>
-      controller.answerClient(alterPartition, body, context),
-    ),
-    route(assignReplicasToDirsRequest, assignReplicasToDirsResponse, (body, context) =>
-      controller.answerClient(assignReplicasToDirs, body, context),
-    ),
-    route(addRaftVoterRequest, addRaftVoterResponse, (body, context) =>
-      controller.answerClient(addRaftVoter, body, context),
-    ),
-    route(removeRaftVoterRequest, removeRaftVoterResponse, (body, context) =>
-      controller.answerClient(removeRaftVoter, body, context),
-    ),
-    route(updateRaftVoterRequest, updateRaftVoterResponse, (body, context) =>
-      controller.answerClient(updateRaftVoter, body, context),
-    ),
+    direct(brokerRegistration),
+    direct(brokerHeartbeat),
+    direct(controllerRegistration),
+    direct(allocateProducerIds),
+    direct(alterPartition),
+    direct(assignReplicasToDirs),
+    direct(addRaftVoter),
+    direct(removeRaftVoter),
+    direct(updateRaftVoter),
     route(envelopeRequest, envelopeResponse, (body) => openEnvelope(controller, body)),
   ];
 }

@@ -1,7 +1,6 @@
 import { apiCall, type ApiCall } from "../../../src/common/wire/api-call.ts";
 import { BrokerConnection } from "../../../src/common/wire/connection.ts";
 import { WireError } from "../../../src/common/wire/wire-error.ts";
-import { assert } from "../../../src/common/core/assert.ts";
 import type { Network } from "../../../src/common/platform/network.ts";
 import { apiOf } from "../../../src/common/protocol/apis.ts";
 import type { Fields, InputOf, Message, ValueOf } from "../../../src/common/protocol/schema.ts";
@@ -112,8 +111,6 @@ function callOf<Q extends Fields, R extends Fields>(
   response: Message<R>,
   version: number,
 ): ApiCall<Q, R> {
-  const api = apiOf(request.traits.apiKey ?? -1);
-  assert(api !== undefined, "a request must be for a known API", { name: request.name });
   const call = apiCall(request, response);
   return { ...call, minVersion: version, maxVersion: version };
 }

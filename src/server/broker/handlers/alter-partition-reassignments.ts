@@ -1,13 +1,11 @@
 import { alterPartitionReassignments as alterPartitionReassignmentsApi } from "../../controller/decisions/alter-partition-reassignments.ts";
 import { apiError } from "../../controller/rules/decision.ts";
-import {
-  alterPartitionReassignmentsRequest,
-  alterPartitionReassignmentsResponse,
-  type AlterPartitionReassignmentsRequest,
-  type AlterPartitionReassignmentsResponse,
+import type {
+  AlterPartitionReassignmentsRequest,
+  AlterPartitionReassignmentsResponse,
 } from "../../../common/protocol/messages/alter-partition-reassignments.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { route, type Uses } from "./route.ts";
+import { controllerRoute, type Uses } from "./route.ts";
 
 /**
  * AlterPartitionReassignments, versions 0 and 1 (KIP-455).
@@ -26,8 +24,4 @@ async function handle(
   return broker.controller.forward(alterPartitionReassignmentsApi, request, context);
 }
 
-export const alterPartitionReassignments = route(
-  alterPartitionReassignmentsRequest,
-  alterPartitionReassignmentsResponse,
-  handle,
-);
+export const alterPartitionReassignments = controllerRoute(alterPartitionReassignmentsApi, handle);

@@ -1,12 +1,10 @@
 import { alterUserScramCredentials as alterUserScramCredentialsApi } from "../../controller/decisions/alter-user-scram-credentials.ts";
-import {
-  alterUserScramCredentialsRequest,
-  alterUserScramCredentialsResponse,
-  type AlterUserScramCredentialsRequest,
-  type AlterUserScramCredentialsResponse,
+import type {
+  AlterUserScramCredentialsRequest,
+  AlterUserScramCredentialsResponse,
 } from "../../../common/protocol/messages/alter-user-scram-credentials.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { route, type Uses } from "./route.ts";
+import { controllerRoute, type Uses } from "./route.ts";
 
 /** AlterUserScramCredentials, version 0 (KIP-554). */
 function handle(
@@ -24,8 +22,4 @@ function handle(
   return broker.controller.forward(alterUserScramCredentialsApi, kept, context);
 }
 
-export const alterUserScramCredentials = route(
-  alterUserScramCredentialsRequest,
-  alterUserScramCredentialsResponse,
-  handle,
-);
+export const alterUserScramCredentials = controllerRoute(alterUserScramCredentialsApi, handle);

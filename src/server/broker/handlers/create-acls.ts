@@ -1,12 +1,10 @@
 import { createAcls as createAclsApi } from "../../controller/decisions/create-acls.ts";
-import {
-  createAclsRequest,
-  createAclsResponse,
-  type CreateAclsRequest,
-  type CreateAclsResponse,
+import type {
+  CreateAclsRequest,
+  CreateAclsResponse,
 } from "../../../common/protocol/messages/create-acls.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { route, type Uses } from "./route.ts";
+import { controllerRoute, type Uses } from "./route.ts";
 
 /**
  * CreateAcls, versions 1 to 3. As in Kafka, a request with an UNKNOWN field is not read, and closes the connection.
@@ -25,4 +23,4 @@ function handle(
   return hasUnknown ? "close" : broker.controller.forward(createAclsApi, request, context);
 }
 
-export const createAcls = route(createAclsRequest, createAclsResponse, handle);
+export const createAcls = controllerRoute(createAclsApi, handle);

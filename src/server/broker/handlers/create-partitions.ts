@@ -1,13 +1,11 @@
 import { createPartitions as createPartitionsApi } from "../../controller/decisions/create-partitions.ts";
 import { apiError } from "../../controller/rules/decision.ts";
-import {
-  createPartitionsRequest,
-  createPartitionsResponse,
-  type CreatePartitionsRequest,
-  type CreatePartitionsResponse,
+import type {
+  CreatePartitionsRequest,
+  CreatePartitionsResponse,
 } from "../../../common/protocol/messages/create-partitions.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { route, type Uses } from "./route.ts";
+import { controllerRoute, type Uses } from "./route.ts";
 
 /**
  * CreatePartitions, versions 0 to 3.
@@ -26,4 +24,4 @@ async function handle(
   return broker.controller.forward(createPartitionsApi, request, context);
 }
 
-export const createPartitions = route(createPartitionsRequest, createPartitionsResponse, handle);
+export const createPartitions = controllerRoute(createPartitionsApi, handle);

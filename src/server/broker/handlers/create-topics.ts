@@ -1,13 +1,11 @@
 import { createTopics as createTopicsApi } from "../../controller/decisions/create-topics.ts";
 import { apiError } from "../../controller/rules/decision.ts";
-import {
-  createTopicsRequest,
-  createTopicsResponse,
-  type CreateTopicsRequest,
-  type CreateTopicsResponse,
+import type {
+  CreateTopicsRequest,
+  CreateTopicsResponse,
 } from "../../../common/protocol/messages/create-topics.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { route, type Uses } from "./route.ts";
+import { controllerRoute, type Uses } from "./route.ts";
 
 /**
  * CreateTopics, versions 2 to 7.
@@ -29,4 +27,4 @@ async function handle(
   return response;
 }
 
-export const createTopics = route(createTopicsRequest, createTopicsResponse, handle);
+export const createTopics = controllerRoute(createTopicsApi, handle);

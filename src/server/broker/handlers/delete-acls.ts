@@ -1,13 +1,11 @@
 import { deleteAcls as deleteAclsApi } from "../../controller/decisions/delete-acls.ts";
-import {
-  deleteAclsRequest,
-  deleteAclsResponse,
-  type DeleteAclsRequest,
-  type DeleteAclsResponse,
+import type {
+  DeleteAclsRequest,
+  DeleteAclsResponse,
 } from "../../../common/protocol/messages/delete-acls.ts";
 import { hasUnknown } from "../../../common/security/authorizer/acl-filter.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { route, type Uses } from "./route.ts";
+import { controllerRoute, type Uses } from "./route.ts";
 
 /**
  * DeleteAcls, versions 1 to 3. As in Kafka, a request with an UNKNOWN field is not read, and closes the connection.
@@ -23,4 +21,4 @@ function handle(
   return broker.controller.forward(deleteAclsApi, request, context);
 }
 
-export const deleteAcls = route(deleteAclsRequest, deleteAclsResponse, handle);
+export const deleteAcls = controllerRoute(deleteAclsApi, handle);

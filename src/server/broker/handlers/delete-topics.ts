@@ -1,13 +1,11 @@
 import { deleteTopics as deleteTopicsApi } from "../../controller/decisions/delete-topics.ts";
 import { apiError } from "../../controller/rules/decision.ts";
-import {
-  deleteTopicsRequest,
-  deleteTopicsResponse,
-  type DeleteTopicsRequest,
-  type DeleteTopicsResponse,
+import type {
+  DeleteTopicsRequest,
+  DeleteTopicsResponse,
 } from "../../../common/protocol/messages/delete-topics.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { route, type Uses } from "./route.ts";
+import { controllerRoute, type Uses } from "./route.ts";
 
 /**
  * DeleteTopics, versions 1 to 6.
@@ -29,4 +27,4 @@ async function handle(
   return response;
 }
 
-export const deleteTopics = route(deleteTopicsRequest, deleteTopicsResponse, handle);
+export const deleteTopics = controllerRoute(deleteTopicsApi, handle);

@@ -1,6 +1,7 @@
 import type { Logger } from "../../../common/logging/logger.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { BrokerWatches } from "../../controller/broker-watches.ts";
+import type { ControllerApi } from "../../controller/rules/controller-api.ts";
 import { assert } from "../../../common/core/assert.ts";
 import type { GroupCoordinator } from "../../coordinator/group/group-coordinator.ts";
 import type { ShareCoordinator } from "../../coordinator/share/share-coordinator.ts";
@@ -136,9 +137,25 @@ export function route<Q extends AnyMessage, R extends AnyMessage>(
     broker: BrokerParts,
   ) => Answer<InputOf<R> | "none" | "close">,
 ): Route {
+  return { ...servedBy(request, response), handle };
+}
+
+/** Declares the handler of an API that the controller answers. By default it only forwards the request. */
+export function controllerRoute<Request, Response>(
+  api: ControllerApi<Request, Response>,
+  handle = (
+    request: Request,
+    context: RequestContext,
+    broker: BrokerParts,
+  ): Answer<Response | "close"> => broker.controller.forward(api, request, context),
+): Route {
+  return { ...servedBy(api.call.request, api.call.response), handle };
+}
+
+function servedBy(request: AnyMessage, response: AnyMessage): Omit<Route, "handle"> {
   const api = apiOf(request.traits.apiKey ?? -1);
   assert(api !== undefined, "a route must be for a known API", { name: request.name });
   const { key, advertised, minVersion: lowestVersion, listeners } = api;
   const [minVersion, maxVersion] = advertised;
-  return { key, minVersion, maxVersion, lowestVersion, request, response, listeners, handle };
+  return { key, minVersion, maxVersion, lowestVersion, request, response, listeners };
 }
