@@ -50,7 +50,7 @@ test("option names of kafkajs are refused with Moldau's names", async () => {
     message: "there is no option topic; name is meant",
   });
   await assert.rejects(admin.createTopics(untyped('{ "topics": [] }')), {
-    message: "createTopics takes a list, not an object",
+    message: /^topics cannot be an object; it takes a list/,
   });
   await assert.rejects(
     admin.deleteRecords(untyped('[{ "topic": "t", "partition": 0, "offset": "5" }]')),
@@ -94,4 +94,26 @@ test("a topic accepts its settings as config and as configs", async () => {
     const found = created.configs?.find(({ name }) => name === "retention.ms");
     assert.equal(found?.value, "5000", settings);
   }
+});
+
+test("every call that takes a list refuses a single name, and a missing list", async () => {
+  const { admin } = kafka;
+  const ofLists = `describeTopics createTopics deleteTopics createPartitionsOf topicOffsetsOf listOffsets
+    deleteRecords describeConfigsOf alterConfigsOf describeGroups deleteGroups groupOffsetsOf shareGroupOffsetsOf
+    groupLagOf describeTransactions describeProducers fenceProducers alterPartitionReassignments
+    describeReplicaLogDirs alterReplicaLogDirs updateFeatures createAcls deleteAcls alterUserScramCredentials
+    alterClientQuotas`;
+  const ofGroups =
+    "alterGroupOffsets deleteGroupOffsets alterShareGroupOffsets deleteShareGroupOffsets";
+  for (const [names, before] of [
+    [ofLists, []],
+    [ofGroups, ["billing"]],
+  ] as const)
+    for (const name of names.split(/\s+/))
+      for (const given of ["orders", undefined])
+        await assert.rejects(
+          Reflect.apply(Reflect.get(admin, name), admin, [...before, given]),
+          { code: "INVALID_ARGUMENT", message: /it takes a list/ },
+          name,
+        );
 });

@@ -18,7 +18,6 @@ import { brokerError, throwOnError } from "../errors.ts";
 import { text } from "../options/kinds.ts";
 import { unionOf } from "../options/options.ts";
 import { aclOperations, type AclOperation } from "./names/acl-operations.ts";
-import { checkList } from "./check-list.ts";
 import type { Outcome } from "./outcome.ts";
 import { askAny, byController } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
@@ -128,10 +127,6 @@ export async function createAcls(
   acls: readonly NewAcl[],
   options: CallOptions = {},
 ): Promise<readonly Outcome[]> {
-  checkList(
-    acls,
-    'createAcls([{ resourceType: "topic", resourceName: "orders", principal: "User:ada", operation: "read" }])',
-  );
   const deadline = cluster.deadline(options);
   const settled = await byController<NewAcl, undefined>({
     cluster,
@@ -219,7 +214,6 @@ export async function deleteAcls(
   filters: readonly AclFilter[],
   options: CallOptions = {},
 ): Promise<readonly Outcome<readonly Outcome<AclBinding>[]>[]> {
-  checkList(filters, 'deleteAcls([{ resourceName: "orders" }])');
   const deadline = cluster.deadline(options);
   const settled = await byController<AclFilter, readonly Outcome<AclBinding>[]>({
     cluster,

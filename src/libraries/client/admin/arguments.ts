@@ -1,6 +1,6 @@
 import { assert } from "../../../common/core/assert.ts";
 import { kind, type AnyKind, type Kind, type Presence } from "../options/kind.ts";
-import { isObject, ListKind } from "../options/kinds.ts";
+import { isObject } from "../options/kinds.ts";
 import { checkArgument, invalidArgument } from "../options/options.ts";
 import { isTypedTopic, type AnyTopic } from "../topics/topic.ts";
 import { newTopic, type NewTopic } from "./topics.ts";
@@ -30,17 +30,12 @@ export function check<Arguments extends object>(
   ...kinds: readonly NoInfer<KindOfAny<Arguments>>[]
 ): void {
   for (const [place, [name, value]] of Object.entries(given).entries()) {
-    const kindOfIt = kinds[place];
+    const kindOfIt: AnyKind | undefined = kinds[place];
     assert(kindOfIt !== undefined, "each argument must have a kind");
-    if (value !== undefined) checkCallArgument(kindOfIt, value, name);
+    // Errors name an option without the name of the argument.
+    const inside =
+      isObject(value) && !Array.isArray(value) ? kindOfIt.refusal(value, "") : undefined;
+    if (inside?.isNear === true) throw invalidArgument(inside);
+    checkArgument(kindOfIt, value, name);
   }
-}
-
-function checkCallArgument(kindOfIt: AnyKind, value: unknown, name: string): void {
-  // Errors name an option without the name of the argument.
-  const inside = isObject(value) && !Array.isArray(value) ? kindOfIt.refusal(value, "") : undefined;
-  if (inside?.isNear === true) throw invalidArgument(inside);
-  // The call itself reports a missing list, with an example.
-  if (kindOfIt instanceof ListKind && !Array.isArray(value)) return;
-  checkArgument(kindOfIt, value, name);
 }

@@ -15,7 +15,6 @@ import {
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { clientError, KafkaError, throwOnError } from "../errors.ts";
-import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Kind, Named, TypeOf } from "../options/kind.ts";
 import {
@@ -107,7 +106,6 @@ export async function describeConfigs(
   options: DescribeConfigsOptions = {},
   brokerId?: number,
 ): Promise<readonly Outcome<readonly ConfigEntry[]>[]> {
-  checkList(resources, 'describeConfigsOf([{ type: "topic", name: "orders" }])');
   const deadline = cluster.deadline(options);
   const settled = await byBroker<ConfigResource, readonly ConfigEntry[]>({
     cluster,
@@ -148,10 +146,6 @@ export async function alterConfigs(
   alterations: readonly ConfigAlteration[],
   options: ValidateOption = {},
 ): Promise<readonly Outcome[]> {
-  checkList(
-    alterations,
-    'alterConfigsOf([{ resource: { type: "topic", name: "orders" }, changes: {} }])',
-  );
   for (const { changes } of alterations) {
     if (typeof changes === "object" && changes !== null) continue;
     throw clientError("INVALID_ARGUMENT", "no config changes are given", {

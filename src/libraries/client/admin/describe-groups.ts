@@ -19,7 +19,6 @@ import { apiCall } from "../../../common/wire/api-call.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { BrokerConnection } from "../../../common/wire/connection.ts";
 import { brokerError, type KafkaError } from "../errors.ts";
-import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Kind, Named, TypeOf } from "../options/kind.ts";
 import { anyOf, flag, text } from "../options/kinds.ts";
@@ -92,7 +91,6 @@ export async function describeGroups(
   groups: readonly GroupSelector[],
   options: DescribeGroupsOptions = {},
 ): Promise<readonly Outcome<AnyGroupDescription>[]> {
-  checkList(groups, 'describeGroups(["billing"])');
   const deadline = cluster.deadline(options);
   const settled = await byCoordinator<GroupSelector, AnyGroupDescription>({
     cluster,

@@ -20,7 +20,6 @@ import type { Named, TypeOf } from "../options/kind.ts";
 import { flag, whole } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import { aclOperationsOf, type AclOperation } from "./names/acl-operations.ts";
-import { checkList } from "./check-list.ts";
 import type { Outcome } from "./outcome.ts";
 import { byAnyBroker, byBroker } from "./requests/routes.ts";
 import { resultOf, type Settle } from "./requests/settle.ts";
@@ -138,7 +137,6 @@ export async function describeTopics(
   options: DescribeTopicsOptions = {},
   brokerId?: number,
 ): Promise<readonly Outcome<TopicDescription>[]> {
-  checkList(topics, 'describeTopics(["orders"])');
   const deadline = cluster.deadline(options);
   const send: typeof byBroker = brokerId === undefined ? byAnyBroker : byBroker;
   const settled = await send<TopicSelector, TopicDescription>({

@@ -25,7 +25,6 @@ import {
   type FailureNote,
 } from "../failures/commit-note.ts";
 import { changeGroupOffsets } from "./requests/change-group-offsets.ts";
-import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Kind, Named, TypeOf } from "../options/kind.ts";
 import { anyOf, flag, nullable, offset, text, whole } from "../options/kinds.ts";
@@ -126,7 +125,6 @@ export async function listGroupOffsets(
   groups: readonly GroupOffsetsQuery[],
   options: GroupOffsetsOptions = {},
 ): Promise<readonly Outcome<readonly GroupOffset[]>[]> {
-  checkList(groups, 'groupOffsetsOf(["billing"])');
   const deadline = cluster.deadline(options);
   const requireStable = options.requireStable === true;
   const settled = await byCoordinator<GroupOffsetsQuery, readonly GroupOffset[]>({
@@ -245,10 +243,6 @@ export async function alterGroupOffsets(
   offsets: readonly OffsetAlteration[],
   options: CallOptions = {},
 ): Promise<readonly PartitionOutcome[]> {
-  checkList(
-    offsets,
-    'alterGroupOffsets("billing", [{ topic: "orders", partition: 0, offset: 0 }])',
-  );
   return changeGroupOffsets(
     cluster,
     { api: "OffsetCommit", group },
@@ -286,7 +280,6 @@ export async function deleteGroupOffsets(
   partitions: readonly TopicPartition[],
   options: CallOptions = {},
 ): Promise<readonly PartitionOutcome[]> {
-  checkList(partitions, 'deleteGroupOffsets("billing", [{ topic: "orders", partition: 0 }])');
   return changeGroupOffsets(
     cluster,
     { api: "OffsetDelete", group },

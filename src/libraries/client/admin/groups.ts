@@ -14,7 +14,6 @@ import {
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, clientError, throwOnError } from "../errors.ts";
-import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
 import { anyOf, listOf, nullable, oneOf, text } from "../options/kinds.ts";
@@ -126,7 +125,6 @@ export async function deleteGroups(
   groups: readonly string[],
   options: CallOptions = {},
 ): Promise<readonly Outcome[]> {
-  checkList(groups, 'deleteGroups(["billing"])');
   const deadline = cluster.deadline(options);
   const settled = await byCoordinator<string, undefined>({
     cluster,

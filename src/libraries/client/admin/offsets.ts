@@ -17,7 +17,6 @@ import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { clientError } from "../errors.ts";
 import { partitionFields } from "../options/topic-partition.ts";
-import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Kind, Named, TypeOf } from "../options/kind.ts";
 import { anyOf, flag, offset, oneOf } from "../options/kinds.ts";
@@ -107,7 +106,6 @@ export async function listOffsets(
   queries: readonly OffsetQuery[],
   options: ListOffsetsOptions = {},
 ): Promise<readonly PartitionOutcome<FoundOffset>[]> {
-  checkList(queries, 'listOffsets([{ topic: "orders", partition: 0, at: "latest" }])');
   const deadline = cluster.deadline(options);
   const isolationLevel =
     options.readCommitted === true
@@ -195,7 +193,6 @@ export async function topicOffsetsOf(
   topics: readonly string[],
   options: ListOffsetsOptions = {},
 ): Promise<readonly Outcome<readonly PartitionRange[]>[]> {
-  checkList(topics, 'topicOffsetsOf(["orders"])');
   const deadline = cluster.deadline(options);
   const described = await describeTopics(cluster, topics, callOptions(deadline));
   const distinct = new Map(described.map(({ name, value }) => [name, value]));
@@ -246,7 +243,6 @@ export async function deleteRecords(
   records: readonly RecordsToDelete[],
   options: CallOptions = {},
 ): Promise<readonly PartitionOutcome<DeletedRecords>[]> {
-  checkList(records, 'deleteRecords([{ topic: "orders", partition: 0, before: "end" }])');
   const deadline = cluster.deadline(options);
   const settled = await byLeader<RecordsToDelete, DeletedRecords>({
     cluster,

@@ -9,7 +9,6 @@ import {
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { throwOnError } from "../errors.ts";
-import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
 import { anyOf, flag, mapOf, nullable, text, unchecked } from "../options/kinds.ts";
@@ -116,10 +115,6 @@ export async function alterClientQuotas(
   alterations: readonly QuotaAlteration[],
   options: ValidateOption = {},
 ): Promise<readonly Outcome[]> {
-  checkList(
-    alterations,
-    'alterClientQuotas([{ entity: { user: "ada" }, quotas: { producer_byte_rate: 1_000_000 } }])',
-  );
   const deadline = cluster.deadline(options);
   const settled = await byController<QuotaAlteration, undefined>({
     cluster,

@@ -23,7 +23,6 @@ import type { BrokerConnection } from "../../../common/wire/connection.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, clientError, throwOnError } from "../errors.ts";
 import { partitionFields } from "../options/topic-partition.ts";
-import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Kind, Named, TypeOf } from "../options/kind.ts";
 import { flag, listOf, nullable, oneOf, whole } from "../options/kinds.ts";
@@ -156,10 +155,6 @@ export async function alterPartitionReassignments(
   reassignments: readonly Reassignment[],
   options: ReassignOptions = {},
 ): Promise<readonly PartitionOutcome[]> {
-  checkList(
-    reassignments,
-    'alterPartitionReassignments([{ topic: "orders", partition: 0, replicas: [1, 2] }])',
-  );
   const deadline = cluster.deadline(options);
   const { allowReplicationFactorChange = true } = options;
   const settled = await byController<Reassignment, undefined>({

@@ -15,7 +15,6 @@ import type { ElementOf } from "../../../common/protocol/schema.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, throwOnError } from "../errors.ts";
-import { checkList } from "./check-list.ts";
 import type { Outcome } from "./outcome.ts";
 import { askAny, byController } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
@@ -125,10 +124,6 @@ export async function alterUserScramCredentials(
   alterations: readonly ScramAlteration[],
   options: CallOptions = {},
 ): Promise<readonly Outcome[]> {
-  checkList(
-    alterations,
-    'alterUserScramCredentials([{ user: "ada", mechanism: "SCRAM-SHA-512", password }])',
-  );
   const deadline = cluster.deadline(options);
   const settled = await byController<ScramAlteration, undefined>({
     cluster,

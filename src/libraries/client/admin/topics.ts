@@ -18,7 +18,6 @@ import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { brokerError, clientError } from "../errors.ts";
-import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Kind, Named, TypeOf } from "../options/kind.ts";
 import { anyOf, flag, listOf, settings, text, whole } from "../options/kinds.ts";
@@ -141,7 +140,6 @@ export async function createTopics(
   topics: readonly NewTopic[],
   options: CreateTopicsOptions = {},
 ): Promise<readonly Outcome<CreatedTopic>[]> {
-  checkList(topics, 'createTopics([{ name: "orders", partitions: 3 }])');
   const deadline = cluster.deadline(options);
   const create = (some: readonly NewTopic[]) => requestTopics(cluster, some, options, deadline);
   const settled = new Map(await create(topics));
@@ -268,7 +266,6 @@ export async function deleteTopics(
   topics: readonly TopicSelector[],
   options: CallOptions = {},
 ): Promise<readonly Outcome[]> {
-  checkList(topics, 'deleteTopics(["orders"])');
   const deadline = cluster.deadline(options);
   const settled = await byController<TopicSelector, undefined>({
     cluster,
@@ -337,7 +334,6 @@ export async function createPartitions(
   topics: readonly NewPartitions[],
   options: CreatePartitionsOptions = {},
 ): Promise<readonly Outcome[]> {
-  checkList(topics, 'createPartitionsOf([{ topic: "orders", count: 6 }])');
   const deadline = cluster.deadline(options);
   const settled = await byController<NewPartitions, undefined>({
     cluster,

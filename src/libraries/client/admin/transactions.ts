@@ -25,7 +25,6 @@ import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, clientError, throwOnError } from "../errors.ts";
 import { partitionFields } from "../options/topic-partition.ts";
-import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
 import { duration, listOf, offset, oneOf, text, whole } from "../options/kinds.ts";
@@ -205,7 +204,6 @@ export async function describeTransactions(
   transactionalIds: readonly string[],
   options: CallOptions = {},
 ): Promise<readonly Outcome<TransactionDescription>[]> {
-  checkList(transactionalIds, 'describeTransactions(["shipping-1"])');
   const deadline = cluster.deadline(options);
   const settled = await byCoordinator<string, TransactionDescription>({
     cluster,
@@ -243,7 +241,6 @@ export async function describeProducers(
   partitions: readonly TopicPartition[],
   options: DescribeProducersOptions = {},
 ): Promise<readonly PartitionOutcome<readonly ProducerState[]>[]> {
-  checkList(partitions, 'describeProducers([{ topic: "orders", partition: 0 }])');
   const deadline = cluster.deadline(options);
   const { brokerId } = options;
   const ask: Ask<TopicPartition, readonly ProducerState[]> = async (connection, items, settle) => {
@@ -369,7 +366,6 @@ export async function fenceProducers(
   transactionalIds: readonly string[],
   options: CallOptions = {},
 ): Promise<readonly Outcome<FencedProducer>[]> {
-  checkList(transactionalIds, 'fenceProducers(["shipping-1"])');
   const deadline = cluster.deadline(options);
   const settled = await byCoordinator<string, FencedProducer>({
     cluster,

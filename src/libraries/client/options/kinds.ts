@@ -109,21 +109,17 @@ export function unchecked<T>(words: string): Kind<T> {
   return kind(words, () => undefined);
 }
 
-/** The kind of a list. */
-export class ListKind<T> extends Kind<readonly T[]> {}
-
 /** A list of values of one kind. */
-export function listOf<K extends AnyKind>(item: K): ListKind<TypeOf<K>> {
+export function listOf<K extends AnyKind>(item: K): Kind<readonly TypeOf<K>[]> {
   const words = `a list: ${item.words}`;
-  const check = (value: unknown, path: string): Refusal | undefined => {
+  return kind(words, (value, path) => {
     if (!Array.isArray(value)) return wrongType(path, value, words);
     for (const [index, one] of value.entries()) {
       const refusal = item.refusal(one, `${path}[${index}]`);
       if (refusal !== undefined) return { ...refusal, isNear: true };
     }
     return undefined;
-  };
-  return new ListKind(words, check, "optional");
+  });
 }
 
 /** An object with any names and values of one kind. */

@@ -1,7 +1,6 @@
 /** Deletes the rerun group that the members of a share group have created, together with that group. */
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { isKafkaError } from "../../errors.ts";
-import { checkList } from "../check-list.ts";
 import { describeGroups } from "../describe-groups.ts";
 import { deleteGroups } from "../groups.ts";
 import { only, type Outcome } from "../outcome.ts";
@@ -17,7 +16,6 @@ export async function deleteGroupsWithReruns(
   groups: readonly string[],
   options: CallOptions = {},
 ): Promise<readonly Outcome[]> {
-  checkList(groups, 'deleteGroups(["billing"])');
   const deadline = cluster.deadline(options);
   // A coordinator that is down must leave time to delete the groups of the others.
   const half = { ...options, timeoutMs: Math.ceil(deadline.remainingMs() / 2) };
