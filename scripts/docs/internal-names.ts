@@ -16,8 +16,8 @@ export const INTERNAL_MEMBERS: Readonly<Record<string, readonly string[]>> = {
   Cluster: words(`
     anyBrokerBounds anyConnection ask bounds closeConnectionTo connect connectionTo controllerConnection
     coordinatorNodeOf coordinatorOf deadline findTopicAt forget isOfControllers knownLeaderOf knownTopic
-    leaderAndEpoch leaderOf learnLeader metadataOf newChannel openConnectionTo platform questionBounds shutdown
-    topic topicById versions`),
+    leaderAndEpoch leaderOf learnLeader metadataOf newChannel openConnectionTo platform shutdown
+    topic topicById versions dependents lastSilenceMs leaderWatch metadataError`),
   Consumer: words("committed isAtWork positionsToCommit"),
   ConsumerRecord: words("decoded keyThrough valueThrough"),
   Distribution: words("add"),

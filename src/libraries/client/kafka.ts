@@ -4,7 +4,6 @@ import { Cluster, type ClusterOptions, type ConnectCall } from "./cluster/cluste
 import { consumerCloseOptions, type ConsumerCloseOptions } from "./reading/consumer-arguments.ts";
 import type { ConsumeOptions } from "./consumer/consumer-options.ts";
 import { Consumer } from "./consumer/consumer.ts";
-import { dependentsOf } from "./dependents.ts";
 import type { RecordOf, TopicsToRead } from "./reading/topic-selection.ts";
 import type { ProducerOptions } from "./producer/producer-options.ts";
 import { errorOf } from "./producer/records/producer-error.ts";
@@ -176,7 +175,7 @@ export class Kafka implements AsyncDisposable {
   }
 
   async #close(options: ConsumerCloseOptions): Promise<void> {
-    const dependents = [...dependentsOf(this.cluster)];
+    const dependents = [...this.cluster.dependents];
     if (dependents.length > 0) await Promise.allSettled(dependents.map((one) => one.close()));
     const made = [...this.#made];
     const isReader = (one: Made): boolean =>

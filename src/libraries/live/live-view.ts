@@ -1,4 +1,3 @@
-import { dependentsOf } from "../client/dependents.ts";
 import { clientError } from "../client/errors.ts";
 import type { Kafka } from "../client/kafka.ts";
 import { bytes, callback, duration, MIB } from "../client/options/kinds.ts";
@@ -140,7 +139,7 @@ class View implements LiveView {
     this.#identity = identityOf(topic.name, [options.key, options.channel, options.show]);
     this.#feeds = new Feeds(cluster.platform.clock, () => this.#reading?.probeSoon());
     this.#ticker = cluster.platform.clock.setTimer(TICK_MS, () => this.#tick());
-    dependentsOf(cluster).add(this);
+    cluster.dependents.add(this);
     this.#running = this.#run();
   }
 
@@ -177,7 +176,7 @@ class View implements LiveView {
   async close(): Promise<void> {
     this.#shut();
     await this.#running;
-    dependentsOf(this.#plan.kafka.cluster).delete(this);
+    this.#plan.kafka.cluster.dependents.delete(this);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

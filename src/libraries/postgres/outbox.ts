@@ -1,6 +1,5 @@
 import type { Cluster } from "../client/cluster/cluster.ts";
 import { needsBrokersToStart } from "../client/connect.ts";
-import { dependentsOf } from "../client/dependents.ts";
 import { Gauges } from "../client/diagnostics/gauges.ts";
 import type { Kafka } from "../client/kafka.ts";
 import { isObject } from "../client/options/kinds.ts";
@@ -114,9 +113,9 @@ export class Outbox<Tx = unknown> {
     this.#watch = new RelayWatch(kafka.cluster, settings.name, this.#readStatus);
     const parts = { kafka, database: this.#database, relay: this.#relay };
     this.#workers = new OutboxWorkers(this, settings, parts);
-    dependentsOf(kafka.cluster).add({ close: () => Promise.resolve(this.#relay.close()) });
-    dependentsOf(kafka.cluster).add({ close: () => Promise.resolve(this.#gauges.close()) });
-    dependentsOf(kafka.cluster).add({ close: () => Promise.resolve(this.#watch.close()) });
+    kafka.cluster.dependents.add({ close: () => Promise.resolve(this.#relay.close()) });
+    kafka.cluster.dependents.add({ close: () => Promise.resolve(this.#gauges.close()) });
+    kafka.cluster.dependents.add({ close: () => Promise.resolve(this.#watch.close()) });
   }
 
   /** Creates the tables, or updates those of an earlier version. Several instances may call it at the same time. */
@@ -276,8 +275,8 @@ export class Outbox<Tx = unknown> {
         return running;
       },
     };
-    dependentsOf(cluster).add(dependent);
-    await this.#watch.during(running).finally(() => dependentsOf(cluster).delete(dependent));
+    cluster.dependents.add(dependent);
+    await this.#watch.during(running).finally(() => cluster.dependents.delete(dependent));
   }
 
   /**

@@ -411,9 +411,8 @@ for (const [name, brokers, timeoutMs, expectedMs] of [
     const cluster = await world.clock.wait(Cluster.connect(options));
     const { signal } = new AbortController();
     const deadline = cluster.deadline({ timeoutMs, signal });
-    for (const bounds of [cluster.anyBrokerBounds(deadline), cluster.questionBounds(deadline)]) {
-      assert.deepEqual([Math.round(bounds.timeoutMs), bounds.signal], [expectedMs, signal]);
-    }
+    const bounds = cluster.anyBrokerBounds(deadline);
+    assert.deepEqual([Math.round(bounds.timeoutMs), bounds.signal], [expectedMs, signal]);
     cluster.close();
   });
 }

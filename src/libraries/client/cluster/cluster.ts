@@ -47,7 +47,6 @@ import {
   type PartitionMetadata,
   type TopicMetadata,
 } from "./metadata-cache.ts";
-import { internals } from "./cluster-internals.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 import { MetadataRefresher, requestTopics } from "./metadata-refresher.ts";
 import { OutageWarnings } from "./outage-warnings.ts";
@@ -99,12 +98,15 @@ export class Cluster {
   readonly metrics = new ClientMetrics();
   /** Whether this client talks to controllers, which {@link brokers} then lists (KIP-919). */
   readonly isOfControllers: boolean;
+  /** Producers, consumers and members of groups keep the watch running while they work. */
+  readonly leaderWatch: LeaderWatch;
+  /** What libraries above the client run on it, such as stream programs. Closing the client closes these first. */
+  readonly dependents = new Set<{ close(): Promise<void> }>();
   readonly #clientId: string;
   readonly #cache = new MetadataCache();
   readonly #pool: ConnectionPool;
   readonly #refresher: MetadataRefresher;
   readonly #coordinators: Coordinators;
-  readonly #watch: LeaderWatch;
   readonly #reporter: TelemetryReporter;
   readonly #hooks: ConnectionHooks;
   readonly #login: OwnLogin | undefined;
@@ -165,7 +167,7 @@ export class Cluster {
       },
       onRebootstrap: () => this.#rebootstrap(),
     });
-    this.#watch = this.#newWatch();
+    this.leaderWatch = this.#newWatch();
     this.#reporter = new TelemetryReporter({
       platform,
       logger: this.logger,
@@ -179,7 +181,7 @@ export class Cluster {
   }
 
   #newWatch(): LeaderWatch {
-    const watch = new LeaderWatch({
+    return new LeaderWatch({
       clock: this.platform.clock,
       logger: this.logger,
       brokers: () =>
@@ -188,12 +190,16 @@ export class Cluster {
           : this.#pool.candidates().flatMap(({ nodeId }) => this.brokers.get(nodeId) ?? []),
       ask: (nodeId) => this.#askForElections(nodeId),
     });
-    internals.set(this, {
-      watch,
-      metadataError: () => this.#metadataError,
-      lastSilenceMs: () => this.#pool.lastSilenceMs,
-    });
-    return watch;
+  }
+
+  /** The error of the last request for metadata, if it has failed. */
+  get metadataError(): unknown {
+    return this.#metadataError;
+  }
+
+  /** When a broker last failed to answer in time, by the monotonic clock. */
+  get lastSilenceMs(): number {
+    return this.#pool.lastSilenceMs;
   }
 
   async #askForElections(nodeId: number): Promise<MetadataResponse> {
@@ -331,14 +337,6 @@ export class Cluster {
     return { ...bounds, timeoutMs: Math.min(bounds.timeoutMs, this.#anyBrokerTimeoutMs()) };
   }
 
-  /**
-   * The same as {@link anyBrokerBounds}: a request that another broker can answer as well gets at most half of the
-   * request timeout, so that a silent broker does not use up all of it.
-   */
-  questionBounds(deadline: Deadline): ReturnType<Cluster["bounds"]> {
-    return this.anyBrokerBounds(deadline);
-  }
-
   #anyBrokerTimeoutMs(): number {
     return this.brokers.size > 1 ? Math.ceil(this.requestTimeoutMs / 2) : this.requestTimeoutMs;
   }
@@ -462,7 +460,7 @@ export class Cluster {
   /** Marks cached metadata as outdated if the error shows it to be wrong, so that the next call requests it again. */
   forget(thrown: unknown): void {
     // The broker that is asked again may be the one whose metadata is outdated.
-    this.#watch.extend(this.platform.clock.monotonicMs());
+    this.leaderWatch.extend(this.platform.clock.monotonicMs());
     if (!(thrown instanceof KafkaError)) {
       if (isRetriableError(thrown)) this.#cache.markAllStale();
       return;
@@ -646,7 +644,7 @@ export class Cluster {
     this.#closed = true;
     this.#reporter.stop();
     this.#refresher.close();
-    this.#watch.close();
+    this.leaderWatch.close();
     this.#pool.close();
   }
 

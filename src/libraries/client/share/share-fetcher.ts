@@ -4,7 +4,6 @@ import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import type { ShareAcknowledgeResponse } from "../../../common/protocol/messages/share-acknowledge.ts";
 import type { ShareFetchResponse } from "../../../common/protocol/messages/share-fetch.ts";
 import type { ElementOf } from "../../../common/protocol/schema.ts";
-import { leaderWatchOf } from "../cluster/cluster-internals.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { BrokerConnection } from "../../../common/wire/connection.ts";
 import type { Deadline } from "../cluster/deadline.ts";
@@ -154,7 +153,7 @@ export class ShareFetcher {
     if (this.#isClosed) return;
     const nowMs = this.#nowMs();
     const { cluster, room, options } = this.#context;
-    this.#stopWatching ??= leaderWatchOf(cluster).subscribe(() => this.wake());
+    this.#stopWatching ??= cluster.leaderWatch.subscribe(() => this.wake());
     const wanted = room > 0 ? this.#wanted(nowMs) : new Map<number, SharePartition[]>();
     const leaders = [...wanted.keys()].map((nodeId) => this.#broker(nodeId));
     let waitMs = options.fetchWaitMs;

@@ -1,5 +1,4 @@
 import { shortKey } from "../../client/admin/stream-programs/rebuild-offsets.ts";
-import { lastSilenceMsOf } from "../../client/cluster/cluster-internals.ts";
 import { KafkaError, kafkaError } from "../../client/errors.ts";
 import { fetchOffsets } from "../../client/group/group-offsets.ts";
 import type { GroupMetadata } from "../../client/group/membership.ts";
@@ -168,7 +167,7 @@ export class Committer {
     for (const { task, largestJob } of commits) stuckTasks.checkCommit(task, largestJob, report);
     const level = thrown instanceof KafkaError && thrown.needsRejoin ? "info" : "warn";
     // The size is not to blame for a broker that hangs, or if no commit could be smaller.
-    const isOutage = !report.isThrottled && lastSilenceMsOf(cluster) >= startMs;
+    const isOutage = !report.isThrottled && cluster.lastSilenceMs >= startMs;
     const bytesMin = report.isThrottled ? CALL_BYTES_MIN : SLOW_NETWORK_BYTES_MIN;
     const isToBlame = !isOutage && report.bytes > bytesMin;
     const timeout =

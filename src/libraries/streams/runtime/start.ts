@@ -1,4 +1,3 @@
-import { dependentsOf } from "../../client/dependents.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { isObject } from "../../client/options/kinds.ts";
 import { invalidArgument } from "../../client/options/options.ts";
@@ -122,7 +121,7 @@ async function loadKeptState(
     onStopped: (cause) => publisher.close(cause),
   });
   const publisher = new StatusPublisher(instance, settings.commitMs);
-  const dependents = dependentsOf(kafka.cluster).add(instance);
+  const dependents = kafka.cluster.dependents.add(instance);
   try {
     await instance.start();
     await instance.close();

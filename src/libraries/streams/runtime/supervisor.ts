@@ -1,4 +1,3 @@
-import { dependentsOf } from "../../client/dependents.ts";
 import { clientError } from "../../client/errors.ts";
 import { PlanOutdated } from "../placement/plan-outdated.ts";
 import type { Endpoint } from "../queries/endpoint.ts";
@@ -28,7 +27,7 @@ export class Supervisor {
     this.#first = parts;
     this.#endpoint = endpoint;
     this.#readiness = new Readiness(parts.settings);
-    const dependents = dependentsOf(parts.kafka.cluster).add(this);
+    const dependents = parts.kafka.cluster.dependents.add(this);
     this.#current = this.#create(parts);
     this.queries = new Queries(this.#current.instance, endpoint);
     this.ended = this.#run(reopen).finally(() => dependents.delete(this));

@@ -1,5 +1,4 @@
 /** **A lag is known only while the brokers answer.** Otherwise a consumer that gets nothing would report a lag of 0. */
-import { leaderWatchOf } from "../../cluster/cluster-internals.ts";
 import type { Membership } from "../../group/membership.ts";
 import { leaderOf } from "../../reading/leaders.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
@@ -26,7 +25,7 @@ export function isEndCurrent(
   const { cluster } = core;
   const leader = leaderOf(cluster, partition);
   if (leader === undefined || !isRecent(core, answeredMs)) return false;
-  return leaderWatchOf(cluster).confirms(leader.leaderId, cluster.brokers.size);
+  return cluster.leaderWatch.confirms(leader.leaderId, cluster.brokers.size);
 }
 
 /** Whether the last Fetch tells the lag. A full buffer stops the fetching, and its records are a lower bound. */

@@ -4,7 +4,6 @@ import { inMicrotask } from "../../../../common/core/ticks.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { FetchWithAdviceResponse } from "../../../../common/protocol/damage-advice.ts";
 import { consumerFetchChannel, type ConsumerFetchTrace } from "../../diagnostics/channels.ts";
-import { leaderWatchOf } from "../../cluster/cluster-internals.ts";
 import type { TopicMetadata } from "../../cluster/cluster.ts";
 import { hooksOf } from "../../cluster/connection-hooks.ts";
 import { brokerError, isRetriableError } from "../../errors.ts";
@@ -135,7 +134,7 @@ export class Fetcher {
   #fetchAll(): void {
     const { closing, cluster, isFailing } = this.#context;
     if (closing.aborted || isFailing || this.#isSuspended) return;
-    this.#stopWatching ??= leaderWatchOf(cluster).subscribe((topics) => this.#onWatched(topics));
+    this.#stopWatching ??= cluster.leaderWatch.subscribe((topics) => this.#onWatched(topics));
     const nowMs = cluster.platform.clock.monotonicMs();
     const fetchable = Array.from(
       this.#fetchable(nowMs),

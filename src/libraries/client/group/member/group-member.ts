@@ -1,6 +1,5 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { leaderWatchOf } from "../../cluster/cluster-internals.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { brokerError, clientError, type KafkaError } from "../../errors.ts";
@@ -79,7 +78,7 @@ export abstract class GroupMember<
     this.#polls = new PollWatch(clock, options.maxPollIntervalMs, () =>
       this.dispatch({ kind: "pollExpired" }),
     );
-    this.#stopWatching = leaderWatchOf(cluster).subscribe(() => undefined);
+    this.#stopWatching = cluster.leaderWatch.subscribe(() => undefined);
     this.#session = new SessionWatch(clock, () => this.dispatch({ kind: "sessionExpired" }));
   }
 

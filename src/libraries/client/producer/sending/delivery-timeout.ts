@@ -1,5 +1,4 @@
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { metadataErrorOf } from "../../cluster/cluster-internals.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { retryLimitsOf } from "../../cluster/connection-hooks.ts";
 import { Patience, type RetryLimits } from "../../cluster/patience.ts";
@@ -63,7 +62,7 @@ export class DeliveryTimeout {
   /** The error that holds up a partition; `undefined` while it waits for a response. */
   #obstacleOf({ topic, partition, inFlight, pending, isAvailable }: PartitionQueue): unknown {
     if (inFlight.length > 0) return undefined;
-    const ofMetadata = metadataErrorOf(this.#cluster) ?? this.#lookup.errorOf(topic);
+    const ofMetadata = this.#cluster.metadataError ?? this.#lookup.errorOf(topic);
     if (ofMetadata !== undefined || isAvailable) return ofMetadata ?? pending[0]?.lastError;
     return brokerError(ErrorCode.LEADER_NOT_AVAILABLE, { topic: topic.name, partition });
   }

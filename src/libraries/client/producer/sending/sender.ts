@@ -3,7 +3,6 @@ import type { Clock, Timer } from "../../../../common/platform/clock.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { ProduceResponse } from "../../../../common/protocol/messages/produce.ts";
 import { backoffMs } from "../../../../common/wire/backoff.ts";
-import { leaderWatchOf } from "../../cluster/cluster-internals.ts";
 import type { Cluster, NodeEndpoint } from "../../cluster/cluster.ts";
 import type { BrokerConnection } from "../../../../common/wire/connection.ts";
 import type { ProducerMetrics } from "../../diagnostics/client-metrics.ts";
@@ -326,7 +325,7 @@ export class Sender {
     const request = new ProduceRequest(batches, connection, this.#parameters());
     if (this.#expireAtMs === Infinity) this.#expireAtMs = nowMs + this.#timeout.checkMs;
     // Without acks=all, a former leader takes records without an error, and they are lost.
-    leaderWatchOf(this.#parts.cluster).extend(nowMs);
+    this.#parts.cluster.leaderWatch.extend(nowMs);
     if (acks === 0) {
       this.#post(link, connection, request);
       return;

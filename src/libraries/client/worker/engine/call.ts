@@ -1,5 +1,4 @@
 import type { Cluster } from "../../cluster/cluster.ts";
-import { lastSilenceMsOf } from "../../cluster/cluster-internals.ts";
 import { clientError } from "../../errors.ts";
 import { RetryLater } from "../../failures/handler-errors.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
@@ -86,7 +85,7 @@ export class Call {
   checkReturn(): void {
     if (!this.isOverdue && !this.isCancelled) return;
     const cause: unknown = this.signal.reason;
-    const isOutage = this.isLateByBrokers || lastSilenceMsOf(this.#cluster) >= this.beganMs;
+    const isOutage = this.isLateByBrokers || this.#cluster.lastSilenceMs >= this.beganMs;
     throw isOutage ? new RetryLater("a broker did not answer in time", { cause }) : cause;
   }
 }

@@ -1,4 +1,3 @@
-import { leaderWatchOf } from "../../../client/cluster/cluster-internals.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { listOffsets, OffsetSpec } from "../../../client/consumer/positions/list-offsets.ts";
 import { assert } from "../../../../common/core/assert.ts";
@@ -17,7 +16,7 @@ export async function highWatermarks(
   partitions: readonly TopicPartition[],
   signal: AbortSignal,
 ): Promise<OffsetOf> {
-  if (partitions.length > 0) await leaderWatchOf(cluster).catchUp(cluster.deadline({ signal }));
+  if (partitions.length > 0) await cluster.leaderWatch.catchUp(cluster.deadline({ signal }));
   return await listed(cluster, partitions, OffsetSpec.latest, signal);
 }
 
