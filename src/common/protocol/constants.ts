@@ -132,8 +132,6 @@ export const NO_PRODUCER_ID = -1;
 export const NO_PRODUCER_EPOCH = -1;
 /** Sequence of batches that are not idempotent. */
 export const NO_SEQUENCE = -1;
-/** Member id before the first JoinGroup. */
-export const UNKNOWN_MEMBER_ID = "";
 /** Authorized operations that the request did not ask for. */
 export const AUTHORIZED_OPERATIONS_OMITTED = -2_147_483_648;
 

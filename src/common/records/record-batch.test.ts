@@ -19,7 +19,6 @@ import {
   producerIdAt,
   RecordBatchView,
   stampBatch,
-  stampLogAppendTime,
   stampMaxTimestamp,
   verifyChecksumAt,
 } from "./record-batch.ts";
@@ -58,7 +57,7 @@ test("offset and leader epoch are set in place, and the checksum stays valid", (
 
 test("the log append time applies to every record, and the checksum is updated", () => {
   const bytes = batchOf(3);
-  stampLogAppendTime(bytes, 0, NOW_MS + 99);
+  stampMaxTimestamp(bytes, 0, "LogAppendTime", NOW_MS + 99);
   const batch = new RecordBatchView(bytes);
   assert.ok(batch.verifyChecksum());
   assert.equal(batch.timestampType, "LogAppendTime");

@@ -238,11 +238,6 @@ export function stampMaxTimestamp(
   stampChecksum(bytes, at);
 }
 
-/** Sets the time of an append, for topics with `message.timestamp.type=LogAppendTime`. */
-export function stampLogAppendTime(bytes: Uint8Array, at: number, nowMs: number): void {
-  stampMaxTimestamp(bytes, at, "LogAppendTime", nowMs);
-}
-
 /** Computes the checksum of the v2 batch at `at` and writes it. */
 export function stampChecksum(bytes: Uint8Array, at: number): void {
   putInt32(bytes, at + CRC, crc32c(bytes, at + ATTRIBUTES, at + batchSizeAt(bytes, at)));
@@ -413,10 +408,6 @@ export class RecordBatchView {
 
   get producerId(): number {
     return producerIdAt(this.bytes, this.at);
-  }
-
-  get hasProducerId(): boolean {
-    return this.producerId > NO_PRODUCER_ID;
   }
 
   get producerEpoch(): number {

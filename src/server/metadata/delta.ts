@@ -63,11 +63,8 @@ export class MetadataDelta {
   readonly #changedConfigs = new Map<string, ConfigResourceImage>();
   /** The settings that no image has yet, which further records change without a copy. */
   readonly #configDrafts = new Map<string, Map<string, string>>();
-  readonly #changedBrokers = new Set<number>();
-  readonly #changedControllers = new Set<number>();
   readonly #changedFeatures = new Set<string>();
   readonly #changedAcls = new Set<Uuid>();
-  readonly #changedScram = new Set<string>();
   #brokers: Map<number, BrokerImage> | undefined;
   #controllers: Map<number, ControllerImage> | undefined;
   #levels: Map<string, number> | undefined;
@@ -119,27 +116,8 @@ export class MetadataDelta {
     return this.#changedConfigs;
   }
 
-  /** Registered, changed and unregistered brokers. */
-  get changedBrokers(): ReadonlySet<number> {
-    return this.#changedBrokers;
-  }
-
-  get changedControllers(): ReadonlySet<number> {
-    return this.#changedControllers;
-  }
-
-  /** Names, `metadata.version` among them. */
-  get changedFeatures(): ReadonlySet<string> {
-    return this.#changedFeatures;
-  }
-
   get changedAcls(): ReadonlySet<Uuid> {
     return this.#changedAcls;
-  }
-
-  /** By `scramKey`. */
-  get changedScram(): ReadonlySet<string> {
-    return this.#changedScram;
   }
 
   applyRecord(record: ClusterRecord): void {
@@ -217,7 +195,6 @@ export class MetadataDelta {
         return this.#setController(controllerOfRecord(record.value));
       case "UnregisterControllerRecord":
         this.#controllerDraft().delete(record.value.controllerId);
-        this.#changedControllers.add(record.value.controllerId);
         return;
       case "AccessControlEntryRecord":
         return this.#setAcl({ ...record.value });
@@ -326,12 +303,10 @@ export class MetadataDelta {
 
   #setBroker(broker: BrokerImage): void {
     this.#brokerDraft().set(broker.id, broker);
-    this.#changedBrokers.add(broker.id);
   }
 
   #setController(controller: ControllerImage): void {
     this.#controllerDraft().set(controller.id, controller);
-    this.#changedControllers.add(controller.id);
   }
 
   #registered(id: number, epoch: number): BrokerImage {
@@ -347,7 +322,6 @@ export class MetadataDelta {
   #unregisterBroker(value: ClusterRecordValue<"UnregisterBrokerRecord">): void {
     this.#registered(value.brokerId, value.brokerEpoch);
     this.#brokerDraft().delete(value.brokerId);
-    this.#changedBrokers.add(value.brokerId);
   }
 
   #fence(id: number, epoch: number, fenced: boolean): void {
@@ -400,13 +374,11 @@ export class MetadataDelta {
       serverKey: value.serverKey,
       iterations: value.iterations,
     });
-    this.#changedScram.add(key);
   }
 
   #removeScram(mechanism: number, user: string): void {
     const key = scramKey(mechanism, user);
     this.#scram.delete(key);
-    this.#changedScram.add(key);
   }
 
   #applyToken(value: ClusterRecordValue<"DelegationTokenRecord">): void {

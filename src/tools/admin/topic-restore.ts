@@ -1,10 +1,6 @@
 /** Restores one topic from the backup. The brokers do the work, and finish it without the client. */
 import { MoldauError } from "../../common/core/errors.ts";
-import {
-  restoreHoldName,
-  CLEANUP_NOTE,
-  resumeCleanupCommand,
-} from "../../common/core/restored-topic.ts";
+import { restoreHoldName } from "../../common/core/restored-topic.ts";
 import { ZERO_UUID } from "../../common/core/uuid.ts";
 import { BackupAction } from "../../common/protocol/backup-request.ts";
 import type { BucketReport } from "../../common/protocol/bucket-report.ts";
@@ -148,18 +144,6 @@ function checkSameReaders(confirmed: TopicRestorePlan, { differences }: TopicRes
     code: "TOPIC_RESTORE_REFUSED",
     remedy: "Repeat the command.",
   });
-}
-
-/** The command that gives a restored topic its former cleanup. Older brokers do not mark what they suspend. */
-export function retentionCommand(
-  topic: string,
-  { settings, suspended }: TopicRestorePlan,
-): string | undefined {
-  if (settings.some(({ name }) => name === CLEANUP_NOTE)) return resumeCleanupCommand(topic);
-  const flags = suspended.map(({ name, value }) =>
-    value === null ? `--unset ${name}` : `-c ${name}=${value.trim()}`,
-  );
-  return flags.length === 0 ? undefined : `moldau topic alter ${topic} ${flags.join(" ")}`;
 }
 
 /** Adds up what the brokers report about each restore that is under way. */

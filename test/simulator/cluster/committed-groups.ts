@@ -2,8 +2,8 @@ import type { ConsumerGroup } from "../../../src/server/coordinator/group/consum
 import type { TopicPartitions } from "../../../src/server/coordinator/group/consumer/topic-partitions.ts";
 import { describeConsumerGroup } from "../../../src/server/coordinator/group/consumer/consumer-group-describe.ts";
 import { ENDLESS_LEASE } from "../../../src/server/coordinator/group/coordinator-lease.ts";
+import { defaultGroupCoordinatorSettings } from "../../../src/server/coordinator/group/default-settings.fixture.ts";
 import { GroupMachine } from "../../../src/server/coordinator/group/group-machine.ts";
-import { defaultGroupCoordinatorSettings } from "../../../src/server/coordinator/group/group-coordinator-settings.ts";
 import { describeShareGroup } from "../../../src/server/coordinator/group/share/share-group-describe.ts";
 import {
   requiredTopics,

@@ -2,7 +2,7 @@ import type { BrokerConfig } from "../../config/broker-config.ts";
 import { logConfigOf } from "../../config/log-config.ts";
 import { consumerGroupSettingsOf } from "./consumer/consumer-group-settings.ts";
 import { codecOfId } from "../../../common/records/compression.ts";
-import { defaultGroupSettings, type GroupSettings } from "./group-settings.ts";
+import type { GroupSettings } from "./group-settings.ts";
 import { shareGroupSettingsOf } from "./share/share-group-settings.ts";
 import { streamsGroupSettingsOf } from "./streams/streams-group-settings.ts";
 import type { ShardSettings } from "../runtime/shard-settings.ts";
@@ -11,17 +11,6 @@ export interface GroupCoordinatorSettings {
   readonly groups: GroupSettings;
   readonly shards: ShardSettings;
 }
-
-/** Kafka's defaults. */
-export const defaultGroupCoordinatorSettings: GroupCoordinatorSettings = {
-  groups: defaultGroupSettings,
-  shards: {
-    compression: "none",
-    appendLingerMs: -1,
-    writeTimeoutMs: 5000,
-    loadBufferBytes: 5_242_880,
-  },
-};
 
 const MINUTE_MS = 60_000;
 const IDLE_OFFSETS_BYTES_MAX = 2 * 2 ** 20;

@@ -1,17 +1,8 @@
 import type { TopicOverrides } from "../../config/log-config.ts";
-import {
-  defaultConsumerGroupSettings,
-  type ConsumerGroupSettings,
-} from "./consumer/consumer-group-settings.ts";
+import type { ConsumerGroupSettings } from "./consumer/consumer-group-settings.ts";
 
-import {
-  defaultShareGroupSettings,
-  type ShareGroupSettings,
-} from "./share/share-group-settings.ts";
-import {
-  defaultStreamsGroupSettings,
-  type StreamsGroupSettings,
-} from "./streams/streams-group-settings.ts";
+import type { ShareGroupSettings } from "./share/share-group-settings.ts";
+import type { StreamsGroupSettings } from "./streams/streams-group-settings.ts";
 
 /** Settings of groups and offsets, as plain fields. */
 export interface GroupSettings {
@@ -37,22 +28,6 @@ export interface GroupSettings {
   readonly share: ShareGroupSettings;
   readonly streams: StreamsGroupSettings;
 }
-
-/** Kafka's defaults. */
-export const defaultGroupSettings: GroupSettings = {
-  minSessionTimeoutMs: 6000,
-  maxSessionTimeoutMs: 1_800_000,
-  initialRebalanceDelayMs: 3000,
-  maxSize: 2 ** 31 - 1,
-  offsetMetadataMaxLength: 4096,
-  offsetsRetentionMs: 10_080 * 60_000,
-  idleOffsetsBytesMax: 0,
-  recordLifeMs: () => Infinity,
-  offsetsRetentionCheckIntervalMs: 600_000,
-  consumer: defaultConsumerGroupSettings,
-  share: defaultShareGroupSettings,
-  streams: defaultStreamsGroupSettings,
-};
 
 /** Session timeout of a member until its first join completes (`classicGroupNewMemberJoinTimeoutMs`). */
 export const NEW_MEMBER_JOIN_TIMEOUT_MS = 300_000;

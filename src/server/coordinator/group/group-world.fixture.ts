@@ -40,11 +40,9 @@ import { consumerProtocolSubscription } from "../../../common/protocol/records/c
 import { BatchBuilder } from "../../../common/records/build.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../../../common/protocol/schema.ts";
 import { silentLogger } from "../../../common/logging/logger.ts";
+import { defaultGroupCoordinatorSettings } from "./default-settings.fixture.ts";
 import { GroupCoordinator } from "./group-coordinator.ts";
-import {
-  defaultGroupCoordinatorSettings,
-  type GroupCoordinatorSettings,
-} from "./group-coordinator-settings.ts";
+import { type GroupCoordinatorSettings } from "./group-coordinator-settings.ts";
 import type { ShareStateWriter } from "./group-machine.ts";
 import type { GroupRequestContext } from "./group-request.ts";
 import { decodeGroupRecord, type GroupRecord } from "./group-records.ts";

@@ -1,8 +1,12 @@
 import { replacesDamaged } from "../../admin/restore/restore-creation.ts";
-import { planRestore, retentionCommand, startRestore } from "../../admin/topic-restore.ts";
+import { planRestore, startRestore } from "../../admin/topic-restore.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { bytesText } from "../../../common/core/quantity-text.ts";
-import { undoReplaceCommand } from "../../../common/core/restored-topic.ts";
+import {
+  resumeCleanupCommand,
+  CLEANUP_NOTE,
+  undoReplaceCommand,
+} from "../../../common/core/restored-topic.ts";
 import type { RestoreChoice, TopicRestorePlan } from "../../../common/protocol/topic-restore.ts";
 import { difference, type Difference, type Outcome, type Plan } from "../plan.ts";
 import { messagesOf, type Consequence } from "./consequences.ts";
@@ -37,7 +41,9 @@ export async function planTopicRestore(
   const isHarmless = replaces && consequences.every(({ kind }) => kind !== "records-newer");
   return {
     restore,
-    cleanupCommand: retentionCommand(target, planned),
+    cleanupCommand: planned.settings.some(({ name }) => name === CLEANUP_NOTE)
+      ? resumeCleanupCommand(target)
+      : undefined,
     changes: [
       {
         kind: "topic",

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { recordsIn } from "./input.ts";
+import { recordRunsIn } from "./input.ts";
 import { PLAIN_INPUT as plain, RecordMaker, type InputOptions } from "./record-maker.ts";
 import { encoderOf } from "./types.ts";
 
@@ -67,7 +67,8 @@ test("a folder is refused as a file of records", async () => {
   const terminal = { stdin: Readable.from([]) };
   await assert.rejects(
     async () => {
-      for await (const record of recordsIn(terminal, [folder], plain)) assert.fail(String(record));
+      for await (const record of recordRunsIn(terminal, [folder], plain))
+        assert.fail(String(record));
     },
     { code: "MLD1002", message: `cannot read ${folder}: it is a folder` },
   );

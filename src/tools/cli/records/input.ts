@@ -46,13 +46,6 @@ export async function* recordRunsIn(
   }
 }
 
-/** As {@link recordRunsIn}, but one record at a time. */
-export async function* recordsIn(
-  ...args: Parameters<typeof recordRunsIn>
-): AsyncGenerator<RawRecord> {
-  for await (const run of recordRunsIn(...args)) yield* run;
-}
-
 /** A script may leave a pipe open without ever writing to it. */
 const INPUT_WAIT_MS = 250;
 
@@ -172,7 +165,7 @@ function withoutMark(line: Buffer): Buffer {
 export const CHECKED_BYTES_MAX = 256 * 1024 * 1024;
 
 /**
- * Checks files before an import: reads them as {@link recordsIn} does and throws the same problems. Pipes are skipped,
+ * Checks files before an import: reads them as {@link recordRunsIn} does and throws the same problems. Pipes are skipped,
  * because they can be read only once.
  */
 export async function checkFiles(

@@ -8,8 +8,8 @@ import { MetadataDelta } from "../../../metadata/delta.ts";
 import type { Clock, Timer } from "../../../../common/platform/clock.ts";
 import { silentLogger } from "../../../../common/logging/logger.ts";
 import { MemoryLog } from "../../runtime/memory-log.fixture.ts";
+import { defaultGroupCoordinatorSettings } from "../default-settings.fixture.ts";
 import { GroupCoordinator } from "../group-coordinator.ts";
-import { defaultGroupCoordinatorSettings } from "../group-coordinator-settings.ts";
 import {
   noShareState,
   partitionRecord,

@@ -5,9 +5,10 @@ import { test } from "node:test";
 import { encodeMessage } from "../../../../common/protocol/codec.ts";
 import { ErrorCode, errorName } from "../../../../common/protocol/error-code.ts";
 import { consumerProtocolAssignment } from "../../../../common/protocol/records/common/consumer-protocol-assignment.ts";
+import { defaultGroupCoordinatorSettings } from "../default-settings.fixture.ts";
 import { ORDERS, subscription, World } from "../group-world.fixture.ts";
 import { decodeAssignment, encodeAssignment } from "./classic-bytes.ts";
-import { defaultConsumerGroupSettings, type MigrationPolicy } from "./consumer-group-settings.ts";
+import { type MigrationPolicy } from "./consumer-group-settings.ts";
 import { Consumer, settle } from "./consumer.fixture.ts";
 
 const ALL = [0, 1, 2, 3];
@@ -48,7 +49,7 @@ class ClassicConsumer {
 
 function worldWith(migrationPolicy: MigrationPolicy): World {
   return new World({
-    settings: { consumer: { ...defaultConsumerGroupSettings, migrationPolicy } },
+    settings: { consumer: { ...defaultGroupCoordinatorSettings.groups.consumer, migrationPolicy } },
   });
 }
 
@@ -209,7 +210,9 @@ for (const [reason, consumer, assignment] of [
   ["an unsupported custom assignor is in use", {}, withUserData],
 ] as const) {
   test(`a refused upgrade says that ${reason}`, () => {
-    const settings = { consumer: { ...defaultConsumerGroupSettings, ...consumer } };
+    const settings = {
+      consumer: { ...defaultGroupCoordinatorSettings.groups.consumer, ...consumer },
+    };
     const world = new World({ settings });
     classicGroup(world, assignment);
     const { errorCode, errorMessage } = world.beat({ memberId: "new" }).response;

@@ -27,19 +27,6 @@ export interface ConsumerGroupSettings {
   readonly ofGroup: (overrides: GroupOverrides) => ConsumerGroupConfig;
 }
 
-/** Kafka's defaults. */
-export const defaultConsumerGroupSettings: ConsumerGroupSettings = {
-  isEnabled: true,
-  maxSize: 2 ** 31 - 1,
-  assignors: ["uniform", "range"],
-  migrationPolicy: "bidirectional",
-  ofGroup: () => ({
-    sessionTimeoutMs: 45_000,
-    heartbeatIntervalMs: 5000,
-    assignmentIntervalMs: 1000,
-  }),
-};
-
 export function consumerGroupSettingsOf(config: BrokerConfig): ConsumerGroupSettings {
   return {
     isEnabled: config.get("group.coordinator.rebalance.protocols").includes("consumer"),

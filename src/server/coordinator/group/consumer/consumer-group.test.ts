@@ -4,6 +4,7 @@ import { MetadataDelta } from "../../../metadata/delta.ts";
 import { ErrorCode, errorName } from "../../../../common/protocol/error-code.ts";
 import type { ConsumerGroupHeartbeatRequest } from "../../../../common/protocol/messages/consumer-group-heartbeat.ts";
 import { txnOffsetCommitResponse } from "../../../../common/protocol/messages/txn-offset-commit.ts";
+import { defaultGroupCoordinatorSettings } from "../default-settings.fixture.ts";
 import {
   Call,
   ORDERS,
@@ -13,7 +14,6 @@ import {
   REBALANCE_MS,
   World,
 } from "../group-world.fixture.ts";
-import { defaultConsumerGroupSettings } from "./consumer-group-settings.ts";
 import { Consumer, settle } from "./consumer.fixture.ts";
 
 const ALL = ["orders-0", "orders-1", "orders-2", "orders-3"];
@@ -247,7 +247,7 @@ test("a producer with an old member epoch gets an error that it knows", () => {
 });
 
 test("a group takes no more members than its limit", () => {
-  const consumer = { ...defaultConsumerGroupSettings, maxSize: 1 };
+  const consumer = { ...defaultGroupCoordinatorSettings.groups.consumer, maxSize: 1 };
   const world = new World({ settings: { consumer } });
   new Consumer(world, "a").beat().beat();
   assert.equal(errorOf(world, { memberId: "b" }), "GROUP_MAX_SIZE_REACHED");

@@ -9,16 +9,6 @@ export interface ShareGroupSettings {
   readonly ofGroup: (overrides: GroupOverrides) => ConsumerGroupConfig;
 }
 
-/** Kafka's defaults. */
-export const defaultShareGroupSettings: ShareGroupSettings = {
-  maxSize: 200,
-  ofGroup: () => ({
-    sessionTimeoutMs: 45_000,
-    heartbeatIntervalMs: 5000,
-    assignmentIntervalMs: 1000,
-  }),
-};
-
 export function shareGroupSettingsOf(config: BrokerConfig): ShareGroupSettings {
   return {
     maxSize: config.get("group.share.max.size"),

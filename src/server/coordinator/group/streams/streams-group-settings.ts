@@ -22,22 +22,6 @@ export interface StreamsGroupSettings {
   readonly ofGroup: (overrides: GroupOverrides) => StreamsGroupConfig;
 }
 
-/** Kafka's defaults. */
-export const defaultStreamsGroupSettings: StreamsGroupSettings = {
-  isEnabled: true,
-  maxSize: 2 ** 31 - 1,
-  ofGroup: () => ({
-    sessionTimeoutMs: 45_000,
-    heartbeatIntervalMs: 5000,
-    assignmentIntervalMs: 1000,
-    initialRebalanceDelayMs: 3000,
-    taskOffsetIntervalMs: 60_000,
-    acceptableRecoveryLag: 10_000,
-    standbyReplicas: 0,
-    rackAwareTags: [],
-  }),
-};
-
 export function streamsGroupSettingsOf(config: BrokerConfig): StreamsGroupSettings {
   return {
     isEnabled: config.get("group.coordinator.rebalance.protocols").includes("streams"),

@@ -7,6 +7,7 @@ import {
   type StreamsGroupHeartbeatRequest,
 } from "../../../../common/protocol/messages/streams-group-heartbeat.ts";
 import { MemoryLog } from "../../runtime/memory-log.fixture.ts";
+import { defaultGroupCoordinatorSettings } from "../default-settings.fixture.ts";
 import {
   Call,
   ORDERS,
@@ -16,7 +17,6 @@ import {
   World,
 } from "../group-world.fixture.ts";
 import { configureTopology, StreamsStatus, type MissingTopic } from "./configure-topology.ts";
-import { defaultStreamsGroupSettings } from "./streams-group-settings.ts";
 import { taskKeys, taskRoles, type TaskIds, type TaskRole } from "./tasks.ts";
 
 type Topology = NonNullable<StreamsGroupHeartbeatRequest["topology"]>;
@@ -61,10 +61,13 @@ function addTopics(world: World, topics: readonly Pick<MissingTopic, "name" | "p
 }
 
 function streamsWorld(standbyReplicas = 0, log = new MemoryLog()): World {
-  const ofGroup = () => ({ ...defaultStreamsGroupSettings.ofGroup(new Map()), standbyReplicas });
+  const ofGroup = () => ({
+    ...defaultGroupCoordinatorSettings.groups.streams.ofGroup(new Map()),
+    standbyReplicas,
+  });
   const world = new World({
     log,
-    settings: { streams: { ...defaultStreamsGroupSettings, ofGroup } },
+    settings: { streams: { ...defaultGroupCoordinatorSettings.groups.streams, ofGroup } },
   });
   const delta = new MetadataDelta(world.image);
   const value = { name: "streams.version", featureLevel: 1 };
