@@ -1,4 +1,4 @@
-import { doneNoteOf, withDoneNote } from "../../../common/records/done-note.ts";
+import { doneNoteOf, withDoneNote, type DoneNote } from "../../../common/records/done-note.ts";
 import { withDeadLetterMarks } from "../../../libraries/client/admin/dead-letters/letter-offsets.ts";
 import { alterGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
 import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
@@ -8,7 +8,12 @@ import { pushAll } from "../../../common/core/lists.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { difference, openChanges, type Outcome, type Plan } from "../plan.ts";
 import { internalTopicsOfGroup, withInternalTopics } from "./internal-topics.ts";
-import { planOffsetMoves, type OffsetMove, type WantedOffset } from "./offset-moves.ts";
+import {
+  planOffsetMoves,
+  type OffsetMove,
+  type OffsetTarget,
+  type WantedOffset,
+} from "./offset-moves.ts";
 import { memberWarnings, movedRanges, moveWarnings, programNames } from "./offset-warnings.ts";
 import {
   isShareGroup,
@@ -63,8 +68,8 @@ export async function planOffsetReset(
       )
       .map((move) => {
         const { topic, partition } = move;
-        const isCurrent = targets.get(topic, partition)?.target.kind === "current";
-        const notes = { position: present.get(topic, partition), isCurrent, clearsFailures };
+        const { kind } = targets.get(topic, partition)!.target;
+        const notes = { position: present.get(topic, partition), kind, clearsFailures };
         return changeWithNotes(name, move, notes, { action, commitsUnchanged });
       });
     parts.push({ ...reset, changes });
@@ -103,15 +108,33 @@ export async function planOffsetReset(
   return { ...(await withInternalTopics(cluster, plan, topics)), moves };
 }
 
-/** An offset that stays is committed too, if that removes a note. Only the target `current` keeps the note of the waiting keys. */
+/** The note of the waiting keys after a move. **A skip repeats nothing that is done**; any other move but to `current` asks for a replay. */
+function keptNote(
+  { committed, offset: from }: OffsetMove,
+  kind: OffsetTarget["kind"],
+  metadata: string | null | undefined,
+): DoneNote | undefined {
+  const note = doneNoteOf({ offset: committed ?? -1, metadata });
+  if (note === undefined || from >= note.to) return undefined;
+  const isSkip = from > note.from && (kind === "offset" || kind === "shift");
+  if (!isSkip && (kind !== "current" || from < note.from)) return undefined;
+  const keys = note.keys.map((key) => ({ ...key, offset: Math.max(key.offset, from) }));
+  return { ...note, from, keys };
+}
+
+/** An offset that stays is committed too, if that removes a note. */
 function changeWithNotes(
   group: string,
   move: OffsetMove,
-  notes: { position: GroupPosition | undefined; isCurrent: boolean; clearsFailures: boolean },
+  notes: {
+    position: GroupPosition | undefined;
+    kind: OffsetTarget["kind"];
+    clearsFailures: boolean;
+  },
   options: OffsetResetOptions,
 ): OffsetChange {
   const { failure, waiting, metadata } = notes.position ?? {};
-  const kept = notes.isCurrent && doneNoteOf({ offset: move.offset, metadata });
+  const kept = keptNote(move, notes.kind, metadata);
   const cleared = [
     ...(notes.clearsFailures && failure ? [difference("attempts", failure.attempts, 0)] : []),
     ...(waiting && !kept ? [difference("waiting keys", waiting.keys.length, 0)] : []),
