@@ -30,6 +30,7 @@ interface Load {
   readonly uncounted: number;
   /** Whether each call waits for a turn of the event loop. */
   readonly waits?: boolean;
+  readonly order?: "key" | "partition";
   readonly clone?: string;
 }
 
@@ -42,11 +43,14 @@ interface Comparison {
 function comparisonsWith(baseline: string | undefined): Comparison[] {
   const small = { topic: "small", down: DOWN, uncounted: DOWN } as const;
   const healthy = { topic: "large", down: 0, uncounted: 0 } as const;
-  const cost: Comparison = {
-    name: "CPU µs for a healthy record, beside the baseline",
+  const costOf = (order: "key" | "partition"): Comparison => ({
+    name: `CPU µs for a healthy record with order "${order}", beside the baseline`,
     figureOf: ({ cpu, records }) => (cpu / records) * 1e6,
-    loads: [healthy, { ...healthy, clone: resolve(baseline ?? "") }],
-  };
+    loads: [
+      { ...healthy, order },
+      { ...healthy, order, clone: resolve(baseline ?? "") },
+    ],
+  });
   return [
     {
       name: "ms until the healthy keys are done, beside no failures",
@@ -61,7 +65,7 @@ function comparisonsWith(baseline: string | undefined): Comparison[] {
       figureOf: ({ bytes }) => bytes / 1e6,
       loads: [{ ...small, topic: "large" }, small],
     },
-    ...(baseline === undefined ? [] : [cost]),
+    ...(baseline === undefined ? [] : [costOf("key"), costOf("partition")]),
   ];
 }
 

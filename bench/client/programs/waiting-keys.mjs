@@ -7,7 +7,8 @@ const kafka = await connect(job.bootstrap, { logger: "silent" });
 const finished = Promise.withResolvers();
 
 let [meter, records] = [undefined, 0];
-const worker = kafka.worker(job.topic, { group: job.group, order: "key" }, async ({ key }) => {
+const options = { group: job.group, order: job.order ?? "key" };
+const worker = kafka.worker(job.topic, options, async ({ key }) => {
   meter ??= new Meter();
   if (job.waits) await setImmediate();
   if (key[0] < job.down) throw new RetryLater("the endpoint is down");
