@@ -2,7 +2,7 @@
  * The metadata that Moldau's client adds to a commit that has none of the program. It is JSON, because programs may parse it.
  *
  * Version 0.3.0 knows only `{"partitionsAtStart":N}`, exactly so, and takes other metadata for that of a program. So a note with nothing
- * else keeps that form. A source topic's commits have more only while their partition fails.
+ * else keeps that form. A source topic's commits have more only while a worker begins or fails.
  */
 import { isObject } from "../options/kinds.ts";
 import { asLine, CAUSE_MESSAGE_LENGTH_MAX, CAUSE_NAME_LENGTH_MAX } from "./cause.ts";
@@ -28,6 +28,14 @@ export interface FailureNote {
   readonly heldBy?: "giveUpMax" | "deadLetter" | undefined;
 }
 
+/** What holds if the owner of a partition crashes before its next commit. */
+export interface CrashNote {
+  /** How many owners in a row have crashed soon after their first call. */
+  readonly count: number;
+  /** The records that were running alone at a crash, and how often. */
+  readonly suspects: readonly (readonly [offset: number, crashes: number])[];
+}
+
 export interface CommitNote {
   /** The number of the topic's partitions when a group that begins at the end started. */
   readonly partitionsAtStart?: number | undefined;
@@ -36,6 +44,7 @@ export interface CommitNote {
   /** The partition's dead letters since its last success that count for `retry.giveUpMax`. */
   readonly givenUp?: number | undefined;
   readonly failure?: FailureNote | undefined;
+  readonly crashes?: CrashNote | undefined;
 }
 
 /** The names are unusual, so that the JSON of a program is not taken for a note. */
@@ -43,6 +52,7 @@ const START = "partitionsAtStart";
 const MARK = "moldauDeadLetterTopic";
 const GIVEN_UP = "moldauGivenUp";
 const FAILURE = "moldauFailure";
+const CRASHES = "moldauCrashes";
 const BEGINNING = /^\{"(?:partitionsAtStart|moldau[A-Z]\w*)":/;
 /** Later versions may add fields with such names. */
 const FIELD = /^(?:partitionsAtStart|moldau[A-Z]\w*)$/;
@@ -56,6 +66,7 @@ export function encodeCommitNote(note: CommitNote): string | undefined {
     [MARK]: note.deadLetterTopic,
     [GIVEN_UP]: note.givenUp === 0 ? undefined : note.givenUp,
     [FAILURE]: note.failure,
+    [CRASHES]: note.crashes,
   });
   return text === "{}" ? undefined : text;
 }
@@ -65,7 +76,7 @@ export function parseCommitNote(metadata: string | null | undefined): CommitNote
   const fields = BEGINNING.test(metadata ?? "") ? parseObject(metadata ?? "") : undefined;
   if (fields === undefined || !Object.keys(fields).every((name) => FIELD.test(name)))
     return undefined;
-  const { [START]: partitionsAtStart, [GIVEN_UP]: givenUp } = fields;
+  const { [START]: partitionsAtStart, [GIVEN_UP]: givenUp, [CRASHES]: crashes } = fields;
   if (partitionsAtStart !== undefined && !isCount(partitionsAtStart)) return undefined;
   const failure = parseFailure(fields[FAILURE]);
   return {
@@ -73,6 +84,7 @@ export function parseCommitNote(metadata: string | null | undefined): CommitNote
     ...(fields[MARK] === true && { deadLetterTopic: true }),
     ...(isCount(givenUp) && { givenUp }),
     ...(failure !== undefined && { failure }),
+    ...(isCrashNote(crashes) && { crashes }),
   };
 }
 
@@ -109,6 +121,13 @@ function parseFailure(value: unknown): FailureNote | undefined {
     ...(typeof cause === "string" && { cause: asLine(cause, CAUSE_NAME_LENGTH_MAX) }),
     ...((heldBy === "giveUpMax" || heldBy === "deadLetter") && { heldBy }),
   };
+}
+
+function isCrashNote(value: unknown): value is CrashNote {
+  const { count, suspects } = isObject(value) ? value : {};
+  const isPair = (one: unknown): boolean =>
+    Array.isArray(one) && isCount(one[0]) && isCount(one[1]);
+  return isCount(count) && Array.isArray(suspects) && suspects.every(isPair);
 }
 
 function parseObject(text: string): Readonly<Record<string, unknown>> | undefined {

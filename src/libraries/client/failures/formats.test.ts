@@ -65,6 +65,10 @@ const STORED_NOTES: [string, CommitNote][] = [
   ['{"partitionsAtStart":3}', { partitionsAtStart: 3 }],
   ['{"moldauDeadLetterTopic":true}', { deadLetterTopic: true }],
   [
+    '{"moldauCrashes":{"count":3,"suspects":[[17,1]]}}',
+    { crashes: { count: 3, suspects: [[17, 1]] } },
+  ],
+  [
     '{"partitionsAtStart":3,"moldauGivenUp":3,"moldauFailure":{"offset":17,"attempts":12,"sinceMs":1700000000000,"name":"GatewayError","message":"timeout","heldBy":"giveUpMax"}}',
     {
       partitionsAtStart: 3,
@@ -101,6 +105,13 @@ test("a note leaves out a failure with any invalid field, and a count that is no
   for (const wrong of [null, { ...failure, name: 7 }, { ...latest, sinceMs: latest.sinceMs + 1 }])
     assert.deepEqual(read(wrong), {});
   assert.deepEqual(read(latest), { failure: latest });
+});
+
+test("a note leaves out crashes with any invalid field", () => {
+  const lists = [undefined, {}, [17], [[17]], [[-1, 1]], [[17, "1"]]];
+  const wrongs = [null, { suspects: [] }, ...lists.map((suspects) => ({ count: 1, suspects }))];
+  for (const moldauCrashes of wrongs)
+    assert.deepEqual(parseCommitNote(JSON.stringify({ moldauCrashes })), {});
 });
 
 test("a failure below the committed offset is over", () => {

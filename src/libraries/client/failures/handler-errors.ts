@@ -42,6 +42,20 @@ export class Unprocessable extends Error {
     this.constructor === Unprocessable ? "Unprocessable" : this.constructor.name;
 }
 
+/** Stands for the calls of a record during which the process has ended. */
+export class ProcessCrash extends Error {
+  readonly crashes: number;
+  /** The delay before the last attempt. */
+  readonly calmMs: number;
+
+  constructor(crashes: number, calmMs: number) {
+    super("the process has ended while only this record's call was running");
+    this.name = "ProcessCrash";
+    this.crashes = crashes;
+    this.calmMs = calmMs;
+  }
+}
+
 /** The outermost of the two errors, also if a library has wrapped it as a `cause` or in an `AggregateError`. Never throws. */
 export function handlerErrorIn(thrown: unknown): RetryLater | Unprocessable | undefined {
   const errors = [thrown];

@@ -1,11 +1,11 @@
 import { identifyCause } from "./cause-id.ts";
 import { causeOf, type Cause } from "./cause.ts";
-import type { CommitNote, FailureNote } from "./commit-note.ts";
-import { retryLaterIn } from "./handler-errors.ts";
+import type { CommitNote, CrashNote, FailureNote } from "./commit-note.ts";
+import { ProcessCrash, retryLaterIn } from "./handler-errors.ts";
 import type { RetryPolicy } from "./retry-policy.ts";
 
 /** The part of a commit's note that describes failures. */
-export type FailureReport = Pick<CommitNote, "givenUp" | "failure">;
+export type FailureReport = Pick<CommitNote, "givenUp" | "failure" | "crashes">;
 
 /**
  * Counts the failures of a handler in one partition. The counts pass to the partition's next owner in the note of a commit.
@@ -18,6 +18,8 @@ export type FailureReport = Pick<CommitNote, "givenUp" | "failure">;
 export class PartitionFailures {
   /** Whether these are the failures of one job. A queue holds reruns too, and no reset gets it past a job. */
   readonly isOfJob: boolean = false;
+  /** The worker's `CrashWatch` keeps this up to date. */
+  crashes: CrashNote | undefined;
   readonly #policy: RetryPolicy;
   /** The records that have failed and are not done, by offset. */
   readonly #failures = new Map<number, FailureNote>();
@@ -44,10 +46,11 @@ export class PartitionFailures {
   }
 
   /** Continues the counts of the former owner. Only the first call does something. */
-  inherit({ givenUp = 0, failure }: FailureReport = {}): void {
+  inherit({ givenUp = 0, failure, crashes }: FailureReport = {}): void {
     if (this.#hasInherited) return;
     this.#hasInherited = true;
     this.#earlierLetters = givenUp;
+    this.crashes = crashes;
     if (failure === undefined) return;
     this.#failures.set(failure.offset, failure);
     this.#suspects.set(failure.offset, false);
@@ -69,6 +72,7 @@ export class PartitionFailures {
     const isPassed = offset < this.#succeededEnd && successesBefore < this.#successes;
     if (attempts === 0 && !isPassed) this.#suspects.set(offset, false);
     const cause = causeOf(thrown);
+    if (thrown instanceof ProcessCrash) return this.#note(offset, thrown.crashes, cause, nowMs);
     if (retryLaterIn(thrown) === undefined) return this.#note(offset, attempts + 1, cause, nowMs);
     // Tools know a postponed record by this name, which a subclass may have changed.
     return this.#note(offset, attempts, { ...cause, name: "RetryLater" }, nowMs);
@@ -136,7 +140,13 @@ export class PartitionFailures {
         failure = one;
     }
     const givenUp = this.#earlierLetters + [...this.#suspects.values()].filter(Boolean).length;
-    return { givenUp, failure };
+    const count = this.crashes?.count ?? 0;
+    const suspects = this.crashes?.suspects.filter(([offset]) => offset >= committedOffset) ?? [];
+    return {
+      givenUp,
+      failure,
+      ...(count + suspects.length > 0 && { crashes: { count, suspects } }),
+    };
   }
 
   #note(offset: number, attempts: number, { name, message }: Cause, nowMs: number): FailureNote {

@@ -12,14 +12,16 @@ import {
 } from "./dead-letter-topic.ts";
 import type { FailureNote } from "./commit-note.ts";
 import { letterRemedy, remedyFor } from "./failure-text.ts";
-import { retryLaterIn } from "./handler-errors.ts";
+import { ProcessCrash, retryLaterIn } from "./handler-errors.ts";
 import { readLetterEntry } from "./letter-headers.ts";
 import type { PartitionFailures } from "./partition-failures.ts";
 import { UnreadRequest } from "./rerun-decoder.ts";
-import { attemptsMaxFor, retryDelayMs, type RetryPolicy } from "./retry-policy.ts";
+import { attemptsMaxFor, crashDelayMs, retryDelayMs, type RetryPolicy } from "./retry-policy.ts";
 
 /** After this many errors a record counts as blocked, and its warning names a way out. */
 const BLOCKED_ERRORS = 6;
+/** A single crash may have another cause, whatever `retry.attempts` says. */
+const CRASHES_MIN = 3;
 
 /** What becomes of a failed record. `cancelled` leaves it unfinished. */
 export type Recovery = "retry" | "dead" | "cancelled";
@@ -83,7 +85,11 @@ export class RecordRetries {
     const cluster = this.#cluster;
     const nowMs = cluster.platform.clock.nowMs();
     let note = failures.failed(record.offset, thrown, nowMs, successesBefore);
-    const limit = attemptsMaxFor(cluster, this.#policy, thrown);
+    const isCrash = thrown instanceof ProcessCrash;
+    const limit = Math.max(
+      attemptsMaxFor(cluster, this.#policy, thrown),
+      isCrash ? CRASHES_MIN : 1,
+    );
     let message = "a record failed and is retried";
     if (note.attempts >= limit && !signal.aborted) {
       // A rerun that fails adds no letter to the list, and must not block the requests after it.
@@ -96,13 +102,16 @@ export class RecordRetries {
       // The default logger leaves out repeated messages, and must not leave out the one with the remedy.
       message += ` after ${errors} errors`;
     }
-    const afterMs = retryLaterIn(thrown)?.afterMs;
+    const afterMs = isCrash
+      ? crashDelayMs(cluster, thrown, note.attempts + 1 >= limit)
+      : retryLaterIn(thrown)?.afterMs;
     const delayMs = afterMs ?? retryDelayMs(cluster, this.#policy, Math.max(errors, note.attempts));
     cluster.logger.warn(message, {
       ...this.#fieldsOf(record, note),
       delayMs: Math.round(delayMs),
       error: loggable(thrown),
-      ...((note.heldBy !== undefined || errors === BLOCKED_ERRORS) && this.#remedyOf(failed, note)),
+      ...((note.heldBy !== undefined || errors === BLOCKED_ERRORS || isCrash) &&
+        this.#remedyOf(failed, note)),
     });
     await cluster.deadline({ timeoutMs: Infinity, signal }).wait(delayMs);
     return signal.aborted ? "cancelled" : "retry";

@@ -5,10 +5,12 @@ import { anyOf, callback, count, wireDuration, wrongType } from "../options/kind
 import { declareOptions, invalidArgument } from "../options/options.ts";
 import { checkTopicName, isTypedTopic, type AnyTopic } from "../topics/topic.ts";
 import { errorMessageOf } from "./cause.ts";
-import { handlerErrorIn, RetryLater, Unprocessable } from "./handler-errors.ts";
+import { handlerErrorIn, RetryLater, Unprocessable, type ProcessCrash } from "./handler-errors.ts";
 
 const ATTEMPTS = 5;
 const DELAY_MAX_MS = 60_000;
+/** The other records run only between the crashes, so the program cannot shorten these delays. */
+const CRASH_BACKOFF = { firstMs: 1_000, maxMs: DELAY_MAX_MS };
 
 const TOPIC_WORDS = "a name or a declared topic";
 
@@ -135,6 +137,18 @@ export function retryDelayMs(
   attempts: number,
 ): number {
   return backoffMs(platform.random, attempts, { firstMs: delayMs, maxMs: delayMaxMs });
+}
+
+/**
+ * **Kills that come from outside make no dead letter**, because the process must outlive any call before a record's last attempt.
+ * `isLast` is true before that attempt.
+ */
+export function crashDelayMs(
+  { platform }: Pick<Cluster, "platform">,
+  { crashes, calmMs }: ProcessCrash,
+  isLast: boolean,
+): number {
+  return Math.max(backoffMs(platform.random, crashes, CRASH_BACKOFF), isLast ? calmMs : 0);
 }
 
 export function nameOf(topic: string | AnyTopic): string {

@@ -36,9 +36,9 @@ export class CommitNotes {
     if (failures === undefined) return offset;
     const note = offset.metadata === undefined ? {} : parseCommitNote(offset.metadata);
     if (note === undefined) return offset;
-    const { givenUp, failure } = this.#isRefused ? NO_FAILURES : failures.report(offset.offset);
+    const { givenUp, failure, crashes } = this.#isRefused ? {} : failures.report(offset.offset);
     // A message may quote its record, and the permission to describe a group is enough to read its commits.
-    const report = { givenUp, failure: failure && { ...failure, message: undefined } };
+    const report = { givenUp, crashes, failure: failure && { ...failure, message: undefined } };
     const metadata = encodeCommitNote({ ...note, ...report });
     if (keys === undefined) return { ...offset, metadata };
     if (this.#isRefused) keys.notedMax = 0;
@@ -109,13 +109,10 @@ export class CommitNotes {
     if (offset >= 0) return { topic, partition: index, offset, leaderEpoch, topicId };
     // A program that never commits wants to begin anew each time.
     const mayBeFirst = !isManual || (isCovered && core.history.hasCommits);
-    return mayBeFirst && progress.failures?.isClean === false
-      ? partition.offsetToCommit(doneOffset)
-      : undefined;
+    const hasNote = encodeCommitNote(progress.failures?.report(doneOffset) ?? {}) !== undefined;
+    return mayBeFirst && hasNote ? partition.offsetToCommit(doneOffset) : undefined;
   }
 }
-
-const NO_FAILURES = { givenUp: undefined, failure: undefined } as const;
 
 function withoutStart(metadata: string | undefined): string | undefined {
   return encodeCommitNote({ ...parseCommitNote(metadata), partitionsAtStart: undefined });

@@ -3,6 +3,7 @@ import type { Clock, Timer } from "../../../../common/platform/clock.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { remedyFor } from "../../failures/failure-text.ts";
 import type { Call } from "./call.ts";
+import type { Slots } from "./slots.ts";
 
 const CHECK_MS_MAX = 1_000;
 /** How long a call may take to react to its signal, unless its timeout is shorter. */
@@ -24,20 +25,20 @@ export class CallWatch {
   readonly #clock: Clock;
   readonly #stuckMs: number;
   readonly #checkMs: number;
-  readonly #isPaused: () => boolean;
+  readonly #slots: Slots;
   readonly #onAlive: () => void;
   #timer: Timer | undefined;
   #isStopped = false;
 
   /** `onAlive` is called at each check during a pause, and while a call is not stuck. */
-  constructor(plan: WatchPlan, isPaused: () => boolean, onAlive: () => void) {
+  constructor(plan: WatchPlan, slots: Slots, onAlive: () => void) {
     const { timeoutMs, maxPollIntervalMs } = plan;
     this.#plan = plan;
     this.#clock = plan.cluster.platform.clock;
     this.#stuckMs =
       timeoutMs === Infinity ? maxPollIntervalMs : timeoutMs + Math.min(timeoutMs, ABORT_GRACE_MS);
     this.#checkMs = Math.max(1, Math.min(CHECK_MS_MAX, maxPollIntervalMs / 4, timeoutMs));
-    this.#isPaused = isPaused;
+    this.#slots = slots;
     this.#onAlive = onAlive;
   }
 
@@ -60,6 +61,7 @@ export class CallWatch {
     const { calls } = this;
     for (let at = calls.indexOf(call) + 1; at < calls.length; at++) calls[at - 1] = calls[at]!;
     calls.pop();
+    if (call.isStuck) this.#slots.setStuck(false);
   }
 
   stop(): void {
@@ -73,7 +75,7 @@ export class CallWatch {
 
   #checkAll(): void {
     const nowMs = this.#clock.monotonicMs();
-    let nextMs = this.#isPaused() ? this.#checkMs : Infinity;
+    let nextMs = this.#slots.isPaused ? this.#checkMs : Infinity;
     for (const call of this.calls) {
       if (!call.isStuck)
         nextMs = Math.min(nextMs, this.#checkMs, this.#check(call, nowMs - call.beganMs));
@@ -115,6 +117,8 @@ export class CallWatch {
     const cause = { name: "StuckCall", message };
     const sinceMs = this.#clock.nowMs() - ageMs;
     call.isStuck = true;
+    call.delivery.stuck?.();
+    this.#slots.setStuck(true);
     const canReset = !call.delivery.failures.isOfJob;
     call.delivery.failures.stuck(place.offset, cause, sinceMs);
     cluster.logger.warn(message, {

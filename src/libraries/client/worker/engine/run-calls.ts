@@ -82,11 +82,7 @@ class Engine implements Running, TurnContext {
     this.#tracing = { cluster, options: { group } };
     this.slots = new Slots(this.#clock, concurrency);
     this.retrySlots = new Slots(this.#clock, Math.ceil(concurrency / 2));
-    this.#watch = new CallWatch(
-      plan,
-      () => this.slots.isPaused,
-      () => source.keepAlive(),
-    );
+    this.#watch = new CallWatch(plan, this.slots, () => source.keepAlive());
     this.#overlaps = new OverlappingCalls(this.#watch.calls);
     this.done = caller.run(this, () => this.#run());
   }

@@ -7,6 +7,7 @@ export class Slots {
   /** The function that gives each waiting caller its slot, and whether the caller needs all. */
   readonly #waiting = new Map<() => void, boolean>();
   #used = 0;
+  #stuck = 0;
   #isExclusive = false;
   #pause: { readonly timer: Timer; readonly untilMs: number } | undefined;
 
@@ -44,9 +45,15 @@ export class Slots {
   }
 
   release(): void {
-    this.#used--;
-    this.#isExclusive = false;
+    if (--this.#used <= this.#stuck) this.#isExclusive = false;
     if (this.#waiting.size > 0) this.#giveOut();
+  }
+
+  /** A call that may never return keeps its slot, but no other call waits for it. */
+  setStuck(isStuck: boolean): void {
+    this.#stuck += isStuck ? 1 : -1;
+    if (this.#used <= this.#stuck) this.#isExclusive = false;
+    this.#giveOut();
   }
 
   /** Gives out no slot for at least this time. */
@@ -72,8 +79,8 @@ export class Slots {
   }
 
   #takeFree(isExclusive: boolean): boolean {
-    if (this.#isExclusive || this.isPaused || this.#used >= (isExclusive ? 1 : this.#max))
-      return false;
+    if (this.#isExclusive || this.isPaused || this.#used >= this.#max) return false;
+    if (isExclusive && this.#used > this.#stuck) return false;
     this.#used++;
     this.#isExclusive = isExclusive;
     return true;

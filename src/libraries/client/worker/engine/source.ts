@@ -35,7 +35,7 @@ export interface Delivery {
   readonly waits: AbortSignal;
   /** Calls with the same name never overlap, even if one is a rerun or its delivery is lost. It is `undefined` without an order. */
   readonly orderName: string | undefined;
-  /** Whether the first call needs all slots. */
+  /** Whether the next call needs all slots, and gets only one record. */
   readonly runsAlone: boolean;
   /** Whether the first call is a retry, because the record has failed before this delivery. */
   readonly hasFailed?: boolean;
@@ -51,6 +51,8 @@ export interface Delivery {
   failed(): void;
   /** Follows {@link failed} if a call has thrown. The source may then end the retries through {@link errorOf}. */
   threw?(thrown: unknown): void;
+  /** The call may never return, so it no longer runs alone. */
+  stuck?(): void;
   /** The first records have a success or an acknowledged letter. */
   done(count: number, outcome: "success" | "letter"): void;
   /** The lane has got or freed a slot, or has begun or ended a letter. The lane's next delivery inherits a slot. */

@@ -19,15 +19,14 @@ export class Turn {
   /** The count of successes in the partition when the last call began. */
   successesBefore = 0;
   readonly #context: TurnContext;
-  #slot: "none" | "plain" | "retry" | "exclusive" = "none";
-  #runsAlone: boolean;
+  #slot: "none" | "plain" | "retry" = "none";
+  #isAlone = false;
   /** For each half of a failed batch that is not done, the number of records after it. The present half is the last. */
   #halves: number[] | undefined;
 
   constructor(context: TurnContext, delivery: Delivery, hasSlot: boolean) {
     this.#context = context;
     this.delivery = delivery;
-    this.#runsAlone = delivery.runsAlone;
     if (delivery.hasFailed === true) this.errors = 1;
     if (!hasSlot) return;
     this.#slot = "plain";
@@ -39,7 +38,8 @@ export class Turn {
     return (
       this.#slot === "plain" &&
       this.errors === 0 &&
-      !this.#runsAlone &&
+      !this.#isAlone &&
+      !this.delivery.runsAlone &&
       !this.#context.slots.isPaused
     );
   }
@@ -48,7 +48,7 @@ export class Turn {
   get callLength(): number {
     const { delivery } = this;
     const { records, failures } = delivery;
-    if (records.length === 1) return 1;
+    if (records.length === 1 || delivery.runsAlone) return 1;
     const isSingle = (record: ConsumerRecord): boolean =>
       record.isRerun ||
       delivery.errorOf(record) !== undefined ||
@@ -68,14 +68,14 @@ export class Turn {
   /** Resolves with false if the wait is cancelled. */
   async takeSlot(): Promise<boolean> {
     const { slots, retrySlots } = this.#context;
-    const { waits } = this.delivery;
+    const { waits, runsAlone } = this.delivery;
     const isRetry = this.errors > 0;
     this.freeSlot();
     if (isRetry && !(await retrySlots.take(waits))) return false;
-    while (await slots.take(waits, this.#runsAlone)) {
+    while (await slots.take(waits, runsAlone)) {
       if (!slots.isPaused && !waits.aborted) {
-        this.#slot = isRetry ? "retry" : this.#runsAlone ? "exclusive" : "plain";
-        this.#runsAlone = false;
+        this.#slot = isRetry ? "retry" : "plain";
+        this.#isAlone = runsAlone;
         this.setAtWork(true);
         return true;
       }
@@ -122,7 +122,6 @@ export class Turn {
     const next = this.delivery.end();
     if (next === undefined) return false;
     this.delivery = next;
-    this.#runsAlone = next.runsAlone;
     return true;
   }
 }

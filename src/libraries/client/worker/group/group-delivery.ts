@@ -13,7 +13,6 @@ export class GroupDelivery implements Delivery {
   records: ConsumerRecord[];
   readonly work: PartitionWork<GroupDelivery>;
   readonly partition: AssignedPartition;
-  readonly runsAlone = false;
   /** The hash of its key, in the order of keys. */
   hash: number | undefined;
   /** When the record was read or, as the first of its lane, has begun, on the monotonic clock. Only the order of keys sets it. */
@@ -29,7 +28,6 @@ export class GroupDelivery implements Delivery {
   #exposed: readonly number[] | undefined;
   #isFailing = false;
   #isDetached = false;
-  #beganMs = 0;
 
   constructor(work: PartitionWork<GroupDelivery>, records: ConsumerRecord[]) {
     this.work = work;
@@ -41,6 +39,10 @@ export class GroupDelivery implements Delivery {
 
   get offset(): number {
     return this.#ticket.offset;
+  }
+
+  get runsAlone(): boolean {
+    return this.work.crashes.runsAlone(this.offset);
   }
 
   get failures(): PartitionFailures {
@@ -80,12 +82,23 @@ export class GroupDelivery implements Delivery {
   isWanted(nowMs: number): boolean {
     const { work } = this;
     if (this.isStale || work.isEnding) return false;
-    this.#beganMs = nowMs;
     work.lanes.onBegin?.(this, nowMs);
     return true;
   }
 
   handOut(count: number): ConsumerRecord[] | Promise<ConsumerRecord[]> {
+    const { crashes, isEnding } = this.work;
+    const noting =
+      crashes.isActive && !isEnding ? crashes.begin(this.offset, this.waits) : undefined;
+    return noting === undefined ? this.#handOut(count) : this.#handOutAfter(noting, count);
+  }
+
+  async #handOutAfter(noting: Promise<void>, count: number): Promise<ConsumerRecord[]> {
+    await noting;
+    return this.#handOut(count);
+  }
+
+  #handOut(count: number): ConsumerRecord[] | Promise<ConsumerRecord[]> {
     const given = count === 1 ? [this.records[0]!] : this.records.slice(0, count);
     // A record with an error has met an outage of its codec, so it is decoded again.
     const needsCopies = this.#called > 0 || this.errorOf(given[0]!) !== undefined;
@@ -107,7 +120,12 @@ export class GroupDelivery implements Delivery {
   }
 
   threw(thrown: unknown): void {
+    this.work.crashes.end(this.offset, "failed");
     this.work.lanes.onFailed?.(this, thrown);
+  }
+
+  stuck(): void {
+    this.work.crashes.end(this.offset, "failed");
   }
 
   /** Copies its only record, which would keep the whole response of the broker in memory while it waits. */
@@ -133,7 +151,7 @@ export class GroupDelivery implements Delivery {
     this.#called = Math.max(0, this.#called - count);
     this.records = count === records.length ? NO_RECORDS : records.slice(count);
     if (count < records.length) this.#ticket = progress.began(records[count]!.offset);
-    work.onDone(this.#beganMs);
+    if (work.crashes.isActive) work.crashes.end(offset, "done");
   }
 
   setAtWork(isAtWork: boolean): void {
@@ -154,6 +172,7 @@ export class GroupDelivery implements Delivery {
 
   /** The remaining records stay unfinished. After a seek, only the position decides where the next commit begins. */
   leave(): void {
+    this.work.crashes.end(this.offset, "left");
     if (this.isStale) this.drop();
     else this.partition.progress.left(this.#ticket);
   }

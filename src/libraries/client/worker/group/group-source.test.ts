@@ -138,23 +138,20 @@ testConsumer("a stop by the signal commits the finished records in its note", as
   assert.partialDeepStrictEqual(work.note, { from: 0, to: 6, keys: [{ offset: 0 }] });
 });
 
-testConsumer(
-  "for ten seconds after an assignment, each call is committed at once",
-  async (scene) => {
-    const work = await HeldWork.start(scene, {});
-    await work.finish(0);
-    const committed = [scene.committed];
-    await scene.pass(10_100);
-    await work.finish(1, 2);
-    committed.push(scene.committed);
-    await scene.member.revoke([FIRST], "lost");
-    await work.finish(3);
-    await scene.member.assign([FIRST]);
-    await scene.pass(600);
-    await work.finish(4);
-    assert.deepEqual([...committed, scene.committed], [1, 2, 3]);
-  },
-);
+testConsumer("after a crash, each call is committed at once for ten seconds", async (scene) => {
+  const work = await HeldWork.start(scene, {});
+  await work.finish(0);
+  const committed = [scene.committed];
+  await scene.member.revoke([FIRST], "lost");
+  await work.finish(1);
+  await scene.member.assign([FIRST]);
+  await scene.pass(600);
+  await work.finish(2);
+  committed.push(scene.committed);
+  await scene.pass(10_100);
+  await work.finish(3, 4);
+  assert.deepEqual([...committed, scene.committed], [0, 1, 2]);
+});
 
 for (const order of ["partition", "key"] as const) {
   testConsumer(

@@ -1,3 +1,4 @@
+import type { Cluster } from "../../cluster/cluster.ts";
 import type { ConsumerSession } from "../../consumer/consumer-session.ts";
 import type {
   ConsumerCore,
@@ -18,9 +19,14 @@ import { GroupDelivery } from "./group-delivery.ts";
 import { PartitionLane } from "./partition-lane.ts";
 import { PartitionWork } from "./partition-work.ts";
 
+/** A call waits no longer for the commit of its note, because an outage of the coordinator must not stop the work. */
+const NOTE_WAIT_MS = 5_000;
+
 /** The records of a consumer group, for the engine. It is the loop of its consumer, and keeps taking records while others wait. */
 export class GroupSource implements Source, ConsumerLoop, KeySource {
   readonly core: ConsumerCore;
+  readonly cluster: Cluster;
+  readonly calmMs: number;
   readonly decoding: ConsumerDecoding;
   isEnding = false;
   readonly #session: ConsumerSession;
@@ -37,6 +43,8 @@ export class GroupSource implements Source, ConsumerLoop, KeySource {
 
   constructor(session: ConsumerSession, settings: WorkerSettings) {
     this.core = session.core;
+    this.cluster = session.core.cluster;
+    this.calmMs = 2 * Math.min(settings.timeoutMs, settings.maxPollIntervalMs);
     this.decoding = session.decoding;
     this.#session = session;
     this.#settings = settings;
@@ -178,6 +186,12 @@ export class GroupSource implements Source, ConsumerLoop, KeySource {
 
   commitSoon(): void {
     this.#session.committer.flushSoon();
+  }
+
+  async storeNotes(): Promise<void> {
+    const deadline = this.cluster.deadline({ timeoutMs: NOTE_WAIT_MS, signal: this.core.closing });
+    // The next automatic commit reports an error that lasts.
+    await deadline.within(this.#session.committer.finish()).catch(() => undefined);
   }
 
   fail(thrown: unknown): void {

@@ -3,6 +3,7 @@ import type { ConsumerCore } from "../../consumer/core/consumer-core.ts";
 import type { ConsumerDecoding } from "../../consumer/loops/consumer-decoding.ts";
 import type { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
 import type { Delivery } from "../engine/source.ts";
+import { CrashWatch, type CrashContext } from "./crash-watch.ts";
 
 /** Decides which deliveries of one partition run one after another. */
 export interface Lanes<D extends Delivery> {
@@ -17,19 +18,12 @@ export interface Lanes<D extends Delivery> {
 }
 
 /** What the partitions of a source share. */
-export interface GroupContext {
+export interface GroupContext extends CrashContext {
   readonly core: ConsumerCore;
   readonly decoding: ConsumerDecoding;
   readonly isEnding: boolean;
-  /** Commits what is done, without a wait for the interval. */
-  commitSoon(): void;
   onLaneClosed(): void;
 }
-
-/** After an assignment, each call is committed for this long. A record that kills its process would otherwise stop all partitions. */
-const EAGER_COMMITS_MS = 10_000;
-/** The commits after each call end after this many calls, because by then the partition has advanced, and commits would only cost time. */
-const EAGER_CALLS_MAX = 1_000;
 
 /** The work of a source on one partition, from its assignment to its revocation. */
 export class PartitionWork<D extends Delivery> {
@@ -37,8 +31,7 @@ export class PartitionWork<D extends Delivery> {
   readonly partition: AssignedPartition;
   readonly lanes: Lanes<D>;
   readonly lost = new AbortController();
-  readonly #eagerUntilMs: number;
-  #eagerCalls = 0;
+  readonly crashes: CrashWatch;
   /** The number of lanes that have a slot or write a letter. */
   atWork = 0;
   /** The number of lanes whose delivery has failed. */
@@ -49,7 +42,7 @@ export class PartitionWork<D extends Delivery> {
     this.context = context;
     this.partition = partition;
     this.lanes = lanes;
-    this.#eagerUntilMs = context.core.cluster.platform.clock.monotonicMs() + EAGER_COMMITS_MS;
+    this.crashes = new CrashWatch(context, partition.progress.failures!);
   }
 
   get isEnding(): boolean {
@@ -65,16 +58,10 @@ export class PartitionWork<D extends Delivery> {
     return this.#waits.signal;
   }
 
-  /** A call that began at this time has finished its records. */
-  onDone(beganMs: number): void {
-    if (this.#eagerCalls >= EAGER_CALLS_MAX || beganMs >= this.#eagerUntilMs) return;
-    this.#eagerCalls++;
-    this.context.commitSoon();
-  }
-
   cancelWaits(): void {
     this.#waits?.abort();
     this.#waits = undefined;
+    if (this.isEnding) this.crashes.close();
   }
 
   /** Leaves the partition's records in the buffer while its lanes are full. */

@@ -233,14 +233,16 @@ testConsumer("partitions that the group has taken away do not pile up in memory"
   const before = queryObjects(AssignedPartition, { format: "count" });
   let calls = 0;
   startWorker(scene, { batch: { max: 4, withinMs: 2_000 } }, () => calls++);
-  await scene.pass(600);
+  await scene.pass(1_600);
   for (let round = 0; round < 60; round++) {
     // The last two records still wait for their batch to fill.
     await scene.member.revoke([FIRST], "lost");
     await scene.pass(2_000);
+    // So many losses would count as crashes, after which the records of a batch run singly.
+    scene.member.stored = scene.member.stored.map((one) => ({ ...one, metadata: "" }));
     scene.append(0, "a", "b", "c", "d");
     await scene.member.assign([FIRST]);
-    await scene.pass(600);
+    await scene.pass(1_600);
   }
   assert.equal(calls, 61);
   // The list of batches in process is swept only now and then, and keeps up to 16 of them.
@@ -264,6 +266,23 @@ for (const reason of ["rebalance", "lost"] as const) {
     },
   );
 }
+
+testConsumer(
+  "after a truncation, a waiting key begins with its first new record",
+  async (scene) => {
+    appendKeys(scene, 0, "aaaa");
+    const work = await HeldWork.start(scene, { ...BY_KEY, maxAtWork: 2, until: "end" }, RETRIED);
+    await work.finish(0, 1, 2, 3, 4, 5);
+    await work.fail(6);
+    await scene.pass(2_000);
+    // The group's reader is at its end, so only the second reader sees the new log.
+    scene.model.log("t").truncateTo(6, 1);
+    appendKeys(scene, 0, "aaaa");
+    await work.finish(7);
+    await scene.pass(3_000);
+    assert.equal(work.started, "012345666");
+  },
+);
 
 testConsumer("in the order of keys, afterMs holds up only its key", async (scene) => {
   setKeys(scene, "aabbbb");

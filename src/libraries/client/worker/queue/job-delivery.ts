@@ -44,7 +44,7 @@ export class JobDelivery implements Delivery {
   readonly partition: ConsumerRecord;
   readonly offset: number;
   readonly failures: JobFailures;
-  readonly runsAlone: boolean;
+  runsAlone: boolean;
   readonly #context: JobContext;
   readonly #chunk: AcquiredChunk;
   readonly #job: ShareRecord;
@@ -106,6 +106,7 @@ export class JobDelivery implements Delivery {
   handOut(): ConsumerRecord[] | Promise<ConsumerRecord[]> {
     const isFresh = !this.#wasCalled && this.#error === undefined;
     this.#wasCalled = true;
+    this.runsAlone = false;
     if (isFresh) return [this.#forCall(this.#job)];
     const original = this.#chunk.originalOf(this.#job);
     const decoding = this.#context.decoding.decodeCopies(this.#chunk, [original]);
