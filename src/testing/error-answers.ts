@@ -1,5 +1,5 @@
 import type { Route } from "../server/broker/handlers/route.ts";
-import { undescribedShareGroup } from "../server/coordinator/group/share/share-group-describe.ts";
+import { undescribedEpochGroup } from "../server/coordinator/group/consumer/consumer-group-describe.ts";
 import { undescribedStreamsGroup } from "../server/coordinator/group/streams/streams-group-describe.ts";
 import { assert } from "../common/core/assert.ts";
 import { ApiKey } from "../common/protocol/apis.ts";
@@ -251,7 +251,7 @@ const byApi: ReadonlyMap<number | undefined, ErrorAnswer> = new Map([
     groups: groups.map((groupId) => ({ groupId, errorCode })),
   })),
   errorAnswer(shareGroupDescribeRequest, shareGroupDescribeResponse, ({ groupIds }, errorCode) => ({
-    groups: groupIds.map((groupId) => undescribedShareGroup(groupId, errorCode)),
+    groups: groupIds.map((groupId) => undescribedEpochGroup(groupId, errorCode)),
   })),
   errorAnswer(
     describeShareGroupOffsetsRequest,

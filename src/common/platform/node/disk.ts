@@ -19,6 +19,7 @@ import { readDirect } from "./direct-reads.ts";
 import { DirectorySyncs, SpareDescriptor } from "./directory-syncs.ts";
 import { readThreads, syncThreads } from "./disk-threads.ts";
 import { NodeFileRegions } from "./file-regions.ts";
+import { nodeCodeOf } from "./network-error.ts";
 import { openFilesMax } from "./open-files.ts";
 import { spaceOf } from "./volume-space.ts";
 import { blockFor, windowsDisk } from "./windows-disk.ts";
@@ -62,13 +63,9 @@ const kindOfCode: Readonly<Record<string, DiskErrorKind>> = {
   EBUSY: isWindows ? "denied" : "other",
 };
 
-function codeOf(thrown: unknown): string {
-  return thrown instanceof Error && "code" in thrown ? String(thrown.code) : "";
-}
-
 function diskError(operation: string, path: string, thrown: unknown): DiskError {
   if (thrown instanceof DiskError) return thrown;
-  return new DiskError(kindOfCode[codeOf(thrown)] ?? "other", operation, path, thrown);
+  return new DiskError(kindOfCode[nodeCodeOf(thrown)] ?? "other", operation, path, thrown);
 }
 
 /** After any failed sync, also on a full disk, the kernel may have dropped written data. */
@@ -211,7 +208,7 @@ function unlinkFile(path: string, options: RemoveOptions | undefined, unlink: ()
     unlink();
   } catch (thrown) {
     if (fd >= 0) fs.closeSync(fd);
-    if (codeOf(thrown) === "EIO" && fd >= 0) throw thrown;
+    if (nodeCodeOf(thrown) === "EIO" && fd >= 0) throw thrown;
     // The file may not exist, and shared folders of Windows refuse to replace an open file.
     return unlink();
   }
@@ -280,7 +277,7 @@ function loadLocks(): FsNativeExtensions {
         binary.tryLock(fd, 0, 0, true);
         return true;
       } catch (error) {
-        if (["EAGAIN", "EBUSY"].includes(codeOf(error))) return false;
+        if (["EAGAIN", "EBUSY"].includes(nodeCodeOf(error))) return false;
         throw error;
       }
     },
@@ -366,7 +363,7 @@ const posixDisk: Disk = {
       fs.fsyncSync(fd);
       directorySyncs.worked();
     } catch (thrown) {
-      if (directorySyncs.isFailure(path, codeOf(thrown))) throw syncError(path, thrown);
+      if (directorySyncs.isFailure(path, nodeCodeOf(thrown))) throw syncError(path, thrown);
     } finally {
       fs.closeSync(fd);
       spareDescriptor.keep();
@@ -386,7 +383,8 @@ const posixDisk: Disk = {
                 fs.close(fd, () => {
                   spareDescriptor.keep();
                   if (error === null) directorySyncs.worked();
-                  if (error === null || !directorySyncs.isFailure(path, codeOf(error))) resolve();
+                  if (error === null || !directorySyncs.isFailure(path, nodeCodeOf(error)))
+                    resolve();
                   else reject(syncError(path, error));
                 });
               });

@@ -4,6 +4,7 @@ import {
   createAclsResponse,
 } from "../../../common/protocol/messages/create-acls.ts";
 import {
+  type DeleteAclsResponse,
   deleteAclsRequest,
   deleteAclsResponse,
 } from "../../../common/protocol/messages/delete-acls.ts";
@@ -12,6 +13,8 @@ import {
   describeAclsResponse,
   type DescribeAclsResponse,
 } from "../../../common/protocol/messages/describe-acls.ts";
+import type { ElementOf } from "../../../common/protocol/schema.ts";
+import type { Acl } from "../../../common/security/authorizer/acl.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, throwOnError } from "../errors.ts";
@@ -239,20 +242,7 @@ export async function deleteAcls(
   }));
 }
 
-interface WireAcl {
-  readonly resourceType: number;
-  readonly resourceName: string;
-  readonly patternType: number;
-  readonly principal: string;
-  readonly host: string;
-  readonly operation: number;
-  readonly permissionType: number;
-}
-
-interface WireDeletion extends WireAcl {
-  readonly errorCode: number;
-  readonly errorMessage: string | null;
-}
+type WireDeletion = ElementOf<ElementOf<DeleteAclsResponse["filterResults"]>["matchingAcls"]>;
 
 function deletionOf(wire: WireDeletion): Outcome<AclBinding> {
   const value = bindingOf(wire);
@@ -262,7 +252,7 @@ function deletionOf(wire: WireDeletion): Outcome<AclBinding> {
   return { name, value: undefined, error };
 }
 
-function bindingOf(wire: WireAcl): AclBinding {
+function bindingOf(wire: Acl): AclBinding {
   return {
     resourceType: concrete(resourceTypes.nameOf(wire.resourceType)),
     resourceName: wire.resourceName,

@@ -3,6 +3,8 @@ import {
   ConfigSource as SourceCode,
   ConfigType as TypeCode,
 } from "../../../common/protocol/constants.ts";
+import type { DescribeConfigsResponse } from "../../../common/protocol/messages/describe-configs.ts";
+import type { ElementOf } from "../../../common/protocol/schema.ts";
 import { enumeration, type NameOf } from "./names/enumeration.ts";
 
 /** Types of resources with settings. */
@@ -86,23 +88,9 @@ export interface ConfigEntry extends ConfigValue {
   readonly documentation: string | null;
 }
 
-interface WireValue {
-  readonly name: string;
-  readonly value: string | null;
-  readonly readOnly: boolean;
-  readonly configSource: number;
-  readonly isSensitive: boolean;
-}
+type WireValue = Omit<WireEntry, "configType" | "synonyms" | "documentation">;
 
-interface WireEntry extends WireValue {
-  readonly configType: number;
-  readonly synonyms: readonly {
-    readonly name: string;
-    readonly value: string | null;
-    readonly source: number;
-  }[];
-  readonly documentation: string | null;
-}
+type WireEntry = ElementOf<ElementOf<DescribeConfigsResponse["results"]>["configs"]>;
 
 export function configValueOf(wire: WireValue): ConfigValue {
   const { name, value, readOnly: isReadOnly, isSensitive, configSource } = wire;

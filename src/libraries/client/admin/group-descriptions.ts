@@ -178,11 +178,7 @@ export function shareGroupOf(wire: WireShareGroup, by: DescribedBy): ShareGroupD
   };
 }
 
-interface WireGroup {
-  readonly groupId: string;
-  readonly groupState: string;
-  readonly authorizedOperations: number;
-}
+type WireGroup = Pick<WireClassicGroup, "groupId" | "groupState" | "authorizedOperations">;
 
 /** The common fields of a group. */
 export function commonOf(
@@ -203,12 +199,7 @@ export function hostOf(text: string): string {
   return text.startsWith("/") ? text.slice(1) : text;
 }
 
-interface WireAssignment {
-  readonly topicPartitions: readonly {
-    readonly topicName: string;
-    readonly partitions: readonly number[];
-  }[];
-}
+type WireAssignment = ElementOf<WireShareGroup["members"]>["assignment"];
 
 function partitionsOf({ topicPartitions }: WireAssignment): TopicPartition[] {
   return topicPartitions.flatMap(({ topicName: topic, partitions }) =>

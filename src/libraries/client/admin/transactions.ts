@@ -2,6 +2,7 @@ import { nameOfPartition, type TopicPartition } from "../../../common/core/topic
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from "../../../common/protocol/constants.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
+  type DescribeProducersResponse,
   describeProducersRequest,
   describeProducersResponse,
 } from "../../../common/protocol/messages/describe-producers.ts";
@@ -21,6 +22,7 @@ import {
   writeTxnMarkersRequest,
   writeTxnMarkersResponse,
 } from "../../../common/protocol/messages/write-txn-markers.ts";
+import type { ElementOf } from "../../../common/protocol/schema.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, clientError, throwOnError } from "../errors.ts";
@@ -281,14 +283,9 @@ export async function describeProducers(
   return partitions.map((item) => partitionOutcome(item, resultOf(settled, item)));
 }
 
-interface WireProducer {
-  readonly producerId: number;
-  readonly producerEpoch: number;
-  readonly lastSequence: number;
-  readonly lastTimestamp: number;
-  readonly coordinatorEpoch: number;
-  readonly currentTxnStartOffset: number;
-}
+type WireProducer = ElementOf<
+  ElementOf<ElementOf<DescribeProducersResponse["topics"]>["partitions"]>["activeProducers"]
+>;
 
 function producerStateOf(wire: WireProducer): ProducerState {
   const { producerId, producerEpoch, lastSequence, lastTimestamp } = wire;

@@ -1,4 +1,5 @@
 import { shortKey } from "../../client/admin/stream-programs/rebuild-offsets.ts";
+import { nameOfPartition } from "../../../common/core/topic-partition.ts";
 import { KafkaError, kafkaError } from "../../client/errors.ts";
 import { fetchOffsets } from "../../client/group/group-offsets.ts";
 import type { GroupMetadata } from "../../client/group/membership.ts";
@@ -24,7 +25,7 @@ import { refuseExpiredResults } from "./expired-results.ts";
 import { fingerprintOf, type LastBatch } from "./offsets/last-batches.ts";
 import { isMetadataRefusal, MetadataLimit } from "./offsets/metadata-limit.ts";
 import { wasTooLarge, type CommitReport } from "./pace/commit-limit.ts";
-import { byPartition, formatPartitionName } from "./reading/partition-map.ts";
+import { byPartition } from "./reading/partition-map.ts";
 import { findRefusal } from "./refused-results.ts";
 import { inBackground, isTransient, pause, retry } from "./retries.ts";
 import type { TaskCommit } from "./tasks/active-task.ts";
@@ -240,7 +241,7 @@ export class Committer {
     if (baseOffset < 0 || identity === undefined) return;
     const { cluster } = this.#context;
     const place = { topic: queue.topic.name, partition: queue.partition };
-    this.#written.set(formatPartitionName(place), {
+    this.#written.set(nameOfPartition(place), {
       ...place,
       topicKey: shortKey(topicIdOf(cluster, place.topic)),
       end: baseOffset + count,

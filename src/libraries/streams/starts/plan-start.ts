@@ -1,4 +1,5 @@
 /** Collects the facts for a start that creates state, and records its decision together with the manifest. */
+import { nameOfPartition } from "../../../common/core/topic-partition.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
 import { rewindOffsets } from "../../client/admin/stream-programs/rebuild-offsets.ts";
 import { offsetCopyKey } from "../../client/admin/stream-programs/stored-manifest.ts";
@@ -13,7 +14,7 @@ import { readGroup, type StoredGroup } from "../manifest/program-group.ts";
 import { resetRemedy } from "../manifest/refusal.ts";
 import { placeSources } from "../placement/place-sources.ts";
 import { withoutPassedOffsets } from "../rebuild/skipped-input.ts";
-import { byPartition, formatPartitionName } from "../runtime/reading/partition-map.ts";
+import { byPartition } from "../runtime/reading/partition-map.ts";
 import type { Step } from "../topology/graph.ts";
 import { refuseLostTombstones } from "../topology/lost-tombstones.ts";
 import type { Plan } from "../topology/plan.ts";
@@ -132,7 +133,7 @@ function doubtfulOffset(
   const place = places.find(({ doubt }) => doubt !== undefined);
   if (place?.doubt === undefined || acceptOffsets === true) return undefined;
   return new MoldauError(
-    `program ${plan.name}, partition ${formatPartitionName(place)}: ${place.doubt.reason}`,
+    `program ${plan.name}, partition ${nameOfPartition(place)}: ${place.doubt.reason}`,
     {
       code: place.doubt.code,
       remedy: `${resetRemedy(plan.name)} To keep the state and continue at offset ${place.offset}, start once with acceptOffsets: true. After a restore from the backup, first run the previous version once.`,

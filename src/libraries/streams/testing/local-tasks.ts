@@ -3,12 +3,12 @@ import { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import { smallest } from "../../../common/core/lists.ts";
 import { murmur2OfText } from "../../../common/core/murmur2.ts";
-import type { TopicPartition } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 import { BatchBuilder } from "../../../common/records/build.ts";
 import { RecordBatchView } from "../../../common/records/record-batch.ts";
 import { inputsOfTask } from "../runtime/layout.ts";
-import { byPartition, formatPartitionName } from "../runtime/reading/partition-map.ts";
+import { byPartition } from "../runtime/reading/partition-map.ts";
 import { ProgramTimes } from "../runtime/time/program-times.ts";
 import type { TaskState } from "../state/state.ts";
 import type { DroppedRecord, Output, ProcessorHost } from "../task/contract.ts";
@@ -125,8 +125,8 @@ export class LocalTasks {
       this.#endOffset({ topic: output.topic, partition }),
       partition,
     );
-    this.#ends.set(formatPartitionName(record), record.offset + 1);
-    for (const { unread } of this.#readers.get(formatPartitionName(record)) ?? [])
+    this.#ends.set(nameOfPartition(record), record.offset + 1);
+    for (const { unread } of this.#readers.get(nameOfPartition(record)) ?? [])
       unread.set(record.offset, record);
     return record;
   }
@@ -134,7 +134,7 @@ export class LocalTasks {
   /** The event time of a record for a source. */
   timeOf(output: Output): Promise<number> {
     const record = toConsumerRecord(output, 0);
-    const input = this.#readers.get(formatPartitionName(record))!.at(-1)!;
+    const input = this.#readers.get(nameOfPartition(record))!.at(-1)!;
     return [...this.#globals, ...this.#tasks]
       .find(({ parts }) => parts.inputs.includes(input))!
       .timeOf(record);
@@ -168,7 +168,7 @@ export class LocalTasks {
       this.#times.inform(
         inputs,
         (where) => inputAt(where)?.committed,
-        (where) => ends.get(formatPartitionName(where)) ?? 0,
+        (where) => ends.get(nameOfPartition(where)) ?? 0,
       );
     }
     throw new MoldauError(`the program still feeds itself after ${COMMITS_MAX} commits`, {
@@ -201,8 +201,8 @@ export class LocalTasks {
 
   #open(stage: StagePlan, partition: number, inputs: readonly LocalInput[]): LocalTask {
     for (const input of inputs)
-      this.#readers.set(formatPartitionName(input), [
-        ...(this.#readers.get(formatPartitionName(input)) ?? []),
+      this.#readers.set(nameOfPartition(input), [
+        ...(this.#readers.get(nameOfPartition(input)) ?? []),
         input,
       ]);
     return new LocalTask({
@@ -218,7 +218,7 @@ export class LocalTasks {
   }
 
   #endOffset(partition: TopicPartition): number {
-    return this.#ends.get(formatPartitionName(partition)) ?? 0;
+    return this.#ends.get(nameOfPartition(partition)) ?? 0;
   }
 
   #choosePartition({ topic, key }: Output): number {

@@ -1,4 +1,5 @@
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
+import { compareText } from "../../../common/core/text-order.ts";
 import {
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
@@ -40,9 +41,9 @@ function handle(
   const isLost = cursor !== null && !all && !asked.includes(cursor.topicName);
   if (isLost || (cursor !== null && cursor.partitionIndex < 0)) return refuseCursor(request);
   const rest =
-    cursor === null ? asked : asked.filter((name) => compareNames(name, cursor.topicName) >= 0);
+    cursor === null ? asked : asked.filter((name) => compareText(name, cursor.topicName) >= 0);
   const rights = new MetadataRights(context.access, operationsAsked, all);
-  const names = rest.filter((name) => rights.mayDescribe(name)).sort(compareNames);
+  const names = rest.filter((name) => rights.mayDescribe(name)).sort(compareText);
   const denied = all ? [] : rest.filter((name) => !rights.mayDescribe(name)).map(deny);
   let left = Math.max(
     1,
@@ -78,10 +79,6 @@ function refuseCursor(
   return {
     topics: request.topics.map(({ name }) => ({ errorCode: ErrorCode.INVALID_REQUEST, name })),
   };
-}
-
-function compareNames(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 /** The same whether the topic exists or not. */

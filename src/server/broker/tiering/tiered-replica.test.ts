@@ -88,7 +88,6 @@ test("another replica only follows the catalogue, and reports its lag", async ()
   addSegment();
   const replica = await start(false);
   assert.partialDeepStrictEqual(replica.figures(), {
-    localSegments: 3,
     copyWaitingMs: 0,
     remote: { segments: 0, copyLagSegments: 2, copyLagBytes: log.sizeBytes },
   });

@@ -163,8 +163,6 @@ export class TieredReplica {
       isLeader,
       logStartOffset: log.logStartOffset,
       localStartOffset: log.localStartOffset,
-      localBytes: log.sizeBytes,
-      localSegments: log.segments.length,
       remote: catalogue && this.#remoteFigures(catalogue),
       copyWaitingMs: this.#copier?.waitingMs ?? 0,
       loss: this.#expiry?.lostRecords.loss,

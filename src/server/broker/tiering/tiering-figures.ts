@@ -8,8 +8,6 @@ export interface PartitionFigures extends TopicIdPartition {
   readonly isLeader: boolean;
   readonly logStartOffset: number;
   readonly localStartOffset: number;
-  readonly localBytes: number;
-  readonly localSegments: number;
   /** Metrics of the segments in the bucket, or `undefined` while the catalogue is loading. */
   readonly remote: RemoteFigures | undefined;
   /** How long the next segment has been due for its copy, or 0 if none is due. Only the leader sets it. */

@@ -84,7 +84,7 @@ import type {
 import type { Logger } from "../../../common/logging/logger.ts";
 import {
   describeConsumerGroup,
-  undescribedConsumerGroup,
+  undescribedEpochGroup,
 } from "./consumer/consumer-group-describe.ts";
 import {
   decideConsumerGroupHeartbeat,
@@ -106,7 +106,7 @@ import { decideHeartbeat } from "./classic/heartbeat.ts";
 import { decideJoinGroup } from "./classic/join-group.ts";
 import { decideLeaveGroup } from "./classic/leave-group.ts";
 import { groupFilters, listGroups, type ListedGroup } from "./list-groups.ts";
-import { describeShareGroup, undescribedShareGroup } from "./share/share-group-describe.ts";
+import { describeShareGroup } from "./share/share-group-describe.ts";
 import {
   checkShareHeartbeat,
   decideShareGroupHeartbeat,
@@ -506,16 +506,16 @@ export class GroupCoordinator {
       groups: request.groupIds.map((groupId) => {
         const partition = this.partitionFor(groupId);
         if (!this.#servesConsumerGroups) {
-          return undescribedConsumerGroup(groupId, ErrorCode.UNSUPPORTED_VERSION);
+          return undescribedEpochGroup(groupId, ErrorCode.UNSUPPORTED_VERSION);
         }
-        if (groupId === "") return undescribedConsumerGroup(groupId, ErrorCode.INVALID_GROUP_ID);
+        if (groupId === "") return undescribedEpochGroup(groupId, ErrorCode.INVALID_GROUP_ID);
         if (partition === undefined) {
-          return undescribedConsumerGroup(groupId, ErrorCode.COORDINATOR_NOT_AVAILABLE);
+          return undescribedEpochGroup(groupId, ErrorCode.COORDINATOR_NOT_AVAILABLE);
         }
         const machine = this.#runtime.read(partition);
         return machine instanceof GroupMachine
           ? describeConsumerGroup(machine, groupId)
-          : undescribedConsumerGroup(groupId, machine);
+          : undescribedEpochGroup(groupId, machine);
       }),
     };
   }
@@ -570,11 +570,11 @@ export class GroupCoordinator {
       groups: groupIds.map((groupId) => {
         const machine = this.#machineOf(groupId);
         if (!this.#servesShareGroups) {
-          return undescribedShareGroup(groupId, ErrorCode.UNSUPPORTED_VERSION);
+          return undescribedEpochGroup(groupId, ErrorCode.UNSUPPORTED_VERSION);
         }
         return machine instanceof GroupMachine
           ? describeShareGroup(machine, groupId)
-          : undescribedShareGroup(groupId, machine);
+          : undescribedEpochGroup(groupId, machine);
       }),
     };
   }

@@ -1,7 +1,8 @@
 import { isBroker } from "./loop/decide-job.ts";
+import { nameOfPartition } from "../../../common/core/topic-partition.ts";
 import type { JobResult, JobRunner, PlannedJob } from "./loop/job-runner.ts";
 import { stepsOf, type Job, type Step } from "./loop/job.ts";
-import { nameOf, type Observation } from "./loop/observation.ts";
+import type { Observation } from "./loop/observation.ts";
 import { difference, type Change } from "../plan.ts";
 import { voterChangeOf } from "../cluster/voter-change.ts";
 import { singleChange, type SingleChange } from "../single-change.ts";
@@ -32,7 +33,7 @@ export async function planJob(job: Job, runner: JobRunner): Promise<JobChange> {
 export function changeOf(step: Step): Change {
   const altered =
     "topic" in step
-      ? ({ kind: "partition", name: nameOf(step), action: "alter" } as const)
+      ? ({ kind: "partition", name: nameOfPartition(step), action: "alter" } as const)
       : ({ kind: "broker", name: String(step.id), action: "alter" } as const);
   switch (step.kind) {
     case "move": {

@@ -1,6 +1,6 @@
 /** Lists and cancels the running moves of replicas between brokers. */
 import { largest } from "../../../common/core/lists.ts";
-import type { TopicPartition } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { UnsupportedError } from "../../../libraries/client/errors.ts";
 import { describeLogDirs } from "../../../libraries/client/admin/log-dirs.ts";
@@ -11,7 +11,6 @@ import {
   type OngoingReassignment,
   type Reassignment,
 } from "../../../libraries/client/admin/reassignments.ts";
-import { nameOf } from "./loop/observation.ts";
 import type { MoveGoal } from "./plan/plan-types.ts";
 
 /** A change of the brokers that have replicas. */
@@ -34,7 +33,7 @@ export async function movesUnderWay(
   if (ongoing.length === 0) return [];
   const sizes = await sizesOf(cluster, ongoing, options);
   return ongoing.map((one): MovingPartition => {
-    const found = sizes?.get(nameOf(one));
+    const found = sizes?.get(nameOfPartition(one));
     if (found === undefined) return { ...one, copiedBytes: null, totalBytes: null };
     const largestBytes = largest(found.values(), 0);
     let copiedBytes = 0;
@@ -57,7 +56,7 @@ async function sizesOf(
   const sizes = new Map<string, Map<number, number>>();
   for (const { value } of described) {
     for (const replica of value?.logDirs.flatMap(({ replicas }) => replicas) ?? []) {
-      const name = nameOf(replica);
+      const name = nameOfPartition(replica);
       const found = sizes.get(name) ?? new Map<number, number>();
       sizes.set(name, found.set(value?.brokerId ?? -1, replica.sizeBytes));
     }

@@ -3,11 +3,11 @@ import {
   type ReassignOptions,
 } from "../../../libraries/client/admin/reassignments.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import type { TopicPartition } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { difference, type Change, type Plan } from "../plan.ts";
 import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
-import { nameOf, type Observation } from "./loop/observation.ts";
+import type { Observation } from "./loop/observation.ts";
 import { Observer } from "./loop/observer.ts";
 import { draftOf } from "./plan/draft.ts";
 import { risksOfMoves } from "./plan/risks.ts";
@@ -30,7 +30,7 @@ export async function planReassignment(
   const observed = await orUnknown(new Observer(cluster).observe(BRIEFLY));
   return {
     changes: wanted.map(({ topic, partition, replicas }) => {
-      const name = nameOf({ topic, partition });
+      const name = nameOfPartition({ topic, partition });
       const before = observed?.partitionsByName.get(name)?.replicas.join() ?? "unknown";
       const differences = [difference("replicas", before, replicas.join())];
       return { kind: "partition", name, action: "alter", differences, topic, partition, replicas };
@@ -45,7 +45,7 @@ export async function planReassignment(
 
 function risksOf(observed: Observation, wanted: readonly WantedReplicas[]): string[] {
   const { brokers, partitions } = draftOf(observed);
-  const targets = new Map(wanted.map((move) => [nameOf(move), move.replicas]));
+  const targets = new Map(wanted.map((move) => [nameOfPartition(move), move.replicas]));
   // The controller refuses a move to an unknown broker.
   const changed = partitions.filter(({ name }) =>
     targets.get(name)?.every((id) => brokers.has(id)),

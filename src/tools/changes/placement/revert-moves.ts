@@ -1,5 +1,5 @@
 /** Cancels moves and restores the order of their replicas, because the first replica is the preferred leader. */
-import type { TopicPartition } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { KafkaError } from "../../../libraries/client/errors.ts";
 import {
@@ -12,7 +12,6 @@ import {
   type OngoingReassignment,
 } from "../../../libraries/client/admin/reassignments.ts";
 import { expectedError } from "../../../libraries/client/admin/requests/settle.ts";
-import { nameOf } from "./loop/observation.ts";
 import { cancelMoves, reassignKeepingFactor } from "./partition-moves.ts";
 
 export interface RevertedMoves {
@@ -33,18 +32,20 @@ export async function revertMoves(
   if (moves.length === 0) return { outcomes: [], reordered: [] };
   const leaderships = await leadershipsOf(cluster, moves, options);
   const outcomes = await cancelMoves(cluster, moves, options);
-  const cancelled = new Set(outcomes.filter(({ error }) => error === undefined).map(nameOf));
+  const cancelled = new Set(
+    outcomes.filter(({ error }) => error === undefined).map(nameOfPartition),
+  );
   const orders = moves.flatMap((move) => {
-    const replicas = orderBefore(move, leaderships.get(nameOf(move)));
+    const replicas = orderBefore(move, leaderships.get(nameOfPartition(move)));
     const isNeeded =
-      cancelled.has(nameOf(move)) && replicas.join() !== orderAfterCancel(move).join();
+      cancelled.has(nameOfPartition(move)) && replicas.join() !== orderAfterCancel(move).join();
     return isNeeded ? { topic: move.topic, partition: move.partition, replicas } : [];
   });
   if (orders.length === 0) return { outcomes, reordered: [] };
   const results = await reassignKeepingFactor(cluster, orders, options).catch(expectedError);
   const failed =
     results instanceof KafkaError ? orders : results.filter(({ error }) => error !== undefined);
-  return { outcomes, reordered: failed.map(nameOf) };
+  return { outcomes, reordered: failed.map(nameOfPartition) };
 }
 
 /**
@@ -86,7 +87,7 @@ async function leadershipsOf(
   return new Map(
     topics.flatMap(({ name: topic, value }) =>
       (value?.partitions ?? []).map(
-        (state) => [nameOf({ topic, partition: state.partition }), state] as const,
+        (state) => [nameOfPartition({ topic, partition: state.partition }), state] as const,
       ),
     ),
   );

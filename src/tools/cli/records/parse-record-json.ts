@@ -7,6 +7,7 @@ import {
   parseWithNumbers,
   significantDigits,
 } from "../../../common/core/exact-json.ts";
+import type { RecordHeader } from "../../../common/records/record-cursor.ts";
 import { reasonOf } from "../files/json-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { nearest } from "../../../common/core/nearest-name.ts";
@@ -21,14 +22,9 @@ export interface ParsedRecord {
   readonly timestamp: number | undefined;
   readonly key: Buffer | null;
   readonly value: Buffer | null;
-  readonly headers: ParsedHeader[];
+  readonly headers: RecordHeader[];
   /** The line has an offset: it was written by `consume` or kcat. */
   readonly wasRead: boolean;
-}
-
-export interface ParsedHeader {
-  readonly key: string;
-  readonly value: Buffer | null;
 }
 
 /** Encoders for keys and values. */
@@ -292,7 +288,7 @@ function fromBase64(value: unknown, name: string, wrong: Complain): Buffer {
 }
 
 /** Accepts a list of `{key, value}`, and kcat's flat list or object. */
-function headersOf(headers: unknown, wrong: Complain): ParsedHeader[] {
+function headersOf(headers: unknown, wrong: Complain): RecordHeader[] {
   if (headers === undefined || headers === null) return [];
   if (!Array.isArray(headers)) {
     if (typeof headers !== "object") throw wrong("headers must be a list of {key, value}");
@@ -308,8 +304,8 @@ function headersOf(headers: unknown, wrong: Complain): ParsedHeader[] {
   return list.map((header) => headerOf(header, wrong));
 }
 
-function flatHeaders(list: readonly unknown[], wrong: Complain): ParsedHeader[] {
-  const headers: ParsedHeader[] = [];
+function flatHeaders(list: readonly unknown[], wrong: Complain): RecordHeader[] {
+  const headers: RecordHeader[] = [];
   for (let at = 0; at < list.length; at += 2) {
     const key = list[at];
     if (typeof key !== "string" || at + 1 === list.length) {
@@ -320,7 +316,7 @@ function flatHeaders(list: readonly unknown[], wrong: Complain): ParsedHeader[] 
   return headers;
 }
 
-function headerOf(header: unknown, wrong: Complain): ParsedHeader {
+function headerOf(header: unknown, wrong: Complain): RecordHeader {
   const fields = new Map<string, unknown>(Object.entries(header ?? {}));
   const key = fields.get("key");
   if (typeof key !== "string") throw wrong("a header has no key");

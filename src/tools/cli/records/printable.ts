@@ -1,4 +1,5 @@
 import type { TimestampType } from "../../../common/records/record-batch.ts";
+import type { RecordHeader } from "../../../common/records/record-cursor.ts";
 
 /** A record to print: bytes, with topic, partition and offset. */
 export interface PrintableRecord {
@@ -12,15 +13,10 @@ export interface PrintableRecord {
   readonly leaderEpoch: number;
   readonly key: Buffer | null;
   readonly value: Buffer | null;
-  readonly headers: Iterable<PrintableHeader>;
-}
-
-export interface PrintableHeader {
-  readonly key: string;
-  readonly value: Buffer | null;
+  readonly headers: Iterable<RecordHeader>;
 }
 
 /** The value of a header as text; empty for null. */
-export function headerText({ value }: PrintableHeader): string {
+export function headerText({ value }: RecordHeader): string {
   return value === null ? "" : value.toString("utf8");
 }

@@ -1,5 +1,6 @@
 import type { ValueOutline } from "../../../common/schemas/value-outline.ts";
 import { parseExactJson } from "../../../common/core/exact-json.ts";
+import { viewOf } from "../../../common/records/output.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { nearest } from "../../../common/core/nearest-name.ts";
 import type { SchemaLabel } from "../../console/shared/schema-api.ts";
@@ -229,10 +230,6 @@ function decodedNumber(value: number | bigint): Decoded {
   const isExact = typeof value === "number" || String(Number(value)) === String(value);
   const json = isExact && Number.isFinite(Number(value)) ? Number(value) : String(value);
   return { text: String(value), json };
-}
-
-function viewOf(bytes: Buffer): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 interface Named {

@@ -1,4 +1,5 @@
 import { open } from "node:fs/promises";
+import { nodeCodeOf } from "../network-error.ts";
 
 /** A backup has credentials, so only the user of the node may read it. */
 export const FILE_MODE = 0o600;
@@ -7,16 +8,12 @@ export const FOLDER_MODE = 0o700;
 export const MARKER = ".moldau-bucket";
 export const UPLOADS = ".moldau-uploads";
 
-export function codeOf(thrown: unknown): string {
-  return thrown instanceof Error && "code" in thrown ? String(thrown.code) : "";
-}
-
 /** `undefined` if there is no such file. */
 export async function unlessMissing<T>(work: Promise<T>): Promise<T | undefined> {
   try {
     return await work;
   } catch (thrown) {
-    if (["ENOENT", "ENOTDIR", "EISDIR"].includes(codeOf(thrown))) return undefined;
+    if (["ENOENT", "ENOTDIR", "EISDIR"].includes(nodeCodeOf(thrown))) return undefined;
     throw thrown;
   }
 }
@@ -28,7 +25,7 @@ export async function syncFolder(path: string): Promise<void> {
   try {
     await folder.sync();
   } catch (thrown) {
-    if (!["EINVAL", "ENOTSUP"].includes(codeOf(thrown))) throw thrown;
+    if (!["EINVAL", "ENOTSUP"].includes(nodeCodeOf(thrown))) throw thrown;
   } finally {
     await folder.close();
   }

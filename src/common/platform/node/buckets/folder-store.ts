@@ -27,9 +27,9 @@ import {
   type ObjectStore,
   sourceOf,
 } from "../../object-store.ts";
+import { nodeCodeOf } from "../network-error.ts";
 import { type Call, Calls } from "./calls.ts";
 import {
-  codeOf,
   FILE_MODE,
   FOLDER_MODE,
   MARKER,
@@ -242,7 +242,7 @@ export class FolderStore implements ObjectStore {
         return await rename(upload, path);
       } catch (thrown) {
         // The folder is new, or another process has deleted its last object, and the folder with it.
-        if (codeOf(thrown) !== "ENOENT" || attempt === RENAME_ATTEMPTS_MAX) throw thrown;
+        if (nodeCodeOf(thrown) !== "ENOENT" || attempt === RENAME_ATTEMPTS_MAX) throw thrown;
       }
       await this.#mount.check(call.what);
     }

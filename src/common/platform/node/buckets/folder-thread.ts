@@ -3,8 +3,8 @@ import { Semaphore } from "../../../core/semaphore.ts";
 import type { Clock } from "../../clock.ts";
 import { ObjectStoreError } from "../../object-store.ts";
 import { untilAborted } from "../../waiting.ts";
+import { nodeCodeOf } from "../network-error.ts";
 import type { Call } from "./calls.ts";
-import { codeOf } from "./folder-files.ts";
 
 export const STEP_TIMEOUT_MS = 60_000;
 
@@ -98,7 +98,7 @@ function hangError({ what }: Call): ObjectStoreError {
 
 function fileError({ what }: Call, cause: unknown): ObjectStoreError {
   const message = `cannot ${what}: ${messageOf(cause)}`;
-  const code = codeOf(cause);
+  const code = nodeCodeOf(cause);
   if (["EACCES", "EPERM", "EROFS"].includes(code)) {
     return new ObjectStoreError("denied", message, {
       cause,

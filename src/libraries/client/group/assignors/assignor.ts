@@ -1,4 +1,5 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
+import { compareText } from "../../../../common/core/text-order.ts";
 import type { GroupMetadata } from "../membership.ts";
 
 /** The data of a member that its group's leader has. */
@@ -66,12 +67,6 @@ export function compareMembers(a: AssignorMember, b: AssignorMember): number {
   if (a.instanceId !== null) return -1;
   if (b.instanceId !== null) return 1;
   return compareText(a.memberId, b.memberId);
-}
-
-/** The order of Java's `String.compareTo`: by UTF-16 unit. */
-export function compareText(a: string, b: string): number {
-  if (a === b) return 0;
-  return a < b ? -1 : 1;
 }
 
 export function comparePartitions(a: TopicPartition, b: TopicPartition): number {

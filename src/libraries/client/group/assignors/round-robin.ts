@@ -1,7 +1,7 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
+import { compareText } from "../../../../common/core/text-order.ts";
 import {
   compareMembers,
-  compareText,
   type Assignment,
   type Assignor,
   type AssignorMember,

@@ -2,12 +2,8 @@ import {
   topicPartitionName,
   type TopicPartition,
 } from "../../../../common/core/topic-partition.ts";
-import {
-  comparePartitions,
-  compareText,
-  type AssignorMember,
-  type TopicLayouts,
-} from "./assignor.ts";
+import { compareText } from "../../../../common/core/text-order.ts";
+import { comparePartitions, type AssignorMember, type TopicLayouts } from "./assignor.ts";
 
 interface Place extends TopicPartition {
   readonly racks: readonly string[];

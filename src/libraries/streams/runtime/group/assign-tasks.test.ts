@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { TaskSpec } from "../layout.ts";
-import { formatPartitionName } from "../reading/partition-map.ts";
 import { tasksOf } from "../task-specs.fixture.ts";
 import { assignmentData, assignTasks, taskSignature } from "./assign-tasks.ts";
 import { placeTasks } from "./place-tasks.ts";
@@ -76,13 +75,13 @@ function settle(tasks: readonly TaskSpec[], members: readonly Member[], standbys
     assert.ok(rounds <= 10, "the rebalances come to an end");
     const owners = new Map(
       members.flatMap((one) =>
-        one.owned.map((partition) => [formatPartitionName(partition), one] as const),
+        one.owned.map((partition) => [nameOfPartition(partition), one] as const),
       ),
     );
     again = rebalance(tasks, members, standbys);
     for (const one of members)
       for (const partition of one.owned)
-        assert.equal(owners.get(formatPartitionName(partition)) ?? one, one);
+        assert.equal(owners.get(nameOfPartition(partition)) ?? one, one);
   }
 }
 

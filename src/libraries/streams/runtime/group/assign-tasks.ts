@@ -1,4 +1,5 @@
 import { dataIn } from "../../../client/admin/stream-programs/latest-values.ts";
+import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import {
   compareMembers,
@@ -10,7 +11,6 @@ import { count, listOf, text } from "../../../client/options/kinds.ts";
 import { declareData } from "../../../client/options/options.ts";
 import { largest } from "../../../../common/core/lists.ts";
 import type { TaskSpec } from "../layout.ts";
-import { formatPartitionName } from "../reading/partition-map.ts";
 import { placeTasks } from "./place-tasks.ts";
 
 export const ASSIGNOR = "moldau-streams";
@@ -68,12 +68,12 @@ export function assignTasks(
     .map((member) => ({ ...member, data: dataIn(member.userData ?? undefined, subscriptionData) }));
   const claims = new Map<string, string>();
   for (const { memberId, owned } of all.toSorted((a, b) => a.generation - b.generation)) {
-    for (const partition of owned) claims.set(formatPartitionName(partition), memberId);
+    for (const partition of owned) claims.set(nameOfPartition(partition), memberId);
   }
   const claimantsOf = new Map(
     tasks.map(({ id, inputs }) => [
       id,
-      inputs.flatMap((input) => claims.get(formatPartitionName(input)) ?? []),
+      inputs.flatMap((input) => claims.get(nameOfPartition(input)) ?? []),
     ]),
   );
   const able = all.filter(({ data }) => data?.signature === signature);

@@ -5,10 +5,9 @@ import { KafkaError } from "../../../client/errors.ts";
 import { ClassicMember } from "../../../client/group/classic/classic-member.ts";
 import type { GroupMetadata, RevocationReason } from "../../../client/group/membership.ts";
 import { MoldauError } from "../../../../common/core/errors.ts";
-import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
-import { formatPartitionName } from "../reading/partition-map.ts";
 import { inBackground, isTransient, pause } from "../retries.ts";
 import {
   assignmentData,
@@ -113,7 +112,7 @@ export class TaskGroup {
   owns({ inputs }: TaskSpec): boolean {
     return (
       this.assignment !== undefined &&
-      inputs.every((input) => this.#owned.has(formatPartitionName(input)))
+      inputs.every((input) => this.#owned.has(nameOfPartition(input)))
     );
   }
 
@@ -211,7 +210,7 @@ export class TaskGroup {
   }
 
   #onAssigned(partitions: readonly TopicPartition[]): void {
-    for (const partition of partitions) this.#owned.add(formatPartitionName(partition));
+    for (const partition of partitions) this.#owned.add(nameOfPartition(partition));
     this.#owner.onChanged();
   }
 
@@ -221,12 +220,12 @@ export class TaskGroup {
     lost?: AbortSignal,
   ): Promise<void> {
     if (reason !== "rebalance") return this.#lose();
-    const names = new Set(partitions.map(formatPartitionName));
+    const names = new Set(partitions.map(nameOfPartition));
     lost?.addEventListener("abort", () => this.#lose());
     await this.#owner.finish(
       this.#owner
         .tasks()
-        .filter(({ inputs }) => inputs.some((input) => names.has(formatPartitionName(input)))),
+        .filter(({ inputs }) => inputs.some((input) => names.has(nameOfPartition(input)))),
     );
     for (const name of names) this.#owned.delete(name);
     this.#owner.onChanged();

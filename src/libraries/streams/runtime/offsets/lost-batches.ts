@@ -6,12 +6,12 @@ import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.
 import { fetchOffsets } from "../../../client/group/group-offsets.ts";
 import { leaderEpochOf, topicIdOf } from "../../../client/reading/leaders.ts";
 import { MoldauError } from "../../../../common/core/errors.ts";
-import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { ZERO_UUID } from "../../../../common/core/uuid.ts";
 import { resetRemedy } from "../../manifest/refusal.ts";
 import type { RuntimeContext } from "../context.ts";
 import { highWatermarks, logStarts } from "../reading/log-bounds.ts";
-import { byPartition, formatPartitionName } from "../reading/partition-map.ts";
+import { byPartition } from "../reading/partition-map.ts";
 import { pause } from "../retries.ts";
 import { lookUpRecord } from "./committed-record.ts";
 import { decodeBatches, type LastBatch } from "./last-batches.ts";
@@ -57,7 +57,7 @@ async function lookUpBatches(
     else reachable.push({ batch, topicId });
   }
   const partitions = [
-    ...new Map(reachable.map(({ batch }) => [formatPartitionName(batch), batch])).values(),
+    ...new Map(reachable.map(({ batch }) => [nameOfPartition(batch), batch])).values(),
   ];
   const startOf = await logStarts(cluster, partitions, signal);
   const endOf = await highWatermarks(cluster, partitions, signal);
@@ -106,7 +106,7 @@ export function reportRepartitionLoss(
   { cluster, plan, settings }: RuntimeContext,
   batch: LastBatch,
 ): void {
-  const message = `program ${plan.name}, partition ${formatPartitionName(batch)}: records that the program had committed before offset ${batch.end} are lost`;
+  const message = `program ${plan.name}, partition ${nameOfPartition(batch)}: records that the program had committed before offset ${batch.end} are lost`;
   const remedy = `${resetRemedy(plan.name)} To continue without these records, abort any transaction that \`moldau txn hanging\` shows there, and start once with acceptOffsets: true.`;
   if (!settings.acceptOffsets) throw new MoldauError(message, { code: "INPUT_LOST", remedy });
   cluster.logger.warn(message);

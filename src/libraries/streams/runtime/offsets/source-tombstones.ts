@@ -1,4 +1,5 @@
 import { readRanges } from "../../../client/consumer/read-ranges.ts";
+import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import { READ_LARGE_BATCHES } from "../../../client/options/topic-limits.ts";
 import { MoldauError } from "../../../../common/core/errors.ts";
 import { resetRemedy } from "../../manifest/refusal.ts";
@@ -8,7 +9,6 @@ import type { TaskState } from "../../state/state.ts";
 import type { StagePlan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
 import { highWatermarks, logStarts } from "../reading/log-bounds.ts";
-import { formatPartitionName } from "../reading/partition-map.ts";
 import { pause, retry } from "../retries.ts";
 import { CAUGHT_UP_EVERY_MS } from "../tasks/tombstone-watch.ts";
 import type { OffsetMetadata } from "./offset-metadata.ts";
@@ -232,7 +232,7 @@ export class SourceTombstones {
   }
 
   get #where(): string {
-    return `program ${this.#context.plan.name}, partition ${formatPartitionName(this.#parts.start)}`;
+    return `program ${this.#context.plan.name}, partition ${nameOfPartition(this.#parts.start)}`;
   }
 
   #isLongAgo(timeMs: number): boolean {

@@ -3,12 +3,12 @@ import { fetchOffsets } from "../../../client/group/group-offsets.ts";
 import type { OffsetToCommit } from "../../../client/group/membership.ts";
 import { leaderEpochOf } from "../../../client/reading/leaders.ts";
 import { MoldauError } from "../../../../common/core/errors.ts";
-import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { hasState } from "../../manifest/decide-manifest.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { InputSpec, TaskSpec } from "../layout.ts";
 import { endEpochs, highWatermarks, logStarts } from "../reading/log-bounds.ts";
-import { byPartition, formatPartitionName } from "../reading/partition-map.ts";
+import { byPartition } from "../reading/partition-map.ts";
 import { pause, retry } from "../retries.ts";
 import { decideStart, type StartDecision } from "./decide-start.ts";
 import type { InputOffset, OffsetCopies } from "./offset-copies.ts";
@@ -63,7 +63,7 @@ export async function startOffsets(
   }
   for (const start of starts) {
     const { doubt, offset, committed, isNew } = start;
-    const where = `program ${plan.name}, partition ${formatPartitionName(start)}`;
+    const where = `program ${plan.name}, partition ${nameOfPartition(start)}`;
     if (doubt !== undefined && !settings.acceptOffsets) {
       const remedy =
         rebuildRemedy(plan, start) ??
@@ -104,7 +104,7 @@ async function lookUp(
   const endOf = await highWatermarks(cluster, inputs, signal);
   if (outdated !== undefined && outdated.offset > endOf(outdated)) {
     await cluster.metadataOf([outdated.topic], { signal });
-    throw new MoldauError(`partition ${formatPartitionName(outdated)} has a new leader`, {
+    throw new MoldauError(`partition ${nameOfPartition(outdated)} has a new leader`, {
       code: "FENCED_LEADER_EPOCH",
       retriable: true,
     });

@@ -1,4 +1,5 @@
 import { waitBestEffort } from "../conditions.ts";
+import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
 import { changelogBatches } from "../offsets/changelog-ends.ts";
@@ -6,7 +7,7 @@ import { notReadableYet } from "../offsets/committed-record.ts";
 import { decodeBatches, type LastBatch } from "../offsets/last-batches.ts";
 import { findLostBatches, type Findings } from "../offsets/lost-batches.ts";
 import type { InputStart } from "../offsets/start-offsets.ts";
-import { byPartition, formatPartitionName } from "../reading/partition-map.ts";
+import { byPartition } from "../reading/partition-map.ts";
 import { retry } from "../retries.ts";
 
 /** The last batches of an active task in its changelogs and in the repartition topics that it writes. */
@@ -89,7 +90,7 @@ export class TaskBatches {
   /** Forgets the batches after which another task has committed one under the same leader. */
   dropBefore(committed: ReadonlyMap<string, LastBatch>): void {
     this.#batches = this.#batches.filter((own) => {
-      const other = committed.get(formatPartitionName(own));
+      const other = committed.get(nameOfPartition(own));
       return other === undefined || !follows(other, own);
     });
   }

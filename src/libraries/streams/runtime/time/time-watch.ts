@@ -1,10 +1,11 @@
 import { fetchOffsets } from "../../../client/group/group-offsets.ts";
+import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import { leaderEpochOf } from "../../../client/reading/leaders.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { Layout } from "../layout.ts";
 import { decodeMetadata } from "../offsets/offset-metadata.ts";
 import { highWatermarks, leaderEpochSum } from "../reading/log-bounds.ts";
-import { byPartition, formatPartitionName } from "../reading/partition-map.ts";
+import { byPartition } from "../reading/partition-map.ts";
 import type { ActiveTask } from "../tasks/active-task.ts";
 import { ProgramTimes } from "./program-times.ts";
 
@@ -55,7 +56,7 @@ export class TimeWatch {
     }
     const wanted = new Map(
       [...inputs, ...read.flatMap(({ upstream }) => upstream)].map((input) => [
-        formatPartitionName(input),
+        nameOfPartition(input),
         input,
       ]),
     );

@@ -29,7 +29,7 @@ export function describeConsumerGroup(
   if (group?.type !== "consumer") {
     const what = group === undefined ? "not found" : "is not a consumer group";
     const errorMessage = `Group ${groupId} ${what}.`;
-    return { ...undescribedConsumerGroup(groupId, ErrorCode.GROUP_ID_NOT_FOUND), errorMessage };
+    return { ...undescribedEpochGroup(groupId, ErrorCode.GROUP_ID_NOT_FOUND), errorMessage };
   }
   const members = [...group.committedMembers()];
   return {
@@ -46,10 +46,10 @@ export function describeConsumerGroup(
 }
 
 /** The description of a group that cannot be read here. */
-export function undescribedConsumerGroup(
+export function undescribedEpochGroup(
   groupId: string,
   errorCode: ErrorCode,
-): DescribedConsumerGroup {
+): DescribedConsumerGroup & { readonly members: [] } {
   return {
     errorCode,
     groupId,

@@ -1,15 +1,10 @@
 /** OffsetDelete, version 0: deletes offsets of topics that the group does not subscribe to (KIP-496). */
 
+import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { Decision } from "../../runtime/coordinator-machine.ts";
 import type { Group, GroupMachine } from "../group-machine.ts";
 import { offsetTombstone, type GroupRecord } from "../group-records.ts";
-
-/** A partition that exists. */
-export interface OffsetToDelete {
-  readonly topic: string;
-  readonly partition: number;
-}
 
 /** An error for all, or one for each partition in the order of the request. */
 export type DeletedOffsets =
@@ -19,7 +14,7 @@ export type DeletedOffsets =
 export function decideOffsetDelete(
   machine: GroupMachine,
   groupId: string,
-  offsets: readonly OffsetToDelete[],
+  offsets: readonly TopicPartition[],
 ): Decision<GroupRecord, DeletedOffsets> {
   const group = machine.group(groupId);
   const error = validateOffsetDelete(group);

@@ -3,6 +3,7 @@
  * handles the versions, and collects the results of several groups.
  */
 
+import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { ZERO_UUID } from "../../../../common/core/uuid.ts";
 import type { MetadataImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
@@ -32,7 +33,7 @@ import {
   NO_RETENTION_TIME,
   type OffsetToCommit,
 } from "./offset-commit.ts";
-import { decideOffsetDelete, type OffsetToDelete } from "./offset-delete.ts";
+import { decideOffsetDelete } from "./offset-delete.ts";
 import {
   decideStableOffsets,
   none,
@@ -399,7 +400,7 @@ export function deleteOffsets(
     return;
   }
   const { image } = runtime;
-  const offsets: OffsetToDelete[] = [];
+  const offsets: TopicPartition[] = [];
   const refusals = new Map<string, ErrorCode>();
   for (const topic of request.topics) {
     const count = image.topic(topic.name)?.partitions.length ?? 0;

@@ -3,7 +3,7 @@
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { ShareGroupDescribeResponseInput } from "../../../../common/protocol/messages/share-group-describe.ts";
 import type { ElementOf } from "../../../../common/protocol/schema.ts";
-import { withNames } from "../consumer/consumer-group-describe.ts";
+import { undescribedEpochGroup, withNames } from "../consumer/consumer-group-describe.ts";
 import type { GroupMachine } from "../group-machine.ts";
 
 export type DescribedShareGroup = ElementOf<ShareGroupDescribeResponseInput["groups"]>;
@@ -16,7 +16,7 @@ export function describeShareGroup(machine: GroupMachine, groupId: string): Desc
   if (group?.type !== "share") {
     const what = group === undefined ? "not found" : "is not a share group";
     const errorMessage = `Group ${groupId} ${what}.`;
-    return { ...undescribedShareGroup(groupId, ErrorCode.GROUP_ID_NOT_FOUND), errorMessage };
+    return { ...undescribedEpochGroup(groupId, ErrorCode.GROUP_ID_NOT_FOUND), errorMessage };
   }
   return {
     errorCode: ErrorCode.NONE,
@@ -30,18 +30,5 @@ export function describeShareGroup(machine: GroupMachine, groupId: string): Desc
       const assignment = { topicPartitions: withNames(machine.image, assignedPartitions) };
       return { memberId, memberEpoch, ...member, assignment };
     }),
-  };
-}
-
-/** The description of a group that cannot be read here. */
-export function undescribedShareGroup(groupId: string, errorCode: ErrorCode): DescribedShareGroup {
-  return {
-    errorCode,
-    groupId,
-    groupState: "",
-    groupEpoch: 0,
-    assignmentEpoch: 0,
-    assignorName: "",
-    members: [],
   };
 }

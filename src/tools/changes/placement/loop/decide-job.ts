@@ -1,6 +1,7 @@
 /** Derives all that is left to do for a job from one observation. */
 import { largest } from "../../../../common/core/lists.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
+import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import { named } from "../../../admin/health/health-check.ts";
 import { voterStateOf } from "../../../admin/health/quorum-health.ts";
 import { decideMoves } from "../plan/decide-moves.ts";
@@ -25,7 +26,6 @@ import {
 import {
   brokerOf,
   isMoving,
-  nameOf,
   runningLogDirMoves,
   targetOf,
   unrepairableOn,
@@ -159,14 +159,14 @@ export function replicasOn({ partitions }: Observation, id: number): ObservedPar
 /** A broker with a new disk copies its replicas by itself. */
 function decideRefill(observed: Observation, id: number): Partial<JobPlan> {
   const own = replicasOn(observed, id);
-  const offline = own.filter(({ leader }) => leader === null).map(nameOf);
+  const offline = own.filter(({ leader }) => leader === null).map(nameOfPartition);
   if (offline.length > 0) {
     throw notReady(
       `node ${id} cannot copy the partitions that have no leader: ${named(offline)}`,
       "Follow the advice of moldau cluster health.",
     );
   }
-  const single = own.filter(({ replicas }) => replicas.length === 1).map(nameOf);
+  const single = own.filter(({ replicas }) => replicas.length === 1).map(nameOfPartition);
   const behind = own.filter(({ isr }) => !isr.includes(id)).length;
   const broker = brokerOf(observed, id);
   if (behind > 0 && broker?.bucket === "missing") {
@@ -194,7 +194,7 @@ function repairWaits(observed: Observation, id: number): string[] {
       "Keep its old disk, and follow the advice of moldau cluster health.",
     );
   }
-  const damaged = brokerOf(observed, id)?.damaged.map(nameOf) ?? [];
+  const damaged = brokerOf(observed, id)?.damaged.map(nameOfPartition) ?? [];
   return damaged.length === 0 ? [] : [`broker ${id} is repairing ${named(damaged)}`];
 }
 
@@ -213,10 +213,10 @@ function decideBrokers(observed: Observation, goal: MoveGoal): JobPlan {
       : goal;
   const plan = decideMoves({ brokers, partitions: observed.partitions }, open);
   if (plan.refusal !== undefined) throw plan.refusal;
-  const awaited = new Set(plan.waits.map(nameOf));
-  for (const move of plan.moves) awaited.delete(nameOf(move));
+  const awaited = new Set(plan.waits.map(nameOfPartition));
+  for (const move of plan.moves) awaited.delete(nameOfPartition(move));
   const elections = plan.elections.map(({ topic, partition }): PartitionStep => {
-    const state = observed.partitionsByName.get(nameOf({ topic, partition }));
+    const state = observed.partitionsByName.get(nameOfPartition({ topic, partition }));
     return {
       kind: "elect",
       topic,
@@ -233,7 +233,7 @@ function decideBrokers(observed: Observation, goal: MoveGoal): JobPlan {
       ...elections,
     ],
     running: observed.partitions
-      .filter((state) => awaited.has(nameOf(state)))
+      .filter((state) => awaited.has(nameOfPartition(state)))
       .flatMap(runningSteps),
     waits: plan.waits.map(({ message }) => message),
     warnings: plan.risks
@@ -300,6 +300,9 @@ function decideDeparture(observed: Observation, id: number): Partial<JobPlan> {
     canCordon && !broker.isCordoned ? [{ kind: "cordon", id, value: cordonedValue(broker) }] : [];
   return {
     first,
-    waits: stored.length === 0 ? [] : [`broker ${id} still stores ${named(stored.map(nameOf))}`],
+    waits:
+      stored.length === 0
+        ? []
+        : [`broker ${id} still stores ${named(stored.map(nameOfPartition))}`],
   };
 }

@@ -1,19 +1,14 @@
 /** How far a job has come, and why it waits. */
 import { largest, smallest } from "../../../../common/core/lists.ts";
 import { bytesText } from "../../../../common/core/quantity-text.ts";
+import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import { brokersText } from "../../../admin/health/health-check.ts";
 import { writableBytes } from "../plan/draft.ts";
 import type { ObservedPartition } from "../plan/plan-types.ts";
 import { FOLLOWER_RATE, LOG_DIRS_RATE } from "../throttles/throttle-list.ts";
 import { replicasOn } from "./decide-job.ts";
 import type { Job, PartitionStep } from "./job.ts";
-import {
-  brokerOf,
-  nameOf,
-  unrepairableOn,
-  type BrokerState,
-  type Observation,
-} from "./observation.ts";
+import { brokerOf, unrepairableOn, type BrokerState, type Observation } from "./observation.ts";
 import type { StepResult } from "./step-ledger.ts";
 
 /** The progress of one partition. */
@@ -36,7 +31,7 @@ export function copiesOf(observed: Observation, job: Job, results: readonly Step
     if (step.kind !== "move" && step.kind !== "log-dir") return [];
     if (state === "done")
       return { isDone: true, copiedBytes: step.copyBytes ?? 0, totalBytes: step.copyBytes };
-    const partition = observed.partitionsByName.get(nameOf(step));
+    const partition = observed.partitionsByName.get(nameOfPartition(step));
     if (state !== "running" || partition === undefined) return [];
     return step.kind === "move"
       ? copyTo(partition, partition.adding, false)
@@ -63,7 +58,7 @@ export function waitReason(observed: Observation, running: readonly PartitionSte
   const copying = new Set<number>();
   const rates = new Set<number>();
   for (const step of running) {
-    const name = nameOf(step);
+    const name = nameOfPartition(step);
     const partition = observed.partitionsByName.get(name);
     if (partition === undefined || step.kind === "elect") continue;
     if (partition.leader === null) return `${name} has no leader; see moldau cluster health`;

@@ -1,8 +1,5 @@
 /** The state of a cluster, as far as moves depend on it. */
-import {
-  topicPartitionName,
-  type TopicPartition,
-} from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { DamagedReplica } from "../../../../common/protocol/damage-report.ts";
 import type { KafkaError } from "../../../../libraries/client/errors.ts";
 import type { ConfigEntry } from "../../../../libraries/client/admin/config-values.ts";
@@ -39,10 +36,6 @@ export interface Observation extends ObservedCluster {
   readonly quorum: QuorumDescription | null;
 }
 
-export function nameOf({ topic, partition }: TopicPartition): string {
-  return topicPartitionName(topic, partition);
-}
-
 export function brokerOf({ brokers }: Observation, id: number): BrokerState | undefined {
   return brokers.find((broker) => broker.id === id);
 }
@@ -50,7 +43,7 @@ export function brokerOf({ brokers }: Observation, id: number): BrokerState | un
 /** The names of the partitions whose damage on a broker needs the operator. */
 export function unrepairableOn(observed: Observation, id: number): string[] {
   const damaged = brokerOf(observed, id)?.damaged ?? [];
-  return damaged.filter(({ state }) => state === "unrepairable").map(nameOf);
+  return damaged.filter(({ state }) => state === "unrepairable").map(nameOfPartition);
 }
 
 export function isMoving({ adding, removing }: ObservedPartition): boolean {
@@ -78,7 +71,7 @@ export function listOf(value: string | null | undefined): string[] {
 /** Whether the partitions that both observations know have the same targets. */
 export function haveSameTargets(earlier: Observation, later: Observation): boolean {
   return later.partitions.every((partition) => {
-    const before = earlier.partitionsByName.get(nameOf(partition));
+    const before = earlier.partitionsByName.get(nameOfPartition(partition));
     return before === undefined || targetOf(before).join() === targetOf(partition).join();
   });
 }

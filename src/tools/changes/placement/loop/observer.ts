@@ -1,4 +1,5 @@
 import type { BrokerConnection } from "../../../../common/wire/connection.ts";
+import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import {
   AuthorizationError,
@@ -31,7 +32,7 @@ import { expectedError } from "../../../../libraries/client/admin/requests/settl
 import type { ObservedLog, ObservedPartition } from "../plan/plan-types.ts";
 import { FOLLOWER_REPLICAS, LEADER_REPLICAS, RATES } from "../throttles/throttle-list.ts";
 import { CORDON_SETTINGS, isWhollyCordoned } from "./cordon.ts";
-import { nameOf, type BrokerState, type Observation } from "./observation.ts";
+import { type BrokerState, type Observation } from "./observation.ts";
 import { ROLE_SETTINGS } from "./voter-steps.ts";
 
 /** One node gets this share of the request timeout, so that there is time to ask others. */
@@ -106,7 +107,9 @@ export class Observer {
     const topicSettings = await this.#topicSettings(topics, sourceId);
     // A move that has ended meanwhile still counts as running, because the brokers may not know its result.
     const movesAfter = await listReassignmentsAt(source, bounds);
-    const moves = new Map([...movesBefore, ...movesAfter].map((move) => [nameOf(move), move]));
+    const moves = new Map(
+      [...movesBefore, ...movesAfter].map((move) => [nameOfPartition(move), move]),
+    );
     const assignments = assignmentsOf(topics, moves);
     const other = witnesses[views.findIndex((view) => assignmentsOf(view, moves) !== assignments)];
     if (other !== undefined)
@@ -115,7 +118,9 @@ export class Observer {
     return {
       brokers,
       partitions,
-      partitionsByName: new Map(partitions.map((partition) => [nameOf(partition), partition])),
+      partitionsByName: new Map(
+        partitions.map((partition) => [nameOfPartition(partition), partition]),
+      ),
       topicIds: new Map(topics.map(({ name, topicId }) => [name, topicId])),
       topicSettings,
       quorum,
@@ -253,7 +258,7 @@ type Moves = ReadonlyMap<string, OngoingReassignment>;
 function assignmentsOf(topics: readonly TopicDescription[], moves: Moves): string {
   const lines = topics.flatMap(({ name: topic, partitions }) =>
     partitions.map(({ partition, replicas }) => {
-      const name = nameOf({ topic, partition });
+      const name = nameOfPartition({ topic, partition });
       return moves.has(name) ? name : `${name} ${replicas.join()}`;
     }),
   );
@@ -271,12 +276,12 @@ function partitionsOf(
       replicas.map((log) => ({ ...log, brokerId: broker.id, logDir: path })),
     ),
   );
-  const logs: ReadonlyMap<string, ObservedLog[]> = Map.groupBy(stored, nameOf);
+  const logs: ReadonlyMap<string, ObservedLog[]> = Map.groupBy(stored, nameOfPartition);
   return topics.flatMap(({ name: topic, partitions }) => {
     const minInsync =
       settings.get(topic)?.value?.find(({ name }) => name === MIN_INSYNC)?.value ?? null;
     return partitions.map(({ partition, replicas: listed, isr, leader }) => {
-      const name = nameOf({ topic, partition });
+      const name = nameOfPartition({ topic, partition });
       const move = moves.get(name);
       const replicas = move?.replicas ?? listed;
       return {

@@ -1,6 +1,7 @@
 import { named } from "../../../admin/health/health-check.ts";
+import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import type { PartitionStep } from "./job.ts";
-import { nameOf, type Observation } from "./observation.ts";
+import type { Observation } from "./observation.ts";
 
 /**
  * Names the topics that refuse writes during their moves. As in Kafka, a partition with fewer replicas than
@@ -9,7 +10,7 @@ import { nameOf, type Observation } from "./observation.ts";
 export function pausedWriteNotes(observed: Observation, steps: readonly PartitionStep[]): string[] {
   const topicsByReplicas = new Map<number, Set<string>>();
   for (const step of steps) {
-    const state = observed.partitionsByName.get(nameOf(step));
+    const state = observed.partitionsByName.get(nameOfPartition(step));
     if (step.kind !== "move" || state === undefined) continue;
     const sources = state.replicas.filter((id) => !state.adding.includes(id));
     const copies = step.replicas.some((id) => !sources.includes(id));

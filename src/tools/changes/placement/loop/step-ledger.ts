@@ -1,7 +1,8 @@
 import type { MoldauError } from "../../../../common/core/errors.ts";
+import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import { hasRemovalCordon } from "./cordon.ts";
 import { incomplete, type NodeStep, type PartitionStep, type Step } from "./job.ts";
-import { brokerOf, isMoving, nameOf, targetOf, type Observation } from "./observation.ts";
+import { brokerOf, isMoving, targetOf, type Observation } from "./observation.ts";
 import { voterOf } from "./voter-steps.ts";
 
 /** A step is `dropped` if its topic was deleted, or if the next plan decides about it again. */
@@ -71,7 +72,7 @@ function isNodeStepDone(observed: Observation, step: NodeStep): boolean {
 }
 
 function stateOf(observed: Observation, step: PartitionStep): StepState {
-  const name = nameOf(step);
+  const name = nameOfPartition(step);
   const partition = observed.partitionsByName.get(name);
   if (partition === undefined) return "dropped";
   switch (step.kind) {

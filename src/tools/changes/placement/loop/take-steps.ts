@@ -1,4 +1,5 @@
 /** Sends the requests of steps. Only a later observation says whether a step is done. */
+import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { UnsupportedError, type KafkaError } from "../../../../libraries/client/errors.ts";
 import {
@@ -20,7 +21,7 @@ import type { PlannedMove } from "../plan/plan-types.ts";
 import type { Transfer } from "../throttles/decide-throttles.ts";
 import { CORDONED_LOG_DIRS } from "./cordon.ts";
 import type { NodeStep, PartitionStep } from "./job.ts";
-import { nameOf, transferOf, type Observation } from "./observation.ts";
+import { transferOf, type Observation } from "./observation.ts";
 import { removeVoterSafely, voterKeyOf } from "./remove-voter.ts";
 
 /** A controller limits the records that one request may write. */
@@ -116,7 +117,7 @@ async function reassign(
 ): Promise<readonly PartitionOutcome[]> {
   // A redirected move would count its abandoned replicas as old ones, which a later cancellation would keep.
   const abandoned = moves.filter((move) => {
-    const { adding = [], isr = [] } = observed.partitionsByName.get(nameOf(move)) ?? {};
+    const { adding = [], isr = [] } = observed.partitionsByName.get(nameOfPartition(move)) ?? {};
     return (
       adding.some((id) => !move.replicas.includes(id)) && !adding.some((id) => isr.includes(id))
     );
@@ -137,7 +138,7 @@ async function reassign(
 /** The copying that these steps cause. */
 export function transfersOf(observed: Observation, steps: readonly PartitionStep[]): Transfer[] {
   return steps.flatMap((step) => {
-    const state = observed.partitionsByName.get(nameOf(step));
+    const state = observed.partitionsByName.get(nameOfPartition(step));
     if (state === undefined || step.kind === "elect") return [];
     return step.kind === "move"
       ? transferOf(state, step.replicas)

@@ -1,7 +1,6 @@
 import { planCancellation } from "../../../changes/placement/cancellation.ts";
 import { leftoversOf } from "../../../changes/placement/leftovers.ts";
 import {
-  nameOf,
   runningLogDirMoves,
   type Observation,
 } from "../../../changes/placement/loop/observation.ts";
@@ -10,7 +9,7 @@ import { movesUnderWay } from "../../../changes/placement/partition-moves.ts";
 import { MoveThrottles } from "../../../changes/placement/throttles/move-throttles.ts";
 import { brokersText, named } from "../../../admin/health/health-check.ts";
 import { bytesText } from "../../../../common/core/quantity-text.ts";
-import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
+import { nameOfPartition, topicPartitionName } from "../../../../common/core/topic-partition.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
@@ -82,7 +81,7 @@ async function printRest(terminal: Terminal, observed: Observation): Promise<voi
   for (const move of observed.partitions.flatMap(runningLogDirMoves)) {
     await write(
       terminal.stderr,
-      `Broker ${move.brokerId} is moving ${nameOf(move)} from ${move.from} to ${move.to}.\n`,
+      `Broker ${move.brokerId} is moving ${nameOfPartition(move)} from ${move.from} to ${move.to}.\n`,
     );
   }
   const silent = observed.brokers.filter(({ isAnswering }) => !isAnswering).map(({ id }) => id);

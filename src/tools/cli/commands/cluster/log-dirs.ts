@@ -2,6 +2,7 @@ import {
   describeLogDirs,
   type BrokerLogDirs,
 } from "../../../../libraries/client/admin/log-dirs.ts";
+import { compareText } from "../../../../common/core/text-order.ts";
 import { valueOf } from "../../../../libraries/client/admin/outcome.ts";
 import { bytesText } from "../../../../common/core/quantity-text.ts";
 import { selector, choice } from "../../command-line/option.ts";
@@ -128,14 +129,10 @@ function replicaRows(found: readonly BrokerLogDirs[], patterns: readonly string[
   );
   return matching(rows, patterns, ({ topic }) => topic).sort(
     (a, b) =>
-      compare(a.topic, b.topic) ||
+      compareText(a.topic, b.topic) ||
       a.partition - b.partition ||
       (a.brokerId ?? 0) - (b.brokerId ?? 0),
   );
-}
-
-function compare(a: string, b: string): number {
-  return a === b ? 0 : a < b ? -1 : 1;
 }
 
 const broker: Column<LogDirRow> = { field: "brokerId", title: "broker", right: true };

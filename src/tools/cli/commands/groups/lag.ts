@@ -1,4 +1,5 @@
 import { RecordCounter } from "../../../admin/counting/record-counter.ts";
+import { compareText } from "../../../../common/core/text-order.ts";
 import { listGroups, type GroupListing } from "../../../../libraries/client/admin/groups.ts";
 import type { GroupLag, GroupPartitionLag } from "../../../../libraries/client/admin/lag.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
@@ -156,8 +157,8 @@ class LagWatch {
     const wanted = this.#onlyBehind ? rated.filter(({ lag }) => lag !== 0) : rated;
     return wanted.sort(
       (a, b) =>
-        compare(a.group, b.group) ||
-        compare(a.topic ?? "", b.topic ?? "") ||
+        compareText(a.group, b.group) ||
+        compareText(a.topic ?? "", b.topic ?? "") ||
         (a.partition ?? 0) - (b.partition ?? 0),
     );
   }
@@ -168,10 +169,6 @@ class LagWatch {
     if (row.lag === null || before.lag === null) return row;
     return { ...row, rate: Math.round(((row.lag - before.lag) * 1000) / (row.at - before.at)) };
   }
-}
-
-function compare(a: string, b: string): number {
-  return a === b ? 0 : a < b ? -1 : 1;
 }
 
 function keyOf({ group, topic, partition }: LagRow): string {

@@ -4,6 +4,7 @@
  * counts, so that their topics can be joined.
  */
 
+import { compareText } from "../../../../../common/core/text-order.ts";
 import type { TopicPartitions } from "../topic-partitions.ts";
 import {
   STEPS_PER_SLICE,
@@ -49,11 +50,8 @@ function assignTopic(
 
 /** Static members come first, by instance id: they keep their ranges when they restart with another member id. */
 function compareMembers(a: MemberToAssign, b: MemberToAssign): number {
-  if (a.instanceId !== null && b.instanceId !== null) return compare(a.instanceId, b.instanceId);
+  if (a.instanceId !== null && b.instanceId !== null)
+    return compareText(a.instanceId, b.instanceId);
   if (a.instanceId !== null) return -1;
-  return b.instanceId !== null ? 1 : compare(a.memberId, b.memberId);
-}
-
-function compare(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
+  return b.instanceId !== null ? 1 : compareText(a.memberId, b.memberId);
 }

@@ -7,6 +7,7 @@ import { isNarrowed, isNewestFirst, valuesOf, type Wanted } from "../../state/wa
 import { conditionText, type Condition } from "../../../shared/conditions.ts";
 import type { ReplayRequest } from "../../../shared/message-api.ts";
 import {
+  flagsOf,
   addressFlag,
   literal,
   program,
@@ -146,13 +147,6 @@ function conditionFlags(wanted: Pick<Wanted, "conditions">): string[] {
   const { key, text, where } = choiceOf(wanted);
   const partitions = valuesOf(wanted, "partition").join();
   return flagsOf({ "-p": partitions, "--key-is": key, "--text": text, "--where": where });
-}
-
-/** The flags that have a value. After a space, a value with a leading hyphen would look like a flag. */
-function flagsOf(values: Readonly<Record<string, string>>): string[] {
-  return Object.entries(values)
-    .filter(([, value]) => value !== "")
-    .map(([flag, value]) => `${flag}${value.startsWith("-") ? "=" : " "}${shellWord(value)}`);
 }
 
 function clusterFlags(): string[] {

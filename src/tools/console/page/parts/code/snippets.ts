@@ -223,3 +223,10 @@ for await (const { key, value, headers, timestamp } of records) {
     ),
   };
 }
+
+/** The flags that have a value. After a space, a value with a leading hyphen would look like a flag. */
+export function flagsOf(values: Readonly<Record<string, string>>): string[] {
+  return Object.entries(values)
+    .filter(([, value]) => value !== "")
+    .map(([flag, value]) => `${flag}${value.startsWith("-") ? "=" : " "}${shellWord(value)}`);
+}

@@ -2,7 +2,7 @@ import { shellWord } from "../../../../../common/core/shell-word.ts";
 import { readBeginning } from "../../../shared/message-cursor.ts";
 import { exactText } from "../../../shared/message-line.ts";
 import type { TrailAnswer } from "../../../shared/trail-api.ts";
-import { addressFlag, registryFlag } from "../code/snippets.ts";
+import { flagsOf, addressFlag, registryFlag } from "../code/snippets.ts";
 
 /** The parameters of a timeline, which its address and its route share. */
 export type TrailQuery = Readonly<Record<"from" | "to" | "by", string>>;
@@ -34,11 +34,4 @@ function positionWord(text: string): string {
   const position = readBeginning(text);
   if (position?.kind === "time") return `s@${position.timeMs}`;
   return position?.kind === "offset" ? String(position.offset) : "";
-}
-
-/** The flags that have a value. After a space, a value with a leading hyphen would look like a flag. */
-function flagsOf(values: Readonly<Record<string, string>>): string[] {
-  return Object.entries(values)
-    .filter(([, value]) => value !== "")
-    .map(([flag, value]) => `${flag}${value.startsWith("-") ? "=" : " "}${shellWord(value)}`);
 }
