@@ -7,7 +7,7 @@ import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
-import { checkGoldenLine, isGoldenLine } from "../../src/common/protocol/golden.ts";
+import { checkGoldenLine, isGoldenLine } from "../../src/common/protocol/golden.fixture.ts";
 
 const FAILURES_SHOWN_MAX = 20;
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
@@ -32,10 +32,10 @@ function* linesOf(file: string): Generator<unknown> {
 }
 
 async function recordBatchCheck(): Promise<Check | undefined> {
-  const file = join(root, "src", "common", "records", "golden.ts");
+  const file = join(root, "src", "common", "records", "golden.fixture.ts");
   if (!existsSync(file)) return undefined;
   const module: { checkRecordBatchLine: Check } =
-    await import("../../src/common/records/golden.ts");
+    await import("../../src/common/records/golden.fixture.ts");
   return module.checkRecordBatchLine;
 }
 

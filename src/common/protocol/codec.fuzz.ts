@@ -12,7 +12,7 @@ import { gunzipSync } from "node:zlib";
 import fc from "fast-check";
 import { heapFactorOf, interpretedCodecOf, specialCodecOf } from "./codec.ts";
 import type { Codec } from "./codec.ts";
-import { allSchemas, isGoldenLine, messageNamed } from "./golden.ts";
+import { allSchemas, isGoldenLine, messageNamed } from "./golden.fixture.ts";
 import { UNKNOWN_TAGGED_FIELDS, defaultOf } from "./interpreter.ts";
 import { layoutOf, parseVersions } from "./layout.ts";
 import type { FieldLayout, StructLayout, TypeLayout } from "./layout.ts";

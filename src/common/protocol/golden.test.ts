@@ -2,8 +2,8 @@ import { equal } from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import { allSchemas, checkGoldenLine, isGoldenLine } from "./golden.ts";
-import type { GoldenLine } from "./golden.ts";
+import { allSchemas, checkGoldenLine, isGoldenLine } from "./golden.fixture.ts";
+import type { GoldenLine } from "./golden.fixture.ts";
 import { parseVersions } from "./layout.ts";
 
 const folder = new URL("../../../test/fixtures/golden/", import.meta.url);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import { checkRecordBatchLine } from "./golden.ts";
+import { checkRecordBatchLine } from "./golden.fixture.ts";
 
 const corpus = new URL("../../../test/fixtures/golden/record-batches.jsonl.gz", import.meta.url);
 
