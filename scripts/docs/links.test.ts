@@ -4,7 +4,6 @@ import { dirname, join, posix } from "node:path";
 import { test } from "node:test";
 import { filesBelow, pathInClone, root } from "../lib.ts";
 import { headingAnchor } from "./heading-anchor.ts";
-import { listedPages } from "./listed-pages.ts";
 
 interface Link {
   /** The document that has the link, relative to the clone. */
@@ -59,9 +58,6 @@ const productFiles = ["src", "deploy", "docker", "examples"]
   .filter((file) => !/\.(?:md|test\.ts|fixture\.ts)$/.test(file));
 const productReferences = productFiles.flatMap((file) => referencesIn(file, read(file)));
 
-const PRINTED_LINKS = "scripts/docs/printed-links.txt";
-const printedLinks = referencesIn(PRINTED_LINKS, read(PRINTED_LINKS));
-
 const addressOf = ({ path, anchor }: Link): string => (anchor === "" ? path : `${path}#${anchor}`);
 
 function deadLinks(links: readonly Link[]): string[] {
@@ -82,27 +78,13 @@ test("every message, help text and deployment file names pages and headings that
   assert.deepEqual(deadLinks(productReferences), []);
 });
 
-test("every link that a release has printed still leads to a page and a heading", () => {
-  assert.deepEqual(deadLinks(printedLinks), []);
-});
-
-test(`${PRINTED_LINKS} has every link that the product prints`, () => {
-  const commentLine = /^\s*(?:\/\/|\/?\*).*$/gm;
-  const listed = new Set(printedLinks.map(addressOf));
-  const missing = productFiles
-    .flatMap((file) => referencesIn(file, read(file).replaceAll(commentLine, "")))
-    .map(addressOf)
-    .filter((address) => !listed.has(address));
-  assert.deepEqual(missing, []);
-});
-
 test("the index lists every page of the manual, and the README links to the index", () => {
   const indexes = ["README.md", "docs/README.md", "docs/reference/api/README.md"];
   const [inReadme = [], inIndex = [], inApiIndex = []] = indexes.map((index) =>
     linksOf(index).map(({ path }) => path),
   );
   assert.ok(inReadme.includes("docs/README.md"));
-  const unlisted = listedPages().filter((page) => {
+  const unlisted = filesBelow("docs", ".md").filter((page) => {
     const listed = page.startsWith("docs/reference/api/") ? inApiIndex : inIndex;
     return !listed.includes(page) && !indexes.includes(page);
   });

@@ -3,8 +3,7 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { temporaryFolder } from "../../src/server/storage/storage.fixture.ts";
-import { listedPages } from "../docs/listed-pages.ts";
-import { root } from "../lib.ts";
+import { filesBelow, root } from "../lib.ts";
 import { manualPages, type SiteFiles } from "./manual-pages.ts";
 import { sidebarOf, type SidebarItem } from "./sidebar.ts";
 
@@ -22,7 +21,7 @@ test("the navigation has every page of the manual once", () => {
     .flatMap(linksOf)
     .filter((link) => !link.startsWith("/project/"))
     .map((link) => `docs${link.replace(/\/$/, "/README.md")}`);
-  assert.deepEqual(["docs/README.md", ...listed].sort(), listedPages());
+  assert.deepEqual(["docs/README.md", ...listed].sort(), filesBelow("docs", ".md"));
 });
 
 test("linked files outside docs become pages, and code stays as it is", (t) => {
