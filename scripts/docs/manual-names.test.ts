@@ -19,7 +19,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   Deno: "--allow-net --allow-env --allow-read --allow-ffi",
   "Docker, Helm and Kubernetes":
     "--cap-drop --no-hooks --force-conflicts --rollback-on-failure --cascade nativeSidecar readinessProbe startupProbe maxUnavailable emptyDir --set-file volumeBindingMode dnsCacheSeconds auth.users apply.file apply.schemas",
-  "earlier versions, in the changelog": "reportMessage",
+  "earlier versions, in the changelog": "reportMessage showKeys",
   esbuild: "--banner",
   Jest: "useFakeTimers doNotFake nextTick queueMicrotask",
   "Kafka Connect":

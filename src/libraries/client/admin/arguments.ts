@@ -29,7 +29,10 @@ export function check<Arguments extends object>(
   given: Arguments,
   ...kinds: readonly NoInfer<KindOfAny<Arguments>>[]
 ): void {
-  for (const [place, [name, value]] of Object.entries(given).entries()) {
+  // A wrong argument says more about the mistake than a missing one, so it is reported first.
+  const all = [...Object.entries(given).entries()];
+  all.sort(([, [, a]], [, [, b]]) => Number(a === undefined) - Number(b === undefined));
+  for (const [place, [name, value]] of all) {
     const kindOfIt: AnyKind | undefined = kinds[place];
     assert(kindOfIt !== undefined, "each argument must have a kind");
     // Errors name an option without the name of the argument.

@@ -1,5 +1,5 @@
 import { nearestName } from "../../../common/core/nearest-name.ts";
-import { kind, Kind, type AnyKind, type Refusal, type TypeOf } from "./kind.ts";
+import { kind, type Kind, type AnyKind, type Refusal, type TypeOf } from "./kind.ts";
 
 /** The greatest int32 of the protocol. */
 const INT32_MAX = 2 ** 31 - 1;
