@@ -1,5 +1,5 @@
 /**
- * These functions replace calls that spread a list into arguments. Each argument takes room on the
+ * The first three functions replace calls that spread a list into arguments. Each argument takes room on the
  * stack, so such a call throws a RangeError if the list has more than about 100,000 items.
  */
 
@@ -20,4 +20,9 @@ export function smallest(values: Iterable<number>, ceiling = Infinity): number {
 /** Appends `items` to `list`. They must not be the same array. */
 export function pushAll<Item>(list: Item[], items: Iterable<NoInfer<Item>>): void {
   for (const item of items) list.push(item);
+}
+
+/** The order of Java's `String.compareTo`: by UTF-16 unit. */
+export function compareText(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
 }

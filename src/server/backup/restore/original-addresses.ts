@@ -1,5 +1,4 @@
 /** Finds the addresses of the cluster that a node is a copy of, without connecting to that cluster. */
-import type { BrokerAddress } from "../../../common/wire/address.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { metadataLogDirOf } from "../../config/config-checks.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
@@ -14,7 +13,12 @@ import { listPointKeys, readPoint } from "../format/points.ts";
 import { readImage } from "../topic-restore/saved-point.ts";
 import { exists, READ_ONLY_FILE } from "./directory-marks.ts";
 
-function advertisedIn(image: MetadataImage): BrokerAddress[] {
+interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+function advertisedIn(image: MetadataImage): Address[] {
   return [...image.brokers.values()].flatMap(({ endpoints }) => endpoints);
 }
 
@@ -26,7 +30,7 @@ export function formatOriginalAddresses(image: MetadataImage): string {
 }
 
 /** Returns `undefined` unless the directory was restored with `--read-only`. Earlier versions recorded no addresses. */
-export function readOriginalAddresses(disk: Disk, directory: string): BrokerAddress[] | undefined {
+export function readOriginalAddresses(disk: Disk, directory: string): Address[] | undefined {
   const path = `${directory}/${READ_ONLY_FILE}`;
   if (!exists(disk, path)) return undefined;
   const lines = (readUnlessLost(disk, path)?.toString() ?? "").matchAll(/^(\S+) (\d+)$/gm);
@@ -41,7 +45,7 @@ export async function fetchOriginalAddresses(
   platform: Platform,
   config: BrokerConfig,
   store: ObjectStore,
-): Promise<BrokerAddress[] | undefined> {
+): Promise<Address[] | undefined> {
   const [key] = await listPointKeys(store);
   if (key === undefined) return undefined;
   const point = await readPoint(store, key);

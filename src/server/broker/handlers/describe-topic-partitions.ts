@@ -1,5 +1,5 @@
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
-import { compareText } from "../../../common/core/text-order.ts";
+import { compareText } from "../../../common/core/lists.ts";
 import {
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,

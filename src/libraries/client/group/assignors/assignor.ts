@@ -1,5 +1,5 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
-import { compareText } from "../../../../common/core/text-order.ts";
+import { compareText } from "../../../../common/core/lists.ts";
 import type { GroupMetadata } from "../membership.ts";
 
 /** The data of a member that its group's leader has. */

@@ -1,5 +1,5 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
-import { compareText } from "../../../../common/core/text-order.ts";
+import { compareText } from "../../../../common/core/lists.ts";
 import {
   compareMembers,
   type Assignment,

@@ -2,7 +2,7 @@ import {
   topicPartitionName,
   type TopicPartition,
 } from "../../../../common/core/topic-partition.ts";
-import { compareText } from "../../../../common/core/text-order.ts";
+import { compareText } from "../../../../common/core/lists.ts";
 import { comparePartitions, type AssignorMember, type TopicLayouts } from "./assignor.ts";
 
 interface Place extends TopicPartition {

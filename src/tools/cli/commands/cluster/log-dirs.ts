@@ -2,7 +2,7 @@ import {
   describeLogDirs,
   type BrokerLogDirs,
 } from "../../../../libraries/client/admin/log-dirs.ts";
-import { compareText } from "../../../../common/core/text-order.ts";
+import { compareText } from "../../../../common/core/lists.ts";
 import { valueOf } from "../../../../libraries/client/admin/outcome.ts";
 import { bytesText } from "../../../../common/core/quantity-text.ts";
 import { selector, choice } from "../../command-line/option.ts";

@@ -1,5 +1,5 @@
 import { RecordCounter } from "../../../admin/counting/record-counter.ts";
-import { compareText } from "../../../../common/core/text-order.ts";
+import { compareText } from "../../../../common/core/lists.ts";
 import { listGroups, type GroupListing } from "../../../../libraries/client/admin/groups.ts";
 import type { GroupLag, GroupPartitionLag } from "../../../../libraries/client/admin/lag.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";

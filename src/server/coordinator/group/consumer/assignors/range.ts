@@ -4,7 +4,7 @@
  * counts, so that their topics can be joined.
  */
 
-import { compareText } from "../../../../../common/core/text-order.ts";
+import { compareText } from "../../../../../common/core/lists.ts";
 import type { TopicPartitions } from "../topic-partitions.ts";
 import {
   STEPS_PER_SLICE,
