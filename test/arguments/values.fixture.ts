@@ -54,7 +54,6 @@ const VALUES: Readonly<Record<string, string>> = {
   "--ca": "@/root.crt",
   "--cert": "@/ec.pem",
   "--cert-key": "@/ec.key",
-  "--key": "@/ec.key",
   "--password-file": "@/password",
   "--sasl-mechanism": "PLAIN",
   "--registry": "http://127.0.0.1:9",
