@@ -1,21 +1,14 @@
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { decideBy, ignore } from "../member/state-table.ts";
+import { decideBy, ignore, stay, withData } from "../member/state-table.ts";
 import type {
   ClassicEvent,
   ClassicInputs,
   ClassicState,
+  ClassicEvents as Events,
+  ClassicStates as States,
   ClassicStep,
   ClassicTable,
-  JoinAnsweredEvent,
-  JoiningState,
-  LeavingState,
   MemberData,
-  RevokingState,
-  SettlingState,
-  StableState,
-  SyncAnsweredEvent,
-  SyncingState,
-  CoordinatorAnsweredEvent,
 } from "./classic-state.ts";
 import {
   afterLoss,
@@ -35,9 +28,7 @@ import {
   settle,
   settled,
   stall,
-  stay,
   take,
-  withData,
 } from "./classic-transitions.ts";
 
 /**
@@ -66,11 +57,21 @@ function isLate(data: MemberData, event: ClassicEvent): boolean {
 /** Events of JoinGroup and SyncGroup. */
 const responses = ["joinAnswered", "syncAnswered", "requestFailed"] as const;
 
+/** A member that is busy takes the new topics into its next JoinGroup. */
+const whileBusy = { join: keepTopics, subscribed: keepTopics };
+
+const whileRejoining = {
+  ...whileBusy,
+  pollExpired: stallIfOwner,
+  coordinatorAnswered: answeredWhileRejoining,
+  sessionExpired: loseIfOwner,
+};
+
 const table: ClassicTable = {
   idle: {
     join: ({ data }, { topics }, inputs) =>
       join({ ...data, topics, rejoinReason: null }, inputs, "the member is new"),
-    subscribed: (state, { topics }) => stay(withData(state, { topics })),
+    subscribed: keepTopics,
     leave: ({ data }, _event, inputs) => sendLeave(data, inputs),
     ...ignore(
       ...responses,
@@ -85,79 +86,62 @@ const table: ClassicTable = {
     ),
   },
   revoking: {
-    join: (state, { topics }) => stay(withData(state, { topics })),
-    subscribed: (state, { topics }) => stay(withData(state, { topics })),
+    ...whileBusy,
     polled: (state) => stay(state.then.kind === "stall" ? joinInstead(state) : state),
     pollExpired: ({ data, then }, _event, inputs) =>
       then.kind === "fail" ? stay({ kind: "revoking", data, then }) : stall(data, inputs, true),
     leave: leaveAfterListener,
     listenerDone: ({ data, then }, _event, inputs) =>
       continueWith(withoutRevoked(data), inputs, then),
-    coordinatorAnswered: answeredWhileListenerBusy,
+    coordinatorAnswered: answeredInGeneration,
     sessionExpired: loseWhileListenerBusy,
     ...ignore(...responses, "rejoinRequested", "retryDue", "leaveDone"),
   },
   joining: {
-    join: (state, { topics }) => stay(withData(state, { topics })),
-    subscribed: (state, { topics }) => stay(withData(state, { topics })),
-    pollExpired: stallWhileRejoining,
+    ...whileRejoining,
     leave: leaveWhileJoining,
     joinAnswered,
     requestFailed,
-    coordinatorAnswered: answeredWhileRejoining,
-    sessionExpired: loseWhileRejoining,
     ...ignore("rejoinRequested", "polled", "listenerDone", "syncAnswered", "retryDue", "leaveDone"),
   },
   pausing: {
-    join: (state, { topics }) => stay(withData(state, { topics })),
-    subscribed: (state, { topics }) => stay(withData(state, { topics })),
-    pollExpired: stallWhileRejoining,
+    ...whileRejoining,
     leave: ({ data }, _event, inputs) => beginLeaving(data, inputs),
     retryDue: ({ data }, _event, inputs) => rejoin(data, inputs, data.rejoinReason ?? "again"),
-    coordinatorAnswered: answeredWhileRejoining,
-    sessionExpired: loseWhileRejoining,
     ...ignore(...responses, "rejoinRequested", "polled", "listenerDone", "leaveDone"),
   },
   syncing: {
-    join: (state, { topics }) => stay(withData(state, { topics })),
-    subscribed: (state, { topics }) => stay(withData(state, { topics })),
+    ...whileRejoining,
     rejoinRequested: (state, { reason }) => stay(withData(state, { rejoinReason: reason })),
-    pollExpired: stallWhileRejoining,
     leave: ({ data }, _event, inputs) => beginLeaving(data, inputs),
     syncAnswered,
     requestFailed,
-    coordinatorAnswered: answeredWhileRejoining,
-    sessionExpired: loseWhileRejoining,
     ...ignore("polled", "listenerDone", "joinAnswered", "retryDue", "leaveDone"),
   },
   settling: {
-    join: (state, { topics }) => stay(withData(state, { topics })),
-    subscribed: (state, { topics }) => stay(withData(state, { topics })),
+    ...whileBusy,
     rejoinRequested: (state, { reason }) => stay(withData(state, { rejoinReason: reason })),
     pollExpired: ({ data }, _event, inputs) => stall(data, inputs, true),
     leave: leaveAfterListener,
     listenerDone: listenerDoneWhileSettling,
-    coordinatorAnswered: answeredWhileListenerBusy,
+    coordinatorAnswered: answeredInGeneration,
     sessionExpired: loseWhileListenerBusy,
     ...ignore(...responses, "polled", "retryDue", "leaveDone"),
   },
   stable: {
-    join: ({ data }, { topics }, inputs) => subscribed(data, topics, inputs),
-    subscribed: ({ data }, { topics }, inputs) => subscribed(data, topics, inputs),
+    // It joins again only if the set of topics is another one.
+    join: ({ data }, { topics }, inputs) => settled({ ...data, topics }, inputs),
+    subscribed: ({ data }, { topics }, inputs) => settled({ ...data, topics }, inputs),
     rejoinRequested: ({ data }, { reason }, inputs) => rejoin(data, inputs, reason),
-    pollExpired: ({ data }, _event, inputs) =>
-      data.owned.length === 0 ? stay({ kind: "stable", data }) : stall(data, inputs, false),
+    pollExpired: stallIfOwner,
     leave: ({ data }, _event, inputs) => beginLeaving(data, inputs),
-    coordinatorAnswered: answeredWhileStable,
-    sessionExpired: ({ data }, _event, inputs) =>
-      data.owned.length === 0
-        ? stay({ kind: "stable", data })
-        : lose({ ...data, rejoinReason: sessionReason }, inputs, { kind: "join" }),
+    coordinatorAnswered: answeredInGeneration,
+    sessionExpired: loseIfOwner,
     ...ignore(...responses, "polled", "listenerDone", "retryDue", "leaveDone"),
   },
   stalled: {
     join: ({ data }, { topics }, inputs) => join({ ...data, topics }, inputs, progressReason),
-    subscribed: (state, { topics }) => stay(withData(state, { topics })),
+    subscribed: keepTopics,
     polled: ({ data }, _event, inputs) => join(data, inputs, progressReason),
     leave: ({ data }, _event, inputs) => beginLeaving(data, inputs),
     ...ignore(
@@ -208,7 +192,7 @@ const table: ClassicTable = {
 const sessionReason = "the session expired";
 const progressReason = "the consumer polls again";
 
-function joinInstead({ data }: RevokingState): RevokingState {
+function joinInstead({ data }: States["revoking"]): States["revoking"] {
   return {
     kind: "revoking",
     data: { ...data, rejoinReason: progressReason },
@@ -216,22 +200,17 @@ function joinInstead({ data }: RevokingState): RevokingState {
   };
 }
 
-function subscribed(
-  data: MemberData,
-  topics: readonly string[],
-  inputs: ClassicInputs,
-): ClassicStep {
-  // Rejoins only if the set of topics is another one.
-  return settled({ ...data, topics }, inputs);
+function keepTopics(state: ClassicState, { topics }: Events["join" | "subscribed"]): ClassicStep {
+  return stay(withData(state, { topics }));
 }
 
-function leaveAfterListener({ data }: RevokingState | SettlingState): ClassicStep {
+function leaveAfterListener({ data }: States["revoking" | "settling"]): ClassicStep {
   return stay({ kind: "leaving", data, step: "listener" });
 }
 
 function listenerDoneWhileSettling(
-  { data, coming }: SettlingState,
-  { error }: { readonly error: ListenerFailure },
+  { data, coming }: States["settling"],
+  { error }: Events["listenerDone"],
   inputs: ClassicInputs,
 ): ClassicStep {
   if (error !== null) {
@@ -246,10 +225,8 @@ function listenerDoneWhileSettling(
   return take({ ...withoutRevoked(data), rejoinReason }, coming, inputs);
 }
 
-type ListenerFailure = Parameters<ClassicTable["settling"]["listenerDone"]>[1]["error"];
-
 function listenerDoneWhileLeaving(
-  state: LeavingState,
+  state: States["leaving"],
   _event: unknown,
   inputs: ClassicInputs,
 ): ClassicStep {
@@ -270,7 +247,7 @@ function listenerDoneWhileLeaving(
  * the member waits for its id and then sends LeaveGroup.
  */
 function leaveWhileJoining(
-  { data }: JoiningState,
+  { data }: States["joining"],
   _event: unknown,
   inputs: ClassicInputs,
 ): ClassicStep {
@@ -280,20 +257,20 @@ function leaveWhileJoining(
 }
 
 function idAnswered(
-  state: LeavingState,
-  { answer: { memberId } }: JoinAnsweredEvent,
+  state: States["leaving"],
+  { answer: { memberId } }: Events["joinAnswered"],
   inputs: ClassicInputs,
 ): ClassicStep {
   return state.step === "id" ? sendLeave({ ...state.data, memberId }, inputs) : stay(state);
 }
 
-function idRefused(state: LeavingState, _event: unknown, inputs: ClassicInputs): ClassicStep {
+function idRefused(state: States["leaving"], _event: unknown, inputs: ClassicInputs): ClassicStep {
   return state.step === "id" ? sendLeave(state.data, inputs) : stay(state);
 }
 
 function joinAnswered(
-  { data }: JoiningState,
-  { answer }: JoinAnsweredEvent,
+  { data }: States["joining"],
+  { answer }: Events["joinAnswered"],
   inputs: ClassicInputs,
 ): ClassicStep {
   const { errorCode, memberId } = answer;
@@ -316,8 +293,8 @@ function joinAnswered(
 }
 
 function syncAnswered(
-  { data }: SyncingState,
-  event: SyncAnsweredEvent,
+  { data }: States["syncing"],
+  event: Events["syncAnswered"],
   inputs: ClassicInputs,
 ): ClassicStep {
   const { errorCode, assignment, sentAtMs } = event;
@@ -357,8 +334,8 @@ function canOfferMore(data: MemberData, errorCode: number, { config }: ClassicIn
 }
 
 function requestFailed(
-  { data }: JoiningState | SyncingState,
-  { error }: { readonly error: NonNullable<ListenerFailure> },
+  { data }: States["joining" | "syncing"],
+  { error }: Events["requestFailed"],
   inputs: ClassicInputs,
 ): ClassicStep {
   if (!error.retriable) return lose(data, inputs, { kind: "fail", error });
@@ -368,7 +345,7 @@ function requestFailed(
 /** Extends the session after an accepted heartbeat. REBALANCE_IN_PROGRESS accepts it as well. */
 function noted(
   state: ClassicState,
-  event: CoordinatorAnsweredEvent,
+  event: Events["coordinatorAnswered"],
   inputs: ClassicInputs,
 ): ClassicStep {
   const { by, errorCode, sentAtMs } = event;
@@ -380,46 +357,25 @@ function noted(
   return { state: withData(state, data), effects: [effect] };
 }
 
-function answeredWhileStable(
-  before: StableState,
-  event: CoordinatorAnsweredEvent,
+/** Handles a heartbeat or commit of a member that has its generation. */
+function answeredInGeneration(
+  before: States["stable" | "revoking" | "settling"],
+  event: Events["coordinatorAnswered"],
   inputs: ClassicInputs,
 ): ClassicStep {
   const { state, effects } = noted(before, event, inputs);
   const { data } = state;
   const { errorCode } = event;
   if (errorCode === ErrorCode.NONE) return { state, effects };
-  switch (refusalOf(errorCode)) {
-    case "lost":
-      return lose(afterLoss(data, errorCode), inputs, { kind: "join" });
-    case "rebalance":
-      return rejoin(data, inputs, "the group rebalances", effects);
-    case "fatal":
-      return lose(data, inputs, { kind: "fail", error: fatalError(errorCode, inputs) });
-    case "coordinator":
-      return { state, effects: [{ kind: "forgetCoordinator" }, { kind: "heartbeatSoon" }] };
-    case "later":
-      return { state, effects: [{ kind: "heartbeatSoon" }] };
-  }
-}
-
-/** Handles a heartbeat or commit while the listener is busy. */
-function answeredWhileListenerBusy(
-  before: RevokingState | SettlingState,
-  event: CoordinatorAnsweredEvent,
-  inputs: ClassicInputs,
-): ClassicStep {
-  const { state, effects } = noted(before, event, inputs);
-  const { data } = state;
-  const { errorCode } = event;
-  if (errorCode === ErrorCode.NONE) return { state, effects };
+  const isListenerBusy = before.kind !== "stable";
   const then = before.kind === "revoking" ? before.then : ({ kind: "join" } as const);
   switch (refusalOf(errorCode)) {
     case "lost":
-      return lose(afterLoss(data, errorCode), inputs, then, [], true);
+      return lose(afterLoss(data, errorCode), inputs, then, [], isListenerBusy);
     case "rebalance": {
-      if (before.kind === "revoking") return { state, effects };
       const rejoinReason = "the group rebalances";
+      if (!isListenerBusy) return rejoin(data, inputs, rejoinReason, effects);
+      if (before.kind === "revoking") return { state, effects };
       return { state: withData(state, { rejoinReason }), effects };
     }
     case "coordinator":
@@ -428,13 +384,13 @@ function answeredWhileListenerBusy(
       return { state, effects: [{ kind: "heartbeatSoon" }] };
     case "fatal": {
       const error = fatalError(errorCode, inputs);
-      return lose(data, inputs, { kind: "fail", error }, [], true);
+      return lose(data, inputs, { kind: "fail", error }, [], isListenerBusy);
     }
   }
 }
 
 function loseWhileListenerBusy(
-  state: RevokingState | SettlingState,
+  state: States["revoking" | "settling"],
   _event: unknown,
   inputs: ClassicInputs,
 ): ClassicStep {
@@ -448,7 +404,7 @@ function loseWhileListenerBusy(
  */
 function answeredWhileRejoining(
   state: ClassicState,
-  event: CoordinatorAnsweredEvent,
+  event: Events["coordinatorAnswered"],
   inputs: ClassicInputs,
 ): ClassicStep {
   const { data } = state;
@@ -462,28 +418,20 @@ function answeredWhileRejoining(
   return noted(state, event, inputs);
 }
 
-function loseWhileRejoining(
-  state: ClassicState,
-  _event: unknown,
-  inputs: ClassicInputs,
-): ClassicStep {
+function loseIfOwner(state: ClassicState, _event: unknown, inputs: ClassicInputs): ClassicStep {
   const { data } = state;
   if (data.owned.length === 0) return stay(state);
   return lose({ ...data, rejoinReason: sessionReason }, inputs, { kind: "join" });
 }
 
-function stallWhileRejoining(
-  state: ClassicState,
-  _event: unknown,
-  inputs: ClassicInputs,
-): ClassicStep {
+function stallIfOwner(state: ClassicState, _event: unknown, inputs: ClassicInputs): ClassicStep {
   const { data } = state;
   return data.owned.length === 0 ? stay(state) : stall(data, inputs, false);
 }
 
 function answeredWhileLeaving(
-  state: LeavingState,
-  { errorCode }: CoordinatorAnsweredEvent,
+  state: States["leaving"],
+  { errorCode }: Events["coordinatorAnswered"],
 ): ClassicStep {
   const isGone =
     errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.FENCED_INSTANCE_ID;
@@ -493,7 +441,7 @@ function answeredWhileLeaving(
 }
 
 /** Aborts a revocation whose partitions are lost. */
-function abortRevocation(state: LeavingState): ClassicStep {
+function abortRevocation(state: States["leaving"]): ClassicStep {
   const isListenerBusy = state.step === "listener" || state.step === "revocation";
   return { state, effects: isListenerBusy ? [{ kind: "abortRevocation" }] : [] };
 }

@@ -164,25 +164,11 @@ export class ClassicMember extends GroupMember<ClassicState, ClassicEvent, Class
   }
 
   async moved(generationId: number): Promise<boolean> {
-    for (;;) {
-      const { kind, data } = this.state;
-      switch (kind) {
-        case "joining":
-        case "pausing":
-        case "syncing":
-          await this.waiters.untilChanged();
-          continue;
-        case "revoking":
-        case "settling":
-        case "stable":
-          return data.generation !== NO_GENERATION && data.generation !== generationId;
-        case "idle":
-        case "stalled":
-        case "leaving":
-        case "closed":
-          return false;
-      }
-    }
+    while (["joining", "pausing", "syncing"].includes(this.state.kind))
+      await this.waiters.untilChanged();
+    const { kind, data } = this.state;
+    const hasGeneration = ["revoking", "settling", "stable"].includes(kind);
+    return hasGeneration && data.generation !== NO_GENERATION && data.generation !== generationId;
   }
 
   protected get awaitsPoll(): boolean {

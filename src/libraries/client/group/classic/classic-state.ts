@@ -1,8 +1,8 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { Random } from "../../../../common/platform/random.ts";
 import type { KafkaError } from "../../errors.ts";
-import type { MemberEffect, MemberEvents } from "../member/member-events.ts";
-import type { DecisionTable } from "../member/state-table.ts";
+import type { AfterRevocation, MemberEffect, MemberEvents } from "../member/member-events.ts";
+import type { ByKind, DecisionTable } from "../member/state-table.ts";
 
 /**
  * States, events and effects of a member of a classic group. `classic-machine.ts` decides, `classic-member.ts` acts.
@@ -73,60 +73,30 @@ export interface MemberData {
   readonly failures: number;
 }
 
-/** What follows once partitions are revoked. */
-export type AfterRevocation =
-  | { readonly kind: "join" }
-  /** Wait until the consumer polls again. */
-  | { readonly kind: "stall" }
-  | { readonly kind: "fail"; readonly error: KafkaError };
-
-interface Of<Kind extends string> {
-  readonly kind: Kind;
-  readonly data: MemberData;
+/** The fields of each state besides its kind and data. */
+interface StateFields {
+  /** Not in the group: before `join`, or after a failure. */
+  idle: unknown;
+  /** The listener revokes partitions. `then` follows. */
+  revoking: { then: AfterRevocation };
+  /** Waits for the response to JoinGroup, which comes when all members have joined. */
+  joining: unknown;
+  /** Waits before it joins again. */
+  pausing: unknown;
+  /** Waits for the response to SyncGroup. The leader computes the assignment first. */
+  syncing: unknown;
+  /** The listener applies a new assignment: it revokes partitions, then it takes those that are `coming`. */
+  settling: { coming: readonly TopicPartition[] };
+  /** Has its assignment and sends heartbeats. */
+  stable: unknown;
+  /** Has left because the consumer did not poll in time. Joins again with the next poll. */
+  stalled: unknown;
+  /** Leaves for good. It waits for a listener call that was under way, the last revocation, the id from JoinGroup, or LeaveGroup. */
+  leaving: { step: "listener" | "revocation" | "id" | "request" };
+  closed: unknown;
 }
 
-/** Not in the group: before `join`, or after a failure. */
-export type IdleState = Of<"idle">;
-/** The listener revokes partitions. `then` follows. */
-export interface RevokingState extends Of<"revoking"> {
-  readonly then: AfterRevocation;
-}
-/** Waits for the response to JoinGroup, which comes when all members have joined. */
-export type JoiningState = Of<"joining">;
-/** Waits before it joins again. */
-export type PausingState = Of<"pausing">;
-/** Waits for the response to SyncGroup. The leader computes the assignment first. */
-export type SyncingState = Of<"syncing">;
-/** The listener applies a new assignment: it revokes partitions, then it takes the new ones. */
-export interface SettlingState extends Of<"settling"> {
-  /** Partitions to take once others are revoked; empty when the listener has them. */
-  readonly coming: readonly TopicPartition[];
-}
-/** Has its assignment and sends heartbeats. */
-export type StableState = Of<"stable">;
-/** Has left because the consumer did not poll in time. Joins again with the next poll. */
-export type StalledState = Of<"stalled">;
-/** Gives everything up and leaves for good. */
-export interface LeavingState extends Of<"leaving"> {
-  /** Waits for: a listener call that was under way, the last revocation, the id from JoinGroup, LeaveGroup. */
-  readonly step: "listener" | "revocation" | "id" | "request";
-}
-/** Has left. */
-export type ClosedState = Of<"closed">;
-
-/** The states by their kind. */
-export interface ClassicStates {
-  readonly idle: IdleState;
-  readonly revoking: RevokingState;
-  readonly joining: JoiningState;
-  readonly pausing: PausingState;
-  readonly syncing: SyncingState;
-  readonly settling: SettlingState;
-  readonly stable: StableState;
-  readonly stalled: StalledState;
-  readonly leaving: LeavingState;
-  readonly closed: ClosedState;
-}
+export type ClassicStates = ByKind<StateFields, { readonly data: MemberData }>;
 export type ClassicState = ClassicStates[keyof ClassicStates];
 
 /** The fields of a JoinGroup response that decisions need. */
@@ -138,67 +108,36 @@ export interface JoinAnswer {
   readonly isLeader: boolean;
 }
 
-/** The consumer joins the group. */
-export interface JoinEvent {
-  readonly kind: "join";
-  readonly topics: readonly string[];
-}
-/** The subscription changed. */
-export interface SubscribedEvent {
-  readonly kind: "subscribed";
-  readonly topics: readonly string[];
-}
-/** The program asks for a rebalance, or the partitions of a topic changed. */
-export interface RejoinRequestedEvent {
-  readonly kind: "rejoinRequested";
-  readonly reason: string;
-}
-export interface JoinAnsweredEvent {
-  readonly kind: "joinAnswered";
-  readonly ticket: number;
-  readonly answer: JoinAnswer;
-}
-export interface SyncAnsweredEvent {
-  readonly kind: "syncAnswered";
-  readonly ticket: number;
-  readonly errorCode: number;
-  readonly assignment: readonly TopicPartition[];
-  /** Monotonic milliseconds. */
-  readonly sentAtMs: number;
-}
-/** JoinGroup or SyncGroup got no response. */
-export interface RequestFailedEvent {
-  readonly kind: "requestFailed";
-  readonly ticket: number;
-  readonly error: KafkaError;
-}
-/** The pause before the next JoinGroup is over. */
-export interface RetryDueEvent {
-  readonly kind: "retryDue";
-  readonly ticket: number;
-}
-/** The coordinator answered a heartbeat, or refused a commit, of this member in this generation. */
-export interface CoordinatorAnsweredEvent {
-  readonly kind: "coordinatorAnswered";
-  readonly by: "heartbeat" | "commit";
-  readonly memberId: string;
-  readonly generation: number;
-  readonly errorCode: number;
-  /** In monotonic milliseconds. An accepted heartbeat extends the session from here. */
-  readonly sentAtMs: number;
+/** The fields of each event besides its kind. `sentAtMs` is by the monotonic clock. */
+interface EventFields {
+  /** The consumer joins the group. */
+  join: { topics: readonly string[] };
+  /** The subscription changed. */
+  subscribed: { topics: readonly string[] };
+  /** The program asks for a rebalance, or the partitions of a topic changed. */
+  rejoinRequested: { reason: string };
+  joinAnswered: { ticket: number; answer: JoinAnswer };
+  syncAnswered: {
+    ticket: number;
+    errorCode: number;
+    assignment: readonly TopicPartition[];
+    sentAtMs: number;
+  };
+  /** JoinGroup or SyncGroup got no response. */
+  requestFailed: { ticket: number; error: KafkaError };
+  /** The pause before the next JoinGroup is over. */
+  retryDue: { ticket: number };
+  /** The coordinator answered a heartbeat, or refused a commit. An accepted heartbeat extends the session from `sentAtMs`. */
+  coordinatorAnswered: {
+    by: "heartbeat" | "commit";
+    memberId: string;
+    generation: number;
+    errorCode: number;
+    sentAtMs: number;
+  };
 }
 
-/** The events by their kind. */
-export interface ClassicEvents extends MemberEvents {
-  readonly join: JoinEvent;
-  readonly subscribed: SubscribedEvent;
-  readonly rejoinRequested: RejoinRequestedEvent;
-  readonly joinAnswered: JoinAnsweredEvent;
-  readonly syncAnswered: SyncAnsweredEvent;
-  readonly requestFailed: RequestFailedEvent;
-  readonly retryDue: RetryDueEvent;
-  readonly coordinatorAnswered: CoordinatorAnsweredEvent;
-}
+export type ClassicEvents = MemberEvents & ByKind<EventFields>;
 export type ClassicEvent = ClassicEvents[keyof ClassicEvents];
 
 /** What `classic-member.ts` does after a decision. */
@@ -225,7 +164,7 @@ export interface ClassicStep {
 export type ClassicTable = DecisionTable<ClassicStates, ClassicEvents, ClassicInputs, ClassicStep>;
 
 /** A member before it joins. */
-export const newMember: IdleState = {
+export const newMember: ClassicState = {
   kind: "idle",
   data: {
     memberId: "",

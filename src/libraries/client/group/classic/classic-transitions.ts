@@ -1,33 +1,18 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
+import { backoffMs, RETRY_BACKOFF } from "../../../../common/wire/backoff.ts";
 import { brokerError, type KafkaError } from "../../errors.ts";
+import type { AfterRevocation } from "../member/member-events.ts";
 import type { RevocationReason } from "../membership.ts";
 import { partitionsWithout, sameWords } from "../partition-set.ts";
 import {
   NO_GENERATION,
-  type AfterRevocation,
   type ClassicEffect,
   type ClassicInputs,
-  type ClassicState,
   type ClassicStep,
   type MemberData,
 } from "./classic-state.ts";
 import { CONSUMER_NEEDS } from "../../missing-permission.ts";
-
-/** First pause before a failed join is repeated. It doubles up to the maximum, ± 20 %. */
-const REJOIN_PAUSE_MS = 100;
-const REJOIN_PAUSE_MAX_MS = 1_000;
-const JITTER_PERCENT = 20;
-
-/** Keeps the state and does nothing. */
-export function stay(state: ClassicState): ClassicStep {
-  return { state, effects: [] };
-}
-
-/** The same state with changed data. */
-export function withData(state: ClassicState, changes: Partial<MemberData>): ClassicState {
-  return { ...state, data: { ...state.data, ...changes } };
-}
 
 /** Sends JoinGroup. */
 export function join(
@@ -170,14 +155,13 @@ export function pause(
   before: readonly ClassicEffect[] = [],
 ): ClassicStep {
   const ticket = data.ticket + 1;
-  const pauseMs = Math.min(REJOIN_PAUSE_MS * 2 ** data.failures, REJOIN_PAUSE_MAX_MS);
-  const jitter = inputs.random.below(2 * JITTER_PERCENT + 1) - JITTER_PERCENT;
+  const delayMs = backoffMs(inputs.random, data.failures + 1, RETRY_BACKOFF);
   return {
     state: {
       kind: "pausing",
       data: { ...data, ticket, rejoinReason: reason, failures: data.failures + 1 },
     },
-    effects: [...before, { kind: "retryAfter", ticket, delayMs: (pauseMs * (100 + jitter)) / 100 }],
+    effects: [...before, { kind: "retryAfter", ticket, delayMs }],
   };
 }
 

@@ -1,24 +1,18 @@
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { brokerError, type KafkaError } from "../../errors.ts";
-import { decideBy, ignore } from "../member/state-table.ts";
+import { decideBy, ignore, stay, withData, type DecisionRow } from "../member/state-table.ts";
 import {
   JOIN_EPOCH,
   NO_EPOCH,
-  type HeartbeatAnsweredEvent,
-  type AssigningState,
   type EpochData,
   type EpochEffect,
   type EpochEvent,
   type EpochInputs,
   type EpochState,
+  type EpochEvents as Events,
+  type EpochStates as States,
   type EpochStep,
   type EpochTable,
-  type JoiningState,
-  type LeavingState,
-  type LosingState,
-  type CommitRefusedEvent,
-  type RevokingState,
-  type StableState,
 } from "./epoch-state.ts";
 import {
   beginLeaving,
@@ -32,8 +26,6 @@ import {
   retryLater,
   sendLeave,
   stall,
-  stay,
-  withData,
 } from "./epoch-transitions.ts";
 import { CONSUMER_NEEDS } from "../../missing-permission.ts";
 
@@ -70,6 +62,20 @@ const coordinatorEvents = [
   "commitRefused",
   "heartbeatFailed",
 ] as const;
+
+type BusyRow = DecisionRow<States["revoking" | "assigning"], Events, EpochInputs, EpochStep>;
+
+const whileListenerBusy: Omit<BusyRow, "listenerDone"> = {
+  subscribed,
+  pollExpired: ({ data }, _event, inputs) => stall(data, inputs, true),
+  leave: leaveAfterListener,
+  heartbeatAnswered,
+  targetChanged: (state, { target }) => stay(withData(state, { target })),
+  commitRefused,
+  heartbeatFailed: ({ data }, { error }) => lose(data, { kind: "fail", error }, [], true),
+  sessionExpired: ({ data }) => lose(data, { kind: "join" }, [], true),
+  ...ignore("join", "polled", "leaveDone"),
+};
 
 const table: EpochTable = {
   idle: {
@@ -116,29 +122,10 @@ const table: EpochTable = {
     ...ignore("polled", "listenerDone", "leaveDone"),
   },
   revoking: {
-    subscribed,
-    pollExpired: ({ data }, _event, inputs) => stall(data, inputs, true),
-    leave: leaveAfterListener,
+    ...whileListenerBusy,
     listenerDone: ({ data }) => reconcile(withoutRevoked(data), [{ kind: "heartbeatNow" }]),
-    heartbeatAnswered,
-    targetChanged: (state, { target }) => stay(withData(state, { target })),
-    commitRefused,
-    heartbeatFailed: ({ data }, { error }) => lose(data, { kind: "fail", error }, [], true),
-    sessionExpired: ({ data }) => lose(data, { kind: "join" }, [], true),
-    ...ignore("join", "polled", "leaveDone"),
   },
-  assigning: {
-    subscribed,
-    pollExpired: ({ data }, _event, inputs) => stall(data, inputs, true),
-    leave: leaveAfterListener,
-    listenerDone: assigned,
-    heartbeatAnswered,
-    targetChanged: (state, { target }) => stay(withData(state, { target })),
-    commitRefused,
-    heartbeatFailed: ({ data }, { error }) => lose(data, { kind: "fail", error }, [], true),
-    sessionExpired: ({ data }) => lose(data, { kind: "join" }, [], true),
-    ...ignore("join", "polled", "leaveDone"),
-  },
+  assigning: { ...whileListenerBusy, listenerDone: assigned },
   losing: {
     subscribed: (state, { subscription }) => stay(withData(state, { subscription })),
     polled: (state) => stay(state.then.kind === "stall" ? joinInstead(state) : state),
@@ -185,25 +172,25 @@ const table: EpochTable = {
 };
 
 /** States of a member that is in the group. */
-type MemberState = StableState | RevokingState | AssigningState;
+type MemberState = States["stable" | "revoking" | "assigning"];
 
 function subscribed(
-  state: JoiningState | MemberState,
+  state: States["joining"] | MemberState,
   { subscription }: { readonly subscription: EpochData["subscription"] },
 ): EpochStep {
   return { state: withData(state, { subscription }), effects: [{ kind: "heartbeatNow" }] };
 }
 
-function joinInstead({ data }: LosingState): LosingState {
+function joinInstead({ data }: States["losing"]): States["losing"] {
   return { kind: "losing", data, then: { kind: "join" } };
 }
 
-function leaveAfterListener({ data }: RevokingState | AssigningState | LosingState): EpochStep {
+function leaveAfterListener({ data }: States["revoking" | "assigning" | "losing"]): EpochStep {
   return stay({ kind: "leaving", data, step: "listener" });
 }
 
 function assigned(
-  { data }: AssigningState,
+  { data }: States["assigning"],
   { error }: { readonly error: KafkaError | null },
   inputs: EpochInputs,
 ): EpochStep {
@@ -213,7 +200,7 @@ function assigned(
 }
 
 function listenerDoneWhileLeaving(
-  state: LeavingState,
+  state: States["leaving"],
   _event: unknown,
   inputs: EpochInputs,
 ): EpochStep {
@@ -229,7 +216,10 @@ function listenerDoneWhileLeaving(
 }
 
 /** The end of the session that an accepted heartbeat starts. */
-function sessionUntilMs({ sentAtMs }: HeartbeatAnsweredEvent, { config }: EpochInputs): number {
+function sessionUntilMs(
+  { sentAtMs }: Events["heartbeatAnswered"],
+  { config }: EpochInputs,
+): number {
   return sentAtMs + config.sessionTimeoutMs;
 }
 
@@ -243,7 +233,7 @@ const EAGER_BEAT_MS = 1_000;
 /** The data after an accepted heartbeat, and the effects. */
 function accepted(
   state: EpochState,
-  event: HeartbeatAnsweredEvent,
+  event: Events["heartbeatAnswered"],
   inputs: EpochInputs,
 ): { readonly data: EpochData; readonly effects: readonly EpochEffect[] } {
   const { data } = state;
@@ -256,12 +246,12 @@ function accepted(
 }
 
 /** Whether the response took longer than the session: other members may own the partitions. */
-function isStale(event: HeartbeatAnsweredEvent, inputs: EpochInputs): boolean {
+function isStale(event: Events["heartbeatAnswered"], inputs: EpochInputs): boolean {
   return sessionUntilMs(event, inputs) <= inputs.nowMs;
 }
 
 function fatalError(
-  { errorCode, errorMessage }: HeartbeatAnsweredEvent,
+  { errorCode, errorMessage }: Events["heartbeatAnswered"],
   inputs: EpochInputs,
 ): KafkaError {
   return brokerError(
@@ -272,8 +262,8 @@ function fatalError(
 }
 
 function joinAnswered(
-  state: JoiningState,
-  event: HeartbeatAnsweredEvent,
+  state: States["joining"],
+  event: Events["heartbeatAnswered"],
   inputs: EpochInputs,
 ): EpochStep {
   const { errorCode } = event;
@@ -307,7 +297,7 @@ function joinAnswered(
 
 function heartbeatAnswered(
   state: MemberState,
-  event: HeartbeatAnsweredEvent,
+  event: Events["heartbeatAnswered"],
   inputs: EpochInputs,
 ): EpochStep {
   const { errorCode } = event;
@@ -325,19 +315,16 @@ function heartbeatAnswered(
     case "later":
       return retryLater(state, inputs);
     case "unreleased":
-    case "fatal":
-      return lose(
-        state.data,
-        { kind: "fail", error: fatalError(event, inputs) },
-        [],
-        isListenerBusy,
-      );
+    case "fatal": {
+      const error = fatalError(event, inputs);
+      return lose(state.data, { kind: "fail", error }, [], isListenerBusy);
+    }
   }
 }
 
 function commitRefused(
   state: MemberState,
-  { errorCode }: CommitRefusedEvent,
+  { errorCode }: Events["commitRefused"],
   inputs: EpochInputs,
 ): EpochStep {
   const isListenerBusy = state.kind !== "stable";
@@ -356,8 +343,8 @@ function commitRefused(
 }
 
 function heartbeatAnsweredWhileLeaving(
-  state: LeavingState,
-  event: HeartbeatAnsweredEvent,
+  state: States["leaving"],
+  event: Events["heartbeatAnswered"],
   inputs: EpochInputs,
 ): EpochStep {
   const { errorCode, sentEpoch } = event;
@@ -369,11 +356,11 @@ function heartbeatAnsweredWhileLeaving(
   return isGone ? abortRevocation(gone(state)) : stay(state);
 }
 
-function gone(state: LeavingState): LeavingState {
+function gone(state: States["leaving"]): States["leaving"] {
   return { ...state, data: { ...state.data, epoch: NO_EPOCH } };
 }
 
 /** Aborts a revocation whose partitions are lost. */
-function abortRevocation(state: LeavingState): EpochStep {
+function abortRevocation(state: States["leaving"]): EpochStep {
   return { state, effects: state.step === "request" ? [] : [{ kind: "abortRevocation" }] };
 }

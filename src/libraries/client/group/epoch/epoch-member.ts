@@ -132,25 +132,11 @@ export class EpochMember extends GroupMember<EpochState, EpochEvent, EpochEffect
   async moved(generationId: number): Promise<boolean> {
     // The coordinator may have been wrong about the epoch; the next heartbeat shows it.
     const retryAtMs = this.nowMs() + EPOCH_RETRY_MS;
-    for (;;) {
-      const { kind, data } = this.state;
-      switch (kind) {
-        case "stable":
-        case "revoking":
-        case "assigning":
-          if (data.epoch !== generationId) return true;
-          if (this.nowMs() >= retryAtMs) return true;
-          await this.#changedOr(retryAtMs);
-          continue;
-        case "idle":
-        case "joining":
-        case "losing":
-        case "stalled":
-        case "leaving":
-        case "closed":
-          return false;
-      }
+    while (["stable", "revoking", "assigning"].includes(this.state.kind)) {
+      if (this.state.data.epoch !== generationId || this.nowMs() >= retryAtMs) return true;
+      await this.#changedOr(retryAtMs);
     }
+    return false;
   }
 
   /** Resolves when the state changes, or at that time. */

@@ -2,8 +2,8 @@ import type { TopicPartition } from "../../../../common/core/topic-partition.ts"
 import type { Uuid } from "../../../../common/core/uuid.ts";
 import type { Random } from "../../../../common/platform/random.ts";
 import type { KafkaError } from "../../errors.ts";
-import type { MemberEffect, MemberEvents } from "../member/member-events.ts";
-import type { DecisionTable } from "../member/state-table.ts";
+import type { AfterRevocation, MemberEffect, MemberEvents } from "../member/member-events.ts";
+import type { ByKind, DecisionTable } from "../member/state-table.ts";
 import type { Subscription } from "../membership.ts";
 
 /**
@@ -77,102 +77,53 @@ export interface EpochData {
   readonly unreleasedSinceMs: number | null;
 }
 
-/** What follows once all partitions are lost. */
-export type AfterLoss =
-  | { readonly kind: "join" }
-  /** Wait until the consumer polls again. */
-  | { readonly kind: "stall" }
-  | { readonly kind: "fail"; readonly error: KafkaError };
-
-interface Of<Kind extends string> {
-  readonly kind: Kind;
-  readonly data: EpochData;
+/** The fields of each state besides its kind and data. */
+interface StateFields {
+  /** Not in the group: before `join`, or after a failure. */
+  idle: unknown;
+  /** Sends heartbeats with epoch 0 until the coordinator accepts one. */
+  joining: unknown;
+  /** Owns its target assignment. */
+  stable: unknown;
+  /** The listener revokes partitions that are not in the target. */
+  revoking: unknown;
+  /** The listener takes new partitions of the target. */
+  assigning: unknown;
+  /** The member is no longer in the group, and the listener gives everything up. `then` follows. */
+  losing: { then: AfterRevocation };
+  /** Has left because the consumer did not poll in time. Joins again with the next poll. */
+  stalled: unknown;
+  /** Leaves for good. It waits for a listener call that was under way, the last revocation, or the heartbeat that leaves. */
+  leaving: { step: "listener" | "revocation" | "request" };
+  closed: unknown;
 }
 
-/** Not in the group: before `join`, or after a failure. */
-export type IdleState = Of<"idle">;
-/** Sends heartbeats with epoch 0 until the coordinator accepts one. */
-export type JoiningState = Of<"joining">;
-/** Owns its target assignment. */
-export type StableState = Of<"stable">;
-/** The listener revokes partitions that are not in the target. */
-export type RevokingState = Of<"revoking">;
-/** The listener takes new partitions of the target. */
-export type AssigningState = Of<"assigning">;
-/** The member is no longer in the group, and the listener gives everything up. `then` follows. */
-export interface LosingState extends Of<"losing"> {
-  readonly then: AfterLoss;
-}
-/** Has left because the consumer did not poll in time. Joins again with the next poll. */
-export type StalledState = Of<"stalled">;
-/** Gives everything up and leaves for good. */
-export interface LeavingState extends Of<"leaving"> {
-  /** Waits for: a listener call that was under way, the last revocation, the heartbeat that leaves. */
-  readonly step: "listener" | "revocation" | "request";
-}
-/** Has left. */
-export type ClosedState = Of<"closed">;
-
-/** The states by their kind. */
-export interface EpochStates {
-  readonly idle: IdleState;
-  readonly joining: JoiningState;
-  readonly stable: StableState;
-  readonly revoking: RevokingState;
-  readonly assigning: AssigningState;
-  readonly losing: LosingState;
-  readonly stalled: StalledState;
-  readonly leaving: LeavingState;
-  readonly closed: ClosedState;
-}
+export type EpochStates = ByKind<StateFields, { readonly data: EpochData }>;
 export type EpochState = EpochStates[keyof EpochStates];
 
-/** The consumer joins the group. */
-export interface JoinEvent {
-  readonly kind: "join";
-}
-/** The subscription changed. */
-export interface SubscribedEvent {
-  readonly kind: "subscribed";
-  readonly subscription: Subscription;
-}
-/** The coordinator answered a heartbeat. */
-export interface HeartbeatAnsweredEvent {
-  readonly kind: "heartbeatAnswered";
-  /** The epoch of the request; {@link JOIN_EPOCH} to join. */
-  readonly sentEpoch: number;
-  /** Monotonic milliseconds. */
-  readonly sentAtMs: number;
-  readonly errorCode: number;
-  readonly errorMessage: string | null;
-  readonly epoch: number;
-}
-/** A heartbeat could not be sent, and a retry would not help. */
-export interface HeartbeatFailedEvent {
-  readonly kind: "heartbeatFailed";
-  readonly error: KafkaError;
-}
-/** The target assignment changed, or more names of its topics are known. */
-export interface TargetChangedEvent {
-  readonly kind: "targetChanged";
-  readonly target: readonly GroupPartition[];
-}
-/** The coordinator refused a commit of this epoch. */
-export interface CommitRefusedEvent {
-  readonly kind: "commitRefused";
-  readonly epoch: number;
-  readonly errorCode: number;
+/** The fields of each event besides its kind. */
+interface EventFields {
+  /** The consumer joins the group. */
+  join: unknown;
+  /** The subscription changed. */
+  subscribed: { subscription: Subscription };
+  /** `sentEpoch` is {@link JOIN_EPOCH} for a request to join, and `sentAtMs` is by the monotonic clock. */
+  heartbeatAnswered: {
+    sentEpoch: number;
+    sentAtMs: number;
+    errorCode: number;
+    errorMessage: string | null;
+    epoch: number;
+  };
+  /** A heartbeat could not be sent, and a retry would not help. */
+  heartbeatFailed: { error: KafkaError };
+  /** The target assignment changed, or more names of its topics are known. */
+  targetChanged: { target: readonly GroupPartition[] };
+  /** The coordinator refused a commit of this epoch. */
+  commitRefused: { epoch: number; errorCode: number };
 }
 
-/** The events by their kind. */
-export interface EpochEvents extends MemberEvents {
-  readonly join: JoinEvent;
-  readonly subscribed: SubscribedEvent;
-  readonly heartbeatAnswered: HeartbeatAnsweredEvent;
-  readonly heartbeatFailed: HeartbeatFailedEvent;
-  readonly targetChanged: TargetChangedEvent;
-  readonly commitRefused: CommitRefusedEvent;
-}
+export type EpochEvents = MemberEvents & ByKind<EventFields>;
 export type EpochEvent = EpochEvents[keyof EpochEvents];
 
 /** What `epoch-member.ts` does after a decision. */
@@ -198,7 +149,7 @@ export interface EpochStep {
 export type EpochTable = DecisionTable<EpochStates, EpochEvents, EpochInputs, EpochStep>;
 
 /** A member before it joins. */
-export function newEpochMember(subscription: Subscription): IdleState {
+export function newEpochMember(subscription: Subscription): EpochState {
   return {
     kind: "idle",
     data: {

@@ -1,11 +1,13 @@
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
+import { backoffMs, RETRY_BACKOFF } from "../../../../common/wire/backoff.ts";
 import { brokerError } from "../../errors.ts";
+import type { AfterRevocation } from "../member/member-events.ts";
+import { withData } from "../member/state-table.ts";
 import {
   JOIN_EPOCH,
   LEAVE_EPOCH,
   LEAVE_STATIC_EPOCH,
   NO_EPOCH,
-  type AfterLoss,
   type EpochConfig,
   type EpochData,
   type EpochEffect,
@@ -14,21 +16,6 @@ import {
   type EpochStep,
   type GroupPartition,
 } from "./epoch-state.ts";
-
-/** First pause after a refused heartbeat that may be retried. It doubles up to the maximum, ± 20 %. */
-const RETRY_PAUSE_MS = 100;
-const RETRY_PAUSE_MAX_MS = 1_000;
-const JITTER_PERCENT = 20;
-
-/** Keeps the state and does nothing. */
-export function stay(state: EpochState): EpochStep {
-  return { state, effects: [] };
-}
-
-/** The same state with changed data. */
-export function withData(state: EpochState, changes: Partial<EpochData>): EpochState {
-  return { ...state, data: { ...state.data, ...changes } };
-}
 
 /** Starts to send heartbeats with epoch 0. */
 export function join(data: EpochData, before: readonly EpochEffect[] = []): EpochStep {
@@ -88,7 +75,7 @@ function keyOf({ topicId, partition }: GroupPartition): string {
  */
 export function lose(
   data: EpochData,
-  then: AfterLoss,
+  then: AfterRevocation,
   before: readonly EpochEffect[] = [],
   isListenerBusy = false,
 ): EpochStep {
@@ -111,7 +98,7 @@ export function lose(
 /** Goes on after partitions were lost. */
 export function continueWith(
   data: EpochData,
-  then: AfterLoss,
+  then: AfterRevocation,
   before: readonly EpochEffect[] = [],
 ): EpochStep {
   if (data.owned.length > 0) return lose(data, then, before);
@@ -135,15 +122,10 @@ export function retryLater(
   before: readonly EpochEffect[] = [],
 ): EpochStep {
   const { failures } = state.data;
-  const pauseMs = Math.min(RETRY_PAUSE_MS * 2 ** failures, RETRY_PAUSE_MAX_MS);
-  const jitter = inputs.random.below(2 * JITTER_PERCENT + 1) - JITTER_PERCENT;
+  const delayMs = backoffMs(inputs.random, failures + 1, RETRY_BACKOFF);
   return {
     state: withData(state, { failures: failures + 1 }),
-    effects: [
-      ...before,
-      { kind: "sendAllFields" },
-      { kind: "heartbeatAfter", delayMs: (pauseMs * (100 + jitter)) / 100 },
-    ],
+    effects: [...before, { kind: "sendAllFields" }, { kind: "heartbeatAfter", delayMs }],
   };
 }
 

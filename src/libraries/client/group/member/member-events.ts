@@ -1,33 +1,29 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { KafkaError } from "../../errors.ts";
 import type { RevocationReason } from "../membership.ts";
+import type { ByKind } from "./state-table.ts";
 
 /** What happens to a member, whichever protocol its group speaks. */
-export interface MemberEvents {
+export type MemberEvents = ByKind<{
   /** The consumer made progress. */
-  readonly polled: { readonly kind: "polled" };
+  polled: unknown;
   /** The consumer made no progress for `maxPollIntervalMs`. */
-  readonly pollExpired: { readonly kind: "pollExpired" };
+  pollExpired: unknown;
   /** No heartbeat was accepted for the length of the session: other members may own the partitions. */
-  readonly sessionExpired: { readonly kind: "sessionExpired" };
+  sessionExpired: unknown;
   /** The consumer closes. */
-  readonly leave: { readonly kind: "leave" };
+  leave: unknown;
   /** `onRevoked` or `onAssigned` has ended; an error says that the consumer could not take its partitions. */
-  readonly listenerDone: ListenerDoneEvent;
+  listenerDone: { ticket: number; error: KafkaError | null };
   /** The coordinator has answered that the member left, or the time for that is over. */
-  readonly leaveDone: LeaveDoneEvent;
-}
+  leaveDone: { ticket: number };
+}>;
 
-export interface ListenerDoneEvent {
-  readonly kind: "listenerDone";
-  readonly ticket: number;
-  readonly error: KafkaError | null;
-}
-
-export interface LeaveDoneEvent {
-  readonly kind: "leaveDone";
-  readonly ticket: number;
-}
+/** What follows once partitions are revoked. With `stall`, the member waits until the consumer polls again. */
+export type AfterRevocation =
+  | { readonly kind: "join" }
+  | { readonly kind: "stall" }
+  | { readonly kind: "fail"; readonly error: KafkaError };
 
 /** What a decision has the driver do, whichever protocol the group speaks. Partitions are of type `P`. */
 export type MemberEffect<P extends TopicPartition> =
