@@ -6,10 +6,7 @@ import type { Cluster } from "../../src/libraries/client/cluster/cluster.ts";
 import { connect } from "../../src/libraries/client/connect.ts";
 import type { ConsumerRecord } from "../../src/libraries/client/reading/consumer-record.ts";
 import { Consumer } from "../../src/libraries/client/consumer/consumer.ts";
-import {
-  listOffsets,
-  OffsetSpec,
-} from "../../src/libraries/client/consumer/positions/list-offsets.ts";
+import { listOffsets } from "../../src/libraries/client/consumer/positions/list-offsets.ts";
 import { isKafkaError } from "../../src/libraries/client/errors.ts";
 import { Producer } from "../../src/libraries/client/producer/producer.ts";
 import { startVirtualTarget, type Target } from "./target.fixture.ts";
@@ -144,10 +141,7 @@ test("a timestamp finds the first record with that time or a later one", async (
   await producer.close();
   const at = async (timestamp: number) =>
     (await listOffsets(cluster, partitionsOf("times", 1), timestamp))[0]?.offset;
-  assert.deepEqual(
-    [await at(1_500), await at(3_000), await at(3_001), await at(OffsetSpec.maxTimestamp)],
-    [1, 2, -1, 2],
-  );
+  assert.deepEqual([await at(1_500), await at(3_000), await at(3_001)], [1, 2, -1]);
 });
 
 test("a call ends with its deadline or its signal", async () => {

@@ -1,9 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ApiKey } from "../../../../common/protocol/apis.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import type { KafkaError } from "../../errors.ts";
-import type { ModelCluster } from "../model-cluster.fixture.ts";
 import { listOffsets, OffsetSpec } from "./list-offsets.ts";
 import { lookupError } from "./lookup-error.ts";
 import { PositionScene } from "./position-scene.fixture.ts";
@@ -66,28 +63,3 @@ test("a final error of one partition rejects the call", () =>
       context: { api: "ListOffsets", nodeId: 1, ...u0 },
     });
   }));
-
-for (const [spec, timestamp, needed] of [
-  ["maxTimestamp", -3, 7],
-  ["earliestLocal", -4, 8],
-  ["latestTiered", -5, 9],
-  ["earliestPendingUpload", -6, 11],
-] as const) {
-  for (const version of [needed - 1, needed]) {
-    const isServed = version === needed;
-    const prepare = ({ brokers }: ModelCluster) =>
-      brokers.get(1)!.limit(ApiKey.LIST_OFFSETS, [1, version]);
-    test(`${spec} is ${isServed ? "sent" : "refused"} with ListOffsets v${version}`, () =>
-      PositionScene.run({ prepare }, async ({ cluster, asked }) => {
-        const finding = listOffsets(cluster, [t0], OffsetSpec[spec]);
-        if (isServed) await finding;
-        else {
-          await assert.rejects(finding, ({ code, message, context }: KafkaError) => {
-            assert.deepEqual([code, context.api], ["UNSUPPORTED_API", "ListOffsets"]);
-            return message.endsWith(`this offset spec: it needs version ${needed} of ListOffsets`);
-          });
-        }
-        assert.deepEqual(asked, isServed ? [`time ${timestamp} of t-0 at leader epoch -1`] : []);
-      }));
-  }
-}

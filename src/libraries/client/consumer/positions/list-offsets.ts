@@ -5,13 +5,9 @@ import {
   listOffsetsResponse,
 } from "../../../../common/protocol/messages/list-offsets.ts";
 import { apiCall } from "../../../../common/wire/api-call.ts";
-import type { Cluster } from "../../cluster/cluster.ts";
-import { callFields } from "../../cluster/cluster-options.ts";
+import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { clientError, type KafkaError } from "../../errors.ts";
-import type { Named, TypeOf } from "../../options/kind.ts";
-import { flag } from "../../options/kinds.ts";
-import { declareOptions } from "../../options/options.ts";
+import type { KafkaError } from "../../errors.ts";
 import { lookupError } from "./lookup-error.ts";
 
 const listOffsetsCall = apiCall(listOffsetsRequest, listOffsetsResponse);
@@ -23,23 +19,7 @@ export const OffsetSpec = {
   latest: -1,
   /** The oldest record, including tiered storage. */
   earliest: -2,
-  /** The record with the greatest timestamp (KIP-734). */
-  maxTimestamp: -3,
-  /** The oldest record on the leader's own disk (KIP-405). */
-  earliestLocal: -4,
-  /** The newest record in tiered storage (KIP-1005); -1 without one. */
-  latestTiered: -5,
-  /** The oldest record that is not in tiered storage yet (KIP-1023); -1 if tiered storage is not used. */
-  earliestPendingUpload: -6,
 } as const;
-
-/** Versions that support an {@link OffsetSpec}. Older ones would take it for a time. */
-const specVersions: ReadonlyMap<number, number> = new Map([
-  [OffsetSpec.maxTimestamp, 7],
-  [OffsetSpec.earliestLocal, 8],
-  [OffsetSpec.latestTiered, 9],
-  [OffsetSpec.earliestPendingUpload, 11],
-]);
 
 /** An offset that ListOffsets has found. */
 export interface PartitionOffset extends TopicPartition {
@@ -59,15 +39,6 @@ export interface OffsetQuery extends TopicPartition {
   readonly leaderEpoch?: number | undefined;
 }
 
-export const listOffsetsOptions = declareOptions({
-  ...callFields,
-  /** Uses the last stable offset as the end, so that open transactions are left out. Default false. */
-  readCommitted: flag().or(false),
-});
-
-/** Options of {@link listOffsets}. */
-export interface ListOffsetsOptions extends TypeOf<typeof listOffsetsOptions>, Named {}
-
 /**
  * Finds the first offset of each partition whose record has the timestamp (milliseconds since 1970) or a later one, or
  * that of an {@link OffsetSpec}. Retries until the deadline.
@@ -76,9 +47,11 @@ export async function listOffsets(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
   timestamp: number,
-  options?: ListOffsetsOptions,
+  {
+    readCommitted = false,
+    ...bounds
+  }: CallOptions & { readonly readCommitted?: boolean | undefined } = {},
 ): Promise<readonly PartitionOffset[]> {
-  const { readCommitted, ...bounds } = listOffsetsOptions.read(options);
   const deadline = cluster.deadline(bounds);
   const found = new Map<string, PartitionOffset>();
   const attempt = async (): Promise<void> => {
@@ -108,7 +81,6 @@ export async function askOffsets(
   deadline: Deadline,
 ): Promise<readonly (PartitionOffset | KafkaError)[]> {
   const connection = await cluster.connectionTo(leader, deadline);
-  checkSpecs(queries, connection.versionOf(listOffsetsCall) ?? 0, connection.where);
   const bounds = cluster.bounds(deadline);
   const response = await connection.request(
     listOffsetsCall,
@@ -137,15 +109,6 @@ function requestOf(queries: readonly OffsetQuery[], readCommitted: boolean) {
       })),
     })),
   };
-}
-
-function checkSpecs(queries: readonly OffsetQuery[], version: number, broker: string): void {
-  for (const { timestamp } of queries) {
-    const needed = specVersions.get(timestamp) ?? 0;
-    if (version >= needed) continue;
-    const message = `${broker} does not support this offset spec: it needs version ${needed} of ListOffsets`;
-    throw clientError("UNSUPPORTED_API", message, { context: { api: "ListOffsets", broker } });
-  }
 }
 
 /** Groups partitions by the node id of their leader. Throws a retriable error if one has no leader. */
