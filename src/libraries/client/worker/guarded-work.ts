@@ -13,14 +13,6 @@ export function checkWorkerFunction(work: unknown): asserts work is Work {
   });
 }
 
-/** Protects a worker's function from mistakes that pass the type check. */
-export function guardedWork(work: Work): Work {
-  return (given, call) => {
-    const result = work(given, call);
-    return isThenable(result) ? Promise.resolve(result).then(settleList) : settleList(result);
-  };
-}
-
 /** `records.map(async …)` without `Promise.all` would be committed before it has run. */
 export function settleList(result: unknown): Promise<unknown> | undefined {
   if (!Array.isArray(result) || !result.some(isThenable)) return undefined;

@@ -14,7 +14,7 @@ import type { AnyTopic } from "../topics/topic.ts";
 import type { Work } from "./engine/call.ts";
 import { runCalls, type Running } from "./engine/run-calls.ts";
 import { GroupReading } from "./group/group-reading.ts";
-import { checkWorkerFunction, guardedWork } from "./guarded-work.ts";
+import { checkWorkerFunction } from "./guarded-work.ts";
 import { queueOptionsOf } from "./queue/queue-options.ts";
 import { QueueReading } from "./queue/queue-reading.ts";
 import type { Reading } from "./reading.ts";
@@ -75,7 +75,7 @@ export class Worker implements AsyncDisposable {
     checkWorkerFunction(work);
     this.#settings = settings;
     this.#cluster = cluster;
-    this.#work = guardedWork(work);
+    this.#work = work;
     this.#extension = extension;
     const onLetter: LetterListener = (letter) => this.#letters.written(letter);
     this.#reading =

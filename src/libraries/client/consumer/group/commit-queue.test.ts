@@ -113,12 +113,12 @@ for (const [owned, read, past, expected] of [
 test("a commit reports a failure, and forgets it once the record is both done and committed", () =>
   QueueScene.run(RETRIED, async (scene) => {
     const { progress } = fail(scene.own(), 15);
-    const ticket = progress.began(15);
+    progress.unfinished = 15;
     await scene.commit(at(12));
     assert.equal(notedAttempts(scene), 1);
     await scene.commit(at(20));
     assert.equal(progress.failures?.attemptsOf(15), 1);
-    progress.ended(ticket);
+    progress.unfinished = Infinity;
     await scene.commit(at(20));
     assert.equal(progress.failures?.attemptsOf(15), 0);
   }));

@@ -5,7 +5,6 @@ import { retryPolicyOf } from "../../failures/retry-policy.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 import { DeliveredRecords } from "./delivered-records.ts";
 import type { PartitionProgress } from "./partition-progress.ts";
-import type { Ticket } from "./unfinished-records.ts";
 
 const at = (offset: number) => ({ topic: "t", partition: 0, offset, leaderEpoch: -1 });
 
@@ -13,25 +12,25 @@ const at = (offset: number) => ({ topic: "t", partition: 0, offset, leaderEpoch:
 class Story {
   readonly partition = new AssignedPartition(at(0), undefined);
   readonly progress: PartitionProgress = this.partition.progress;
-  readonly #tickets = new Map<number, Ticket>();
+  readonly #open = new Set<number>();
 
   readonly #steps: Readonly<Record<string, (offset: number) => unknown>> = {
     inherit: (offset) => this.progress.inherit(at(offset)),
     take: (offset) => {
       this.partition.position = offset + 1;
       this.progress.taken(offset);
-      this.#tickets.set(offset, this.progress.began(offset));
+      this.progress.unfinished = Math.min(...this.#open.add(offset));
     },
     succeed: (offset) => (this.progress.succeeded(offset), this.#end(offset)),
     letter: (offset) => (this.progress.passedOver(offset), this.#end(offset)),
-    leave: (offset) => this.progress.left(this.#tickets.get(offset)!),
+    leave: (offset) => (this.progress.left(offset), this.#end(offset)),
     store: (offset) => this.progress.stored(at(offset), 0, false),
     storeTruncated: (offset) => this.progress.stored(at(offset), 0, true),
     find: (offset) => this.progress.found(at(offset)),
     transact: (offset) => this.progress.offerCommitted(this.progress.offer(at(offset))),
     seek: (offset) => (this.progress.seeking(offset), this.partition.moveTo(offset, -1)),
     reset: (offset) => (this.progress.positionedAt(offset), this.partition.moveTo(offset, -1)),
-    endLoop: () => this.partition.moveTo(this.progress.giveBack(), -1),
+    endLoop: () => (this.#open.clear(), this.partition.moveTo(this.progress.giveBack(), -1)),
   };
 
   /** The steps are separated by commas, and each is a verb with its offsets. */
@@ -44,7 +43,8 @@ class Story {
   }
 
   #end(offset: number): void {
-    this.progress.ended(this.#tickets.get(offset)!);
+    this.#open.delete(offset);
+    this.progress.unfinished = Math.min(...this.#open);
   }
 }
 

@@ -3,7 +3,6 @@ import { parseCommitNote } from "../../failures/commit-note.ts";
 import type { PartitionFailures } from "../../failures/partition-failures.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
 import type { DeliveredRecords } from "./delivered-records.ts";
-import { UnfinishedRecords, type Ticket } from "./unfinished-records.ts";
 
 /** A commit as the coordinator has it. The offset is -1 without one. */
 export type StoredCommit = Pick<OffsetToCommit, "offset" | "leaderEpoch" | "metadata">;
@@ -37,10 +36,10 @@ export interface TransactionOffer {
  * How far the program has processed and committed one partition. **A commit never skips a record**, for these reasons:
  *
  * 1. {@link committable} is at most the position, so it passes only records that a loop has taken.
- * 2. A loop calls {@link began} for each record that it takes, and `committable` stops at the lowest of these. Loops that finish
- *    their records in order, such as `for await` and the drop-in, pass their first unfinished offset to `committable` instead.
- * 3. A loop calls {@link ended} only after a success, after an acknowledged dead letter, or if the program has moved the position.
- *    A record that it gives up for any other reason is {@link left}, and keeps stopping commits.
+ * 2. It stops at {@link unfinished}, or at the lowest offset of the {@link keys}. Other loops, such as `for await` and the drop-in, pass
+ *    their first unfinished offset to `committable`.
+ * 3. A worker passes a record only after a success, after an acknowledged dead letter, or if the position was moved. A record that it
+ *    gives up for any other reason is {@link left}, and keeps stopping commits.
  * 4. When the loop ends, the position returns to the offset of {@link giveBack}, so that the first reason applies again.
  */
 export class PartitionProgress {
@@ -51,8 +50,9 @@ export class PartitionProgress {
   keys: KeyProgress | undefined;
   readonly #reader: { readonly position: number };
 
-  readonly #unfinished = new UnfinishedRecords();
-  readonly #leftTickets: Ticket[] = [];
+  /** The first unfinished offset of the record or batch that a worker has. Keys keep theirs in {@link keys}. */
+  unfinished = Infinity;
+  #leftOffset = Infinity;
   #handledEnd = -1;
   #passedEnd = -1;
   /** The log has no record for the program between this offset and the position. */
@@ -77,7 +77,7 @@ export class PartitionProgress {
 
   /** The offset before which all records are done. `undoneInLoop` is the first unfinished offset that only the loop knows. */
   committable(undoneInLoop = Infinity): number {
-    const lowest = this.keys?.lowest ?? this.#unfinished.lowest;
+    const lowest = this.keys?.lowest ?? Math.min(this.unfinished, this.#leftOffset);
     return Math.min(this.#reader.position, lowest, undoneInLoop);
   }
 
@@ -110,11 +110,6 @@ export class PartitionProgress {
     this.delivered?.add(offset);
   }
 
-  /** The record, or the batch that it begins, is unfinished. Returns the ticket for {@link ended} or {@link left}. */
-  began(offset: number): Ticket {
-    return this.#unfinished.add(offset);
-  }
-
   /** The program's function has finished the record. */
   succeeded(offset: number): void {
     this.handled(offset);
@@ -137,21 +132,15 @@ export class PartitionProgress {
     this.delivered?.dropFrom(offset);
   }
 
-  /** Commits may pass the record. */
-  ended(ticket: Ticket): void {
-    this.#unfinished.delete(ticket);
-  }
-
   /** The loop will not finish the record. */
-  left(ticket: Ticket): void {
-    this.#leftTickets.push(ticket);
+  left(offset: number): void {
+    this.#leftOffset = Math.min(this.#leftOffset, offset);
   }
 
   /** The loop has ended. Returns its first unfinished offset, to which the caller must move the position. */
   giveBack(): number {
-    const { lowest } = this.#unfinished;
-    this.#forgetLeft();
-    this.#unfinished.clear();
+    const lowest = Math.min(this.unfinished, this.#leftOffset);
+    this.unfinished = this.#leftOffset = Infinity;
     return lowest;
   }
 
@@ -169,7 +158,7 @@ export class PartitionProgress {
 
   /** The program is about to move the position, which alone then decides where the next commit and the next loop begin. */
   seeking(offset: number): void {
-    this.#forgetLeft();
+    this.#leftOffset = Infinity;
     this.failures?.forgetBefore(offset);
     if (offset < this.#reader.position) this.#mayCommitBack = true;
     else this.delivered?.dropBefore(offset);
@@ -292,9 +281,5 @@ export class PartitionProgress {
   /** The last offset that a transaction got since {@link forgetOffer}. */
   get lastOffer(): TransactionOffer | undefined {
     return this.#lastOffer;
-  }
-
-  #forgetLeft(): void {
-    for (const ticket of this.#leftTickets.splice(0)) this.#unfinished.delete(ticket);
   }
 }

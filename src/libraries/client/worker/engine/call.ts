@@ -40,13 +40,14 @@ export class Call {
   constructor(
     cluster: Cluster,
     delivery: Delivery,
-    records: readonly ConsumerRecord[],
+    record: ConsumerRecord,
+    count: number,
     nowMs: number,
   ) {
     this.#cluster = cluster;
     this.delivery = delivery;
-    this.count = records.length;
-    this.record = records[0]!;
+    this.count = count;
+    this.record = record;
     this.beganMs = nowMs;
   }
 

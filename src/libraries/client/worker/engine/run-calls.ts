@@ -5,9 +5,9 @@ import { isKafkaError } from "../../errors.ts";
 import { retryLaterIn } from "../../failures/handler-errors.ts";
 import { loggable, type FailedRecord, type RecordRetries } from "../../failures/record-retries.ts";
 import { asFirstDelivered } from "../../failures/rerun-decoder.ts";
-import { CompletionSignal } from "../../reading/completion-signal.ts";
 import { setAttempt, type ConsumerRecord } from "../../reading/consumer-record.ts";
 import { callInSpan, isThenable } from "../../reading/record-work.ts";
+import { settleList } from "../guarded-work.ts";
 import { CallWatch, type WatchPlan } from "./call-watch.ts";
 import { Call, type Around, type Given, type Work } from "./call.ts";
 import { OverlappingCalls } from "./overlapping-calls.ts";
@@ -65,8 +65,8 @@ class Engine implements Running, TurnContext {
   readonly #tracing: Parameters<typeof callInSpan>[0];
   readonly #watch: CallWatch;
   readonly #overlaps: OverlappingCalls;
-  readonly #idle = new CompletionSignal();
-  readonly #drained = new CompletionSignal();
+  #onIdle: (() => void) | undefined;
+  #onDrained: (() => void) | undefined;
   #lanes = 0;
   #atWork = 0;
   /** While it is `over`, no outcome counts. */
@@ -101,7 +101,7 @@ class Engine implements Running, TurnContext {
 
   onAtWork(isAtWork: boolean): void {
     this.#atWork += isAtWork ? 1 : -1;
-    if (this.#atWork === 0) this.#drained.notify();
+    if (this.#atWork === 0) this.#onDrained?.();
   }
 
   // Stopping
@@ -109,8 +109,9 @@ class Engine implements Running, TurnContext {
   async stop(drainMs: number): Promise<void> {
     this.#end();
     if (this.isAtWork && drainMs > 0) {
-      const timer = this.#clock.setTimer(drainMs, () => this.#drained.notify());
-      await this.#drained.wait();
+      const drained = Promise.withResolvers<void>();
+      const timer = this.#clock.setTimer(drainMs, (this.#onDrained = drained.resolve));
+      await drained.promise;
       timer.cancel();
     }
     this.#state = "over";
@@ -136,7 +137,7 @@ class Engine implements Running, TurnContext {
   async #run(): Promise<void> {
     await this.#takeAll().catch((thrown: unknown) => this.#fail(thrown));
     this.#end();
-    while (this.#lanes > 0) await this.#idle.wait();
+    if (this.#lanes > 0) await new Promise<void>((resolve) => (this.#onIdle = resolve));
     this.#watch.stop();
     await this.#source.close(this.#failure === undefined);
     if (this.#failure !== undefined) throw this.#failure.thrown;
@@ -180,7 +181,8 @@ class Engine implements Running, TurnContext {
           if (this.#state === "over" || delivery.isLost(nowMs) || !delivery.isWanted(nowMs)) break;
           call = this.#begin(turn, records, nowMs);
           const working = this.#call(call, records);
-          if (isThenable(working)) await working;
+          const rest = settleList(isThenable(working) ? await working : working);
+          if (rest !== undefined) await rest;
           if (this.#plan.around === undefined) call.checkReturn();
         } catch (thrown) {
           if (call !== undefined) this.#ended(call);
@@ -192,7 +194,7 @@ class Engine implements Running, TurnContext {
       }
     } while (turn.next());
     turn.freeSlot();
-    if (--this.#lanes === 0) this.#idle.notify();
+    if (--this.#lanes === 0) this.#onIdle?.();
   }
 
   #begin(turn: Turn, records: ConsumerRecord[], nowMs: number): Call {
@@ -200,8 +202,8 @@ class Engine implements Running, TurnContext {
     const { failures } = delivery;
     turn.successesBefore = failures.successes;
     if (!failures.isClean) setAttempt(records[0]!, failures.attemptsOf(delivery.offset) + 1);
-    if (records[0]!.isRerun) records[0] = asFirstDelivered(records[0]!);
-    const call = new Call(this.#plan.cluster, delivery, records, nowMs);
+    const first = records[0]!.isRerun ? asFirstDelivered(records[0]!) : records[0]!;
+    const call = new Call(this.#plan.cluster, delivery, first, records.length, nowMs);
     this.#watch.calls.push(call);
     this.#watch.wake();
     return call;
@@ -209,18 +211,20 @@ class Engine implements Running, TurnContext {
 
   #call(call: Call, records: ConsumerRecord[]): unknown {
     const { cluster, isBatched } = this.#plan;
+    if (isBatched) records[0] = call.record;
+    const given = isBatched ? records : call.record;
     const waiting = this.#overlaps.admit(call);
     if (waiting === undefined && activeTracing(cluster) === undefined)
-      return this.#callNow(call, isBatched ? records : records[0]!);
-    return this.#callInSpan(call, records, waiting);
+      return this.#callNow(call, given);
+    return this.#callInSpan(call, given, waiting);
   }
 
-  #callInSpan(call: Call, records: ConsumerRecord[], waiting: Promise<void> | undefined): unknown {
-    const run = (given: Given): unknown =>
-      waiting === undefined
-        ? this.#callNow(call, given)
-        : waiting.then(() => this.#callNow(call, given));
-    return callInSpan(this.#tracing, run, this.#plan.isBatched ? records : records[0]!);
+  #callInSpan(call: Call, given: Given, waiting: Promise<void> | undefined): unknown {
+    const run = async (): Promise<void> => {
+      if (waiting !== undefined) await waiting;
+      await settleList(await this.#callNow(call, given));
+    };
+    return callInSpan(this.#tracing, run, given);
   }
 
   #callNow(call: Call, given: Given): unknown {
@@ -234,7 +238,7 @@ class Engine implements Running, TurnContext {
   readonly #workInTransaction: Work = async (given, call) => {
     const work = this.#work;
     try {
-      return await work(given, call);
+      return await settleList(await work(given, call));
     } catch (thrown) {
       this.#pauseIfAsked(retryLaterIn(thrown));
       throw thrown;

@@ -40,7 +40,7 @@ export class BatchGatherer {
     }
     // After a truncation, only the records that the log still has are wanted.
     const records = [...kept.filter(({ offset }) => offset < record.offset), record];
-    known?.delivery.drop();
+    work.partition.progress.unfinished = records[0]!.offset;
     const sizeBytes = records.reduce((sum, one) => sum + one.sizeBytes, 0);
     const batch = { delivery: new GroupDelivery(work, records), sizeBytes };
     this.#batches.set(work, batch);

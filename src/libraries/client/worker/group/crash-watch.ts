@@ -3,6 +3,7 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import { ProcessCrash, RetryLater } from "../../failures/handler-errors.ts";
 import type { PartitionFailures } from "../../failures/partition-failures.ts";
 import { Slots } from "../engine/slots.ts";
+import type { Delivery } from "../engine/source.ts";
 
 /** A crash counts if it comes this soon after a partition's first call, or during a call that has begun by then. */
 const WATCH_MS = 10_000;
@@ -37,8 +38,9 @@ export class CrashWatch {
   /** The crashes of each suspect, by offset. */
   readonly #suspects: Map<number, number>;
   readonly #reported = new Set<number>();
-  /** The offsets of the watched calls that are running. */
-  readonly #running = new Set<number>();
+  /** The number of watched calls that are running. */
+  #running = 0;
+  #isClosed = false;
   #alone: number | undefined;
   #turn: Slots | undefined;
   #isWatching = true;
@@ -59,62 +61,71 @@ export class CrashWatch {
   }
 
   /** A call is about to begin, and waits for the result. Throws in place of the call if the record must wait. */
-  begin(offset: number, waits: AbortSignal): Promise<void> | undefined {
+  begin(delivery: Delivery): Promise<void> | undefined {
+    const { offset } = delivery;
     const { cluster, calmMs } = this.#context;
-    const crashes = this.#suspects.get(offset);
+    const crashes = this.#suspects.size === 0 ? undefined : this.#suspects.get(offset);
     if (crashes === undefined && this.#suspects.size >= SUSPECTS_MAX)
       throw new RetryLater("too many records of the partition have ended their process");
     if (crashes !== undefined && !this.#reported.has(offset)) {
       this.#reported.add(offset);
       throw new ProcessCrash(crashes, calmMs);
     }
-    this.#running.add(offset);
+    this.#running++;
     const isFirst = this.#isWatching && this.#timer === undefined;
     if (isFirst) this.#timer = cluster.platform.clock.setTimer(WATCH_MS, () => this.#endWatch());
-    if (this.runsAlone(offset)) return this.#beginAlone(offset, waits);
+    if (this.runsAlone(offset)) return this.#beginAlone(delivery);
     if (isFirst) this.#storing = this.#store().then(() => (this.#storing = undefined));
     return this.#storing;
   }
 
-  /** Whether {@link begin} and {@link end} have anything to do. */
+  /** Whether a call needs {@link begin}. */
   get isActive(): boolean {
-    return this.#isWatching || this.#suspects.size + this.#running.size > 0;
+    return this.#isWatching || (this.#suspects.size > 0 && !this.#isClosed);
   }
 
-  /** The record's call has thrown or is stuck, the record is done, or it stays unfinished and has shown nothing. */
-  end(offset: number, outcome: "failed" | "done" | "left"): void {
-    // An error of `begin` clears no record.
-    if (!this.#running.delete(offset) && outcome !== "done") return;
-    const wasSuspect = outcome !== "left" && this.#suspects.delete(offset);
-    if (wasSuspect && outcome === "failed") this.#failures.forget(offset);
+  /** A watched call has succeeded, has thrown or is stuck, or its record stays unfinished and has shown nothing. */
+  end(offset: number, outcome: "done" | "failed" | "left"): void {
+    this.#running--;
+    const wasSuspect =
+      this.#suspects.size > 0 && outcome !== "left" && this.#suspects.delete(offset);
+    if (wasSuspect) this.#failures.forget(offset);
     const wasAlone = this.#alone === offset;
-    if (wasAlone) {
-      this.#turn?.release();
-      this.#alone = this.#turn = undefined;
-    }
+    if (wasAlone) this.#endAlone();
     if (wasAlone || wasSuspect || !this.#isWatching) this.#note();
     if (outcome === "failed" && wasAlone) void this.#context.storeNotes();
     else if (outcome === "done" && this.#crashes > 0) this.#context.commitSoon();
   }
 
+  /** The record has a dead letter. */
+  forget(offset: number): void {
+    if (this.#suspects.delete(offset)) this.#note();
+  }
+
   /** The worker gives the partition up in order, so its last commit counts no crash. */
   close(): void {
     this.#timer?.cancel();
-    for (const offset of this.#running) this.end(offset, "left");
+    this.#isClosed = true;
+    this.#endAlone();
     this.#endWatch();
   }
 
-  async #beginAlone(offset: number, waits: AbortSignal): Promise<void> {
+  async #beginAlone({ offset, waits }: Delivery): Promise<void> {
     const { cluster } = this.#context;
     if (this.#suspects.has(offset)) {
       const turn = turns.get(cluster) ?? new Slots(cluster.platform.clock, 1);
       turns.set(cluster, turn);
       if (!(await turn.take(waits))) return;
-      if (!this.#running.has(offset)) return turn.release();
+      if (this.#isClosed) return turn.release();
       this.#turn = turn;
     }
     this.#alone = offset;
     await this.#store();
+  }
+
+  #endAlone(): void {
+    this.#turn?.release();
+    this.#alone = this.#turn = undefined;
   }
 
   #endWatch(): void {
@@ -129,7 +140,8 @@ export class CrashWatch {
 
   /** The note says what will be true if the process ends now. */
   #note(): void {
-    const count = this.#isWatching || this.#running.size > 0 ? this.#crashes + 1 : 0;
+    const count =
+      this.#isWatching || (this.#running > 0 && !this.#isClosed) ? this.#crashes + 1 : 0;
     const suspects = new Map(this.#suspects);
     if (this.#alone !== undefined) suspects.set(this.#alone, (suspects.get(this.#alone) ?? 0) + 1);
     this.#failures.crashes = { count, suspects: [...suspects] };

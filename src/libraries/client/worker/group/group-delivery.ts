@@ -1,5 +1,4 @@
 import type { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
-import type { Ticket } from "../../consumer/state/unfinished-records.ts";
 import type { PartitionFailures } from "../../failures/partition-failures.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import { copyRecord, keepOriginal, originalOf } from "../../reading/record-copy.ts";
@@ -7,10 +6,13 @@ import type { Delivery } from "../engine/source.ts";
 import type { PartitionWork } from "./partition-work.ts";
 
 const NO_RECORDS: ConsumerRecord[] = [];
+/** Stands for the offset of the delivery, which saves a list for each record. */
+const OWN_OFFSET: readonly undefined[] = [undefined];
 
 /** Records that a member of a consumer group has taken. No commit passes those that are not done. */
 export class GroupDelivery implements Delivery {
   records: ConsumerRecord[];
+  offset: number;
   readonly work: PartitionWork<GroupDelivery>;
   readonly partition: AssignedPartition;
   /** The hash of its key, in the order of keys. */
@@ -21,24 +23,20 @@ export class GroupDelivery implements Delivery {
   /** The error that takes the place of its only record's own. */
   error: Error | undefined;
   readonly #seeks: number;
-  #ticket: Ticket;
   /** The function has had this many of the `records`, so it gets copies of them. */
   #called = 0;
   /** The offsets of the records in a call that has got no copies, and may change any field. */
-  #exposed: readonly number[] | undefined;
+  #exposed: readonly (number | undefined)[] | undefined;
   #isFailing = false;
   #isDetached = false;
+  #isWatched = false;
 
   constructor(work: PartitionWork<GroupDelivery>, records: ConsumerRecord[]) {
     this.work = work;
     this.partition = work.partition;
     this.records = records;
     this.#seeks = work.partition.seeks;
-    this.#ticket = work.partition.progress.began(records[0]!.offset);
-  }
-
-  get offset(): number {
-    return this.#ticket.offset;
+    this.offset = records[0]!.offset;
   }
 
   get runsAlone(): boolean {
@@ -87,9 +85,10 @@ export class GroupDelivery implements Delivery {
   }
 
   handOut(count: number): ConsumerRecord[] | Promise<ConsumerRecord[]> {
-    const { crashes, isEnding } = this.work;
-    const noting =
-      crashes.isActive && !isEnding ? crashes.begin(this.offset, this.waits) : undefined;
+    const { crashes } = this.work;
+    if (!crashes.isActive) return this.#handOut(count);
+    const noting = crashes.begin(this);
+    this.#isWatched = true;
     return noting === undefined ? this.#handOut(count) : this.#handOutAfter(noting, count);
   }
 
@@ -99,19 +98,21 @@ export class GroupDelivery implements Delivery {
   }
 
   #handOut(count: number): ConsumerRecord[] | Promise<ConsumerRecord[]> {
-    const given = count === 1 ? [this.records[0]!] : this.records.slice(0, count);
+    const { records, work } = this;
+    // Only the function of a batch gets the list, and may change it.
+    const given = work.context.isBatched ? records.slice(0, count) : records;
     // A record with an error has met an outage of its codec, so it is decoded again.
     const needsCopies = this.#called > 0 || this.errorOf(given[0]!) !== undefined;
     this.#called = Math.max(this.#called, count);
-    if (needsCopies) return this.work.context.decoding.decodeCopies(this.partition, given);
-    for (const record of given) keepOriginal(record);
-    this.#exposed = count === 1 ? [this.offset] : given.map(offsetOf);
+    if (needsCopies) return work.context.decoding.decodeCopies(this.partition, given);
+    for (let index = 0; index < count; index++) keepOriginal(given[index]!);
+    this.#exposed = count === 1 ? OWN_OFFSET : given.map(offsetOf);
     return given;
   }
 
   failed(): void {
     const { records, work } = this;
-    for (const [index, offset] of this.#exposed?.entries() ?? [])
+    for (const [index, offset = this.offset] of this.#exposed?.entries() ?? [])
       records[index] = originalOf(records[index]!, offset);
     this.#exposed = undefined;
     if (!this.#isFailing) work.failing++;
@@ -120,12 +121,17 @@ export class GroupDelivery implements Delivery {
   }
 
   threw(thrown: unknown): void {
-    this.work.crashes.end(this.offset, "failed");
+    this.#endWatch("failed");
     this.work.lanes.onFailed?.(this, thrown);
   }
 
   stuck(): void {
-    this.work.crashes.end(this.offset, "failed");
+    this.#endWatch("failed");
+  }
+
+  #endWatch(outcome: "done" | "failed" | "left"): void {
+    if (this.#isWatched) this.work.crashes.end(this.offset, outcome);
+    this.#isWatched = false;
   }
 
   /** Copies its only record, which would keep the whole response of the broker in memory while it waits. */
@@ -141,17 +147,20 @@ export class GroupDelivery implements Delivery {
   done(count: number, outcome: "success" | "letter"): void {
     const { records, offset, work } = this;
     const { progress } = this.partition;
+    if (outcome === "letter") work.crashes.forget(offset);
+    this.#endWatch("done");
     // A batch that is postponed or stuck is reported by its first record.
     if (count > 1) this.failures.forget(offset);
     if (outcome === "success")
-      progress.succeeded(this.#exposed?.[count - 1] ?? records[count - 1]!.offset);
+      progress.succeeded(
+        count === 1 ? offset : (this.#exposed?.[count - 1] ?? records[count - 1]!.offset),
+      );
     else if (!this.isStale) progress.passedOver(offset);
-    progress.ended(this.#ticket);
     this.#exposed = undefined;
     this.#called = Math.max(0, this.#called - count);
     this.records = count === records.length ? NO_RECORDS : records.slice(count);
-    if (count < records.length) this.#ticket = progress.began(records[count]!.offset);
-    if (work.crashes.isActive) work.crashes.end(offset, "done");
+    progress.unfinished =
+      count < records.length ? (this.offset = records[count]!.offset) : Infinity;
   }
 
   setAtWork(isAtWork: boolean): void {
@@ -162,24 +171,12 @@ export class GroupDelivery implements Delivery {
 
   end(): GroupDelivery | undefined {
     const { work } = this;
-    if (this.records.length > 0) this.leave();
+    this.#endWatch("left");
     if (this.#isFailing) work.failing--;
     const next = work.lanes.next(this);
     work.updateHold();
     if (next === undefined) work.context.onLaneClosed();
     return next;
-  }
-
-  /** The remaining records stay unfinished. After a seek, only the position decides where the next commit begins. */
-  leave(): void {
-    this.work.crashes.end(this.offset, "left");
-    if (this.isStale) this.drop();
-    else this.partition.progress.left(this.#ticket);
-  }
-
-  /** The remaining records are no longer wanted, or belong to another delivery. */
-  drop(): void {
-    this.partition.progress.ended(this.#ticket);
   }
 }
 

@@ -27,6 +27,7 @@ export class GroupSource implements Source, ConsumerLoop, KeySource {
   readonly core: ConsumerCore;
   readonly cluster: Cluster;
   readonly calmMs: number;
+  readonly isBatched: boolean;
   readonly decoding: ConsumerDecoding;
   isEnding = false;
   readonly #session: ConsumerSession;
@@ -45,6 +46,7 @@ export class GroupSource implements Source, ConsumerLoop, KeySource {
     this.core = session.core;
     this.cluster = session.core.cluster;
     this.calmMs = 2 * Math.min(settings.timeoutMs, settings.maxPollIntervalMs);
+    this.isBatched = settings.batches !== undefined;
     this.decoding = session.decoding;
     this.#session = session;
     this.#settings = settings;
@@ -65,13 +67,13 @@ export class GroupSource implements Source, ConsumerLoop, KeySource {
   // Taking records
 
   take(): GroupDelivery | Promise<GroupDelivery | undefined> {
-    const { batches } = this.#settings;
     const claimed = this.#keys?.claim();
     if (claimed !== undefined) return claimed;
-    while (batches === undefined && this.#ready.length === 0 && this.#isTaking) {
+    while (!this.isBatched && this.#ready.length === 0 && this.#isTaking) {
       const record = this.#taker.takeNow();
       if (record === undefined) break;
-      this.#add(record);
+      const opened = this.#add(record);
+      if (opened !== undefined) return opened;
     }
     return this.#ready.shift() ?? this.#wait();
   }
@@ -95,8 +97,10 @@ export class GroupSource implements Source, ConsumerLoop, KeySource {
       if (this.#isTaking) this.#taker.endInterruption();
       if (aside !== undefined) return aside;
       if (record !== undefined && batches !== undefined) await this.#gather(record, batches);
-      else if (record !== undefined) this.#add(record);
-      else if (!this.#taker.isOver) continue;
+      else if (record !== undefined) {
+        const opened = this.#add(record);
+        if (opened !== undefined) this.#ready.push(opened);
+      } else if (!this.#taker.isOver) continue;
       else if (core.isStopping || (this.#isIdle && this.#isTaking)) return undefined;
       else if (this.#isTaking) {
         // All records up to the end were taken, and some are unfinished. A rebalance may bring more.
@@ -109,17 +113,18 @@ export class GroupSource implements Source, ConsumerLoop, KeySource {
     return this.#ready.shift();
   }
 
-  #add(record: ConsumerRecord): void {
+  /** Returns the record's delivery if it opens a lane. */
+  #add(record: ConsumerRecord): GroupDelivery | undefined {
     const work = this.#accept(record);
-    if (work !== undefined) this.#addToLane(new GroupDelivery(work, [record]));
+    const delivery = work && new GroupDelivery(work, [record]);
+    return delivery !== undefined && this.#opensLane(delivery) ? delivery : undefined;
   }
 
-  #addToLane(delivery: GroupDelivery): void {
-    if (delivery.work.lanes.add(delivery)) {
-      this.#openLanes++;
-      this.#ready.push(delivery);
-    }
+  #opensLane(delivery: GroupDelivery): boolean {
+    const isFirst = delivery.work.lanes.add(delivery);
+    if (isFirst) this.#openLanes++;
     delivery.work.updateHold();
+    return isFirst;
   }
 
   /** Collects records until one batch is full or the time has passed. */
@@ -139,7 +144,8 @@ export class GroupSource implements Source, ConsumerLoop, KeySource {
       // The records before an error get their turn too, or the next start would meet the same error before it processes them.
       this.#failure ??= { thrown };
     }
-    for (const delivery of gatherer.deliveries) this.#addToLane(delivery);
+    for (const delivery of gatherer.deliveries)
+      if (this.#opensLane(delivery)) this.#ready.push(delivery);
   }
 
   /** The work on the partition of a record that was just taken, or `undefined` if the record is skipped. */
@@ -167,7 +173,7 @@ export class GroupSource implements Source, ConsumerLoop, KeySource {
   }
 
   readonly #takeNext = ({ work, partition }: GroupDelivery): GroupDelivery | undefined => {
-    if (this.#settings.batches !== undefined || work.isEnding || !this.#isTaking) return undefined;
+    if (this.isBatched || work.isEnding || !this.#isTaking) return undefined;
     try {
       const record = this.#taker.takeNow(partition);
       if (record === undefined || this.#skips(partition, record)) return undefined;

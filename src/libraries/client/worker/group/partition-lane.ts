@@ -11,13 +11,19 @@ export class PartitionLane implements Lanes<GroupDelivery> {
     this.#takeNext = takeNext;
   }
 
-  add(): boolean {
+  add({ partition, offset }: GroupDelivery): boolean {
+    partition.progress.unfinished = offset;
     this.isFull = true;
     return true;
   }
 
   next(ended: GroupDelivery): GroupDelivery | undefined {
-    const next = ended.records.length === 0 ? this.#takeNext(ended) : undefined;
+    const { progress } = ended.partition;
+    const isDone = ended.records.length === 0;
+    // After a seek, only the position decides where the next commit begins.
+    if (!isDone && !ended.isStale) progress.left(ended.offset);
+    const next = isDone ? this.#takeNext(ended) : undefined;
+    progress.unfinished = next?.offset ?? Infinity;
     this.isFull = next !== undefined;
     return next;
   }

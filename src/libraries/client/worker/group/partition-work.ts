@@ -22,6 +22,7 @@ export interface GroupContext extends CrashContext {
   readonly core: ConsumerCore;
   readonly decoding: ConsumerDecoding;
   readonly isEnding: boolean;
+  readonly isBatched: boolean;
   onLaneClosed(): void;
 }
 

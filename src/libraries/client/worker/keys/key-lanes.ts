@@ -16,6 +16,9 @@ import type { Lanes } from "../group/partition-work.ts";
 /** A full partition sets a lane aside whose first record has been in memory for this time. */
 const ASIDE_AFTER_MS = 5_000;
 
+/** Never changed, because a lane gets a new list with its first record. */
+const NO_DELIVERIES: GroupDelivery[] = [];
+
 /** What the lanes of a partition need of the running source. */
 export interface KeyContext {
   /** The first delivery of a lane that is aside waits for its turn, or is urgent and goes before all others. */
@@ -35,7 +38,7 @@ export class Lane {
   /** The hash of the key, as a signed integer, because V8 would allocate a larger number. */
   readonly hash: number;
   /** The records in memory. The engine has the first one, or is about to take it. */
-  queue: GroupDelivery[] = [];
+  queue: GroupDelivery[] = NO_DELIVERIES;
   /** If this is set, the records from this offset on are only in the log. */
   next: number | undefined;
   isAside = false;
@@ -162,10 +165,7 @@ export class KeyLanes implements Lanes<GroupDelivery>, KeyProgress {
     const lane = this.#lanes.get(hash) ?? this.#open(hash);
     this.end = delivery.offset + 1;
     if (lane.isAside && !this.#hasRoom(lane)) lane.next ??= delivery.offset;
-    if (lane.next !== undefined) {
-      delivery.drop();
-      return false;
-    }
+    if (lane.next !== undefined) return false;
     this.#give(lane, delivery);
     if (lane.isAside) return false;
     const isFirst = lane.queue.length === 1;
@@ -258,7 +258,8 @@ export class KeyLanes implements Lanes<GroupDelivery>, KeyProgress {
       this.#forget(lane, 0);
       this.#setAside(lane);
     } else {
-      lane.queue.shift();
+      if (lane.queue.length > 1) lane.queue.shift();
+      else lane.queue = NO_DELIVERIES;
       if (!lane.isAside) this.#held--;
       if (ended.error === undefined) lane.expiry = undefined;
       const hasRecovered = lane.isFailing && lane.isAside;
@@ -329,7 +330,6 @@ export class KeyLanes implements Lanes<GroupDelivery>, KeyProgress {
     let { next = Infinity } = lane;
     for (const delivery of lane.queue.splice(kept)) {
       next = Math.min(next, delivery.offset);
-      delivery.drop();
       if (!lane.isAside) this.#held--;
     }
     this.#continueAt(lane, next);
