@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { eventually } from "../../src/common/platform/simulated/eventually.fixture.ts";
+import { RetryLater, Unprocessable } from "../../src/libraries/client/failures/handler-errors.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import { OUTPUT_FORMATS } from "../../src/tools/cli/parsing/choices.ts";
 import {
@@ -269,3 +271,24 @@ for (const groupProtocol of ["classic", "consumer"] as const) {
     }
   });
 }
+
+test("a discard says why a queued job stays, and its remedy works", async () => {
+  const [topic, group] = [await moldau.topic(1, ["a"]), uniqueName("mail")];
+  let error: Error = new RetryLater("down");
+  const start = () => kafka.worker(topic, { group, order: "none" }, () => Promise.reject(error));
+  const until = (what: string, isTrue: () => boolean) =>
+    eventually(moldau.target.clock, what, isTrue, { everyMs: 500 });
+  await using first = start();
+  await until("the job fails", () => first.status().oldestFailure !== undefined);
+  await first.stop();
+  for (const choice of [["--all"], ["--record", `${topic}-0@0`]]) {
+    const { code, stderr } = await moldau.run(["group", "discard", group, ...choice, "--yes"]);
+    assert.match(stderr, /1 queued record cannot be discarded.*throw Unprocessable/s);
+    assert.deepEqual([code, /No dead letter matches/.test(stderr)], [5, false]);
+  }
+  error = new Unprocessable("cancelled");
+  await using second = start();
+  await until("the job is a letter", () => second.status().deadLetters === 1);
+  await moldau.ok(["group", "discard", group, "--all", "--yes"]);
+  assert.deepEqual((await kafka.admin.deadLetters({ group })).causes, []);
+});

@@ -61,11 +61,15 @@ export async function letterWarnings(
   { action, group }: LetterAction,
   result: RerunResult,
 ): Promise<string[]> {
-  const { letters, shortened, tooLarge, superseded = 0, ends } = result;
+  const { letters, shortened, tooLarge, superseded = 0, queued = 0, ends } = result;
   const warnings: string[] = [];
-  if (letters + shortened + tooLarge + superseded === 0)
+  if (letters + shortened + tooLarge + superseded + queued === 0)
     warnings.push(
       "No dead letter matches. Letters that are queued, done or discarded do not count.",
+    );
+  if (queued > 0)
+    warnings.push(
+      `${countText(queued, "queued record")} cannot be discarded, because a worker may be running it. Let your function throw Unprocessable for such a record. It then becomes a dead letter, which you can discard.`,
     );
   if (shortened > 0)
     warnings.push(

@@ -20,7 +20,7 @@ import { EntryWriter } from "./entry-writer.ts";
 import { withMessage, type DeadLetterMessage } from "./letter-messages.ts";
 import { LetterScan, type OpenEntry } from "./letter-scan.ts";
 import { visibleBounds, wholeBounds, type PartitionBounds } from "./letter-topics.ts";
-import { requestProgressOf, type RequestProgress } from "./request-progress.ts";
+import { queuedFrom, requestProgressOf, type RequestProgress } from "./request-progress.ts";
 import { ONE_TURN, rerunTurnsOf, type RerunTurn } from "./rerun-turns.ts";
 import { SupersededLetters } from "./superseded-letters.ts";
 
@@ -67,6 +67,8 @@ export interface RerunCounts {
   readonly tooLarge: number;
   /** The letters whose key has a newer record in a compacted source topic. They stay dead unless `record` names one. Missing if there are none. */
   readonly superseded?: number;
+  /** In a discard, the chosen letters and jobs that are queued. They stay, because a worker may hold them. Missing if there are none. */
+  readonly queued?: number;
 }
 
 /** The state of a rerun or a discard. */
@@ -101,11 +103,12 @@ export async function actOnDeadLetters(
   const progress = await requestProgressOf(cluster, { group, mustExist: true }, call);
   const topics = chooseTopics(group, progress, options.topic);
   if (progress.isShareGroup) await checkNotCompacted(cluster, topics, call);
+  const chosen = { action, group, done: action === "discard" ? progress.done : undefined };
   if (options.dryRun === true) {
     const { bounds, ...hidden } = await visibleBounds(cluster, topics, call);
     const counted = await act(
       cluster,
-      { action, group, bounds, turns: ONE_TURN, writer: undefined },
+      { ...chosen, bounds, turns: ONE_TURN, writer: undefined },
       options,
     );
     return { ...counted, ...hidden };
@@ -119,7 +122,7 @@ export async function actOnDeadLetters(
       action === "rerun" && options.record === undefined
         ? await rerunTurnsOf(cluster, { group, deadLetterTopics: topics }, call)
         : ONE_TURN;
-    return await act(cluster, { action, group, bounds, turns, writer }, options);
+    return await act(cluster, { ...chosen, bounds, turns, writer }, options);
   } finally {
     // An error here would hide the one that left a transaction open. The coordinator aborts that transaction.
     await writer.close().catch(() => undefined);
@@ -177,6 +180,8 @@ async function checkNotCompacted(
 
 interface Run extends LetterAction {
   readonly bounds: readonly PartitionBounds[];
+  /** Set if the queued requests are counted. */
+  readonly done: RequestProgress["done"];
   readonly turns: readonly RerunTurn[];
   /** `undefined` in a dry run. */
   readonly writer: EntryWriter | undefined;
@@ -203,11 +208,14 @@ async function act(cluster: Cluster, run: Run, options: RerunOptions): Promise<R
   const before = options.before && new PartitionIndex(options.before);
   const entryFor = action === "rerun" ? rerunRequestFor : discardMarkerFor;
   for await (const entries of entriesInTurns(cluster, run, { call, onProgress })) {
-    const chosen = entries.filter(
+    const open = entries.filter(
       ({ record: { topic, partition, offset }, letter }) =>
         (before === undefined || offset < (before.get(topic, partition)?.offset ?? 0)) &&
         isChosen(letter, options),
     );
+    const chosen = open.filter(({ letter }) => letter?.kind !== "rerun");
+    if (chosen.length < open.length)
+      counts.queued = (counts.queued ?? 0) + open.length - chosen.length;
     const whole = chosen.filter(({ letter }) => action === "discard" || !letter?.isShortened);
     const usable = (await superseded?.without(whole)) ?? whole;
     counts.shortened += chosen.length - whole.length;
@@ -231,13 +239,13 @@ async function act(cluster: Cluster, run: Run, options: RerunOptions): Promise<R
 /** The dead letters. Each turn reads the topics again. */
 async function* entriesInTurns(
   cluster: Cluster,
-  { group, bounds, turns }: Run,
+  { group, bounds, turns, done }: Run,
   {
     call,
     onProgress,
   }: { readonly call: CallOptions; readonly onProgress: (share: number) => void },
 ): AsyncGenerator<readonly OpenEntry[]> {
-  const ranges = bounds.map((one) => ({ ...one, queuedFrom: Infinity }));
+  const ranges = bounds.map((one) => ({ ...one, queuedFrom: queuedFrom(done, one) }));
   for (const [index, isInTurn] of turns.entries()) {
     const scan = new LetterScan(cluster, {
       group,

@@ -17,7 +17,7 @@ import { check } from "../arguments.ts";
 import { shorten, withMessage, type DeadLetterMessage } from "./letter-messages.ts";
 import { LetterScan } from "./letter-scan.ts";
 import { visibleBounds } from "./letter-topics.ts";
-import { requestProgressOf } from "./request-progress.ts";
+import { queuedFrom, requestProgressOf } from "./request-progress.ts";
 
 /** Causes in one list. The letters of further causes are only counted. */
 const CAUSES_MAX = 1_000;
@@ -116,10 +116,7 @@ export async function listDeadLetters(
   const { commits = [], done } = progress ?? {};
   const topics = topic === undefined ? (progress?.topics ?? []) : [topic];
   const { bounds, ...hidden } = await visibleBounds(cluster, topics, call);
-  const ranges = bounds.map((one) => ({
-    ...one,
-    queuedFrom: done === undefined ? Infinity : (done.get(one.topic, one.partition)?.offset ?? 0),
-  }));
+  const ranges = bounds.map((one) => ({ ...one, queuedFrom: queuedFrom(done, one) }));
   const causes = new Map<string, Tally>();
   let unlisted = 0;
   let unrecognized = 0;

@@ -1,4 +1,5 @@
 /** Finds the dead letter topics of a consumer group or a share group, and the requests that it has run. */
+import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { AuthorizationError } from "../../errors.ts";
 import { describeGroups } from "../describe-groups.ts";
@@ -31,13 +32,18 @@ export async function requestProgressOf(
     const described = await describeGroups(cluster, [group], call);
     const found = mustExist ? only(described) : described[0]?.value;
     if (found?.type === "Share")
-      return { isShareGroup: true, commits, ...(await shareProgressOf(cluster, group, call)) };
+      return { isShareGroup: true, commits, ...(await rerunProgressOf(cluster, group, call)) };
   }
   const done = new PartitionIndex<PartitionOffset>(commits);
   return { isShareGroup: false, commits, topics: deadLetterTopicsOf(commits), done };
 }
 
-async function shareProgressOf(
+/** The offset from which the requests of a partition are queued. If that is unknown, none counts. */
+export function queuedFrom(done: RequestProgress["done"], place: TopicPartition): number {
+  return done === undefined ? Infinity : (done.get(place.topic, place.partition)?.offset ?? 0);
+}
+
+async function rerunProgressOf(
   cluster: Cluster,
   group: string,
   call: CallOptions,

@@ -110,9 +110,9 @@ async function runAction(
     );
   const early = await confirmPlan(terminal, options, plan);
   if (early !== undefined) return early;
-  return letters === 0
-    ? reportOutcomes(terminal, options, plan, [])
-    : apply(run, () => applySingle(plan));
+  if (letters > 0) return await apply(run, () => applySingle(plan));
+  const code = await reportOutcomes(terminal, options, plan, []);
+  return unchangedOf(plan.counted) > 0 ? ExitCode.partial : code;
 }
 
 function choiceOf(group: string, options: CommandOptions): RerunOptions {
@@ -147,8 +147,7 @@ async function call(run: Run, options: RerunOptions): Promise<RerunResult> {
     const result = await namingMissingGroup(cluster, group, acting).finally(() =>
       drawProgress(terminal, ""),
     );
-    if (result.letters + result.shortened + result.tooLarge + (result.superseded ?? 0) === 0)
-      await warnIfFailing(run, options);
+    if (result.letters + unchangedOf(result) === 0) await warnIfFailing(run, options);
     return result;
   } catch (thrown) {
     // A group without a dead letter topic is refused.
@@ -193,8 +192,10 @@ async function apply(run: Run, change: () => Promise<RerunResult>): Promise<Exit
     { changes: [letterChange(run, run.counts)] },
     [{ error }],
   );
-  return error !== undefined ||
-    run.counts.shortened + run.counts.tooLarge + (run.counts.superseded ?? 0) > 0
-    ? ExitCode.partial
-    : code;
+  return error !== undefined || unchangedOf(run.counts) > 0 ? ExitCode.partial : code;
+}
+
+/** The number of chosen letters that stay as they are. */
+function unchangedOf({ shortened, tooLarge, superseded = 0, queued = 0 }: RerunCounts): number {
+  return shortened + tooLarge + superseded + queued;
 }
