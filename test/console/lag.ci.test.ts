@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sleep } from "../../src/common/platform/waiting.ts";
+import { RetryLater } from "../../src/libraries/client/failures/handler-errors.ts";
 import { runningNodeOf } from "../../src/testing/test-broker.ts";
 import type { GroupDetail } from "../../src/tools/console/shared/group-api.ts";
 import type { OverviewSample } from "../../src/tools/console/shared/live-api.ts";
@@ -126,6 +127,45 @@ test("a share group's lag is unknown while its position in a partition with reco
       group,
     );
   }
+});
+
+test("a queue's lag includes its moved jobs once, and is unknown to a user who may not see them", async () => {
+  await using features = await Features.start({ logins: true });
+  const { kafka, cluster } = features;
+  await features.write(jobs(10));
+  await using _ = kafka.worker("orders", { group: "mail", order: "none" }, ({ offset }) => {
+    if (offset < 7) throw new RetryLater("down", { afterMs: 600_000 });
+  });
+  await sleep(cluster.clock, 40_000);
+  const api = await features.console();
+  const { field } = commandsOf(features, { user: "ada" });
+  const { lag, partitions } = await kafka.admin.groupLag("mail");
+  const rows = partitions.map((one) => [one.topic, one.lag, one.hasReruns]);
+  assert.deepEqual(rows, [
+    ["mail-dead", 7, true],
+    ["orders", 0, undefined],
+  ]);
+  const reported = {
+    library: lag,
+    "moldau lag": (await field("lag mail --by group", "lag"))[0],
+    "moldau lag, by topic": (await field("lag mail", "lag"))[0],
+    "moldau group list": (await field("group list mail", "lag"))[0],
+    "moldau group describe": (await field("group describe mail", "lag"))[0],
+    "page of the group": (await get<GroupDetail>(api, "/api/groups/mail")).lag,
+    "list of groups": (await groupRow(api, "mail"))?.lag,
+    "total of the console": await totalLag(api),
+    "metrics of the console": new Scrape([await api.text("/metrics")]).sum(
+      "moldau_group_lag_records",
+      'group="mail"',
+    ),
+    "metrics of the nodes": (await scrapeNodes(features, [1])).sum("kafka_consumergroup_lag"),
+  };
+  for (const [where, value] of Object.entries(reported)) assert.equal(value, 7, where);
+  assert.deepEqual(await topicLags(api, "mail-dead"), [7, 7]);
+
+  const ofBob = await features.console("bob");
+  assert.equal((await get<GroupDetail>(ofBob, "/api/groups/mail")).lag, undefined);
+  assert.equal((await groupRow(ofBob, "mail"))!.lag, undefined);
 });
 
 test("the console leaves a lag out if the groups that have it are hidden from the user", async () => {

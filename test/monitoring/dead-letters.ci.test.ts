@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
+import { RetryLater } from "../../src/libraries/client/failures/handler-errors.ts";
 import { WRITE_LARGE_RECORDS } from "../../src/libraries/client/options/topic-limits.ts";
 import { sleep } from "../../src/common/platform/waiting.ts";
 import { letter, markTopic } from "../client/dead-letters.fixture.ts";
@@ -98,6 +99,23 @@ test("the letters of a share group count under its own name", () =>
     await cluster.untilSums({ [DEAD]: 0, [QUEUED]: 2 });
     await using _fixed = kafka.worker("jobs", options, () => undefined);
     await cluster.untilSums({ [LETTERS]: 0 });
+  }));
+
+test("the lag of a queue includes the jobs that have moved to its reruns", () =>
+  MonitoredCluster.run([BOTH, BOTH, BOTH], async (cluster) => {
+    const kafka = await cluster.startAll();
+    const lag = 'kafka_consumergroup_lag "mail"';
+    await kafka.admin.createTopic({ name: "jobs" });
+    await kafka.producer().sendAll("jobs", [{ value: "a" }, { value: "b" }, { value: "c" }]);
+    let isDown = true;
+    await using _ = kafka.worker("jobs", { group: "mail", order: "none" }, ({ offset }) => {
+      if (isDown && offset > 0) throw new RetryLater();
+    });
+    await cluster.untilSums({ [lag]: 2, [QUEUED]: 0 });
+    await sleep(cluster.world.clock, 30_000);
+    await cluster.untilSums({ [lag]: 2, [QUEUED]: 2 });
+    isDown = false;
+    await cluster.untilSums({ [lag]: 0 });
   }));
 
 test("each letter is fetched once, and an old count becomes unknown", () =>

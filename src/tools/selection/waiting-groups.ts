@@ -30,7 +30,8 @@ export class WaitingGroups {
       for (const { name: group, value } of lags) {
         if (value?.description?.members.length === 0) this.#empty.add(group);
         // A group skips most of its dead letter topic.
-        const read = value?.partitions.filter(({ isDeadLetterTopic }) => !isDeadLetterTopic) ?? [];
+        const read =
+          value?.partitions.filter((one) => !one.isDeadLetterTopic && !one.hasReruns) ?? [];
         for (const [topic, partitions] of Map.groupBy(read, (one) => one.topic)) {
           const readers = this.#readers.get(topic) ?? [];
           readers.push({

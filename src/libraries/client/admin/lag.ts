@@ -21,8 +21,8 @@ import type { ListOffsetsOptions } from "./offsets.ts";
 import type { Outcome, Settled } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
 import { callOptions } from "./requests/routes.ts";
-import { beginningAtEarliest } from "./share-beginning.ts";
-import { listShareGroupOffsets, type ShareGroupOffset } from "./share-offsets.ts";
+import type { ShareGroupOffset } from "./share-offsets.ts";
+import { shareProgressOf } from "./share-progress.ts";
 
 /** Partitions to process before the event loop runs. */
 const PARTITIONS_PER_TURN = 5_000;
@@ -40,16 +40,20 @@ export interface GroupPartitionLag extends TopicPartition, CommitReport {
   readonly lag: number | null;
   /** The member that reads the partition, if members were requested. */
   readonly member: GroupMember | null;
+  /** Set in the dead letter topic of a share group, where its moved jobs and other reruns wait. The offsets are those of its rerun group. */
+  readonly hasReruns?: true;
 }
 
 /** The lag of a group. */
 export interface GroupLag {
   readonly group: string;
   /**
-   * The sum over all partitions; null if the lag of one is unknown. The group's dead letter topic does not count, because
+   * The sum over all partitions; null if the lag of one is unknown. The dead letter topic of a consumer group does not count, because
    * the group skips most of it.
    */
   readonly lag: number | null;
+  /** Set if the reruns of a share group cannot be read, as without Describe on `GROUP.moldau-reruns`. Then `lag` is null. */
+  readonly lacksReruns?: true;
   /** The lag of each partition, sorted by topic and partition. */
   readonly partitions: readonly GroupPartitionLag[];
   /** The description of the group, if members were requested. */
@@ -73,10 +77,11 @@ export interface GroupLagOptions extends TypeOf<typeof groupLagOptions>, Named {
 /** A partition of a group with all that its lag follows from. */
 export interface PartitionFacts extends TopicPartition, CommitReport, LagFacts {
   readonly member: GroupMember | null;
+  readonly hasReruns?: true;
 }
 
 /** A group before its lag is computed. */
-export interface GroupFacts extends Pick<GroupLag, "group" | "description"> {
+export interface GroupFacts extends Pick<GroupLag, "group" | "description" | "lacksReruns"> {
   readonly partitions: readonly PartitionFacts[];
 }
 
@@ -100,17 +105,15 @@ export async function groupLagOf(
   return lags;
 }
 
-function lagFrom({ group, description, partitions: all }: GroupFacts): GroupLag {
+function lagFrom({ partitions: all, ...group }: GroupFacts): GroupLag {
   const lags = all.map(partitionLag);
   const total = totalOf(lags.filter((_lag, index) => !all[index]?.isDeadLetterTopic));
   const partitions = all.map((facts, index) => lagRow(facts, lags[index]));
-  return { group, lag: total?.records ?? null, partitions, description };
+  return { ...group, lag: group.lacksReruns ? null : (total?.records ?? null), partitions };
 }
 
-export function lagRow(
-  { topic, partition, committed, log, member, failure, waiting, isDeadLetterTopic }: PartitionFacts,
-  lag: Count | undefined,
-): GroupPartitionLag {
+export function lagRow(facts: PartitionFacts, lag: Count | undefined): GroupPartitionLag {
+  const { topic, partition, committed, log, member, failure, waiting, isDeadLetterTopic } = facts;
   return {
     topic,
     partition,
@@ -121,6 +124,7 @@ export function lagRow(
     ...(failure && { failure }),
     ...(waiting && { waiting }),
     ...(isDeadLetterTopic && { isDeadLetterTopic }),
+    ...(facts.hasReruns && { hasReruns: true }),
   };
 }
 
@@ -137,26 +141,26 @@ export async function groupFactsOf(
   const others = [...new Set(groups.map(groupName))].filter((name) => !shares.has(name));
   const [committed, shared] = await Promise.all([
     listGroupOffsets(cluster, others, callOptions(deadline)),
-    listShareGroupOffsets(cluster, [...shares], callOptions(deadline)),
+    shareProgressOf(cluster, [...shares], () => callOptions(deadline)),
   ]);
-  const early = await beginningAtEarliest(
-    cluster,
-    shared
-      .filter(({ value }) => value?.some((one) => one.startOffset === null))
-      .map(({ name }) => name),
-    callOptions(deadline),
-  );
   const pace = new Pace(cluster);
   const positions = new Map<string, Position[]>();
   for (const { name, value = [] } of committed) {
     positions.set(name, positionsOf(value, descriptions.get(name)?.value));
     await pace.after(value.length);
   }
-  for (const { name, value = [] } of shared)
-    positions.set(
-      name,
-      value.map((one) => sharePositionOf(one, !early.has(name))),
-    );
+  const lacking = new Set<string>();
+  for (const { name, value } of shared) {
+    const { offsets = [], beginsAtEarliest, reruns } = value ?? {};
+    if (reruns === undefined) lacking.add(name);
+    positions.set(name, [
+      ...offsets.map((one) => sharePositionOf(one, !beginsAtEarliest)),
+      ...(reruns ?? []).map((one): Position => ({
+        ...sharePositionOf(one, false),
+        hasReruns: true,
+      })),
+    ]);
+  }
   const logs = await logsOf(cluster, positions.values(), {
     ...callOptions(deadline),
     readCommitted,
@@ -169,7 +173,9 @@ export async function groupFactsOf(
       .sort((a, b) =>
         a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
       );
-    const value = { group, partitions, description: descriptions.get(group)?.value ?? null };
+    const description = descriptions.get(group)?.value ?? null;
+    const lacks = lacking.has(group) && ({ lacksReruns: true } as const);
+    const value = { group, partitions, description, ...lacks };
     facts.set(group, error === undefined ? { value, error } : { value: undefined, error });
     await pace.after(partitions.length);
   }

@@ -64,10 +64,14 @@ function lowestPositions(rows: readonly PartitionFacts[]): ReadPartition[] {
 type LagFigure = Pick<CountedPartitionLag, "lag" | "lagIsUpperBound" | "isDeadLetterTopic">;
 
 /** The sum of these lags without the group's dead letter topic. An exact sum has no mark. */
-export function totalLag(rows: readonly LagFigure[]): {
+export function totalLag(
+  rows: readonly LagFigure[],
+  lacksReruns = false,
+): {
   lag: number | null;
   lagIsUpperBound?: true;
 } {
+  if (lacksReruns) return { lag: null };
   const total = totalOf(
     rows
       .filter(({ isDeadLetterTopic }) => !isDeadLetterTopic)

@@ -31,10 +31,10 @@ import { HIDDEN_ERROR } from "../messages/masks.ts";
 import { partitionLag, totalOf } from "../../../common/core/counts/lag.ts";
 import { only } from "../../../libraries/client/admin/outcome.ts";
 import { ifAllowed } from "../sessions/if-allowed.ts";
-import { groupOffsetsOf } from "./group-positions.ts";
+import { groupOffsetsOf, type GroupOffsets } from "./group-positions.ts";
 import { shareVerdictOf, SILENT_MS, verdictOf, type FetchFacts } from "./verdict.ts";
 import { shareLettersVersion } from "./dead-letters.ts";
-import type { CountedLog } from "../../../common/core/counts/record-counts.ts";
+import type { Count, CountedLog } from "../../../common/core/counts/record-counts.ts";
 import { countLogs } from "../../admin/counting/count-logs.ts";
 import { countOf, lagFields } from "../state/group-lag.ts";
 import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
@@ -53,7 +53,7 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   await state.firstSample();
   const description = await admin.describeGroup(name, { ...bounds, includeTopology: true });
   const found = await groupOffsetsOf(state.kafka, [description], bounds);
-  const { positions: offsets, unstarted } = only(found);
+  const { positions: offsets, unstarted, rerunTopics } = only(found);
   const positions = new Map(offsets.map((offset) => [nameOfPartition(offset), offset]));
   const readers = new Map<string, MemberRow>();
   const known = await state.insight?.group(name, description.members);
@@ -85,7 +85,8 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
     const facts = { of: partition, nextRecordMs: times.get(key), ends: ends.get(key) };
     if (facts.ends === undefined) return withoutEnds(partition, position);
     const shown = { ...facts, ends: facts.ends, movedMs: stalledSince(partition) };
-    if (description.type === "Share") return sharedPartitionOf(state, memberRows, position, shown);
+    if (description.type === "Share")
+      return sharedPartitionOf(state, memberRows, position, shown, rerunTopics);
     return partitionOf(state, description.state, {
       ...shown,
       memberMovedMs,
@@ -106,7 +107,7 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
     state: description.state,
     members: memberRows.length,
     topics: [...new Set(sorted.map(({ topic }) => topic))],
-    ...lagFields(totalOf(rows.filter((row) => !row.isDeadLetterTopic).map(countOf))),
+    ...(rerunTopics !== null && lagFields(lagOf(rows))),
     ...progressOf(state.view.groupRow(name)),
     protocol: description.protocolType,
     assignor: description.assignor ?? "",
@@ -116,6 +117,10 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
     ...shareLettersVersion(state, name),
     ...(description.type === "Streams" ? { subtopologies: subtopologiesOf(description) } : {}),
   };
+}
+
+function lagOf(rows: readonly GroupPartition[]): Count | undefined {
+  return totalOf(rows.filter((row) => !row.isDeadLetterTopic).map(countOf));
 }
 
 /** The failure that a commit reports. Its message can quote a hidden field, so a console with masks shows none. */
@@ -183,9 +188,13 @@ function sharedPartitionOf(
     movedMs,
     nextRecordMs,
   }: { of: TopicPartition; ends: Ends; movedMs: number; nextRecordMs: number | undefined },
+  rerunTopics: GroupOffsets["rerunTopics"],
 ): GroupPartition {
-  const readers = members.filter(({ assignment }) =>
-    assignment.some(({ topic, partition }) => partition === of.partition && topic === of.topic),
+  const hasReruns = rerunTopics?.includes(of.topic) === true;
+  const readers = members.filter(
+    ({ assignment }) =>
+      hasReruns ||
+      assignment.some(({ topic, partition }) => partition === of.partition && topic === of.topic),
   );
   const [reader] = readers;
   const count = partitionLag({
@@ -209,6 +218,7 @@ function sharedPartitionOf(
     endOffset: ends.endOffset,
     ...(position && { committed: position.offset }),
     ...lagFields(count),
+    ...(hasReruns && { hasReruns }),
     readers: readers.length,
     ...(reader === undefined ? {} : { memberId: reader.memberId, clientId: reader.clientId }),
     ...(nextRecordMs === undefined ? {} : { nextRecordMs }),

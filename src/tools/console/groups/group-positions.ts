@@ -2,7 +2,7 @@ import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { Outcome } from "../../../libraries/client/admin/outcome.ts";
 import type { CallOptions } from "../../../libraries/client/cluster/cluster.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
-import { beginningAtEarliest } from "../../../libraries/client/admin/share-beginning.ts";
+import { shareProgressOf } from "../../../libraries/client/admin/share-progress.ts";
 import { sharePositions, type GroupPosition } from "../../changes/groups/read-groups.ts";
 
 interface TypedGroup {
@@ -15,6 +15,8 @@ export interface GroupOffsets {
   readonly positions: readonly GroupPosition[];
   /** The partitions of a share group without a known position. */
   readonly unstarted: readonly TopicPartition[];
+  /** For a share group: the topics in which the positions are those of its rerun group, or null if these cannot be read. */
+  readonly rerunTopics?: readonly string[] | null;
 }
 
 /** The positions of groups of any type; one outcome for each. */
@@ -28,16 +30,8 @@ export async function groupOffsetsOf(
   const [others, shares] = [names(false), names(true)];
   const [committed, started] = await Promise.all([
     others.length === 0 ? [] : admin.groupOffsetsOf(others, options),
-    shares.length === 0 ? [] : admin.shareGroupOffsetsOf(shares, options),
+    shareProgressOf(cluster, shares, () => options),
   ]);
-  const unstarted = started.filter(({ value }) =>
-    value?.some(({ startOffset }) => startOffset === null),
-  );
-  const early = await beginningAtEarliest(
-    cluster,
-    unstarted.map(({ name }) => name),
-    options,
-  );
   return [
     ...committed.map((outcome): Outcome<GroupOffsets> =>
       outcome.error === undefined
@@ -46,10 +40,14 @@ export async function groupOffsetsOf(
     ),
     ...started.map((outcome): Outcome<GroupOffsets> => {
       if (outcome.error !== undefined) return outcome;
-      const isEarly = early.has(outcome.name);
-      const positions = sharePositions(outcome.value, isEarly);
-      const rest = outcome.value.filter(({ startOffset }) => startOffset === null && !isEarly);
-      return { ...outcome, value: { positions, unstarted: rest } };
+      const { offsets, beginsAtEarliest: isEarly, reruns } = outcome.value;
+      const positions = [
+        ...sharePositions(offsets, isEarly),
+        ...sharePositions(reruns ?? [], true),
+      ];
+      const unstarted = offsets.filter(({ startOffset }) => startOffset === null && !isEarly);
+      const rerunTopics = reruns?.map(({ topic }) => topic) ?? null;
+      return { ...outcome, value: { positions, unstarted, rerunTopics } };
     }),
   ];
 }

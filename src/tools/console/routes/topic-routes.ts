@@ -14,6 +14,7 @@ import {
   type PartitionRow,
   type TopicDetail,
 } from "../shared/topic-api.ts";
+import { withoutRerunGroups } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
 import { totalOf } from "../../../common/core/counts/lag.ts";
 import { lagFields, partitionLags, skips, topicsOf, unread } from "../state/group-lag.ts";
 import { AuthorizationError } from "../../../libraries/client/errors.ts";
@@ -260,7 +261,7 @@ function readersOf(
       ...lagFields(lagIn(group, topic, logs)),
     }))
     .sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1) || (a.name < b.name ? -1 : 1));
-  const lags = readers
+  const lags = withoutRerunGroups(readers, ({ name }) => name)
     .filter((group) => !skips(group, topic))
     .map((group) => lagIn(group, topic, logs));
   const none = unread(mayDescribeCluster && view.knowsListedGroups);

@@ -52,6 +52,8 @@ export interface GroupSample {
   readonly unstarted?: readonly TopicPartition[];
   /** The group's dead letter topics. It skips most of their records, so they add nothing to its lag. */
   readonly deadLetterTopics?: readonly string[];
+  /** Set if the reruns of a share group cannot be read, so that its lag is unknown. */
+  readonly lacksReruns?: true;
   readonly failure?: GroupFailure;
   /** Why the offsets are missing: the coordinator has not told them yet, or not for this user. */
   readonly missing?: "unknown" | "not allowed";

@@ -31,6 +31,7 @@ interface Known {
   shareLags: GroupSample["committed"];
   unstarted: GroupOffsets["unstarted"];
   deadLetterTopics: readonly string[];
+  lacksReruns?: boolean;
   failure: GroupFailure | undefined;
   missing: GroupSample["missing"];
   starts: number;
@@ -214,7 +215,7 @@ function membersOf({ members }: AnyGroupDescription): Membership {
 
 function learnPositions(
   known: Known,
-  { positions, unstarted }: GroupOffsets,
+  { positions, unstarted, rerunTopics }: GroupOffsets,
   missing: GroupSample["missing"],
 ): void {
   const lags = positions.flatMap(({ topic, partition, shareLag }) =>
@@ -227,12 +228,14 @@ function learnPositions(
     JSON.stringify(known.unstarted) === JSON.stringify(unstarted) &&
     isSame(known.committed, positions) &&
     isSame(known.shareLags, lags) &&
+    known.lacksReruns === (rerunTopics === null) &&
     known.deadLetterTopics.join() === deadLetterTopics.join();
   if (isKnown && known.missing === missing) return;
   known.committed = byTopic(positions);
   known.shareLags = byTopic(lags);
   known.unstarted = unstarted;
   known.deadLetterTopics = deadLetterTopics;
+  known.lacksReruns = rerunTopics === null;
   known.failure = failure;
   known.missing = missing;
   known.sample = undefined;
@@ -280,6 +283,7 @@ function sampleOf(name: string, known: Known): GroupSample {
     ...(shareLags.size === 0 ? {} : { shareLags }),
     ...(known.unstarted.length === 0 ? {} : { unstarted: known.unstarted }),
     ...(deadLetterTopics.length === 0 ? {} : { deadLetterTopics }),
+    ...(known.lacksReruns && { lacksReruns: true }),
     ...(known.failure && { failure: known.failure }),
     ...(missing === undefined ? {} : { missing }),
   };

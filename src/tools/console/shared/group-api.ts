@@ -108,6 +108,8 @@ export interface GroupPartition extends Counted {
   readonly nextRecordMs?: number;
   /** Set in the group's dead letter topic, whose lag is not part of the group's. */
   readonly isDeadLetterTopic?: true;
+  /** Set in the dead letter topic of a share group. The offsets are those of its rerun group. */
+  readonly hasReruns?: true;
   readonly verdict: Verdict;
 }
 /** Why a group makes progress in a partition, or why not. */

@@ -10,6 +10,7 @@ import { brokerRowsOf } from "./broker-rows.ts";
 import type { ClusterView, ProducedBytes, ViewChanges } from "./cluster-view.ts";
 import { Flow } from "./flow.ts";
 import { totalOf } from "../../../common/core/counts/lag.ts";
+import { withoutRerunGroups } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
 import { countOf, unread } from "./group-lag.ts";
 import { LagHistory } from "./lag-history.ts";
 import { ProcessFigures } from "./process-figures.ts";
@@ -95,8 +96,8 @@ export class ClusterFigures {
     const inRecords = sum(own.map((row) => row.inRecords));
     const unknownRates = own.filter((row) => row.inRecords === undefined).length;
     const unknownLags = groups.filter((row) => row.lag === undefined).length;
-    const lag =
-      groups.length === 0 ? unread(this.view.seesAllGroups).lag : totalOf(groups.map(countOf));
+    const lags = withoutRerunGroups(groups, ({ name }) => name).map(countOf);
+    const lag = groups.length === 0 ? unread(this.view.seesAllGroups).lag : totalOf(lags);
     const sizes = rows.map(({ sizeBytes }) => sizeBytes);
     const measured = own.filter(({ name }) => !this.view.awaitsFirstRate(name));
     const lacksRate = measured.some((row) => row.inRecords === undefined);

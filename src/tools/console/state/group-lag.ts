@@ -4,6 +4,7 @@ import type {
   PartitionSample,
   TopicSample,
 } from "../sampling/cluster-sample.ts";
+import { withoutRerunGroups } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
 import type { GroupRow } from "../shared/group-api.ts";
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import { RecordTimes, type NextRecord } from "./record-times.ts";
@@ -60,6 +61,7 @@ export class LagTable {
     const next = new Map<string, readonly WaitingRecord[]>();
     this.#times.keepTopics(new Set(topics.map(({ topicId }) => topicId)));
     const byTopic = new Map<string, TopicReading>();
+    const counted = new Set(withoutRerunGroups(groups, ({ name }) => name));
     for (const group of groups) {
       const before = this.#groups.get(group.name);
       const now =
@@ -69,7 +71,7 @@ export class LagTable {
       known.set(group.name, now);
       byGroup.set(group.name, now.total);
       next.set(group.name, now.next);
-      for (const [topic, lag] of now.byTopic) {
+      for (const [topic, lag] of counted.has(group) ? now.byTopic : []) {
         const reading = byTopic.get(topic) ?? unread(true);
         byTopic.set(topic, { groups: reading.groups + 1, lag: totalOf([reading.lag, lag]) });
       }
@@ -133,7 +135,8 @@ function lagOf(
     topics.push(topic);
     byTopic.push([name, totalOf(lags)]);
   }
-  const total = group.missing === undefined ? totalOf(byTopic.map(([, lag]) => lag)) : undefined;
+  const isKnown = group.missing === undefined && !group.lacksReruns;
+  const total = isKnown ? totalOf(byTopic.map(([, lag]) => lag)) : undefined;
   return { group, topics, byTopic, total, next };
 }
 

@@ -2,6 +2,7 @@ import { HISTORY_MS } from "../shared/chart-points.ts";
 import type { GroupHistory } from "../shared/group-api.ts";
 import type { OverviewPoint, OverviewSample } from "../shared/live-api.ts";
 import type { ClusterFigures } from "./cluster-figures.ts";
+import { withoutRerunGroups } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { roundedRate } from "./topic-row.ts";
 
@@ -96,7 +97,7 @@ export class Recording {
     const sums = times.map(() =>
       view.groupRows.length > 0 || view.seesAllGroups ? 0 : Number.NaN,
     );
-    for (const { name } of view.groupRows) {
+    for (const { name } of withoutRerunGroups(view.groupRows, (row) => row.name)) {
       const sinceMs = this.#visibleSinceMs(view, name);
       const lags = this.#figures?.history.lagsAt(name, times) ?? [];
       for (const [at, lag] of lags.entries()) sums[at]! += times[at]! > sinceMs ? lag : Number.NaN;

@@ -15,6 +15,12 @@ export function ownerOfRerunGroup(group: string): string | undefined {
   return group.endsWith(SUFFIX) ? group.slice(0, -SUFFIX.length) : undefined;
 }
 
+/** For a sum of lags. It leaves out a rerun group whose share group is in the list, because the lag of that one includes it. */
+export function withoutRerunGroups<T>(rows: readonly T[], groupOf: (row: T) => string): T[] {
+  const included = new Set(rows.map((row) => rerunGroupOf(groupOf(row))));
+  return rows.filter((row) => !included.has(groupOf(row)));
+}
+
 /** The permissions that a member needs for reruns, as a part of a sentence. */
 export function rerunPermissionsText(group: string, topic: string): string {
   return `Read on the topic ${topic}, and Read and AlterConfigs on the group ${rerunGroupOf(group)}`;

@@ -121,7 +121,7 @@ export function itemOf(
     assignor,
     coordinator,
     coordinatorId,
-    ...totalLag(lag.partitions.filter(isWanted)),
+    ...totalLag(lag.partitions.filter(isWanted), wanted.length === 0 && lag.lacksReruns),
     members: members.map(memberOf),
     partitions,
     subtopologies: description.type === "Streams" ? tasksBySubtopology(description) : null,

@@ -93,7 +93,7 @@ export async function printGroups(
       state,
       protocolType,
       members,
-      ...(found === undefined ? { lag: null } : totalLag(found.partitions)),
+      ...(found === undefined ? { lag: null } : totalLag(found.partitions, found.lacksReruns)),
       ...(health && { health }),
     };
   });

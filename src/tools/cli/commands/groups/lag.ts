@@ -1,5 +1,6 @@
 import { RecordCounter } from "../../../admin/counting/record-counter.ts";
 import { compareText } from "../../../../common/core/lists.ts";
+import { withoutRerunGroups } from "../../../../libraries/client/admin/dead-letters/rerun-group.ts";
 import { listGroups, type GroupListing } from "../../../../libraries/client/admin/groups.ts";
 import type { GroupLag, GroupPartitionLag } from "../../../../libraries/client/admin/lag.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
@@ -187,7 +188,7 @@ function unknownRows(
 }
 
 function rowsOf(
-  { group, partitions: all, description }: CountedLag,
+  { group, partitions: all, description, lacksReruns }: CountedLag,
   listed: GroupListing | undefined,
   by: By,
   at: number,
@@ -207,18 +208,17 @@ function rowsOf(
     ...waitingOf(of),
     rate: null,
   });
-  if (by === "group") {
-    return [{ ...row(partitions, null), members: description?.members.length ?? null }];
-  }
-  if (by === "topic") {
-    return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => row(of, topic));
-  }
-  return partitions.map((one) => ({
-    ...row([one], one.topic),
-    partition: one.partition,
-    committed: one.committed,
-    end: one.end,
-  }));
+  const unknown = lacksReruns && { lag: null };
+  if (by === "group")
+    return [{ ...row(partitions, null), ...unknown, members: description?.members.length ?? null }];
+  const rows =
+    by === "topic"
+      ? [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => row(of, topic))
+      : partitions.map((one) => {
+          const { topic, partition, committed, end } = one;
+          return { ...row([one], topic), partition, committed, end };
+        });
+  return unknown ? [...rows, { ...row([], null), ...unknown, members: null }] : rows;
 }
 
 /** The lag counts from the oldest waiting record, although most later ones are done. */
@@ -238,6 +238,7 @@ function readersOf(
   description: GroupLag["description"],
 ): number {
   if (description?.type === "Share") {
+    if (partitions.some(({ hasReruns }) => hasReruns)) return description.members.length;
     // Several members can read the same partition.
     const names = new Set(partitions.map(nameOfPartition));
     return description.members.filter(({ assignment }) =>
@@ -302,8 +303,9 @@ function frame(terminal: Terminal, rows: readonly LagRow[], by: By, everyMs: num
     rows.length === 0
       ? dim("No group has committed offsets yet.\n")
       : renderTable(terminal, { items: shown, columns: columnsFor(by, shown) }, false);
-  const { lag: sum } = totalLag(rows);
-  const rate = rows.reduce((all, row) => all + (row.rate ?? 0), 0);
+  const counted = withoutRerunGroups(rows, ({ group }) => group);
+  const { lag: sum } = totalLag(counted);
+  const rate = counted.reduce((all, row) => all + (row.rate ?? 0), 0);
   const hidden =
     rows.length > shown.length
       ? `, ${rows.length - shown.length} rows with less lag not shown`

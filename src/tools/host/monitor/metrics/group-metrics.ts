@@ -14,6 +14,7 @@ import {
 import { LogBounds } from "./log-bounds.ts";
 import { gauge, type Exposition } from "./exposition.ts";
 import { GroupFailures, type Commit } from "./failure-metrics.ts";
+import { ShareLags } from "./share-lag.ts";
 import type { WatchedNode } from "./watched-node.ts";
 
 const LABELS = ["consumergroup", "topic", "partition"];
@@ -35,9 +36,11 @@ export function* addGroups(out: Exposition, node: WatchedNode): Steps<void> {
   const { groups = [] } = broker.groups.listGroups(CONTEXT, { statesFilter: [], typesFilter: [] });
   const logs = new LogBounds(broker);
   const failures = new GroupFailures(out, node);
+  const shares = new ShareLags(broker, logs);
   const positions: (TopicPartition & { group: string; offset?: number })[] = [];
   for (const { groupId: group = "", groupType, protocolType } of groups) {
     yield;
+    if (groupType?.toLowerCase() === "share") shares.ask(group);
     const commits = commitsOf(broker.groups, group);
     yield* failures.addGroup(group, commits);
     const assigned =
@@ -52,7 +55,7 @@ export function* addGroups(out: Exposition, node: WatchedNode): Steps<void> {
       yield;
     }
   }
-  yield Promise.all([logs.askLeaders(), failures.readLetters()]);
+  yield Promise.all([logs.askLeaders(), failures.readLetters(), shares.answered()]);
   yield* failures.addLetters();
   for (const position of positions) {
     const { group, topic, partition, offset: committed } = position;
@@ -60,6 +63,10 @@ export function* addGroups(out: Exposition, node: WatchedNode): Steps<void> {
     if (committed !== undefined) out.add(groupFamilies.offset, committed, labels);
     const lag = partitionLag({ log: logs.of(position), committed });
     if (lag !== undefined) out.add(groupFamilies.lag, lag.records, labels);
+    yield;
+  }
+  for (const { group, topic, partition, lag } of shares.lags()) {
+    out.add(groupFamilies.lag, lag, [group, topic, partition]);
     yield;
   }
 }

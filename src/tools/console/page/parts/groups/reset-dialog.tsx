@@ -35,10 +35,11 @@ export function ResetDialog({
   const [shift, setShift] = useState(-10);
   const [own, setOwn] = useState<Readonly<Record<string, number>>>({});
   const [plan, setPlan] = useState<OffsetsPlan | undefined>(undefined);
-  const rows = detail.partitionRows.filter((row) =>
+  const resettable = detail.partitionRows.filter(({ hasReruns }) => !hasReruns);
+  const rows = resettable.filter((row) =>
     topic === "" ? !row.isDeadLetterTopic : row.topic === topic,
   );
-  const topics = [...new Set(detail.partitionRows.map((row) => row.topic))];
+  const topics = [...new Set(resettable.map((row) => row.topic))];
   const offsetOf = (row: GroupPartition): number =>
     own[format.partition(row)] ?? row.committed ?? row.startOffset ?? 0;
 
