@@ -330,7 +330,8 @@ test("a job whose loop fails at each start becomes a dead letter with its error"
       /down/,
     );
   }
-  await scene.untilDone(kafka, "thrown");
+  const { partitions } = await kafka.admin.groupLag("thrown");
+  assert.equal(partitions.find(({ hasReruns }) => !hasReruns)?.lag, 0);
   assert.deepEqual(await deadLettersOf("thrown-dead"), ["0,4,down"]);
 });
 

@@ -244,7 +244,7 @@ test("a topic that has become compacted takes requests once it is no longer comp
 test("RetryLater uses up no attempt and can pause the worker, and Unprocessable makes a letter at once", async () => {
   await queue("later");
   await send("later", 2);
-  const pause = new RetryLater("busy", { afterMs: 3_000 });
+  const pause = new RetryLater("busy", { afterMs: 3_000, pauseAll: true });
   const errors = [pause, ...numbers(3).map(() => new RetryLater()), new Error("once")];
   const timesMs: number[] = [];
   const work = ({ offset }: { offset: number }): void => {
@@ -274,8 +274,8 @@ test("a waiting job is moved, so it does not block its partition, and is no lett
   });
   await scene.pause(25_000);
   assert.ok(new Set(worker.offsets).size < 150, "the job must block its partition at first");
-  await scene.untilDone(kafka, "blocked");
-  await scene.pause(120_000);
+  await scene.pause(130_000);
+  assert.equal(await scene.lagOf(kafka, "blocked"), 1);
   await untilListed("blocked", /^0 dead, 1 queued: down$/);
   assert.equal((await kafka.admin.topicOffsets("blocked-dead"))[0]?.latest, 1, "it moves once");
   isDown = false;

@@ -154,6 +154,51 @@ test("stops during an outage make no job a letter", async () => {
   assert.deepEqual([await queue.letters(), sorted(done)], [[], numbers(5)]);
 });
 
+test("afterMs delays only its job, also across a move and a deployment", async () => {
+  await using queue = await openQueue(1);
+  const { scene, kafka } = queue;
+  const calls: number[] = [];
+  const work = ({ value }: { value: number }): void => {
+    if (calls.push(value) === 1) throw new RetryLater("busy", { afterMs: 120_000 });
+  };
+  await using first = kafka.worker(jobs, QUEUE, work);
+  await scene.until("the job has failed", () => calls.length === 1);
+  await queue.send([1]);
+  await scene.pause(50_000);
+  await first.stop();
+  await using _ = kafka.worker(jobs, QUEUE, work);
+  await scene.pause(65_000);
+  assert.deepEqual(calls, [0, 1]);
+  await scene.pause(7_000);
+  assert.deepEqual(calls, [0, 1, 0]);
+});
+
+test("a job that crashes its process makes no letters of the jobs that wait", async () => {
+  await using queue = await openQueue(41);
+  const { scene } = queue;
+  const done = new Set<number>();
+  let isDown = true;
+  const start = async (): Promise<void> => {
+    const kafka = await queue.connect();
+    let isDead = false;
+    const worker = kafka.worker(jobs, { ...QUEUE, concurrency: 50 }, async ({ value }) => {
+      if (value < 20 && isDown) throw new RetryLater("down");
+      await scene.pause(value === 20 ? 10 : 20);
+      if (isDead) return;
+      if (value !== 20) return void done.add(value);
+      isDead = true;
+      kafka.cluster.close();
+      void scene.pause(500).then(start);
+    });
+    worker.done.catch(() => undefined);
+  };
+  await start();
+  await scene.pause(60_000);
+  isDown = false;
+  await scene.pause(40_000);
+  assert.deepEqual([await queue.letters(), done.size], [[20], 40]);
+});
+
 test("a rerun that keeps failing moves only when it holds up others", async () => {
   await using queue = await openQueue(1);
   const { scene, kafka } = queue;
@@ -301,6 +346,11 @@ test("without its permissions a queue ends before its first job, and the role co
     await grant("group", group, "consumer");
   }
   assert.deepEqual(done, []);
-  await using _ = start();
+  await using worker = start();
   await scene.until("the job runs", () => done.length === 1);
+  await scene.untilDone(ada, "jobs");
+  await worker.stop();
+  await admin.admin.deleteAcls([{ resourceType: "group", resourceName: "jobs.moldau-reruns" }]);
+  await scene.pause(1_000);
+  assert.partialDeepStrictEqual(await ada.admin.groupLag("jobs"), { lag: null, lacksReruns: true });
 });

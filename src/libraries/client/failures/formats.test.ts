@@ -158,6 +158,7 @@ test("only the last block of headers describes a letter, its request and its mar
     errorName: "Declined",
     errorStack: "at charge",
     isTruncated: false,
+    dueMs: undefined,
   });
   assert.ok(canRunAgain(letter));
   const request = rerunRequestFor(STORED_LETTER);
@@ -167,4 +168,15 @@ test("only the last block of headers describes a letter, its request and its mar
   assert.deepEqual(readLetterEntry(headersOf(marker.headers)), { ...rest, kind: "discard" });
   assert.deepEqual([request.partition, String(request.value), marker.value], [1, "value", null]);
   assert.equal(readLetterEntry(headersOf([["trace", "1"]])), undefined);
+});
+
+test("the request of a moved job says when it is due", () => {
+  const stored = headersOf([
+    ["moldau.deadletter.topic", "mails"],
+    ["moldau.deadletter.attempts", "0"],
+    ["moldau.deadletter.due", "1700000120000"],
+    ["moldau.deadletter.action", "rerun"],
+  ]);
+  const request = { kind: "rerun", attempts: 0, dueMs: 1_700_000_120_000 };
+  assert.partialDeepStrictEqual(readLetterEntry(stored), request);
 });

@@ -10,11 +10,11 @@ const SEARCHED_MAX = 1_000;
 /** Options of {@link RetryLater}. */
 export interface RetryLaterOptions {
   /**
-   * How long the worker starts no call, at most an hour. With `order: "key"`, only the record's key waits. If it is not a positive
-   * number, the record waits with the delays of `retry`.
+   * How long the worker starts no call, at most an hour. With `order: "key"` or `"none"`, only the key or the job waits. If it is not a
+   * positive number, the record waits with the delays of `retry`.
    */
   readonly afterMs?: number | undefined;
-  /** With `order: "key"`, whether `afterMs` holds for all keys, as for a rate limit that they share. Default false. */
+  /** Whether `afterMs` holds for all keys or jobs of the instance, as for a rate limit that they share. Default false. */
   readonly pauseAll?: boolean | undefined;
   /** The error behind this one. */
   readonly cause?: unknown;
@@ -23,9 +23,9 @@ export interface RetryLaterOptions {
 /** Throw this for an outage or a rate limit. The record runs again, and uses up no attempt. */
 export class RetryLater extends Error {
   override readonly name: string = "RetryLater";
-  /** How long the worker, or the record's key, waits. */
+  /** How long the worker, the key or the job waits. */
   readonly afterMs: number | undefined;
-  /** Whether `afterMs` holds for all keys. */
+  /** Whether `afterMs` holds for all keys or jobs. */
   readonly pauseAll: boolean;
 
   constructor(message?: string, options: RetryLaterOptions = {}) {

@@ -25,6 +25,8 @@ export const LETTER_HEADERS = {
   errorStack: "moldau.deadletter.error.stack",
   /** `true` if the letter lacks the record's key, value and headers. */
   truncated: "moldau.deadletter.truncated",
+  /** In the request of a job that `afterMs` delays: when it may run, in milliseconds since 1970. */
+  dueMs: "moldau.deadletter.due",
   /** `rerun` in a request, and `discard` in a marker. A letter has none. */
   action: "moldau.deadletter.action",
 } as const;
@@ -51,6 +53,7 @@ export interface LetterEntry {
   readonly errorName: string | undefined;
   readonly errorStack: string | undefined;
   readonly isTruncated: boolean;
+  readonly dueMs: number | undefined;
 }
 
 export interface LetterHeader {
@@ -97,6 +100,7 @@ export function readLetterEntry(headers: Iterable<LetterHeader>): LetterEntry | 
     errorName: text(LETTER_HEADERS.errorName),
     errorStack: text(LETTER_HEADERS.errorStack),
     isTruncated: text(LETTER_HEADERS.truncated) === "true",
+    dueMs: count(LETTER_HEADERS.dueMs),
   };
 }
 

@@ -85,6 +85,8 @@ export class AcquiredChunk
 {
   readonly place: SharePartition;
   readonly seeks = 0;
+  /** Whether its record is here again because it could not be moved to the dead letter topic. */
+  isUnmovable = false;
   /** The end of the locks of records that were not taken, unless they are renewed. */
   lockedUntilMs: number;
   /** When {@link renew} is due. */
@@ -311,6 +313,11 @@ export class AcquiredChunk
   /** A held record without the changes of the program. */
   originalOf(record: ShareRecord): ConsumerRecord {
     return this.#originals?.get(record.offset) ?? record;
+  }
+
+  /** What a letter or a request copies: the job as it arrived, or the request of a rerun. */
+  sourceOf(record: ShareRecord): ConsumerRecord {
+    return this.request ?? this.originalOf(record);
   }
 
   /** Keeps a held record locked whatever the loop does. Returns the function that accepts it. */

@@ -1,72 +1,99 @@
 import { messageOf } from "../../../common/core/errors.ts";
-import type { Cluster } from "../cluster/cluster.ts";
+import { yieldToEventLoop } from "../../../common/platform/waiting.ts";
 import { clientError } from "../errors.ts";
 import { createDeadLetterTopic } from "../failures/create-dead-letter-topic.ts";
-import { DeadLetterTopic, failureFacts } from "../failures/dead-letter-topic.ts";
+import { DeadLetterTopic, failureFacts, type LetterFacts } from "../failures/dead-letter-topic.ts";
+import { readLetterEntry } from "../failures/letter-headers.ts";
 import type { AnyTopic } from "../topics/topic.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
+import type { ShareCore } from "./share-core.ts";
 import type { ShareRecord } from "./share-record.ts";
 
-interface FailedJobsContext {
-  readonly cluster: Cluster;
-  readonly options: { readonly group: string };
-  readonly closing: AbortSignal;
-}
-
-/** Writes the dead letters of a share consumer. */
+/** Writes jobs to the dead letter topic. **A job is accepted only after its entry is written**, so it is never in neither place. */
 export class FailedJobs {
-  readonly #context: FailedJobsContext;
+  readonly #core: ShareCore;
   readonly #topic: AnyTopic | { readonly name: string };
   readonly #deadLetters: DeadLetterTopic;
   readonly #writing = new Set<Promise<unknown>>();
 
-  constructor(context: FailedJobsContext, topic: string | AnyTopic) {
-    this.#context = context;
+  constructor(core: ShareCore, topic: string | AnyTopic) {
+    this.#core = core;
     this.#topic = typeof topic === "string" ? { name: topic } : topic;
-    this.#deadLetters = new DeadLetterTopic(context.cluster, this.#topic.name);
+    this.#deadLetters = new DeadLetterTopic(core.cluster, this.#topic.name);
   }
 
   /** Creates the dead letter topic. Throws if it cannot keep letters, before any job depends on it. */
-  async prepare(sources: readonly string[]): Promise<void> {
-    const { cluster, closing: signal } = this.#context;
-    await createDeadLetterTopic(cluster, this.#topic, sources, { signal });
+  async prepare(): Promise<void> {
+    const { cluster, selection, closing: signal } = this.#core;
+    await createDeadLetterTopic(cluster, this.#topic, selection.names ?? [], { signal });
     await this.#deadLetters.checkKeepsLetters({ signal }, this.#topic);
   }
 
   /** Resolves when the job has its letter, and is accepted. */
-  giveUp(chunk: AcquiredChunk, record: ShareRecord, cause: unknown): Promise<void> {
-    const writing = this.#write(chunk, record, cause);
-    const ended: Promise<unknown> = writing
-      .catch(() => undefined)
-      .then(() => this.#writing.delete(ended));
-    this.#writing.add(ended);
-    return writing;
+  giveUp(chunk: AcquiredChunk, job: ShareRecord, cause: unknown): Promise<void> {
+    return this.#track(this.#writeLetter(chunk, job, cause));
   }
 
-  /** Resolves when the dead letters are written, at the latest after the time. */
+  /**
+   * Makes the job a request for a rerun, which has new attempts and deliveries. It keeps the facts of an earlier request unless `news`
+   * has others. Never rejects: a job that cannot be moved is taken again, and that costs no delivery.
+   */
+  move(chunk: AcquiredChunk, job: ShareRecord, news: LetterFacts): Promise<void> {
+    const { cluster, options, buffer } = this.#core;
+    const source = chunk.sourceOf(job);
+    const former = chunk.request && readLetterEntry(source.headers);
+    const { attempts, error, errorName, dueMs } = former ?? { attempts: 0 };
+    const facts = { group: options.group, attempts, error, errorName, dueMs, ...news };
+    const fields = this.#fieldsOf(job);
+    const moving = this.#deadLetters.sendRequest(source, facts).then(
+      () => {
+        cluster.logger.info("a job was moved to the dead letter topic as a rerun", fields);
+        return job.accept().catch(() => undefined);
+      },
+      (thrown: unknown) => {
+        if (job.isAcknowledged) return;
+        const message = "a job cannot be moved to the dead letter topic, so it runs here again";
+        cluster.logger.warn(message, { ...fields, reason: messageOf(thrown) });
+        buffer.putBack(chunk, job, { isUnmovable: true });
+        this.#core.wakeLoop();
+      },
+    );
+    return this.#track(moving);
+  }
+
+  /** Resolves when the entries are written, at the latest after the time. */
   async written(timeoutMs: number): Promise<void> {
-    if (this.#writing.size === 0) return;
-    const deadline = this.#context.cluster.deadline({ timeoutMs });
-    await deadline.within(Promise.all(this.#writing)).catch(() => undefined);
+    const { cluster } = this.#core;
+    const deadline = cluster.deadline({ timeoutMs });
+    // A job whose wait has just been cancelled is moved a few promises later.
+    await yieldToEventLoop(cluster.platform.clock);
+    await deadline.within(Promise.allSettled(this.#writing)).catch(() => undefined);
   }
 
-  /** Drops dead letters that are not written: their jobs were released. */
+  /** Drops the entries that are not written: their jobs were released. */
   close(): Promise<void> {
     return this.#deadLetters.close({ drainMs: 0 });
   }
 
-  /** **A job is accepted only after its dead letter is written**, and stays locked until then, so it is never in neither place. */
-  async #write(chunk: AcquiredChunk, record: ShareRecord, cause: unknown): Promise<void> {
-    const { cluster, options, closing } = this.#context;
-    const { topic, partition, offset, attempt } = record;
-    const fields = { topic, partition, offset, attempt, deadLetter: this.#topic.name };
-    const facts = failureFacts(options.group, attempt, cause);
-    const source = chunk.request ?? chunk.originalOf(record);
-    const accept = chunk.keep(record);
+  #track(writing: Promise<void>): Promise<void> {
+    this.#writing.add(writing);
+    return writing.finally(() => this.#writing.delete(writing));
+  }
+
+  #fieldsOf({ topic, partition, offset }: ShareRecord) {
+    const { group, deadLetter } = this.#core.options;
+    return { group, topic, partition, offset, deadLetter };
+  }
+
+  async #writeLetter(chunk: AcquiredChunk, job: ShareRecord, cause: unknown): Promise<void> {
+    const { cluster, options, closing } = this.#core;
+    const fields = { ...this.#fieldsOf(job), attempt: job.attempt };
+    const facts = failureFacts(options.group, job.attempt, cause);
+    const accept = chunk.keep(job);
     let refusal: unknown = clientError("CLOSED", "the consumer is closed");
-    const isWritten = await this.#deadLetters.sendPatiently(source, facts, {
+    const isWritten = await this.#deadLetters.sendPatiently(chunk.sourceOf(job), facts, {
       signal: closing,
-      isWanted: () => record.lockRemainingMs > 0,
+      isWanted: () => job.lockRemainingMs > 0,
       onRefused: (thrown) => {
         refusal = thrown;
         const message = "a dead letter cannot be written; its job stays locked";

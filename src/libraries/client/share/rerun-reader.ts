@@ -54,7 +54,7 @@ export class RerunReader extends ShareCore {
   /** Skipping does not wait for the loop, because a request may follow a long backlog of letters. */
   override get room(): number {
     const consumer = this.#consumer;
-    if (this.isFailing || consumer.isEnding) return 0;
+    if (this.isFailing || consumer.isEnding || consumer.isFull?.(true) === true) return 0;
     return Math.max(consumer.roomFor(true), Math.min(2 * this.#skipped, SKIPPED_MAX));
   }
 

@@ -51,9 +51,10 @@ export class ShareBuffer {
   }
 
   /** Makes a record that was taken the next one to take, which costs no delivery. A member that is closing has released it. */
-  putBack(from: AcquiredChunk, record: ShareRecord): void {
+  putBack(from: AcquiredChunk, record: ShareRecord, { isUnmovable = false } = {}): void {
     if (record.isAcknowledged) return;
     const chunk = from.again(record);
+    chunk.isUnmovable = isUnmovable;
     this.#lock(chunk);
     this.#row.unshift(chunk);
   }

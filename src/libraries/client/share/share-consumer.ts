@@ -253,7 +253,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     const core = this.#core;
     await this.#leaving;
     this.#registration.resume();
-    await core.failedJobs?.prepare(core.selection.names ?? []);
+    await core.failedJobs?.prepare();
     await core.join();
     void this.#reruns?.start();
   }

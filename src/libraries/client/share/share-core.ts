@@ -91,7 +91,7 @@ export class ShareCore
   onMembershipFailed: (() => void) | undefined;
   /** Called when a loop takes a record, or begins to wait for one. */
   onPolled: (() => void) | undefined;
-  /** Whether the loop holds too many reruns, or too many other jobs, to acquire more of them. */
+  /** Whether the loop can hold no more reruns, or no more other jobs, for now. */
   isFull: ((ofReruns: boolean) => boolean) | undefined;
   readonly #fetcher: ShareFetcher;
   readonly #tracker: TopicTracker;
@@ -205,7 +205,11 @@ export class ShareCore
   }
 
   get #hasAcquired(): boolean {
-    return !this.isHeldUp && (this.buffer.hasUntaken || this.#fetcher.isAcquiring);
+    return !this.isHeldUp && (this.buffer.hasUntaken || this.acquiring.length > 0);
+  }
+
+  get acquiring(): Promise<void>[] {
+    return this.#fetcher.acquiring;
   }
 
   #finished(): void {

@@ -135,9 +135,9 @@ export class ShareFetcher {
     this.#brokers.clear();
   }
 
-  /** Whether a request for records is in flight. */
-  get isAcquiring(): boolean {
-    return [...this.#brokers.values()].some((broker) => broker.isAcquiring);
+  /** The requests for records that are in flight. */
+  get acquiring(): Promise<void>[] {
+    return [...this.#brokers.values()].filter((one) => one.isAcquiring).map((one) => one.working!);
   }
 
   /** Continues after {@link close}. */

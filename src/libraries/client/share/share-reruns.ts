@@ -39,6 +39,10 @@ export class ShareReruns {
     };
   }
 
+  get acquiring(): Promise<void>[] {
+    return this.#reader?.acquiring ?? [];
+  }
+
   /** Resolves when the first attempt to join has ended in any way. */
   start(): Promise<void> {
     if (this.#running !== undefined || this.#isDenied || this.#consumer.isEnding)

@@ -188,7 +188,7 @@ export class Worker implements AsyncDisposable {
       ...settings,
       cluster: this.#cluster,
       isBatched: settings.batches !== undefined,
-      pausesAll: settings.order !== "key",
+      pausesAll: settings.order === "partition",
       retries: this.#retries,
       around: this.#extension?.around ?? this.#reading.around,
       onError: (thrown: unknown) => this.#failIfLasting(thrown),

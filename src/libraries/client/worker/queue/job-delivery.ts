@@ -1,40 +1,41 @@
 import type { Timer } from "../../../../common/platform/clock.ts";
 import type { FailureNote } from "../../failures/commit-note.ts";
+import { retryLaterIn, RetryLater } from "../../failures/handler-errors.ts";
+import { readLetterEntry } from "../../failures/letter-headers.ts";
 import { batchOf, ConsumerRecord, placeOf } from "../../reading/consumer-record.ts";
 import { copyRecord } from "../../reading/record-copy.ts";
 import { AcknowledgeType } from "../../share/acknowledgements.ts";
 import type { AcquiredChunk } from "../../share/acquired-chunk.ts";
+import type { FailedJobs } from "../../share/failed-jobs.ts";
 import type { ShareCore } from "../../share/share-core.ts";
 import type { ShareDecoding } from "../../share/share-decoding.ts";
 import type { ShareRecord } from "../../share/share-record.ts";
 import type { Delivery } from "../engine/source.ts";
 import { JobFailures, type OutageGuard } from "./job-failures.ts";
-import { wasLetter, type JobMover } from "./job-mover.ts";
 import type { WaitingJobs } from "./waiting-jobs.ts";
 
 /** A broker delivers only 2,000 offsets beyond an unfinished job, so a job that has been failing for this long is moved. */
 const MOVE_AFTER_MS = 30_000;
 /** A job that has been delivered this often may have killed its process twice. */
 const ALONE_FROM_DELIVERY = 3;
+/** The cause of a job that was moved without having run. It may be the one that kills the process, so it still runs alone. */
+export const SUSPECT = {
+  errorName: "CrashSuspect",
+  error: "it was delivered together with a job that may crash its process",
+};
 
 /** What the jobs of a source share. */
 export interface JobContext {
   readonly core: ShareCore;
   readonly decoding: ShareDecoding;
   readonly guard: OutageGuard;
-  readonly mover: JobMover;
+  readonly failedJobs: FailedJobs;
   readonly concurrency: number;
   /** Aborted when the source ends. */
   readonly ending: AbortSignal;
   readonly waiting: WaitingJobs<JobDelivery>;
   atWork: number;
-}
-
-/** Whether the job may have killed its process, and has another delivery left. */
-export function isSuspect({ settings }: ShareCore, { deliveryCount }: ShareRecord): boolean {
-  const { deliveryLimit } = settings;
-  const first = Math.min(ALONE_FROM_DELIVERY, Math.max(2, deliveryLimit - 1));
-  return deliveryCount >= first && deliveryCount < deliveryLimit;
+  moveRedelivered(): Promise<void>;
 }
 
 /** A job, which stays locked until it is done, moved or released. The protocol has no release with a delay. */
@@ -45,6 +46,8 @@ export class JobDelivery implements Delivery {
   readonly offset: number;
   readonly failures: JobFailures;
   runsAlone: boolean;
+  /** Set if the job has few deliveries left. It resolves when the broker knows how this delivery has ended. */
+  readonly settled: PromiseWithResolvers<unknown> | undefined;
   readonly #context: JobContext;
   readonly #chunk: AcquiredChunk;
   readonly #job: ShareRecord;
@@ -52,17 +55,27 @@ export class JobDelivery implements Delivery {
   #wasCalled = false;
   #beganMs = 0;
   #failedMs = Infinity;
+  /** The end of its `afterMs`, which holds across a move. */
+  #dueMs: number | undefined;
   #wait: { readonly over: AbortController; readonly timer: Timer; forget(): void } | undefined;
 
   constructor(context: JobContext, chunk: AcquiredChunk, job: ShareRecord) {
     const { core, decoding, guard } = context;
-    const record = chunk.request ?? chunk.originalOf(job);
+    const { deliveryLimit } = core.settings;
+    const record = chunk.sourceOf(job);
+    const request = chunk.request && readLetterEntry(record.headers);
+    const isSuspect =
+      job.deliveryCount >= Math.min(ALONE_FROM_DELIVERY, Math.max(2, deliveryLimit - 1)) ||
+      request?.errorName === SUSPECT.errorName;
     const verdict = core.verdictOn(job);
     this.records = [record];
     this.partition = record;
     this.offset = record.offset;
-    this.failures = new JobFailures(guard, wasLetter(chunk.request));
-    this.runsAlone = isSuspect(core, job);
+    // The request of a moved job has no attempts, unlike one that an operator has made from a letter.
+    this.failures = new JobFailures(guard, request !== undefined && request.attempts !== 0);
+    this.runsAlone = isSuspect && verdict === undefined;
+    this.settled = isSuspect ? Promise.withResolvers() : undefined;
+    this.#dueMs = request?.dueMs;
     this.#context = context;
     this.#chunk = chunk;
     this.#job = job;
@@ -104,10 +117,18 @@ export class JobDelivery implements Delivery {
   }
 
   handOut(): ConsumerRecord[] | Promise<ConsumerRecord[]> {
-    const isFresh = !this.#wasCalled && this.#error === undefined;
-    this.#wasCalled = true;
+    const { runsAlone } = this;
     this.runsAlone = false;
-    if (isFresh) return [this.#forCall(this.#job)];
+    if (this.#dueMs !== undefined && this.#wait === undefined) {
+      const afterMs = this.#dueMs - this.#context.core.cluster.platform.clock.nowMs();
+      const { error } = readLetterEntry(this.partition.headers)!;
+      if (afterMs > 0) throw new RetryLater(error, { afterMs });
+    }
+    const isFirst = !this.#wasCalled;
+    this.#wasCalled = true;
+    // The job has all slots by now, so no crash comes between the write and the acceptance of a move, which would double a job.
+    if (runsAlone) return this.#context.moveRedelivered().then(() => this.handOut());
+    if (isFirst && this.#error === undefined) return [this.#forCall(this.#job)];
     const original = this.#chunk.originalOf(this.#job);
     const decoding = this.#context.decoding.decodeCopies(this.#chunk, [original]);
     return decoding.then((copies) => copies.map((copy) => this.#forCall(copy)));
@@ -124,19 +145,28 @@ export class JobDelivery implements Delivery {
     return record;
   }
 
-  running(_ageMs: number, isOverdue: boolean): void {
-    if (isOverdue) this.#context.waiting.of(this.#job.isRerun).add(this);
-  }
-
+  /** **Crashes make no waiting job a letter.** Each costs it a delivery, so a job that has lost one is moved, and a suspect at once. */
   failed(): void {
     if (this.#wait !== undefined) return;
-    this.#context.waiting.of(this.#job.isRerun).add(this);
+    const { isRerun } = this.#job;
+    const isUrgent = this.settled !== undefined && !this.#error && !this.#chunk.isUnmovable;
+    this.#context.waiting.of(isRerun).add(this);
     this.#failedMs = this.#chunk.nowMs();
-    const timer = this.#chunk.setTimer(MOVE_AFTER_MS, () => {
-      if (!this.#job.isRerun) this.#move();
+    const timer = this.#chunk.setTimer(isUrgent ? 0 : MOVE_AFTER_MS, () => {
+      if (isUrgent || !isRerun) this.#move();
+      else this.moveIfRedelivered();
     });
     const forget = this.#chunk.onEnded(() => this.cancelWait());
     this.#wait = { over: new AbortController(), timer, forget };
+  }
+
+  threw(thrown: unknown): void {
+    const afterMs = retryLaterIn(thrown)?.afterMs;
+    this.#dueMs = afterMs && Math.ceil(this.#context.core.cluster.platform.clock.nowMs() + afterMs);
+  }
+
+  moveIfRedelivered(): void {
+    if (this.#job.deliveryCount > 1) this.#move();
   }
 
   moveIfFailingFor(durationMs: number): void {
@@ -155,7 +185,6 @@ export class JobDelivery implements Delivery {
   done(_count: number, outcome: "success" | "letter"): void {
     const { core, concurrency } = this.#context;
     this.records = [];
-    this.#job.settle(AcknowledgeType.ACCEPT);
     if (outcome === "letter") return;
     this.failures.succeeded();
     core.pace.finished((this.#chunk.nowMs() - this.#beganMs) / concurrency);
@@ -166,15 +195,27 @@ export class JobDelivery implements Delivery {
   }
 
   end(): undefined {
-    const { core, mover, waiting, ending } = this.#context;
+    const { core, waiting } = this.#context;
     this.#wait?.timer.cancel();
     this.#wait?.forget();
     if (waiting.of(this.#job.isRerun).delete(this)) core.wakeLoop();
-    if (this.records.length === 0) return;
+    const telling = this.#tellBroker();
+    this.settled?.resolve(telling);
+  }
+
+  #tellBroker(): Promise<void> | void {
+    const { failedJobs, ending } = this.#context;
+    const [chunk, job, failure] = [this.#chunk, this.#job, this.failure];
+    if (this.records.length === 0)
+      return this.settled
+        ? job.accept().catch(() => undefined)
+        : job.settle(AcknowledgeType.ACCEPT);
     // This member may have acquired the job again, and an acknowledgement would apply to that delivery.
-    if (this.isLost()) this.#chunk.forget(this.#job.offset);
-    // A release costs a delivery, so a few deployments during an outage would make a failed job a letter.
-    else if (ending.aborted && this.#wait === undefined) this.#job.settle(AcknowledgeType.RELEASE);
-    else void mover.move(this.#chunk, this.#job, this.failure ?? {});
+    if (this.isLost()) return chunk.forget(job.offset);
+    // A release costs a delivery, so a few deployments would make a job a letter.
+    if (ending.aborted && this.#wait === undefined && job.deliveryCount === 1)
+      return job.settle(AcknowledgeType.RELEASE);
+    const news = failure && { error: failure.message, errorName: failure.name, dueMs: this.#dueMs };
+    return failedJobs.move(chunk, job, news ?? {});
   }
 }

@@ -3,25 +3,35 @@ import type { RecordLoop } from "../../reading/reading-core.ts";
 import { RecordTaker } from "../../reading/record-taker.ts";
 import type { AcquiredChunk } from "../../share/acquired-chunk.ts";
 import type { ShareRecord } from "../../share/share-record.ts";
+import type { ShareReruns } from "../../share/share-reruns.ts";
 import type { Source } from "../engine/source.ts";
-import { isSuspect, JobDelivery, type JobContext } from "./job-delivery.ts";
+import { JobDelivery, SUSPECT, type JobContext } from "./job-delivery.ts";
 import { WaitingJobs } from "./waiting-jobs.ts";
+
+/** How long other jobs wait for the brokers before and after the call of a job that may crash the process. */
+const SETTLE_MS = 5_000;
 
 /** The jobs of a share group, for the engine. Each job is a lane. */
 export class JobSource implements Source, RecordLoop<AcquiredChunk> {
   readonly waiting = new WaitingJobs<JobDelivery>();
   readonly #context: JobContext;
   readonly #taker: RecordTaker<AcquiredChunk, ShareRecord>;
+  readonly #reruns: ShareReruns;
   readonly #ending = new AbortController();
   /** The number of first deliveries since the last job that came again. */
   #freshInRow = 0;
+  /** The end of the last job that was taken, if it has few deliveries left. */
+  #suspect: Promise<unknown> | undefined;
 
   constructor(
-    parts: Omit<JobContext, "ending" | "waiting" | "atWork">,
+    parts: Omit<JobContext, "ending" | "waiting" | "atWork" | "moveRedelivered">,
+    reruns: ShareReruns,
     start: () => Promise<void>,
   ) {
-    this.#context = { ...parts, ending: this.#ending.signal, waiting: this.waiting, atWork: 0 };
-    parts.core.isFull = (ofReruns) => this.waiting.isFull(ofReruns);
+    this.#reruns = reruns;
+    const own = { ending: this.#ending.signal, waiting: this.waiting, atWork: 0 };
+    this.#context = { ...parts, ...own, moveRedelivered: () => this.#moveRedelivered() };
+    parts.core.isFull = (ofReruns) => this.#suspect !== undefined || this.waiting.isFull(ofReruns);
     this.#taker = new RecordTaker({ ...parts, start, finish: () => Promise.resolve() });
   }
 
@@ -35,38 +45,45 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
 
   take(): ReturnType<Source["take"]> {
     if (this.#ending.signal.aborted) return undefined;
+    // If the next job crashed the process, the suspect would lose a delivery. After its last one, it would not even have a letter.
+    if (this.#suspect !== undefined) {
+      return this.#waitFor([this.#suspect]).then(() => {
+        this.#suspect = undefined;
+        return this.take();
+      });
+    }
     const job = this.#taker.takeNow();
     if (job !== undefined) return this.#deliver(job);
     return this.#taker.take().then((later) => later && this.#deliver(later));
   }
 
-  #deliver(job: ShareRecord): JobDelivery | Promise<JobDelivery> {
-    const { buffer } = this.#context.core;
+  #deliver(job: ShareRecord): JobDelivery {
     this.#taker.acknowledge(this);
-    this.#freshInRow = job.deliveryCount === 1 ? this.#freshInRow + 1 : 0;
-    const delivery = new JobDelivery(this.#context, buffer.takenFrom!, job);
-    if (!delivery.runsAlone || !buffer.hasUntaken) return delivery;
-    const moves = this.#moveSuspects();
-    return this.#context.core.cluster
-      .deadline({ timeoutMs: Infinity, signal: this.#ending.signal })
-      .within(Promise.all(moves))
-      .catch(() => undefined)
-      .then(() => delivery);
+    const delivery = new JobDelivery(this.#context, this.#context.core.buffer.takenFrom!, job);
+    this.#suspect = delivery.settled?.promise;
+    this.#freshInRow = job.deliveryCount === 1 && !delivery.runsAlone ? this.#freshInRow + 1 : 0;
+    return delivery;
   }
 
-  /** **A job that kills its process takes no other job with it.** Each crash would cost a delivery of those that were acquired with it. */
-  #moveSuspects(): Promise<unknown>[] {
-    const { core, mover } = this.#context;
+  /** **A job that kills its process takes no other job with it.** Each crash costs a delivery of all jobs that the member has acquired. */
+  async #moveRedelivered(): Promise<void> {
+    const { core, failedJobs } = this.#context;
     const { buffer } = core;
-    const cause = { message: "it was delivered together with a job that may crash its process" };
-    const moves: Promise<unknown>[] = [];
+    await this.#waitFor([...core.acquiring, ...this.#reruns.acquiring]);
+    for (const job of this.waiting.all) job.moveIfRedelivered();
     const others: [AcquiredChunk, ShareRecord][] = [];
     for (let job = buffer.take(); job !== undefined; job = buffer.take()) {
-      if (isSuspect(core, job)) moves.push(mover.move(buffer.takenFrom!, job, cause));
+      if (job.deliveryCount > 1) void failedJobs.move(buffer.takenFrom!, job, SUSPECT);
       else others.unshift([buffer.takenFrom!, job]);
     }
     for (const [chunk, job] of others) buffer.putBack(chunk, job);
-    return moves;
+    await failedJobs.written(SETTLE_MS);
+  }
+
+  #waitFor(steps: readonly Promise<unknown>[]): Promise<unknown> {
+    const { core, ending: signal } = this.#context;
+    const deadline = core.cluster.deadline({ timeoutMs: SETTLE_MS, signal });
+    return deadline.within(Promise.all(steps)).catch(() => undefined);
   }
 
   keepAlive(): void {

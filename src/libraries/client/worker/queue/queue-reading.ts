@@ -1,5 +1,4 @@
-import { rerunGroupOf } from "../../admin/dead-letters/rerun-group.ts";
-import { groupLagOf, type GroupPartitionLag } from "../../admin/lag.ts";
+import { groupLagOf } from "../../admin/lag.ts";
 import { only } from "../../admin/outcome.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { listOffsets, OffsetSpec } from "../../consumer/positions/list-offsets.ts";
@@ -7,6 +6,7 @@ import { isKafkaError, kafkaError } from "../../errors.ts";
 import { DeadLetterTopic } from "../../failures/dead-letter-topic.ts";
 import type { LetterListener } from "../../failures/record-retries.ts";
 import type { TopicSelection, TopicsToRead } from "../../reading/topic-selection.ts";
+import { FailedJobs } from "../../share/failed-jobs.ts";
 import { ShareCore } from "../../share/share-core.ts";
 import { ShareDecoding } from "../../share/share-decoding.ts";
 import type { ShareOptions } from "../../share/share-options.ts";
@@ -18,11 +18,12 @@ import { registerWorker } from "../running-workers.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import type { WorkerStatus } from "../worker-status.ts";
 import { OutageGuard } from "./job-failures.ts";
-import { JobMover } from "./job-mover.ts";
 import { JobSource } from "./job-source.ts";
 
 /** If the brokers take longer to tell the lag, it is unknown. */
 const LAG_MS = 5_000;
+/** How long a stop waits for the jobs that are being moved. After that such a job may run twice. */
+const MOVE_MS = 2_000;
 
 export interface QueueParts {
   /** The options of the share group's member. */
@@ -42,7 +43,7 @@ export class QueueReading implements Reading {
   readonly #undecodable: DeadLetterTopic | undefined;
   readonly #decoding: ShareDecoding;
   readonly #guard: OutageGuard;
-  readonly #mover: JobMover;
+  readonly #failedJobs: FailedJobs;
   readonly #codecs: CodecWatch;
   #source: JobSource | undefined;
 
@@ -57,7 +58,7 @@ export class QueueReading implements Reading {
     this.#undecodable = DeadLetterTopic.forDecodeErrors(cluster, onDecodeError);
     this.#decoding = new ShareDecoding(core, this.#undecodable, parts.onLetter);
     this.#guard = new OutageGuard(settings.retryPolicy);
-    this.#mover = new JobMover(core, deadLetter!);
+    this.#failedJobs = new FailedJobs(core, deadLetter!);
     this.#codecs = new CodecWatch(core, settings.timeoutMs);
   }
 
@@ -78,10 +79,10 @@ export class QueueReading implements Reading {
       core: this.#core,
       decoding: this.#decoding,
       guard: this.#guard,
-      mover: this.#mover,
+      failedJobs: this.#failedJobs,
       concurrency: this.#concurrency,
     };
-    const source = new JobSource(parts, () => this.#join());
+    const source = new JobSource(parts, this.#reruns, () => this.#join());
     this.#source = source;
     await source.open();
     return source;
@@ -129,15 +130,10 @@ export class QueueReading implements Reading {
   async #readLag(): Promise<number | undefined> {
     const { cluster, options, closing: signal } = this.#core;
     const call = { timeoutMs: LAG_MS, signal, withMembers: false };
-    const partitionsOf = async (group: string): Promise<readonly GroupPartitionLag[]> =>
-      only(await groupLagOf(cluster, [{ group, type: "Share" }], call)).partitions;
-    // In this order, a job that is being moved is not missed.
-    const jobs = await partitionsOf(options.group);
-    const reruns = await partitionsOf(rerunGroupOf(options.group));
-    const own = jobs.filter(({ topic }) => this.selection.includes(topic, false));
-    const all = [...own, ...reruns.filter(({ topic }) => topic === options.deadLetter)];
-    if (own.length === 0 || all.some(({ lag }) => lag === null)) return undefined;
-    return all.reduce((sum, { lag }) => sum + lag!, 0);
+    const selector = { group: options.group, type: "Share" } as const;
+    const { lag, partitions } = only(await groupLagOf(cluster, [selector], call));
+    // The group has no partitions until its first member has got some.
+    return partitions.some(({ hasReruns }) => !hasReruns) ? (lag ?? undefined) : undefined;
   }
 
   stop(): void {
@@ -147,11 +143,11 @@ export class QueueReading implements Reading {
 
   async close(): Promise<void> {
     const core = this.#core;
-    await this.#mover.drained();
+    await this.#failedJobs.written(MOVE_MS);
     const deadline = core.cluster.deadline();
     const leaving = core.membership?.leave(deadline);
     await Promise.all([core.close(deadline), leaving, this.#reruns.stop(deadline)]);
-    await Promise.all([this.#mover.close(), this.#undecodable?.close({ drainMs: 0 })]);
+    await Promise.all([this.#failedJobs.close(), this.#undecodable?.close({ drainMs: 0 })]);
     core.cluster.metrics.remove(core.metrics);
   }
 }

@@ -14,7 +14,7 @@ const BEHIND_MAX = 1_000;
 /** On average, an instance moves at most one rerun in this time, because the topic keeps each copy. */
 const MOVE_EVERY_MS = 1_000;
 
-/** The jobs that have failed or are overdue. **Reruns have a limit of their own, so they never stop new jobs.** */
+/** The jobs that have failed. **Reruns have a limit of their own, so they never stop new jobs.** */
 export class WaitingJobs<Job extends WaitingJob> {
   readonly jobs = new Set<Job>();
   readonly reruns = new Set<Job>();
