@@ -53,14 +53,14 @@ test("consecutive offsets with the same type are one batch", () => {
   assert.equal(queue.isEmpty, true);
 });
 
-test("consecutive offsets with several types are one batch, long runs are separate batches", () => {
+test("each run of one type is a batch, however long it is", () => {
   const queue = new Acknowledgements();
   queue.add(zero, acknowledgement(0, ACCEPT));
   queue.add(zero, acknowledgement(1, RELEASE, 2));
   queue.add(zero, acknowledgement(3, REJECT));
   queue.add(zero, acknowledgement(4, GAP, 1_000_000));
   queue.add(zero, acknowledgement(1_000_001, ACCEPT));
-  assert.deepEqual(requestsOf(queue), ["p0 0-3:1223 4-1000000:0 1000001-1000001:1"]);
+  assert.deepEqual(requestsOf(queue), ["p0 0-0:1 1-2:2 3-3:3 4-1000000:0 1000001-1000001:1"]);
 });
 
 test("batches are in offset order, in whatever order records were acknowledged", () => {
@@ -91,7 +91,7 @@ test("a record delivered twice to the member is acknowledged once in a request",
   queue.add(zero, acknowledgement(3, RELEASE));
   queue.add(zero, acknowledgement(4, ACCEPT));
   queue.add(zero, acknowledgement(3, ACCEPT, 3, onAnswer));
-  assert.deepEqual(requestsOf(queue), ["p0 3-4:21", "p0 3-3:1"]);
+  assert.deepEqual(requestsOf(queue), ["p0 3-3:2 4-4:1", "p0 3-3:1"]);
 });
 
 test("parts of a refused batch are sent one by one, before newer ones", () => {

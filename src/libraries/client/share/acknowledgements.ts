@@ -34,15 +34,12 @@ export interface PartitionAcknowledgements {
 export interface AcknowledgementBatch {
   readonly firstOffset: number;
   readonly lastOffset: number;
-  /** One type for all records, or one for each. */
+  /** One type for all records. */
   readonly acknowledgeTypes: AcknowledgeType[];
 }
 
-/** Longer runs of one type become a batch of their own. Shorter ones share a batch with a type for each record. */
-const LISTED_RUN_MAX = 16;
-
-/** An acknowledgement that is extended by neighbours of the same type. */
-type Growing = { -readonly [Field in keyof Acknowledgement]: Acknowledgement[Field] };
+/** A range of offsets that its neighbours extend. */
+type Growing<T = Acknowledgement> = { -readonly [Field in keyof T]: T[Field] };
 
 interface Queued {
   readonly partition: SharePartition;
@@ -55,7 +52,6 @@ interface Queued {
 export class Acknowledgements {
   readonly #queued = new Map<string, Queued>();
   #isUrgent = false;
-  #hasRenewals = false;
 
   get isEmpty(): boolean {
     return this.#queued.size === 0;
@@ -68,7 +64,9 @@ export class Acknowledgements {
 
   /** Whether there are renewals, which a ShareFetch for records cannot have. */
   get hasRenewals(): boolean {
-    return this.#hasRenewals;
+    return [...this.#queued.values()].some(({ parts, fresh }) =>
+      [fresh, ...parts].some((part) => part.some(isRenewal)),
+    );
   }
 
   /** Keys of partitions with acknowledgements. */
@@ -79,7 +77,6 @@ export class Acknowledgements {
   add(partition: SharePartition, acknowledgement: Acknowledgement): void {
     const { fresh } = this.#of(partition);
     if (acknowledgement.answered !== undefined) this.#isUrgent = true;
-    if (acknowledgement.type === AcknowledgeType.RENEW) this.#hasRenewals = true;
     const last = fresh.at(-1);
     if (last === undefined || !continues(last, acknowledgement)) {
       fresh.push({ ...acknowledgement });
@@ -93,14 +90,12 @@ export class Acknowledgements {
   addPart({ partition, acknowledgements }: PartitionAcknowledgements): void {
     this.#of(partition).parts.push(acknowledgements);
     this.#isUrgent = true;
-    if (acknowledgements.some(isRenewal)) this.#hasRenewals = true;
   }
 
   /** Takes the acknowledgements for the next request, for each partition those that can be sent together. */
   take(): PartitionAcknowledgements[] {
     const taken: PartitionAcknowledgements[] = [];
     this.#isUrgent = false;
-    this.#hasRenewals = false;
     for (const [key, queued] of this.#queued) {
       const { partition, parts, fresh } = queued;
       let acknowledgements = parts.shift();
@@ -110,11 +105,7 @@ export class Acknowledgements {
       }
       taken.push({ partition, acknowledgements });
       if (parts.length === 0 && queued.fresh.length === 0) this.#queued.delete(key);
-      else {
-        this.#isUrgent = true;
-        this.#hasRenewals ||= parts.some((left) => left.some(isRenewal));
-        this.#hasRenewals ||= queued.fresh.some(isRenewal);
-      }
+      else this.#isUrgent = true;
     }
     return taken;
   }
@@ -160,52 +151,16 @@ function inOrder(
   });
 }
 
-/** Encodes acknowledgements, which are in order of offsets. */
+/** Encodes acknowledgements, which are in order of offsets. Neighbours of the same type share a batch. */
 export function batchesOf(acknowledgements: readonly Acknowledgement[]): AcknowledgementBatch[] {
-  const batches: GrowingBatch[] = [];
-  for (const run of runsOf(acknowledgements)) {
+  const batches: Growing<AcknowledgementBatch>[] = [];
+  for (const { firstOffset, lastOffset, type } of acknowledgements) {
     const last = batches.at(-1);
-    const isListed =
-      last !== undefined &&
-      last.lastOffset + 1 === run.firstOffset &&
-      lengthOf(run) <= LISTED_RUN_MAX &&
-      (last.acknowledgeTypes.length > 1 || lengthOf(last) <= LISTED_RUN_MAX);
-    if (!isListed) {
-      const { firstOffset, lastOffset, type } = run;
-      batches.push({ firstOffset, lastOffset, acknowledgeTypes: [type] });
-      continue;
-    }
-    const types = last.acknowledgeTypes;
-    const [first = AcknowledgeType.GAP] = types;
-    while (types.length < lengthOf(last)) types.push(first);
-    last.lastOffset = run.lastOffset;
-    while (types.length < lengthOf(last)) types.push(run.type);
+    if (last?.acknowledgeTypes[0] === type && last.lastOffset + 1 === firstOffset)
+      last.lastOffset = lastOffset;
+    else batches.push({ firstOffset, lastOffset, acknowledgeTypes: [type] });
   }
   return batches;
-}
-
-type GrowingBatch = {
-  -readonly [Field in keyof AcknowledgementBatch]: AcknowledgementBatch[Field];
-};
-
-/** Combines neighbours of the same type. */
-function runsOf(acknowledgements: readonly Acknowledgement[]): Growing[] {
-  const runs: Growing[] = [];
-  for (const acknowledgement of acknowledgements) {
-    const last = runs.at(-1);
-    const { type, firstOffset, lastOffset } = acknowledgement;
-    if (last !== undefined && last.type === type && last.lastOffset + 1 === firstOffset) {
-      last.lastOffset = lastOffset;
-    } else runs.push({ ...acknowledgement });
-  }
-  return runs;
-}
-
-function lengthOf({
-  firstOffset,
-  lastOffset,
-}: Pick<Acknowledgement, "firstOffset" | "lastOffset">) {
-  return lastOffset - firstOffset + 1;
 }
 
 /**

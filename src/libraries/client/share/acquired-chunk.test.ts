@@ -15,16 +15,17 @@ const types = ["gap", "accept", "release", "reject", "renew"] as const;
 /** A session that records acknowledgements. */
 class Scene implements Acquirer {
   ended: KafkaError | undefined;
-  readonly signal = new AbortController().signal;
+  readonly #lost = new AbortController();
+  readonly signal = this.#lost.signal;
+  readonly clock = this;
   clockMs = 0;
   readonly acknowledgements: Acknowledgement[] = [];
 
-  nowMs(): number {
+  monotonicMs(): number {
     return this.clockMs;
   }
 
   readonly #timers = new Set<{ readonly atMs: number; readonly fire: () => void }>();
-  readonly #listeners = new Set<() => void>();
 
   setTimer(delayMs: number, fire: () => void): { cancel(): void } {
     const timer = { atMs: this.clockMs + delayMs, fire };
@@ -43,14 +44,9 @@ class Scene implements Acquirer {
     return this.#timers.size;
   }
 
-  onEnded(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  }
-
   end(): void {
     this.ended = new KafkaError("gone", { code: "SHARE_SESSION_NOT_FOUND" });
-    for (const listener of this.#listeners) listener();
+    this.#lost.abort();
   }
 
   lockedUntilMs(): number {

@@ -1,5 +1,4 @@
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
-import type { Timer } from "../../../common/platform/clock.ts";
 import {
   ConsumerRecord,
   setOrigin,
@@ -28,11 +27,8 @@ export interface AcquiredRange {
 export interface Acquirer extends LeaseSession {
   /** Why the session has ended. */
   readonly ended: KafkaError | undefined;
-  /** Aborted when it ends. */
-  readonly signal: AbortSignal;
   /** The end of a lock that starts now, by the monotonic clock. */
   lockedUntilMs(): number;
-  nowMs(): number;
   /** Queues an acknowledgement for the broker. */
   add(partition: SharePartition, acknowledgement: Acknowledgement): void;
 }
@@ -65,16 +61,6 @@ export interface AcquiredOptions {
   readonly request?: ConsumerRecord;
 }
 
-/** The job that a request in the dead letter topic stands for. */
-export interface RerunJob {
-  /** The position in its source topic. */
-  readonly place: SharePartition;
-  readonly offset: number;
-  /** A batch with only this job. */
-  readonly batch: Buffer;
-  readonly jobs: JobListener;
-}
-
 /**
  * Records of one partition that this member acquired with one response. Batches may have records that it did not
  * acquire, which are skipped. Acquired offsets without a record (compaction, markers) are acknowledged as gaps.
@@ -85,6 +71,8 @@ export class AcquiredChunk
 {
   readonly place: SharePartition;
   readonly seeks = 0;
+  readonly clock: Acquirer["clock"];
+  readonly signal: AbortSignal;
   /** Whether its record is here again because it could not be moved to the dead letter topic. */
   isUnmovable = false;
   /** The end of the locks of records that were not taken, unless they are renewed. */
@@ -101,8 +89,6 @@ export class AcquiredChunk
   #originals: Map<number, ConsumerRecord> | undefined;
   /** The held records whose locks are not renewed: the body of the loop has ended, or the broker has refused. */
   #loose: Set<number> | undefined;
-  /** The held records that stay locked although the body of the loop has ended. */
-  #kept: Set<number> | undefined;
   /** Whether the broker has refused to renew the records that were not taken. */
   #isExpiring = false;
   #longestJobMs = 0;
@@ -132,8 +118,14 @@ export class AcquiredChunk
     const measure = measureChunk(bytes, firstOffset);
     super(owner, bytes, measure, { ...options, aborted: undefined });
     this.place = place;
+    this.clock = acquirer.clock;
+    this.signal = acquirer.signal;
     this.lockedUntilMs = options.lockedUntilMs;
-    this.renewAtMs = renewalTime(acquirer.nowMs(), acquirer.lockedUntilMs(), options.lockedUntilMs);
+    this.renewAtMs = renewalTime(
+      acquirer.clock.monotonicMs(),
+      acquirer.lockedUntilMs(),
+      options.lockedUntilMs,
+    );
     this.#bytes = bytes;
     this.#options = options;
     this.#acquirer = acquirer;
@@ -156,10 +148,6 @@ export class AcquiredChunk
   /** Set if the record of this chunk is a rerun. */
   get request(): ConsumerRecord | undefined {
     return this.#options.request;
-  }
-
-  get signal(): AbortSignal {
-    return this.#acquirer.signal;
   }
 
   get ended(): KafkaError | undefined {
@@ -192,15 +180,7 @@ export class AcquiredChunk
   }
 
   nowMs(): number {
-    return this.#acquirer.nowMs();
-  }
-
-  setTimer(delayMs: number, fire: () => void): Timer {
-    return this.#acquirer.setTimer(delayMs, fire);
-  }
-
-  onEnded(listener: () => void): () => void {
-    return this.#acquirer.onEnded(listener);
+    return this.clock.monotonicMs();
   }
 
   /**
@@ -301,8 +281,8 @@ export class AcquiredChunk
   }
 
   #loosen(offset: number): void {
-    if (!this.#held.has(offset) || this.#kept?.has(offset) === true) return;
-    (this.#loose ??= new Set()).add(offset);
+    // A record that is held although it is acknowledged waits for its letter.
+    if (this.#held.get(offset)?.isAcknowledged === false) (this.#loose ??= new Set()).add(offset);
   }
 
   failed(offset: number, isRejected: boolean, cause: unknown): Promise<void> | undefined {
@@ -323,7 +303,6 @@ export class AcquiredChunk
   /** Keeps a held record locked whatever the loop does. Returns the function that accepts it. */
   keep(record: ShareRecord): () => Promise<void> {
     const { offset } = record;
-    (this.#kept ??= new Set()).add(offset);
     this.#loose?.delete(offset);
     return () =>
       new Promise((resolve, reject) => {
@@ -347,8 +326,14 @@ export class AcquiredChunk
   }
 
   /** Moves the lock of a held request to a chunk with its job. Acknowledgements of the job go to the request. */
-  asRerun(request: ShareRecord, { place, offset, batch, jobs }: RerunJob): AcquiredChunk {
-    const range = { firstOffset: offset, lastOffset: offset, deliveryCount: request.deliveryCount };
+  asRerun(
+    request: ShareRecord,
+    place: SharePartition,
+    job: { readonly batch: Buffer; readonly deliveryCount: number; readonly jobs: JobListener },
+  ): AcquiredChunk {
+    const { offset } = request.origin;
+    const { batch, deliveryCount, jobs } = job;
+    const range = { firstOffset: offset, lastOffset: offset, deliveryCount };
     const acquirer = redirected(this.#acquirer, this.place, request.offset);
     this.forget(request.offset);
     return new AcquiredChunk(place, batch, [range], acquirer, {
@@ -462,9 +447,7 @@ function redirected(session: Acquirer, partition: SharePartition, offset: number
     },
     signal: session.signal,
     lockedUntilMs: () => session.lockedUntilMs(),
-    nowMs: () => session.nowMs(),
-    setTimer: (delayMs, fire) => session.setTimer(delayMs, fire),
-    onEnded: (listener) => session.onEnded(listener),
+    clock: session.clock,
     add: (_, one) => session.add(partition, { ...one, firstOffset: offset, lastOffset: offset }),
   };
 }

@@ -9,6 +9,17 @@ import type { AcquiredChunk } from "./acquired-chunk.ts";
 import type { ShareCore } from "./share-core.ts";
 import type { ShareRecord } from "./share-record.ts";
 
+/** The cause of a job that was moved without having run. It may be the one that kills the process, so it stays a suspect. */
+export const SUSPECT = {
+  errorName: "CrashSuspect",
+  error: "it was delivered together with a job that may crash its process",
+};
+
+/** From this delivery on, a job is suspected of killing its process. That is the third, unless the group's limit is lower than four. */
+export function suspectFrom({ settings }: ShareCore): number {
+  return Math.min(3, Math.max(2, settings.deliveryLimit - 1));
+}
+
 /** Writes jobs to the dead letter topic. **A job is accepted only after its entry is written**, so it is never in neither place. */
 export class FailedJobs {
   readonly #core: ShareCore;

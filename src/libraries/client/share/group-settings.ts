@@ -10,6 +10,8 @@ import type { ResolvedShareOptions, ShareStartPlace } from "./share-options.ts";
 const START = "share.auto.offset.reset";
 const ISOLATION = "share.isolation.level";
 const DELIVERY_LIMIT = "share.delivery.count.limit";
+/** A rerun gets as much time and as many deliveries as any other job. */
+const OF_RERUNS = ["share.record.lock.duration.ms", DELIVERY_LIMIT];
 /** How long a change of a setting usually needs at most to reach a broker. */
 const SPREAD_MS = 250;
 /** How long one broker may take to show the settings. */
@@ -29,19 +31,33 @@ export class GroupSettings {
   readonly #cluster: Cluster;
   readonly #group: string;
   readonly #signal: AbortSignal;
-  readonly #wanted: Readonly<Record<string, string>>;
+  readonly #start: string;
   /** Whether the program has chosen the start, which then replaces the operator's value. */
   readonly #hasFrom: boolean;
+  /** For a rerun group, the settings of its share group. No request may be skipped, so no value of an operator counts. */
+  readonly #owner: GroupSettings | undefined;
+  readonly #ofReruns: Record<string, string> = {};
   /** The brokers that have shown the settings. */
   readonly #informed = new Set<number>();
   #checkedMs: number | undefined;
 
-  constructor(cluster: Cluster, { group, from }: ResolvedShareOptions, signal: AbortSignal) {
+  constructor(
+    cluster: Cluster,
+    { group, from }: ResolvedShareOptions,
+    signal: AbortSignal,
+    owner?: GroupSettings,
+  ) {
     this.#cluster = cluster;
     this.#group = group;
     this.#signal = signal;
-    this.#wanted = { [START]: startValueOf(from ?? "earliest"), [ISOLATION]: "read_committed" };
+    this.#owner = owner;
+    this.#start = startValueOf(from ?? "earliest");
     this.#hasFrom = from !== undefined;
+  }
+
+  get #wanted(): Readonly<Record<string, string>> {
+    const copied = this.#owner && this.#owner.#ofReruns;
+    return { [START]: this.#start, [ISOLATION]: "read_committed", ...copied };
   }
 
   /** Runs before the member joins. Waits through outages. */
@@ -80,7 +96,7 @@ export class GroupSettings {
     if (nowMs - (this.#checkedMs ??= nowMs) < CHECK_EVERY_MS) return true;
     this.#checkedMs = Infinity;
     void this.#missingAt(nodeId)
-      .then((missing) => missing.includes(ISOLATION) && this.#informed.clear())
+      .then((missing) => missing.some((name) => name !== START) && this.#informed.clear())
       .catch(() => undefined)
       .then(() => (this.#checkedMs = nowMs));
     return true;
@@ -117,7 +133,7 @@ export class GroupSettings {
       ? cluster.anyConnection(deadline)
       : cluster.connectionTo(nodeId, deadline));
     const resource = { resourceType: resourceTypes.codeOf("group"), resourceName: group };
-    const configurationKeys = [START, ISOLATION, DELIVERY_LIMIT];
+    const configurationKeys = [START, ISOLATION, ...OF_RERUNS];
     const body = { resources: [{ ...resource, configurationKeys }] };
     // A short timeout of the request itself would close a connection that others share.
     const bounds = cluster.anyBrokerBounds(cluster.deadline({ signal }));
@@ -128,11 +144,15 @@ export class GroupSettings {
       answer.results[0]?.configs.map((one) => [one.name, configEntryOf(one)]),
     );
     this.deliveryLimit = Number(entries.get(DELIVERY_LIMIT)?.value ?? this.deliveryLimit);
-    const missing = [START, ISOLATION].filter((name) => {
+    for (const { name, value } of entries.values())
+      if (OF_RERUNS.includes(name) && value !== null) this.#ofReruns[name] = value;
+    const missing = Object.keys(this.#wanted).filter((name) => {
       const entry = entries.get(name);
       if (entry === undefined) throw clientError("UNSUPPORTED_API", `the broker has no ${name}`);
       if (entry.value === this.#wanted[name]) return false;
-      return entry.source === "default" || (name === START && this.#hasFrom);
+      return (
+        entry.source === "default" || this.#owner !== undefined || (name === START && this.#hasFrom)
+      );
     });
     if (missing.length === 0 && nodeId !== undefined) this.#informed.add(nodeId);
     return missing;

@@ -2,11 +2,12 @@ import { ZERO_UUID } from "../../../common/core/uuid.ts";
 import { buildBatch } from "../../../common/records/build.ts";
 import { rerunGroupOf } from "../admin/dead-letters/rerun-group.ts";
 import { ConsumerMetrics } from "../diagnostics/client-metrics.ts";
-import { splitLetterHeaders } from "../failures/letter-headers.ts";
+import { readLetterEntry, splitLetterHeaders } from "../failures/letter-headers.ts";
 import { acceptRequest } from "../failures/rerun-decoder.ts";
 import { TopicSelection } from "../reading/topic-selection.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
+import { SUSPECT, suspectFrom } from "./failed-jobs.ts";
 import { ShareCore } from "./share-core.ts";
 import { resolveShareOptions } from "./share-options.ts";
 import { SharePartition } from "./share-partition.ts";
@@ -22,8 +23,9 @@ const SKIPPED_MAX = 100;
  * accepts all other entries of the dead letter topic. The request stays locked until that job is acknowledged.
  */
 export class RerunReader extends ShareCore {
+  /** Resolves with the error that has ended the reading. */
+  readonly failure = Promise.withResolvers<unknown>();
   readonly #consumer: ShareCore;
-  readonly #failure = Promise.withResolvers<unknown>();
   /** The number of entries in the last response, if none of them was a request. */
   #skipped = 0;
 
@@ -31,7 +33,6 @@ export class RerunReader extends ShareCore {
     const { group, rack, maxRecords, maxPollIntervalMs, fetchWaitMs } = consumer.options;
     const own = {
       group: rerunGroupOf(group),
-      from: "earliest",
       deadLetter: false,
       maxRecords,
       maxPollIntervalMs,
@@ -42,13 +43,9 @@ export class RerunReader extends ShareCore {
       new TopicSelection(deadLetter),
       resolveShareOptions(options, rack),
       new ConsumerMetrics(own.group, undefined),
+      consumer.settings,
     );
     this.#consumer = consumer;
-  }
-
-  /** Resolves with the error that has ended the reading. */
-  get failure(): Promise<unknown> {
-    return this.#failure.promise;
   }
 
   /** Skipping does not wait for the loop, because a request may follow a long backlog of letters. */
@@ -60,7 +57,7 @@ export class RerunReader extends ShareCore {
 
   override fail(thrown: unknown): void {
     super.fail(thrown);
-    this.#failure.resolve(thrown);
+    this.failure.resolve(thrown);
   }
 
   /** A response has arrived. */
@@ -82,7 +79,7 @@ export class RerunReader extends ShareCore {
 
   /** Returns whether the entry has become a job. */
   #queue(chunk: AcquiredChunk, request: ShareRecord): boolean {
-    const { options, selection, buffer, jobs } = this.#consumer;
+    const { options, selection, buffer, jobs, settings } = this.#consumer;
     if (!acceptRequest(request, options.group)) return false;
     const { topic, partition, offset, timestamp } = request.origin;
     const { own: headers } = splitLetterHeaders(request.headers);
@@ -93,7 +90,10 @@ export class RerunReader extends ShareCore {
     const record = { key, value: request.valueBytes, timestamp, headers };
     const batch = buildBatch([record], { baseOffset: offset });
     const place = new SharePartition(request.origin, ZERO_UUID, selection.decoderOf(topic));
-    buffer.add(chunk.asRerun(request, { place, offset, batch, jobs }));
+    const isSuspect = readLetterEntry(request.headers)?.errorName === SUSPECT.errorName;
+    const lost = Math.min(suspectFrom(this.#consumer) - 1, settings.deliveryLimit - 2);
+    const deliveryCount = request.deliveryCount + (isSuspect ? lost : 0);
+    buffer.add(chunk.asRerun(request, place, { batch, deliveryCount, jobs }));
     return true;
   }
 }

@@ -1,5 +1,7 @@
-import type { Clock, Timer } from "../../../common/platform/clock.ts";
+import { setMaxListeners } from "node:events";
+import type { Clock } from "../../../common/platform/clock.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
+import type { Cluster } from "../cluster/cluster.ts";
 import { brokerError, type KafkaError } from "../errors.ts";
 import { Acknowledgements, type Acknowledgement } from "./acknowledgements.ts";
 import type { Acquirer } from "./acquired-chunk.ts";
@@ -16,12 +18,11 @@ const ACKNOWLEDGE_WITHIN_LOCK = 0.1;
 /** The duration of locks until the broker sends it. */
 const LOCK_MS = 30_000;
 
-/** Called for acknowledgements that a broker has refused. */
-export type OnRefused = (
-  partition: SharePartition,
-  acknowledgement: Acknowledgement,
-  refusal: KafkaError,
-) => void;
+export interface BrokerOwner {
+  readonly cluster: Cluster;
+  /** A broker refused an acknowledgement, or could not be reached. */
+  onRefused(partition: SharePartition, acknowledgement: Acknowledgement, refusal: KafkaError): void;
+}
 
 /** A share session with a broker, for the records that it acquired. */
 export class SessionAcquirer implements Acquirer {
@@ -29,44 +30,25 @@ export class SessionAcquirer implements Acquirer {
   /** When queued acknowledgements have to be sent, by the monotonic clock. */
   dueAtMs = Infinity;
   ended: KafkaError | undefined;
-  readonly #clock: Clock;
-  readonly #broker: { lockMs: number };
-  readonly #onAdded: () => void;
-  readonly #onRefused: OnRefused;
+  readonly clock: Clock;
+  readonly #broker: SharedBroker;
   readonly #lost = new AbortController();
-  readonly #listeners = new Set<() => void>();
+  readonly signal = this.#lost.signal;
 
-  constructor(clock: Clock, broker: { lockMs: number }, onAdded: () => void, onRefused: OnRefused) {
-    this.#clock = clock;
+  constructor(broker: SharedBroker) {
+    this.clock = broker.core.cluster.platform.clock;
     this.#broker = broker;
-    this.#onAdded = onAdded;
-    this.#onRefused = onRefused;
-  }
-
-  get signal(): AbortSignal {
-    return this.#lost.signal;
-  }
-
-  nowMs(): number {
-    return this.#clock.monotonicMs();
-  }
-
-  setTimer(delayMs: number, fire: () => void): Timer {
-    return this.#clock.setTimer(delayMs, fire);
-  }
-
-  onEnded(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    // Each lease and each waiting job listens.
+    setMaxListeners(0, this.signal);
   }
 
   lockedUntilMs(): number {
-    return this.nowMs() + this.#broker.lockMs;
+    return this.clock.monotonicMs() + this.#broker.lockMs;
   }
 
   add(partition: SharePartition, acknowledgement: Acknowledgement): void {
     if (this.ended !== undefined) {
-      this.#onRefused(partition, acknowledgement, this.ended);
+      this.#broker.core.onRefused(partition, acknowledgement, this.ended);
       return;
     }
     this.queue.add(partition, acknowledgement);
@@ -75,19 +57,18 @@ export class SessionAcquirer implements Acquirer {
         ACKNOWLEDGE_WITHIN_MS,
         this.#broker.lockMs * ACKNOWLEDGE_WITHIN_LOCK,
       );
-      this.dueAtMs = this.nowMs() + withinMs;
+      this.dueAtMs = this.clock.monotonicMs() + withinMs;
     }
-    this.#onAdded();
+    this.#broker.onAdded();
   }
 
   /** Ends the session: its locks are lost, and queued acknowledgements fail. */
   end(why: KafkaError): void {
     this.ended = why;
     this.#lost.abort(why);
-    for (const listener of this.#listeners) listener();
     while (!this.queue.isEmpty) {
       for (const { partition, acknowledgements } of this.queue.take()) {
-        for (const one of acknowledgements) this.#onRefused(partition, one, why);
+        for (const one of acknowledgements) this.#broker.core.onRefused(partition, one, why);
       }
     }
   }
@@ -116,16 +97,15 @@ export class SharedBroker {
   failures = 0;
   /** The same before the last response. Acknowledgements that it refused continue the count. */
   failuresBefore = 0;
-  readonly #clock: Clock;
-  readonly #onAdded: () => void;
-  readonly #onRefused: OnRefused;
+  readonly core: BrokerOwner;
+  /** Called for each acknowledgement that is queued. */
+  readonly onAdded: () => void;
 
-  constructor(nodeId: number, clock: Clock, onAdded: () => void, onRefused: OnRefused) {
+  constructor(nodeId: number, core: BrokerOwner, onAdded: () => void) {
     this.nodeId = nodeId;
-    this.#clock = clock;
-    this.#onAdded = onAdded;
-    this.#onRefused = onRefused;
-    this.acquirer = this.#newAcquirer();
+    this.core = core;
+    this.onAdded = onAdded;
+    this.acquirer = new SessionAcquirer(this);
   }
 
   /** The next request starts a new session. The broker releases the records of the old one. */
@@ -138,11 +118,7 @@ export class SharedBroker {
       { cause, retriable: false },
     );
     const { acquirer } = this;
-    this.acquirer = this.#newAcquirer();
+    this.acquirer = new SessionAcquirer(this);
     acquirer.end(why);
-  }
-
-  #newAcquirer(): SessionAcquirer {
-    return new SessionAcquirer(this.#clock, this, this.#onAdded, this.#onRefused);
   }
 }

@@ -9,14 +9,8 @@ import {
   type ShareFetchRequestInput,
 } from "../../../common/protocol/messages/share-fetch.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
-import {
-  batchesOf,
-  isRenewal,
-  type AcknowledgementBatch,
-  type PartitionAcknowledgements,
-} from "./acknowledgements.ts";
+import { batchesOf, isRenewal, type PartitionAcknowledgements } from "./acknowledgements.ts";
 import type { ResolvedShareOptions } from "./share-options.ts";
-import type { SharePartition } from "./share-partition.ts";
 import type { ShareSessionRequest } from "./share-session.ts";
 
 export const shareFetchCall = apiCall(shareFetchRequest, shareFetchResponse);
@@ -38,11 +32,6 @@ export interface ShareMember {
   readonly memberId: string;
 }
 
-interface RequestedPartition {
-  readonly partition: SharePartition;
-  readonly acknowledgementBatches: AcknowledgementBatch[];
-}
-
 /** Creates a ShareFetch with partitions that are new in the session, and acknowledgements. */
 export function shareFetchOf(
   member: ShareMember,
@@ -51,10 +40,10 @@ export function shareFetchOf(
   options: ResolvedShareOptions,
   { maxWaitMs, maxRecords }: { readonly maxWaitMs: number; readonly maxRecords: number },
 ): ShareFetchRequestInput {
-  const asked = toSend.map(requestedPartition);
+  const asked = [...toSend];
   const named = new Set(asked.map(({ partition }) => partition.key));
   for (const partition of session.added) {
-    if (!named.has(partition.key)) asked.push({ partition, acknowledgementBatches: [] });
+    if (!named.has(partition.key)) asked.push({ partition, acknowledgements: [] });
   }
   return {
     ...member,
@@ -88,26 +77,19 @@ export function shareAcknowledgeOf(
   shareSessionEpoch: number,
   toSend: readonly PartitionAcknowledgements[],
 ): ShareAcknowledgeRequestInput {
-  const topics = byTopic(toSend.map(requestedPartition));
+  const topics = byTopic(toSend);
   const isRenewAck = toSend.some(({ acknowledgements }) => acknowledgements.some(isRenewal));
   return isRenewAck
     ? { ...member, shareSessionEpoch, isRenewAck: true, topics }
     : { ...member, shareSessionEpoch, topics };
 }
 
-function requestedPartition({
-  partition,
-  acknowledgements,
-}: PartitionAcknowledgements): RequestedPartition {
-  return { partition, acknowledgementBatches: batchesOf(acknowledgements) };
-}
-
-function byTopic(asked: readonly RequestedPartition[]) {
+function byTopic(asked: readonly PartitionAcknowledgements[]) {
   return [...Map.groupBy(asked, ({ partition }) => partition.topicId)].map(([topicId, of]) => ({
     topicId,
-    partitions: of.map(({ partition, acknowledgementBatches }) => ({
+    partitions: of.map(({ partition, acknowledgements }) => ({
       partitionIndex: partition.partition,
-      acknowledgementBatches,
+      acknowledgementBatches: batchesOf(acknowledgements),
     })),
   }));
 }

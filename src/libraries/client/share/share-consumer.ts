@@ -8,7 +8,6 @@ import {
   type ConsumerCloseOptions,
 } from "../reading/consumer-arguments.ts";
 import { ClientRegistration } from "../reading/client-registration.ts";
-import { DeadLetterTopic } from "../failures/dead-letter-topic.ts";
 import { IdleConsumer, type KeptConsumers } from "../reading/idle-consumer.ts";
 import { RecordIterator } from "../reading/record-iterator.ts";
 import { CLOSE_DRAIN_MS } from "../reading/reading-core.ts";
@@ -68,7 +67,8 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
 {
   readonly #core: ShareCore;
   readonly #owner: LoopOwner<AcquiredChunk, ShareRecord>;
-  readonly #deadLetters: DeadLetterTopic | undefined;
+  readonly #decoding: ShareDecoding;
+  readonly #failedJobs: FailedJobs | undefined;
   readonly #reruns: ShareReruns | undefined;
   readonly #idle: IdleConsumer;
   readonly #registration: ClientRegistration;
@@ -89,16 +89,17 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     const resolved = core.options;
     const { deadLetter } = resolved;
     this.#core = core;
-    if (deadLetter !== undefined)
-      core.failedJobs = new FailedJobs(core, options.deadLetter || deadLetter);
-    this.#reruns = deadLetter === undefined ? undefined : new ShareReruns(core, deadLetter);
+    if (deadLetter !== undefined) {
+      this.#failedJobs = new FailedJobs(core, options.deadLetter || deadLetter);
+      this.#reruns = new ShareReruns(core, deadLetter);
+      core.giveUp = this.#failedJobs.giveUp.bind(this.#failedJobs);
+    }
     this.#registration = new ClientRegistration(core, this, parts.kept, () => this.#stop());
     this.#idle = new IdleConsumer(cluster, undefined, () => this.#leaveWhenIdle());
     core.onMembershipFailed = () => {
       this.#starting = undefined;
     };
-    this.#deadLetters = DeadLetterTopic.forDecodeErrors(cluster, resolved.onDecodeError);
-    const decoding = new ShareDecoding(core, this.#deadLetters);
+    const decoding = (this.#decoding = new ShareDecoding(core));
     this.#owner = {
       core,
       decoding,
@@ -240,11 +241,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     const core = this.#core;
     this.#starting = undefined;
     const deadline = core.cluster.deadline();
-    await Promise.all([
-      core.suspend(deadline),
-      core.membership?.leave(deadline),
-      this.#reruns?.stop(deadline),
-    ]);
+    await Promise.all([core.suspend(deadline), this.#reruns?.stop(deadline)]);
     core.membership = undefined;
     this.#registration.suspend();
   }
@@ -253,7 +250,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     const core = this.#core;
     await this.#leaving;
     this.#registration.resume();
-    await core.failedJobs?.prepare();
+    await this.#failedJobs?.prepare();
     await core.join();
     void this.#reruns?.start();
   }
@@ -282,13 +279,11 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     });
     await this.#leaving;
     await core.drained(draining.remainingMs());
-    await core.failedJobs?.written(CLOSE_DRAIN_MS);
-    // Sessions have the id of the member, so it can leave the group while they end.
+    await this.#failedJobs?.written(CLOSE_DRAIN_MS);
     const deadline = core.cluster.deadline();
-    const leaving = core.membership?.leave(deadline);
-    await Promise.all([core.close(deadline), leaving, this.#reruns?.stop(deadline)]);
-    await this.#deadLetters?.close();
-    await core.failedJobs?.close();
+    await Promise.all([core.close(deadline), this.#reruns?.stop(deadline)]);
+    await this.#decoding.close();
+    await this.#failedJobs?.close();
     core.cluster.metrics.remove(core.metrics);
   }
 }

@@ -16,7 +16,6 @@ import type { GivenPartition, MembershipListener, MembershipOptions } from "../g
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { AcknowledgeType, type Acknowledgement } from "./acknowledgements.ts";
 import type { AcquiredChunk, JobListener } from "./acquired-chunk.ts";
-import type { FailedJobs } from "./failed-jobs.ts";
 import { GroupSettings } from "./group-settings.ts";
 import { ShareBuffer } from "./share-buffer.ts";
 import type { ShareMember } from "./share-calls.ts";
@@ -40,13 +39,8 @@ export interface RefusedAcknowledgement extends TopicPartition {
   readonly error: KafkaError;
 }
 
-const words: Readonly<Record<AcknowledgeType, RefusedAcknowledgement["acknowledgement"]>> = {
-  [AcknowledgeType.GAP]: "gap",
-  [AcknowledgeType.ACCEPT]: "accept",
-  [AcknowledgeType.RELEASE]: "release",
-  [AcknowledgeType.REJECT]: "reject",
-  [AcknowledgeType.RENEW]: "renew",
-};
+/** The names of the types of acknowledgements, by their numbers. */
+const WORDS = ["gap", "accept", "release", "reject", "renew"] as const;
 
 /**
  * The defaults of brokers (`group.share.session.timeout.ms`, `group.share.heartbeat.interval.ms`). The group's own
@@ -69,8 +63,8 @@ export class ShareCore
   readonly buffer: ShareBuffer;
   readonly pace: SharePace;
   readonly settings: GroupSettings;
-  /** Set for a share consumer with a dead letter topic. A worker writes its letters itself. */
-  failedJobs: FailedJobs | undefined;
+  /** Writes the letter of a share consumer that has a dead letter topic. A worker writes its letters itself. */
+  giveUp: ((chunk: AcquiredChunk, job: ShareRecord, cause: unknown) => Promise<void>) | undefined;
   readonly jobs: JobListener = {
     finished: (durationMs) => this.pace.finished(durationMs),
     failed: (chunk, record, isRejected, cause) => {
@@ -78,7 +72,7 @@ export class ShareCore
       // The next delivery would be the last, and its letter would lack the cause.
       const isLast = cause !== undefined && record.deliveryCount + 1 >= this.settings.deliveryLimit;
       if (!isRejected && !isLast) return undefined;
-      return this.failedJobs?.giveUp(chunk, record, cause ?? "it was rejected");
+      return this.giveUp?.(chunk, record, cause ?? "it was rejected");
     },
   };
   waitsUntilMs = Infinity;
@@ -115,13 +109,14 @@ export class ShareCore
     selection: TopicSelection,
     options: ResolvedShareOptions,
     metrics: ConsumerMetrics,
+    ownerSettings?: GroupSettings,
   ) {
     super(cluster, "share", metrics);
     this.selection = selection;
     this.options = options;
     this.buffer = new ShareBuffer(this, cluster.platform.clock);
     this.pace = new SharePace(options.maxRecords);
-    this.settings = new GroupSettings(cluster, options, this.closing);
+    this.settings = new GroupSettings(cluster, options, this.closing, ownerSettings);
     this.#fetcher = new ShareFetcher(this);
     this.#tracker = new TopicTracker(cluster, this.closing, {
       onTopics: () => this.#onTopics(),
@@ -158,7 +153,7 @@ export class ShareCore
   admits(record: ShareRecord): boolean {
     this.onPolled?.();
     if (record.deliveryCount > 1) this.pace.failed();
-    const verdict = this.failedJobs && this.verdictOn(record);
+    const verdict = this.giveUp && this.verdictOn(record);
     if (verdict !== undefined) void record.reject(verdict);
     return verdict === undefined;
   }
@@ -236,16 +231,18 @@ export class ShareCore
     const { topic, partition: index } = partition;
     answered?.(error);
     if (type === AcknowledgeType.RENEW) this.#warnOfLocks(error);
-    this.cluster.logger.debug("an acknowledgement was refused", {
+    const refused = {
       topic,
       partition: index,
       firstOffset,
       lastOffset,
-      acknowledgement: words[type],
+      acknowledgement: WORDS[type],
+    };
+    this.cluster.logger.debug("an acknowledgement was refused", {
+      ...refused,
       reason: error.message,
     });
-    const acknowledged = { firstOffset, lastOffset, acknowledgement: words[type] };
-    this.refusals.publish({ topic, partition: index, ...acknowledged, error });
+    this.refusals.publish({ ...refused, error });
   }
 
   #warnOfLocks({ code, message }: KafkaError): void {
@@ -320,22 +317,22 @@ export class ShareCore
     this.fail(error);
   }
 
-  /** Releases all records and closes connections, until {@link reactivate}. */
+  /** Releases all records, sends acknowledgements, leaves the group and closes connections, until {@link reactivate}. */
   async suspend(deadline: Deadline): Promise<void> {
     this.buffer.releaseAll();
-    await this.#fetcher.close(deadline);
+    // Sessions have the id of the member, so it can leave the group while they end.
+    await Promise.all([this.membership?.leave(deadline), this.#fetcher.close(deadline)]);
   }
 
   reactivate(): void {
     this.#fetcher.reactivate();
   }
 
-  /** Releases all records, sends acknowledgements, and stops all activity in the background. */
+  /** As {@link suspend}, and stops all activity in the background. */
   async close(deadline: Deadline): Promise<void> {
     if (this.closing.aborted) return;
     this.#tracker.close();
-    this.buffer.releaseAll();
-    await this.#fetcher.close(deadline);
+    await this.suspend(deadline);
     this.abort();
     this.partitions.clear();
     this.refusals.close();

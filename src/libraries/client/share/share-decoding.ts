@@ -1,5 +1,5 @@
 import { messageOf } from "../../../common/core/errors.ts";
-import type { DeadLetterTopic } from "../failures/dead-letter-topic.ts";
+import { DeadLetterTopic } from "../failures/dead-letter-topic.ts";
 import { retryLaterIn } from "../failures/handler-errors.ts";
 import type { LetterListener } from "../failures/record-retries.ts";
 import { RecordDecoding } from "../reading/record-decoding.ts";
@@ -21,14 +21,10 @@ export class ShareDecoding extends RecordDecoding<AcquiredChunk, ShareRecord> {
   /** The record of the last error. The program may acknowledge it until the next loop begins. */
   #failed: ShareRecord | undefined;
 
-  constructor(
-    core: ShareCore,
-    deadLetters: DeadLetterTopic | undefined,
-    onLetter?: LetterListener,
-  ) {
+  constructor(core: ShareCore, onLetter?: LetterListener) {
     super(core);
     this.#core = core;
-    this.#deadLetters = deadLetters;
+    this.#deadLetters = DeadLetterTopic.forDecodeErrors(core.cluster, core.options.onDecodeError);
     this.#onLetter = onLetter;
   }
 
@@ -41,6 +37,11 @@ export class ShareDecoding extends RecordDecoding<AcquiredChunk, ShareRecord> {
   releaseFailed(): void {
     this.#failed?.settle(AcknowledgeType.RELEASE);
     this.#failed = undefined;
+  }
+
+  /** Drops the letters that are not written: their jobs were released. */
+  async close(): Promise<void> {
+    await this.#deadLetters?.close({ drainMs: 0 });
   }
 
   protected postpone(chunk: AcquiredChunk, record: ShareRecord): void {

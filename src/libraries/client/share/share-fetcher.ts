@@ -1,33 +1,28 @@
 import { messageOf } from "../../../common/core/errors.ts";
 import { partitionKey } from "../../../common/core/topic-partition.ts";
+import type { Uuid } from "../../../common/core/uuid.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import type { ShareAcknowledgeResponse } from "../../../common/protocol/messages/share-acknowledge.ts";
 import type { ShareFetchResponse } from "../../../common/protocol/messages/share-fetch.ts";
 import type { ElementOf } from "../../../common/protocol/schema.ts";
-import type { Cluster } from "../cluster/cluster.ts";
-import type { BrokerConnection } from "../../../common/wire/connection.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { leaderOf } from "../reading/leaders.ts";
 import { pausePartition, refusedByLeader, retryPauseMs } from "../reading/partition-retry.ts";
+import type { ReadingCore } from "../reading/reading-core.ts";
 import { WakeTimer } from "../reading/wake-timer.ts";
-import type { ConsumerMetrics } from "../diagnostics/client-metrics.ts";
 import {
   asKafkaError,
   brokerError,
   isRetriableError,
   clientError,
+  throwOnError,
   type KafkaError,
   type KafkaErrorContext,
 } from "../errors.ts";
-import {
-  halvesOf,
-  isRenewal,
-  type Acknowledgement,
-  type PartitionAcknowledgements,
-} from "./acknowledgements.ts";
+import { halvesOf, isRenewal, type PartitionAcknowledgements } from "./acknowledgements.ts";
 import { AcquiredChunk, type JobListener } from "./acquired-chunk.ts";
 import type { GroupSettings } from "./group-settings.ts";
-import { SharedBroker } from "./share-broker.ts";
+import { SharedBroker, type BrokerOwner } from "./share-broker.ts";
 import type { ShareBuffer } from "./share-buffer.ts";
 import {
   RENEW_VERSION,
@@ -56,18 +51,12 @@ const WARN_AT_FAILURES = 14;
 
 type FetchedPartition = ElementOf<ElementOf<ShareFetchResponse["responses"]>["partitions"]>;
 /** The fields about a new leader, in both responses. */
-type Moved = Pick<FetchedPartition, "currentLeader">;
+type Moved = Pick<FetchedPartition, "currentLeader" | "errorCode">;
 type NodeEndpoints = ShareFetchResponse["nodeEndpoints"];
 
 /** The state that the parts of one share consumer share. */
-export interface ShareContext {
-  readonly cluster: Cluster;
-  /**
-   * A ShareFetch holds up later requests, and a session belongs to one connection, so share consumers have their own.
-   */
-  readonly channel: string;
+export interface ShareContext extends ReadingCore<AcquiredChunk>, BrokerOwner {
   readonly options: ResolvedShareOptions;
-  readonly metrics: ConsumerMetrics;
   readonly member: ShareMember;
   /** The assigned partitions, by key. */
   readonly partitions: ReadonlyMap<string, SharePartition>;
@@ -79,20 +68,14 @@ export interface ShareContext {
   readonly room: number;
   /** Until when it waits for them, by the monotonic clock. */
   readonly waitsUntilMs: number;
-  readonly closing: AbortSignal;
-  /** Ends the loop with an error. */
-  fail(error: unknown): void;
   /** Requests metadata of the topic. */
   lookUpLeaders(topic: string): void;
-  /** There may be a record to take. */
-  wakeLoop(): void;
-  /** A broker refused an acknowledgement, or could not be reached. */
-  onRefused(partition: SharePartition, acknowledgement: Acknowledgement, refusal: KafkaError): void;
 }
 
 /**
  * Requests records when the program waits for them, and sends acknowledgements: with the next ShareFetch, or separately
- * if a caller waits. Each broker has one request in flight.
+ * if a caller waits. Each broker has one request in flight. A ShareFetch holds up later requests, and a session belongs to one
+ * connection, so each member has its own connections.
  */
 export class ShareFetcher {
   readonly #context: ShareContext;
@@ -172,14 +155,7 @@ export class ShareFetcher {
   #broker(nodeId: number): SharedBroker {
     let broker = this.#brokers.get(nodeId);
     if (broker === undefined) {
-      const { cluster } = this.#context;
-      broker = new SharedBroker(
-        nodeId,
-        cluster.platform.clock,
-        () => this.wake(),
-        (partition, acknowledgement, refusal) =>
-          this.#context.onRefused(partition, acknowledgement, refusal),
-      );
+      broker = new SharedBroker(nodeId, this.#context, () => this.wake());
       this.#brokers.set(nodeId, broker);
     }
     return broker;
@@ -251,7 +227,7 @@ export class ShareFetcher {
       // Another broker gets its turn if this one does not answer.
       if (this.#brokers.size > 1) this.#timer.wakeAt(broker.overdueAtMs);
     } else if (queue.isUrgent || wanted.length > 0 || dueAtMs <= nowMs) {
-      this.#work(broker, nowMs, () => this.#acknowledge(broker));
+      this.#work(broker, nowMs, () => this.#acknowledge(broker, takeFrom(broker)));
     } else this.#timer.wakeAt(dueAtMs);
   }
 
@@ -287,7 +263,7 @@ export class ShareFetcher {
       const latencyMs = this.#nowMs() - sentMs;
       metrics.fetchLatencyMs.add(latencyMs);
       metrics.fetchThrottleTimeMs.add(response.throttleTimeMs);
-      this.#throwRefusal(broker, "ShareFetch", response);
+      this.#answered(broker, "ShareFetch", response);
       this.#fetched(broker, sent, response);
       if (hadBacklog && broker.hasBacklog) pace.answered(latencyMs);
     } catch (thrown) {
@@ -297,21 +273,16 @@ export class ShareFetcher {
   }
 
   /** Sends a ShareAcknowledge. Never rejects. */
-  async #acknowledge(broker: SharedBroker): Promise<void> {
-    await this.#sendAcknowledgements(broker, takeFrom(broker), broker.session.epoch, 0);
-  }
-
-  async #sendAcknowledgements(
+  async #acknowledge(
     broker: SharedBroker,
     taken: readonly PartitionAcknowledgements[],
-    epoch: number,
-    waitMs: number,
+    epoch = broker.session.epoch,
     deadline?: Deadline,
   ): Promise<void> {
     const { metrics, member } = this.#context;
     let sent = taken;
     try {
-      const { connection, bounds } = await this.#connect(broker, waitMs, deadline);
+      const { connection, bounds } = await this.#connect(broker, 0, deadline);
       const version = connection.versionOf(shareAcknowledgeCall) ?? RENEW_VERSION;
       if (version < RENEW_VERSION) sent = this.#withoutRenewals(sent, tooOld);
       if (sent.length === 0 && epoch !== FINAL_EPOCH) return;
@@ -319,37 +290,20 @@ export class ShareFetcher {
       const sentMs = this.#nowMs();
       const response = await connection.request(shareAcknowledgeCall, body, bounds);
       metrics.commitLatencyMs.add(this.#nowMs() - sentMs);
-      this.#throwRefusal(broker, "ShareAcknowledge", response);
+      this.#answered(broker, "ShareAcknowledge", response);
       this.#acknowledged(broker, sent, response);
     } catch (thrown) {
       this.#failed(broker, sent, [], thrown);
     }
   }
 
-  async #connect(
-    broker: SharedBroker,
-    waitMs: number,
-    within?: Deadline,
-  ): Promise<{
-    readonly connection: BrokerConnection;
-    readonly bounds: { readonly timeoutMs: number; readonly signal?: AbortSignal };
-  }> {
+  async #connect(broker: SharedBroker, waitMs: number, within?: Deadline) {
     const { cluster, channel, closing } = this.#context;
     const timeoutMs = cluster.requestTimeoutMs + waitMs;
     const deadline = within ?? cluster.deadline({ timeoutMs, signal: closing });
     const connection = await cluster.connectionTo(broker.nodeId, deadline, channel);
     const bounds = within === undefined ? { timeoutMs, signal: closing } : cluster.bounds(within);
     return { connection, bounds };
-  }
-
-  #throwRefusal(
-    { nodeId }: SharedBroker,
-    api: string,
-    { errorCode, errorMessage }: Pick<ShareFetchResponse, "errorCode" | "errorMessage">,
-  ): void {
-    if (errorCode === ErrorCode.NONE) return;
-    const { group } = this.#context.options;
-    throw brokerError(errorCode, { api, nodeId, group }, errorMessage);
   }
 
   /** Leaves out renewals, which fail. */
@@ -372,7 +326,15 @@ export class ShareFetcher {
 
   // Responses
 
-  #answered(broker: SharedBroker, lockTimeoutMs: number): void {
+  /** Throws the error of a request that the broker has refused as a whole. */
+  #answered(
+    broker: SharedBroker,
+    api: string,
+    response: ShareFetchResponse | ShareAcknowledgeResponse,
+  ): void {
+    const { errorCode, errorMessage, acquisitionLockTimeoutMs: lockTimeoutMs } = response;
+    const { group } = this.#context.options;
+    throwOnError(errorCode, { api, nodeId: broker.nodeId, group }, errorMessage);
     broker.session.answered();
     broker.failuresBefore = broker.failures;
     broker.failures = 0;
@@ -385,24 +347,16 @@ export class ShareFetcher {
     sent: readonly PartitionAcknowledgements[],
     response: ShareFetchResponse,
   ): void {
-    this.#answered(broker, response.acquisitionLockTimeoutMs);
-    const unanswered = new Map(sent.map((one) => [one.partition.key, one]));
-    for (const { topicId, partitions } of response.responses) {
-      for (const data of partitions) {
-        const key = partitionKey(topicId, data.partitionIndex);
-        const about = unanswered.get(key);
-        unanswered.delete(key);
-        if (about !== undefined) {
-          const { acknowledgeErrorCode, acknowledgeErrorMessage } = data;
-          this.#settle(broker, about, acknowledgeErrorCode, acknowledgeErrorMessage);
-        }
-        const partition = broker.session.find(key);
-        if (partition !== undefined) {
-          this.#takePartition(broker, partition, data, response.nodeEndpoints);
-        }
-      }
+    const results = resultsOf(response.responses);
+    for (const about of sent) {
+      const result = results.get(about.partition.key);
+      this.#settle(broker, about, result?.acknowledgeErrorCode, result?.acknowledgeErrorMessage);
     }
-    this.#settleUnanswered(broker, unanswered.values());
+    for (const [key, data] of results) {
+      const partition = broker.session.find(key);
+      if (partition !== undefined)
+        this.#takePartition(broker, partition, data, response.nodeEndpoints);
+    }
     this.#context.wakeLoop();
   }
 
@@ -411,21 +365,13 @@ export class ShareFetcher {
     sent: readonly PartitionAcknowledgements[],
     response: ShareAcknowledgeResponse,
   ): void {
-    this.#answered(broker, response.acquisitionLockTimeoutMs);
-    const unanswered = new Map(sent.map((one) => [one.partition.key, one]));
-    for (const { topicId, partitions } of response.responses) {
-      for (const { partitionIndex, errorCode, errorMessage, currentLeader } of partitions) {
-        const key = partitionKey(topicId, partitionIndex);
-        const about = unanswered.get(key);
-        if (about === undefined) continue;
-        unanswered.delete(key);
-        if (isElsewhere(errorCode)) {
-          this.#moved(about.partition, { currentLeader }, response.nodeEndpoints, errorCode);
-        }
-        this.#settle(broker, about, errorCode, errorMessage);
-      }
+    const results = resultsOf(response.responses);
+    for (const about of sent) {
+      const result = results.get(about.partition.key);
+      if (result !== undefined && ELSEWHERE.has(result.errorCode))
+        this.#moved(about.partition, result, response.nodeEndpoints);
+      this.#settle(broker, about, result?.errorCode, result?.errorMessage);
     }
-    this.#settleUnanswered(broker, unanswered.values());
   }
 
   #takePartition(
@@ -434,11 +380,9 @@ export class ShareFetcher {
     data: FetchedPartition,
     endpoints: NodeEndpoints,
   ): void {
-    const { errorCode, errorMessage, records, acquiredRecords } = data;
-    if (errorCode !== ErrorCode.NONE) {
-      this.#partitionRefused(broker, partition, data, endpoints, errorMessage);
-      return;
-    }
+    const { errorCode, records, acquiredRecords } = data;
+    if (errorCode !== ErrorCode.NONE)
+      return this.#partitionRefused(broker, partition, data, endpoints);
     partition.failures = 0;
     partition.damageRemedy = undefined;
     if (acquiredRecords.length === 0) return;
@@ -458,16 +402,12 @@ export class ShareFetcher {
     partition: SharePartition,
     data: FetchedPartition,
     endpoints: NodeEndpoints,
-    detail: string | null,
   ): void {
-    const { errorCode } = data;
+    const { errorCode, errorMessage: detail } = data;
     const { topic, partition: index } = partition;
     const { remedy } = splitRemedy(detail);
     warnOfDamage(this.#context.cluster.logger, partition, { topic, remedy });
-    if (isElsewhere(errorCode)) {
-      this.#moved(partition, data, endpoints, errorCode);
-      return;
-    }
+    if (ELSEWHERE.has(errorCode)) return this.#moved(partition, data, endpoints);
     const context = { api: "ShareFetch", topic, partition: index, nodeId };
     const error = brokerError(errorCode, context, detail);
     const isTriedAgain = isPassing(error) || errorCode === ErrorCode.UNKNOWN_SERVER_ERROR;
@@ -491,9 +431,8 @@ export class ShareFetcher {
 
   #moved(
     partition: SharePartition,
-    { currentLeader }: Moved,
+    { currentLeader, errorCode }: Moved,
     endpoints: NodeEndpoints,
-    errorCode: number,
   ): void {
     const { cluster } = this.#context;
     const { topic, partition: index } = partition;
@@ -501,19 +440,12 @@ export class ShareFetcher {
     refusedByLeader(this.#context, partition, errorCode, "ShareFetch");
   }
 
-  #settleUnanswered(broker: SharedBroker, sent: Iterable<PartitionAcknowledgements>): void {
-    const detail = "the broker's response has no result for the acknowledgement";
-    for (const about of sent) {
-      this.#settle(broker, about, ErrorCode.UNKNOWN_SERVER_ERROR, detail);
-    }
-  }
-
   /** Handles the result of one partition's acknowledgements: the broker accepted all or none. */
   #settle(
     broker: SharedBroker,
     sent: PartitionAcknowledgements,
-    errorCode: number,
-    detail: string | null,
+    errorCode: number = ErrorCode.UNKNOWN_SERVER_ERROR,
+    detail: string | null = "the broker's response has no result for the acknowledgement",
   ): void {
     const { partition, acknowledgements } = sent;
     if (errorCode === ErrorCode.NONE) {
@@ -536,7 +468,7 @@ export class ShareFetcher {
     }
     const nowMs = this.#nowMs();
     const isLocked = acknowledgements.every(({ lockedUntilMs }) => lockedUntilMs > nowMs);
-    const isTransient = !isElsewhere(errorCode) && refusalOf().retriable;
+    const isTransient = !ELSEWHERE.has(errorCode) && refusalOf().retriable;
     if (isTransient && !isLocked) this.#warnOfStall(refusalOf());
     if (isTransient && isLocked) {
       queue.addPart(sent);
@@ -595,7 +527,7 @@ export class ShareFetcher {
       await Promise.resolve();
       const isLast = broker.acquirer.queue.isEmpty || deadline.remainingMs() === 0;
       const epoch = isLast ? FINAL_EPOCH : broker.session.epoch;
-      await this.#sendAcknowledgements(broker, sent, epoch, 0, deadline);
+      await this.#acknowledge(broker, sent, epoch, deadline);
       if (isLast) break;
       const pauseMs = broker.retryAtMs - this.#nowMs();
       if (pauseMs > 0) await deadline.wait(pauseMs);
@@ -627,12 +559,18 @@ function areAmong(keys: Iterable<string>, wanted: readonly SharePartition[]): bo
   return true;
 }
 
-/** Whether another broker leads the partition. */
-function isElsewhere(errorCode: number): boolean {
-  return elsewhereCodes.has(errorCode);
+/** The partitions of a response, by key. */
+function resultsOf<T extends { readonly partitionIndex: number }>(
+  topics: readonly { readonly topicId: Uuid; readonly partitions: readonly T[] }[],
+): Map<string, T> {
+  const results = new Map<string, T>();
+  for (const { topicId, partitions } of topics)
+    for (const one of partitions) results.set(partitionKey(topicId, one.partitionIndex), one);
+  return results;
 }
 
-const elsewhereCodes: ReadonlySet<number> = new Set<number>([
+/** The errors that say that another broker leads the partition. */
+const ELSEWHERE: ReadonlySet<number> = new Set<number>([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.FENCED_LEADER_EPOCH,
   ErrorCode.UNKNOWN_LEADER_EPOCH,

@@ -1,4 +1,4 @@
-import type { Timer } from "../../../common/platform/clock.ts";
+import type { Clock, Timer } from "../../../common/platform/clock.ts";
 
 /** A record with a lock that can be renewed. */
 export interface LeasedRecord {
@@ -9,9 +9,9 @@ export interface LeasedRecord {
 
 /** The session that acquired the record. */
 export interface LeaseSession {
-  setTimer(delayMs: number, fire: () => void): Timer;
-  /** Calls the listener when the session ends. Returns a function that removes it. */
-  onEnded(listener: () => void): () => void;
+  readonly clock: Pick<Clock, "monotonicMs" | "setTimer">;
+  /** Aborted when the session ends. */
+  readonly signal: AbortSignal;
 }
 
 /** A lock is renewed after this share of its remaining time. */
@@ -22,14 +22,14 @@ export class ShareLease implements Disposable {
   readonly #record: LeasedRecord;
   readonly #session: LeaseSession;
   readonly #lost = new AbortController();
-  readonly #forget: () => void;
+  readonly #onEnded = (): void => this.#lose(undefined);
   #timer: Timer | undefined;
   #isEnded = false;
 
   constructor(record: LeasedRecord, session: LeaseSession) {
     this.#record = record;
     this.#session = session;
-    this.#forget = session.onEnded(() => this.#lose(undefined));
+    session.signal.addEventListener("abort", this.#onEnded);
     this.#schedule();
   }
 
@@ -42,7 +42,7 @@ export class ShareLease implements Disposable {
   end(): void {
     this.#isEnded = true;
     this.#timer?.cancel();
-    this.#forget();
+    this.#session.signal.removeEventListener("abort", this.#onEnded);
   }
 
   [Symbol.dispose](): void {
@@ -51,7 +51,7 @@ export class ShareLease implements Disposable {
 
   #schedule(): void {
     const delayMs = this.#record.lockRemainingMs * RENEW_AFTER;
-    this.#timer = this.#session.setTimer(delayMs, () => void this.#renew());
+    this.#timer = this.#session.clock.setTimer(delayMs, () => void this.#renew());
   }
 
   async #renew(): Promise<void> {

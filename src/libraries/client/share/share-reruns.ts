@@ -1,9 +1,7 @@
 import { messageOf } from "../../../common/core/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
-import { alterConfigs, describeConfigs } from "../admin/configs.ts";
-import { rerunGroupOf, rerunPermissionsText } from "../admin/dead-letters/rerun-group.ts";
+import { rerunPermissionsText } from "../admin/dead-letters/rerun-group.ts";
 import { unreadableTopics } from "../admin/describe-topics.ts";
-import { only } from "../admin/outcome.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { AuthorizationError, brokerError, isKafkaError, kafkaError } from "../errors.ts";
 import { RerunReader } from "./rerun-reader.ts";
@@ -11,13 +9,6 @@ import type { ShareCore } from "./share-core.ts";
 import { CONSUMER_NEEDS } from "../missing-permission.ts";
 
 const RESTART_MS = 30_000;
-/** No request may be skipped, and those of an interrupted command must not run. */
-const OWN_SETTINGS = {
-  "share.auto.offset.reset": "earliest",
-  "share.isolation.level": "read_committed",
-};
-/** A rerun gets as much time and as many deliveries as any other job. */
-const COPIED_SETTINGS = ["share.record.lock.duration.ms", "share.delivery.count.limit"];
 
 /** Keeps a member in its rerun group. An error there ends no loop, but for a missing permission of a member that needs the reruns. */
 export class ShareReruns {
@@ -87,36 +78,20 @@ export class ShareReruns {
   /** Settles with the error that ends the reading. */
   async #read(signal: AbortSignal, onJoined: () => void): Promise<unknown> {
     const deadline = this.#consumer.cluster.deadline({ timeoutMs: Infinity, signal });
-    await deadline.retry(() => this.#prepare(signal));
+    await deadline.retry(() => this.#checkTopic());
     deadline.check();
     const reader = new RerunReader(this.#consumer, this.#topic);
     this.#reader = reader;
     await reader.join();
     onJoined();
-    return await deadline.within(reader.failure);
+    return await deadline.within(reader.failure.promise);
   }
 
-  async #prepare(signal: AbortSignal): Promise<void> {
-    const { cluster, options } = this.#consumer;
+  async #checkTopic(): Promise<void> {
     const topic = this.#topic;
     // A worker that may not read the topic would leave a group behind whose lag only grows.
-    if ((await unreadableTopics(cluster, [topic])).length > 0)
+    if ((await unreadableTopics(this.#consumer.cluster, [topic])).length > 0)
       throw brokerError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, { topic, needs: CONSUMER_NEEDS });
-    const resource = { type: "group", name: rerunGroupOf(options.group) } as const;
-    const [first] = await describeConfigs(cluster, [{ ...resource, name: options.group }], {
-      signal,
-    });
-    const wanted = new Map(Object.entries(OWN_SETTINGS));
-    for (const { name, value } of first?.value ?? [])
-      if (COPIED_SETTINGS.includes(name) && value !== null) wanted.set(name, value);
-    for (const { name, value } of only(await describeConfigs(cluster, [resource], { signal })))
-      if (wanted.get(name) === value) wanted.delete(name);
-    if (wanted.size > 0)
-      only(
-        await alterConfigs(cluster, [{ resource, changes: Object.fromEntries(wanted) }], {
-          signal,
-        }),
-      );
   }
 
   async #leave(deadline: Deadline): Promise<void> {
@@ -124,6 +99,6 @@ export class ShareReruns {
     if (reader === undefined) return;
     this.#reader = undefined;
     reader.isEnding = true;
-    await Promise.allSettled([reader.membership?.leave(deadline), reader.close(deadline)]);
+    await reader.close(deadline).catch(() => undefined);
   }
 }

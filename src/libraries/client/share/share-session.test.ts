@@ -26,7 +26,7 @@ test("a session starts with all partitions, and then sends added and removed one
   session.answered();
   assert.equal(session.find(c.key), c);
   assert.equal(session.find(a.key), undefined);
-  assert.equal(session.size, 2);
+  assert.equal(session.find(b.key), b);
 });
 
 test("an acknowledge request only raises the epoch", () => {

@@ -30,11 +30,6 @@ export class ShareSession {
     return this.#epoch !== INITIAL_EPOCH;
   }
 
-  /** Partitions in the session. */
-  get size(): number {
-    return this.#known.size;
-  }
-
   /** Prepares a request for exactly these partitions. */
   prepare(wanted: readonly SharePartition[]): ShareSessionRequest {
     const before = this.isOpen ? this.#known : new Map<string, SharePartition>();

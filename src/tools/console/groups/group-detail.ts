@@ -55,13 +55,11 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   const found = await groupOffsetsOf(state.kafka, [description], bounds);
   const { positions: offsets, unstarted, rerunTopics } = only(found);
   const positions = new Map(offsets.map((offset) => [nameOfPartition(offset), offset]));
-  const readers = new Map<string, MemberRow>();
   const known = await state.insight?.group(name, description.members);
   const memberRows = description.members.map((member, index) =>
     memberOf(member, known?.software[index]),
   );
-  for (const member of memberRows)
-    for (const one of member.assignment) readers.set(nameOfPartition(one), member);
+  const readers = readersByPartition(memberRows);
   const assigned = memberRows.flatMap(({ assignment }) => assignment);
   const sorted = inOrderOfNames([...offsets, ...unstarted, ...assigned]);
   const ends = await endsOf(state, sorted);
@@ -117,6 +115,12 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
     ...shareLettersVersion(state, name),
     ...(description.type === "Streams" ? { subtopologies: subtopologiesOf(description) } : {}),
   };
+}
+
+function readersByPartition(members: readonly MemberRow[]): Map<string, MemberRow> {
+  return new Map(
+    members.flatMap((member) => member.assignment.map((one) => [nameOfPartition(one), member])),
+  );
 }
 
 function lagOf(rows: readonly GroupPartition[]): Count | undefined {

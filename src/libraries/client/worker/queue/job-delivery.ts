@@ -6,7 +6,7 @@ import { batchOf, ConsumerRecord, placeOf } from "../../reading/consumer-record.
 import { copyRecord } from "../../reading/record-copy.ts";
 import { AcknowledgeType } from "../../share/acknowledgements.ts";
 import type { AcquiredChunk } from "../../share/acquired-chunk.ts";
-import type { FailedJobs } from "../../share/failed-jobs.ts";
+import { suspectFrom, type FailedJobs } from "../../share/failed-jobs.ts";
 import type { ShareCore } from "../../share/share-core.ts";
 import type { ShareDecoding } from "../../share/share-decoding.ts";
 import type { ShareRecord } from "../../share/share-record.ts";
@@ -16,13 +16,6 @@ import type { WaitingJobs } from "./waiting-jobs.ts";
 
 /** A broker delivers only 2,000 offsets beyond an unfinished job, so a job that has been failing for this long is moved. */
 const MOVE_AFTER_MS = 30_000;
-/** A job that has been delivered this often may have killed its process twice. */
-const ALONE_FROM_DELIVERY = 3;
-/** The cause of a job that was moved without having run. It may be the one that kills the process, so it still runs alone. */
-export const SUSPECT = {
-  errorName: "CrashSuspect",
-  error: "it was delivered together with a job that may crash its process",
-};
 
 /** What the jobs of a source share. */
 export interface JobContext {
@@ -57,16 +50,13 @@ export class JobDelivery implements Delivery {
   #failedMs = Infinity;
   /** The end of its `afterMs`, which holds across a move. */
   #dueMs: number | undefined;
-  #wait: { readonly over: AbortController; readonly timer: Timer; forget(): void } | undefined;
+  #wait: { readonly over: AbortController; readonly timer: Timer } | undefined;
 
   constructor(context: JobContext, chunk: AcquiredChunk, job: ShareRecord) {
     const { core, decoding, guard } = context;
-    const { deliveryLimit } = core.settings;
     const record = chunk.sourceOf(job);
     const request = chunk.request && readLetterEntry(record.headers);
-    const isSuspect =
-      job.deliveryCount >= Math.min(ALONE_FROM_DELIVERY, Math.max(2, deliveryLimit - 1)) ||
-      request?.errorName === SUSPECT.errorName;
+    const isSuspect = job.deliveryCount >= suspectFrom(core);
     const verdict = core.verdictOn(job);
     this.records = [record];
     this.partition = record;
@@ -152,12 +142,12 @@ export class JobDelivery implements Delivery {
     const isUrgent = this.settled !== undefined && !this.#error && !this.#chunk.isUnmovable;
     this.#context.waiting.of(isRerun).add(this);
     this.#failedMs = this.#chunk.nowMs();
-    const timer = this.#chunk.setTimer(isUrgent ? 0 : MOVE_AFTER_MS, () => {
+    const timer = this.#chunk.clock.setTimer(isUrgent ? 0 : MOVE_AFTER_MS, () => {
       if (isUrgent || !isRerun) this.#move();
       else this.moveIfRedelivered();
     });
-    const forget = this.#chunk.onEnded(() => this.cancelWait());
-    this.#wait = { over: new AbortController(), timer, forget };
+    this.signal.addEventListener("abort", this);
+    this.#wait = { over: new AbortController(), timer };
   }
 
   threw(thrown: unknown): void {
@@ -176,6 +166,11 @@ export class JobDelivery implements Delivery {
   /** A topic that refuses the letter would refuse the request too. */
   #move(): void {
     if (this.failure?.heldBy !== "deadLetter") this.cancelWait();
+  }
+
+  /** The session has ended. */
+  handleEvent(): void {
+    this.cancelWait();
   }
 
   cancelWait(): void {
@@ -197,7 +192,7 @@ export class JobDelivery implements Delivery {
   end(): undefined {
     const { core, waiting } = this.#context;
     this.#wait?.timer.cancel();
-    this.#wait?.forget();
+    if (this.#wait !== undefined) this.signal.removeEventListener("abort", this);
     if (waiting.of(this.#job.isRerun).delete(this)) core.wakeLoop();
     const telling = this.#tellBroker();
     this.settled?.resolve(telling);

@@ -2,14 +2,18 @@ import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { RecordLoop } from "../../reading/reading-core.ts";
 import { RecordTaker } from "../../reading/record-taker.ts";
 import type { AcquiredChunk } from "../../share/acquired-chunk.ts";
+import { SUSPECT } from "../../share/failed-jobs.ts";
 import type { ShareRecord } from "../../share/share-record.ts";
 import type { ShareReruns } from "../../share/share-reruns.ts";
 import type { Source } from "../engine/source.ts";
-import { JobDelivery, SUSPECT, type JobContext } from "./job-delivery.ts";
+import { JobDelivery, type JobContext } from "./job-delivery.ts";
 import { WaitingJobs } from "./waiting-jobs.ts";
 
 /** How long other jobs wait for the brokers before and after the call of a job that may crash the process. */
 const SETTLE_MS = 5_000;
+
+/** What outlasts a source. */
+export type JobParts = Omit<JobContext, "ending" | "waiting" | "atWork" | "moveRedelivered">;
 
 /** The jobs of a share group, for the engine. Each job is a lane. */
 export class JobSource implements Source, RecordLoop<AcquiredChunk> {
@@ -23,11 +27,7 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
   /** The end of the last job that was taken, if it has few deliveries left. */
   #suspect: Promise<unknown> | undefined;
 
-  constructor(
-    parts: Omit<JobContext, "ending" | "waiting" | "atWork" | "moveRedelivered">,
-    reruns: ShareReruns,
-    start: () => Promise<void>,
-  ) {
+  constructor(parts: JobParts, reruns: ShareReruns, start: () => Promise<void>) {
     this.#reruns = reruns;
     const own = { ending: this.#ending.signal, waiting: this.waiting, atWork: 0 };
     this.#context = { ...parts, ...own, moveRedelivered: () => this.#moveRedelivered() };
@@ -61,7 +61,7 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
     this.#taker.acknowledge(this);
     const delivery = new JobDelivery(this.#context, this.#context.core.buffer.takenFrom!, job);
     this.#suspect = delivery.settled?.promise;
-    this.#freshInRow = job.deliveryCount === 1 && !delivery.runsAlone ? this.#freshInRow + 1 : 0;
+    this.#freshInRow = job.deliveryCount === 1 ? this.#freshInRow + 1 : 0;
     return delivery;
   }
 

@@ -3,7 +3,6 @@ import { only } from "../../admin/outcome.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { listOffsets, OffsetSpec } from "../../consumer/positions/list-offsets.ts";
 import { isKafkaError, kafkaError } from "../../errors.ts";
-import { DeadLetterTopic } from "../../failures/dead-letter-topic.ts";
 import type { LetterListener } from "../../failures/record-retries.ts";
 import type { TopicSelection, TopicsToRead } from "../../reading/topic-selection.ts";
 import { FailedJobs } from "../../share/failed-jobs.ts";
@@ -18,7 +17,7 @@ import { registerWorker } from "../running-workers.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import type { WorkerStatus } from "../worker-status.ts";
 import { OutageGuard } from "./job-failures.ts";
-import { JobSource } from "./job-source.ts";
+import { JobSource, type JobParts } from "./job-source.ts";
 
 /** If the brokers take longer to tell the lag, it is unknown. */
 const LAG_MS = 5_000;
@@ -37,28 +36,26 @@ export interface QueueParts {
 export class QueueReading implements Reading {
   readonly selection: TopicSelection;
   lag: WorkerStatus["lag"];
-  readonly #concurrency: number;
   readonly #core: ShareCore;
   readonly #reruns: ShareReruns;
-  readonly #undecodable: DeadLetterTopic | undefined;
-  readonly #decoding: ShareDecoding;
-  readonly #guard: OutageGuard;
-  readonly #failedJobs: FailedJobs;
+  readonly #parts: JobParts;
   readonly #codecs: CodecWatch;
   #source: JobSource | undefined;
 
   constructor(cluster: Cluster, topics: TopicsToRead, settings: WorkerSettings, parts: QueueParts) {
     const core = ShareCore.of(cluster, topics, parts.options);
-    const { deadLetter, onDecodeError } = core.options;
+    const deadLetter = core.options.deadLetter!;
     registerWorker(core, parts.work, { sharesReruns: true });
     this.selection = core.selection;
-    this.#concurrency = settings.concurrency;
     this.#core = core;
-    this.#reruns = new ShareReruns(core, deadLetter!, { isNeeded: true });
-    this.#undecodable = DeadLetterTopic.forDecodeErrors(cluster, onDecodeError);
-    this.#decoding = new ShareDecoding(core, this.#undecodable, parts.onLetter);
-    this.#guard = new OutageGuard(settings.retryPolicy);
-    this.#failedJobs = new FailedJobs(core, deadLetter!);
+    this.#reruns = new ShareReruns(core, deadLetter, { isNeeded: true });
+    this.#parts = {
+      core,
+      decoding: new ShareDecoding(core, parts.onLetter),
+      guard: new OutageGuard(settings.retryPolicy),
+      failedJobs: new FailedJobs(core, deadLetter),
+      concurrency: settings.concurrency,
+    };
     this.#codecs = new CodecWatch(core, settings.timeoutMs);
   }
 
@@ -75,14 +72,7 @@ export class QueueReading implements Reading {
   }
 
   async open(): Promise<Source> {
-    const parts = {
-      core: this.#core,
-      decoding: this.#decoding,
-      guard: this.#guard,
-      failedJobs: this.#failedJobs,
-      concurrency: this.#concurrency,
-    };
-    const source = new JobSource(parts, this.#reruns, () => this.#join());
+    const source = new JobSource(this.#parts, this.#reruns, () => this.#join());
     this.#source = source;
     await source.open();
     return source;
@@ -142,12 +132,11 @@ export class QueueReading implements Reading {
   }
 
   async close(): Promise<void> {
-    const core = this.#core;
-    await this.#failedJobs.written(MOVE_MS);
+    const { core, failedJobs, decoding } = this.#parts;
+    await failedJobs.written(MOVE_MS);
     const deadline = core.cluster.deadline();
-    const leaving = core.membership?.leave(deadline);
-    await Promise.all([core.close(deadline), leaving, this.#reruns.stop(deadline)]);
-    await Promise.all([this.#failedJobs.close(), this.#undecodable?.close({ drainMs: 0 })]);
+    await Promise.all([core.close(deadline), this.#reruns.stop(deadline)]);
+    await Promise.all([failedJobs.close(), decoding.close()]);
     core.cluster.metrics.remove(core.metrics);
   }
 }
