@@ -61,7 +61,7 @@ export class ConsumerSession implements ConsumerLoopOwner {
     options: ConsumeOptions,
     parts: ConsumerParts,
   ) {
-    const selection = TopicSelection.forConsumer(topics, cluster);
+    const selection = new TopicSelection(topics, cluster.platform);
     const resolved = resolveOptions(options, cluster.rack, parts.retryPolicy);
     checkDeadLetter(parts.retryPolicy?.deadLetter, selection.names);
     const metrics = cluster.metrics.addConsumer(resolved.group, resolved.instanceId);

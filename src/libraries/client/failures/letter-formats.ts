@@ -6,6 +6,7 @@ import {
   DEAD_LETTER_PREFIX,
   LETTER_HEADERS,
   letterIdentity,
+  parseCount,
   readLetterEntry,
   splitLetterHeaders,
   type LetterEntry,
@@ -162,7 +163,9 @@ export function readDeadLetter(record: LetterRecord): DeadLetter | undefined {
     headers.findLast(({ key }) => key === name)?.value ?? undefined;
   const firstText = (names: readonly string[]): string =>
     names.map(bytes).find(Boolean)?.toString() ?? "";
-  const number = format.hasBinaryNumbers ? parseBinary : parseDecimal;
+  const number = format.hasBinaryNumbers
+    ? parseBinary
+    : (of?: Buffer) => parseCount(of?.toString());
   return {
     writer: format.writer,
     kind: "letter",
@@ -203,11 +206,6 @@ function readOwnLetter(headers: readonly LetterHeader[]): DeadLetter | undefined
     isShortened: entry.isTruncated || block.some(({ key }) => key === STORED_HEADER),
     identity: origin && group !== undefined ? letterIdentity(group, origin) : undefined,
   };
-}
-
-function parseDecimal(bytes: Buffer | undefined): number | undefined {
-  const text = bytes?.toString() ?? "";
-  return /^\d+$/.test(text) ? asCount(Number(text)) : undefined;
 }
 
 function parseBinary(bytes: Buffer | undefined): number | undefined {

@@ -161,6 +161,6 @@ function kindOf(action: string | undefined): LetterEntry["kind"] {
   return action === "rerun" || action === "discard" ? action : "unknown";
 }
 
-function parseCount(text: string | undefined): number | undefined {
+export function parseCount(text: string | undefined): number | undefined {
   return /^\d+$/.test(text ?? "") && Number.isSafeInteger(Number(text)) ? Number(text) : undefined;
 }

@@ -212,13 +212,8 @@ export async function fetchOffsets(
   const { group, partitions } = query;
   if (partitions?.length === 0) return [];
   const attempt = async (): Promise<OffsetToCommit[]> => {
-    const ids =
-      partitions === null
-        ? undefined
-        : topicIds(
-            cluster,
-            partitions.map(({ topic }) => ({ topic })),
-          );
+    const topics = partitions?.map(({ topic }) => ({ topic }));
+    const ids = topics && topicIds(cluster, topics);
     const connection = await cluster.coordinatorOf(group, deadline);
     const response = await requestOffsets(cluster, connection, query, ids, deadline);
     return committedOf(group, response, ids).filter(

@@ -1,10 +1,9 @@
-import type { ProcessSpan } from "../diagnostics/open-telemetry.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
 import { bytes, count, duration } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
-import type { RecordLoop } from "./reading-core.ts";
-import { RecordTaker, type LoopOwner, type TakenFrom } from "./record-taker.ts";
+import { IteratorLoop } from "./iterator-loop.ts";
+import type { LoopOwner, TakenFrom } from "./record-taker.ts";
 import { startSpan } from "./record-work.ts";
 
 export const batchesOptions = declareOptions({
@@ -22,121 +21,63 @@ export const batchesOptions = declareOptions({
 /** The size of batches. */
 export interface BatchesOptions extends TypeOf<typeof batchesOptions>, Named {}
 
-const DONE: IteratorReturnResult<undefined> = { done: true, value: undefined };
-
-/**
- * A loop over batches of records. The records of a batch are processed when the program asks for the next batch.
- * Subclasses track which records the program has.
- */
-export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
-  implements AsyncIterableIterator<R[]>, RecordLoop<P>
-{
-  protected readonly owner: LoopOwner<P, R>;
-  protected readonly taker: RecordTaker<P, R>;
-  protected isOpen = true;
+/** A loop over batches of records. Subclasses track which records the program has. */
+export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord> extends IteratorLoop<
+  P,
+  R,
+  R[]
+> {
   /** Whether a batch is being put together, so that its records have not reached the program. */
   protected isGathering = false;
   protected readonly max: number;
   readonly #withinMs: number;
   readonly #maxBytes: number;
-  readonly #hasSpans: boolean;
   #gatheredBytes = 0;
-  #hasBegun = false;
   /** Whether the program has a batch. */
   #hasBatch = false;
-  /** Calls of `next` run one after the other. */
-  #tail: Promise<unknown> = Promise.resolve();
-  #span: ProcessSpan | undefined;
 
-  /** `hasSpans` is false if the caller starts a span for each batch. */
-  constructor(owner: LoopOwner<P, R>, options: BatchesOptions, { hasSpans = true } = {}) {
+  constructor(owner: LoopOwner<P, R>, options: BatchesOptions, spans?: { hasSpans: boolean }) {
+    super(owner, spans);
     const { max, maxBytes, withinMs } = batchesOptions.read(options);
-    this.owner = owner;
-    this.taker = new RecordTaker(owner);
     this.max = max;
-    this.#hasSpans = hasSpans;
     this.#maxBytes = maxBytes ?? Infinity;
     this.#withinMs = withinMs;
   }
 
-  abstract get isAtWork(): boolean;
-  abstract firstUndone(partition: P): number | undefined;
   /** Adds a record to the batch that is being put together. */
   protected abstract add(record: R): void;
   /** Returns the batch, without records that were taken back since they were added. */
   protected abstract gathered(): R[];
   /** Called when the program has processed its batch. */
   protected abstract finishBatch(): void;
-  /** Called when the program has left the loop at its batch. */
-  protected abstract leaveBatch(): void;
   /** Called when another loop begins while a batch is being put together. */
   protected abstract giveBack(): void;
-
-  [Symbol.asyncIterator](): this {
-    return this;
-  }
 
   firstExcluded(partition: P): number | undefined {
     return this.isGathering ? this.firstUndone(partition) : undefined;
   }
 
-  abandon(): void {
-    this.taker.abandon();
+  override abandon(): void {
+    super.abandon();
     if (this.isGathering) this.giveBack();
   }
 
-  next(): Promise<IteratorResult<R[], undefined>> {
-    const next = this.#tail.then(() => this.#next());
-    this.#tail = next.catch(() => this.#fail());
-    return next;
-  }
-
-  /** Called when a `for await` loop is left by `break` or an error. */
-  return(): Promise<IteratorReturnResult<undefined>> {
-    this.isOpen = false;
-    this.#endSpan();
-    this.leaveBatch();
-    const { core, ended } = this.owner;
-    if (core.watchesProgress) core.progressed();
-    if (core.loop === this) ended?.();
-    return Promise.resolve(DONE);
-  }
-
-  /** An error ends a `for await` loop. A later call of `next` starts like a new loop. */
-  #fail(): void {
-    const { core, ended } = this.owner;
-    if (core.loop !== this) return;
-    this.#hasBegun = false;
-    ended?.();
-  }
-
-  async #next(): Promise<IteratorResult<R[], undefined>> {
-    if (this.#hasBatch) this.#finishBatch();
-    if (!this.isOpen) return DONE;
-    this.taker.throwDeferred();
-    if (!this.#hasBegun) await this.taker.begin(this);
-    this.#hasBegun = true;
-    this.taker.check(this);
-    this.taker.joinTransaction();
+  protected async take(): Promise<R[] | undefined> {
     this.isGathering = true;
     const batch = await this.#gather();
     this.taker.check(this);
     this.isGathering = false;
-    if (batch.length === 0) {
-      this.isOpen = false;
-      await this.owner.finish();
-      this.owner.ended?.();
-      return DONE;
-    }
+    if (batch.length === 0) return undefined;
     this.#hasBatch = true;
-    if (this.#hasSpans) this.#span = startSpan(this.owner.core, batch);
-    return { done: false, value: batch };
+    if (this.hasSpans) this.span = startSpan(this.owner.core, batch);
+    return batch;
   }
 
-  #finishBatch(): void {
+  protected finish(): void {
+    if (!this.#hasBatch) return;
     this.#hasBatch = false;
     this.finishBatch();
-    this.#endSpan();
+    this.endSpan();
     const { core } = this.owner;
     if (core.watchesProgress) core.progressed();
   }
@@ -191,10 +132,5 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
       this.#put(record);
       count = this.#putAvailable(count + 1);
     }
-  }
-
-  #endSpan(): void {
-    this.#span?.end();
-    this.#span = undefined;
   }
 }

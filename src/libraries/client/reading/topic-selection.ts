@@ -1,5 +1,4 @@
 import type { ClientPlatform } from "../cluster/cluster-options.ts";
-import type { Cluster } from "../cluster/cluster.ts";
 import { clientError, type KafkaError } from "../errors.ts";
 import type { Subscription } from "../group/membership.ts";
 import { missingTopicRemedy } from "../topics/create-command.ts";
@@ -30,11 +29,6 @@ export class TopicSelection {
   readonly declared: AnyTopic[] = [];
   readonly #pattern: RegExp | undefined;
   readonly #decoders = new Map<string, TopicDecoder>();
-
-  /** The selection of a consumer, whose codecs use the platform of its cluster. */
-  static forConsumer(topics: TopicsToRead, cluster: Pick<Cluster, "platform">): TopicSelection {
-    return new TopicSelection(topics, cluster.platform);
-  }
 
   /** Throws a `KafkaError` `INVALID_ARGUMENT` without a topic, or if one is repeated. */
   constructor(topics: TopicsToRead, platform?: ClientPlatform) {

@@ -33,7 +33,7 @@ export class ShareBatches extends BatchLoop<AcquiredChunk, ShareRecord> {
     this.#batch = [];
   }
 
-  protected leaveBatch(): void {
+  protected leave(): void {
     for (const record of this.#batch) this.owner.left?.(record);
     this.#batch = [];
   }

@@ -96,7 +96,7 @@ export class ShareCore
 
   /** Throws `INVALID_ARGUMENT` for invalid topics and options. */
   static of(cluster: Cluster, topics: TopicsToRead, given: ShareOptions): ShareCore {
-    const selection = TopicSelection.forConsumer(topics, cluster);
+    const selection = new TopicSelection(topics, cluster.platform);
     if (selection.names === undefined)
       throw clientError("INVALID_ARGUMENT", "a share group reads topics by name, not by a pattern");
     const options = resolveShareOptions(given, cluster.rack);

@@ -109,7 +109,7 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
     this.#seeks.clear();
   }
 
-  protected leaveBatch(): void {
+  protected leave(): void {
     const { core } = this.owner;
     if (core.loop !== this || this.isGathering) return;
     for (const [partition, offset] of this.#undone) {

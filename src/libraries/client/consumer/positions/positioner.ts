@@ -146,7 +146,9 @@ export class Positioner {
     const outdated = await this.#withFormerLeaders(epochs);
     const led = partitions.filter((one) => !outdated.has(one) && !this.#awaitsTopicId(one));
     const endsAtStable = options.readCommitted && rules?.transactionWaitMs === 0;
-    const ends = options.untilEnd ? await this.#lookUp(led.map(endOf), endsAtStable) : undefined;
+    const ends = options.untilEnd
+      ? await this.#lookUp(at(led, OffsetSpec.latest), endsAtStable)
+      : undefined;
     const ready = ends === undefined ? led : led.filter((one) => ends.has(one));
     for (const [partition, { offset }] of ends ?? []) {
       const until = partition.before?.untilOffset ?? Infinity;
@@ -593,10 +595,6 @@ export function movesWithTime(place: StartPlace): boolean {
 
 function at(partitions: readonly AssignedPartition[], timestamp: number): Lookup[] {
   return partitions.map((partition) => ({ partition, timestamp }));
-}
-
-function endOf(partition: AssignedPartition): Lookup {
-  return { partition, timestamp: OffsetSpec.latest };
 }
 
 /** After a wait: an answer that came too late would overwrite a seek, and the program would miss or repeat records. */

@@ -2,7 +2,12 @@ import { nameOfPartition, type TopicPartition } from "../../../../common/core/to
 import type { JoinGroupResponse } from "../../../../common/protocol/messages/join-group.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { kafkaError, type KafkaError } from "../../errors.ts";
-import type { Assignor, AssignorMember, CustomAssignor } from "../assignors/assignor.ts";
+import {
+  comparePartitions,
+  type Assignor,
+  type AssignorMember,
+  type CustomAssignor,
+} from "../assignors/assignor.ts";
 import type { TopicWatch } from "../topic-watch.ts";
 import { decodeSubscription, encodeAssignment } from "./member-bytes.ts";
 
@@ -27,7 +32,7 @@ export async function lead(
   const assignment = assignor.assign(read, layouts);
   return [...assignment].map(([memberId, partitions]) => ({
     memberId,
-    assignment: encodeAssignment(inOrder(partitions)),
+    assignment: encodeAssignment(partitions.toSorted(comparePartitions)),
   }));
 }
 
@@ -38,7 +43,7 @@ export function leadCustom(
 ): EncodedAssignment[] {
   return [...assignor.assign(readMembers(members))].map(([memberId, { partitions, userData }]) => ({
     memberId,
-    assignment: encodeAssignment(inOrder(partitions), userData),
+    assignment: encodeAssignment(partitions.toSorted(comparePartitions), userData),
   }));
 }
 
@@ -92,12 +97,6 @@ function wantedBy(members: readonly AssignorMember[]): string[] {
 
 function hasRacks(members: readonly AssignorMember[]): boolean {
   return members.some(({ rack }) => rack !== null);
-}
-
-function inOrder(partitions: readonly TopicPartition[]): TopicPartition[] {
-  return [...partitions].sort(
-    (a, b) => (a.topic < b.topic ? -1 : a.topic > b.topic ? 1 : 0) || a.partition - b.partition,
-  );
 }
 
 /** The error when the group chose an assignor that this member did not offer. */

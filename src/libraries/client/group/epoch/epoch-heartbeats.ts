@@ -8,14 +8,14 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { kafkaError } from "../../errors.ts";
 import type { MembershipOptions, PatternSubscription, Subscription } from "../membership.ts";
-import { sameWords } from "../partition-set.ts";
+import { partitionsWithout, sameWords } from "../partition-set.ts";
 import {
   JOIN_EPOCH,
   type EpochConfig,
   type EpochData,
   type GroupPartition,
 } from "./epoch-state.ts";
-import { partitionsBut } from "./epoch-transitions.ts";
+import { keyOf } from "./epoch-transitions.ts";
 import { PatternResolver } from "./pattern-resolver.ts";
 import type { TopicIdPartitions } from "./topic-names.ts";
 
@@ -179,7 +179,7 @@ function samePartitions(
   some: readonly GroupPartition[],
   others: readonly GroupPartition[],
 ): boolean {
-  return some.length === others.length && partitionsBut(some, others).length === 0;
+  return some.length === others.length && partitionsWithout(some, others, keyOf).length === 0;
 }
 
 function byTopicId(partitions: readonly GroupPartition[]): TopicIdPartitions[] {

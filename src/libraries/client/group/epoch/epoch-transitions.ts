@@ -2,6 +2,7 @@ import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../../../common/wire/backoff.ts";
 import { brokerError } from "../../errors.ts";
 import type { AfterRevocation } from "../member/member-events.ts";
+import { partitionsWithout } from "../partition-set.ts";
 import { withData } from "../member/state-table.ts";
 import {
   JOIN_EPOCH,
@@ -31,7 +32,7 @@ export function join(data: EpochData, before: readonly EpochEffect[] = []): Epoc
  * revocation, so that is reported at once.
  */
 export function reconcile(data: EpochData, before: readonly EpochEffect[] = []): EpochStep {
-  const revoking = partitionsBut(data.owned, data.target);
+  const revoking = partitionsWithout(data.owned, data.target, keyOf);
   const ticket = data.ticket + 1;
   if (revoking.length > 0) {
     return {
@@ -39,7 +40,7 @@ export function reconcile(data: EpochData, before: readonly EpochEffect[] = []):
       effects: [...before, { kind: "revoke", ticket, partitions: revoking, reason: "rebalance" }],
     };
   }
-  const coming = partitionsBut(data.target, data.owned);
+  const coming = partitionsWithout(data.target, data.owned, keyOf);
   if (coming.length > 0) {
     const owned = [...data.owned, ...coming];
     return {
@@ -52,20 +53,10 @@ export function reconcile(data: EpochData, before: readonly EpochEffect[] = []):
 
 /** The data after the listener has revoked `revoking`. */
 export function withoutRevoked(data: EpochData): EpochData {
-  return { ...data, owned: partitionsBut(data.owned, data.revoking), revoking: [] };
+  return { ...data, owned: partitionsWithout(data.owned, data.revoking, keyOf), revoking: [] };
 }
 
-/** The partitions of `all` that are not among `others`. */
-export function partitionsBut(
-  all: readonly GroupPartition[],
-  others: readonly GroupPartition[],
-): readonly GroupPartition[] {
-  if (others.length === 0) return all;
-  const keys = new Set(others.map(keyOf));
-  return all.filter((partition) => !keys.has(keyOf(partition)));
-}
-
-function keyOf({ topicId, partition }: GroupPartition): string {
+export function keyOf({ topicId, partition }: GroupPartition): string {
   return `${topicId}-${partition}`;
 }
 

@@ -131,7 +131,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
       retryPolicyOf(consumer.failures ?? {}),
     );
     // The core needs a selection only for codecs. A list could not be empty, as a subscription of kafkajs can.
-    const selection = TopicSelection.forConsumer(/.*/, cluster);
+    const selection = new TopicSelection(/.*/, cluster.platform);
     return new ConsumerCore(cluster, selection, options, cluster.metrics.addConsumer(group), {
       startOf: (topic) => (topics.get(topic) === true ? "earliest" : "latest"),
       fetchesInRounds: true,
