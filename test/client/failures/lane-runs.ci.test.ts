@@ -35,8 +35,11 @@ for (const way of ["partition", "key", "batch"] as const) {
 }
 
 for (const way of ["records", "a failed batch"] as const) {
-  test(`after an assignment, each of ${way === "records" ? "the records" : "a failed batch's records"} is committed while the next one runs`, async () => {
+  test(`after a crash, each of ${way === "records" ? "the records" : "a failed batch's records"} is committed while the next one runs`, async () => {
     await using shop = await open("abc");
+    const metadata = '{"moldauCrashes":{"count":1,"suspects":[]}}';
+    const commit = { topic: orders.name, partition: 0, offset: 0, metadata };
+    await shop.kafka.admin.alterGroupOffsets(group, [commit]);
     await using worker = planWorker(shop.kafka, orders, RETRIED);
     const seen: unknown[] = [];
     const work = async (): Promise<void> => {

@@ -1,3 +1,4 @@
+import { yieldToEventLoop } from "../../../../common/platform/waiting.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { ConsumerSession } from "../../consumer/consumer-session.ts";
 import type {
@@ -39,6 +40,7 @@ export class GroupSource implements Source, ConsumerLoop, KeySource {
   /** Deliveries that have opened a lane, and that the engine has not taken. */
   readonly #ready: GroupDelivery[] = [];
   #openLanes = 0;
+  #storing: Promise<void> | undefined;
   /** An error that `take` throws after the deliveries before it. */
   #failure: { readonly thrown: unknown } | undefined;
 
@@ -69,14 +71,25 @@ export class GroupSource implements Source, ConsumerLoop, KeySource {
   take(): GroupDelivery | Promise<GroupDelivery | undefined> {
     const claimed = this.#keys?.claim();
     if (claimed !== undefined) return claimed;
-    while (!this.isBatched && this.#ready.length === 0 && this.#isTaking) {
-      const record = this.#taker.takeNow();
-      if (record === undefined) break;
-      const opened = this.#add(record);
-      if (opened !== undefined) return opened;
+    try {
+      while (!this.isBatched && this.#ready.length === 0 && this.#isTaking) {
+        const record = this.#taker.takeNow();
+        if (record === undefined) break;
+        const opened = this.#add(record);
+        if (opened !== undefined) return opened;
+      }
+    } catch (thrown) {
+      this.#failure ??= { thrown };
     }
-    return this.#ready.shift() ?? this.#wait();
+    return this.#ready.shift() ?? this.#wait().catch(this.#throwAfterNotes);
   }
+
+  /** The calls that wait for their note begin first, or each start would meet the error before it has processed a record. */
+  readonly #throwAfterNotes = async (thrown: unknown): Promise<never> => {
+    await this.#storing;
+    await yieldToEventLoop(this.cluster.platform.clock);
+    throw thrown;
+  };
 
   get #isTaking(): boolean {
     return !this.isEnding && this.#failure === undefined;
@@ -194,10 +207,11 @@ export class GroupSource implements Source, ConsumerLoop, KeySource {
     this.#session.committer.flushSoon();
   }
 
-  async storeNotes(): Promise<void> {
+  storeNotes(): Promise<void> {
     const deadline = this.cluster.deadline({ timeoutMs: NOTE_WAIT_MS, signal: this.core.closing });
     // The next automatic commit reports an error that lasts.
-    await deadline.within(this.#session.committer.finish()).catch(() => undefined);
+    this.#storing = deadline.within(this.#session.committer.finish()).catch(() => undefined);
+    return this.#storing;
   }
 
   fail(thrown: unknown): void {
