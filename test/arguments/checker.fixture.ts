@@ -226,7 +226,8 @@ export class Checker implements AsyncDisposable {
 
   async #observe(words: Words, known = this.#observed): Promise<Observation> {
     const key = words.join(" ");
-    const observation = known.get(key) ?? (await this.#observer.observe(words, INPUT));
+    const input = words.includes("--tombstone") ? "" : INPUT;
+    const observation = known.get(key) ?? (await this.#observer.observe(words, input));
     known.set(key, observation);
     return observation;
   }

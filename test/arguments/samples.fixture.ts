@@ -9,6 +9,7 @@ export const SAMPLES: Readonly<Record<keyof typeof WORLDS, string>> = {
   records: `
     produce copy
     produce copy 1 !
+    produce copy k:1 ? --key-separator
     produce copy k: --key-separator : ? --empty-is-null
     produce copy --file @/records.ndjson --format ndjson !
     produce copy --file @/rows.csv --format csv

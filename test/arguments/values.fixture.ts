@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Completes } from "../../src/tools/cli/command-line/option.ts";
 
-/** The standard input of every command. */
+/** The standard input of every command, except with `--tombstone`, which refuses it. */
 export const INPUT = "k:1;k:2\n\nk:3\n1\n";
 
 /**
