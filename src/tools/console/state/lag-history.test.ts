@@ -73,6 +73,14 @@ test("a sample is kept every five seconds, and of equal samples only the first a
   );
 });
 
+test("an event is kept for a week", () => {
+  const history = new LagHistory();
+  for (const members of [1, 2, 3])
+    history.take({ atMs: members * 86_400 * SECOND }, group({ members }), 5);
+  history.take({ atMs: 10 * 86_400 * SECOND }, group({ members: 3 }), 5);
+  assert.deepEqual(eventsOf(history), ["joined: One member joined, 3 now"]);
+});
+
 test("abandoned groups do not keep a group with members from its history", () => {
   const history = new LagHistory();
   const names = Array.from({ length: 2500 }, (_, index) => `left-${index}`);

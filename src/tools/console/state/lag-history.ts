@@ -7,6 +7,8 @@ import { sumOfCommitted, topicsOf } from "./group-lag.ts";
 /** A little less than the five seconds between two samples of a console without visitors, so that none is skipped. */
 const SAMPLE_EVERY_MS = 4500;
 const EVENTS_MAX = 200;
+/** The names of former topics stay as long as the oldest event. */
+const EVENT_MS = 7 * 86_400_000;
 /** Groups with a history. At this limit, a group with members takes the place of one without. */
 const GROUPS_MAX = 2000;
 
@@ -42,6 +44,7 @@ export class LagHistory {
     if (group.missing === "not allowed") this.forget([group.name]);
     let kept = this.#groups.get(group.name);
     if (kept !== undefined) kept.hasGap ||= isAfterGap === true || lag === undefined;
+    while (atMs - (kept?.events[0]?.atMs ?? atMs) > EVENT_MS) kept?.events.shift();
     if (lag === undefined) return;
     if (kept === undefined) {
       if (this.#groups.size >= GROUPS_MAX) {
