@@ -7,8 +7,9 @@ interface BoundedKinds {
 /** The counts that may still rise after a year. */
 export const BOUNDED_KINDS: readonly BoundedKinds[] = [
   // These have fixed limits, which the load of the test does not reach.
-  // A pool keeps at most 16 MiB.
-  { kinds: /^16 KiB of buffers in ReadBuffers\.#free$/, countMax: 1024 },
+  // A pool keeps at most 16 MiB, in buffers of at least 64 KiB.
+  { kinds: /^16 KiB of buffers in FreeBuffers\.#bySize$/, countMax: 1024 },
+  { kinds: /^rows of FreeBuffers\.#bySize$/, countMax: 256 },
   // The console thins out the marks of a partition when it has 64.
   { kinds: / PartitionTimes\.#marks$/, countMax: 128 },
   // There is one counter for each pair of an API and an error code.

@@ -8,8 +8,11 @@ import type { Site } from "./site.ts";
 const DAY_MS = 86_400_000;
 /** Some things end in several stages, such as an expiry, a tombstone and the deletion of a file. */
 const SUSPENDED_DAYS = [8, 8, 8, 4];
-/** Compaction waits for up to four recovery points, and the nodes make one in a week. */
-const IDLE_DAYS = [8, 8, 8, 8];
+/**
+ * The last jobs ran a month ago, and their offsets stay for 114 days. Compaction then waits for up to four recovery
+ * points, and the nodes make one in a week.
+ */
+const IDLE_DAYS = [88, 8, 8, 8, 8];
 const AWAKE_MS = 20_000;
 const QUIET = "quiet";
 const PAGES = ["/metrics", "/api/cluster", "/api/nodes", "/api/quotas", "/api/backup"];
@@ -80,7 +83,7 @@ export class Year {
     assert.equal(this.#journalUnread, 0, "the journal must be read once");
   }
 
-  /** Passes weeks without jobs, so that a count does not depend on whether the last month is compacted yet. */
+  /** Passes months without jobs, so that a count does not depend on whether the last month is compacted yet. */
   async settle(): Promise<void> {
     for (const days of IDLE_DAYS) await this.#pass(days);
   }
