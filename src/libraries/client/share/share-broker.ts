@@ -33,7 +33,7 @@ export class SessionAcquirer implements Acquirer {
   readonly clock: Clock;
   readonly #broker: SharedBroker;
   readonly #lost = new AbortController();
-  readonly signal = this.#lost.signal;
+  readonly signal: AbortSignal = this.#lost.signal;
 
   constructor(broker: SharedBroker) {
     this.clock = broker.core.cluster.platform.clock;
