@@ -330,8 +330,7 @@ test("a job whose loop fails at each start becomes a dead letter with its error"
       /down/,
     );
   }
-  const { partitions } = await kafka.admin.groupLag("thrown");
-  assert.equal(partitions.find(({ hasReruns }) => !hasReruns)?.lag, 0);
+  await scene.untilDone(kafka, "thrown");
   assert.deepEqual(await deadLettersOf("thrown-dead"), ["0,4,down"]);
 });
 

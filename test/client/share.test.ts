@@ -44,10 +44,10 @@ async function newClient(): Promise<Kafka> {
   return client;
 }
 
-/** Records of the group's own topics that are not acknowledged yet. */
+/** Records of the group that are not acknowledged yet. */
 async function lagOf(group: string): Promise<number> {
-  const { partitions } = await scene.kafka.admin.groupLag(group);
-  return partitions.reduce((sum, { lag, hasReruns }) => sum + (hasReruns ? 0 : (lag ?? NaN)), 0);
+  const { lag } = await scene.kafka.admin.groupLag(group);
+  return lag ?? -1;
 }
 
 /** Reads the next `count` records without acknowledging them; the consumer uses explicit acknowledgement. */

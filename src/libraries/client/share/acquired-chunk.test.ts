@@ -266,7 +266,7 @@ test("delivered records without an acknowledgement are released", () => {
   const chunk = scene.chunk([batch([0, 1, 2])], [[0, 2]]);
   const [first] = readAll(chunk);
   void first?.accept();
-  chunk.releaseHeld();
+  chunk.releaseAll();
   assert.deepEqual(scene.acknowledged, ["accept 0-0", "release 1-1", "release 2-2"]);
 });
 

@@ -14,7 +14,7 @@ import type { KafkaError } from "../errors.ts";
 import { AcknowledgeType, type Acknowledgement } from "./acknowledgements.ts";
 import type { LeaseSession } from "./share-lease.ts";
 import type { SharePartition } from "./share-partition.ts";
-import { ShareRecord, type RecordHolder } from "./share-record.ts";
+import { ShareRecord, type Answered, type RecordHolder } from "./share-record.ts";
 
 /** Neighbouring records that this member acquired, with the same delivery count. */
 export interface AcquiredRange {
@@ -211,6 +211,12 @@ export class AcquiredChunk
     }
   }
 
+  /** Releases all records that are not acknowledged. */
+  releaseAll(): void {
+    this.drop(true);
+    for (const offset of this.#held.keys()) this.releaseAt(offset);
+  }
+
   /** Releases records that were not taken, unless their locks have expired. */
   drop(isLocked: boolean): void {
     if (this.#isDropped) return;
@@ -345,11 +351,6 @@ export class AcquiredChunk
     });
   }
 
-  /** Releases records that were taken and not acknowledged. */
-  releaseHeld(): void {
-    for (const record of this.#held.values()) record.settle(AcknowledgeType.RELEASE);
-  }
-
   /** Releases a record that has not reached the program. */
   releaseAt(offset: number): void {
     this.#held.get(offset)?.settle(AcknowledgeType.RELEASE);
@@ -359,7 +360,7 @@ export class AcquiredChunk
     offset: number,
     type: AcknowledgeType,
     lockedUntilMs: number,
-    answered?: (refusal: KafkaError | undefined, lockedUntilMs: number) => void,
+    answered?: Answered,
   ): void {
     const acquirer = this.#acquirer;
     if (type !== AcknowledgeType.RENEW) this.forget(offset);
@@ -368,10 +369,7 @@ export class AcquiredChunk
       lastOffset: offset,
       type,
       lockedUntilMs,
-      answered:
-        answered === undefined
-          ? undefined
-          : (refusal) => answered(refusal, acquirer.lockedUntilMs()),
+      answered: answered && ((refusal) => answered(refusal, acquirer.lockedUntilMs())),
     });
   }
 

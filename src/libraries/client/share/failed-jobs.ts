@@ -22,6 +22,7 @@ export function suspectFrom({ settings }: ShareCore): number {
 
 /** Writes jobs to the dead letter topic. **A job is accepted only after its entry is written**, so it is never in neither place. */
 export class FailedJobs {
+  hasLetters = false;
   readonly #core: ShareCore;
   readonly #topic: AnyTopic | { readonly name: string };
   readonly #deadLetters: DeadLetterTopic;
@@ -100,6 +101,7 @@ export class FailedJobs {
     const { cluster, options, closing } = this.#core;
     const fields = { ...this.#fieldsOf(job), attempt: job.attempt };
     const facts = failureFacts(options.group, job.attempt, cause);
+    this.hasLetters = true;
     const accept = chunk.keep(job);
     let refusal: unknown = clientError("CLOSED", "the consumer is closed");
     const isWritten = await this.#deadLetters.sendPatiently(chunk.sourceOf(job), facts, {

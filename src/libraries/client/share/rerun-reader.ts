@@ -28,6 +28,7 @@ export class RerunReader extends ShareCore {
   readonly #consumer: ShareCore;
   /** The number of entries in the last response, if none of them was a request. */
   #skipped = 0;
+  #skipsToEnd = false;
 
   constructor(consumer: ShareCore, deadLetter: string) {
     const { group, rack, maxRecords, maxPollIntervalMs, fetchWaitMs } = consumer.options;
@@ -51,8 +52,14 @@ export class RerunReader extends ShareCore {
   /** Skipping does not wait for the loop, because a request may follow a long backlog of letters. */
   override get room(): number {
     const consumer = this.#consumer;
+    if (this.#skipsToEnd) return consumer.buffer.hasUntaken ? 0 : 1 + this.#skipped;
     if (this.isFailing || consumer.isEnding || consumer.isFull?.(true) === true) return 0;
     return Math.max(consumer.roomFor(true), Math.min(2 * this.#skipped, SKIPPED_MAX));
+  }
+
+  skipToEnd(): void {
+    this.#skipsToEnd = true;
+    this.retry();
   }
 
   override fail(thrown: unknown): void {

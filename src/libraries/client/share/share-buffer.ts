@@ -100,9 +100,6 @@ export class ShareBuffer {
   /** Releases all locked records. */
   releaseAll(): void {
     this.#renewal.cancel();
-    for (const chunk of this.#locked) {
-      chunk.drop(true);
-      chunk.releaseHeld();
-    }
+    for (const chunk of this.#locked) chunk.releaseAll();
   }
 }

@@ -21,11 +21,6 @@ export const RENEW_VERSION = 2;
 /** The bytes that a request allows for each record that it asks for. */
 const BYTES_PER_RECORD = 64 * 1024;
 
-const acquireModes: Readonly<Record<ResolvedShareOptions["acquireMode"], number>> = {
-  batch_optimized: 0,
-  record_limit: 1,
-};
-
 /** The member that sends a request. */
 export interface ShareMember {
   readonly groupId: string;
@@ -53,7 +48,7 @@ export function shareFetchOf(
     maxBytes: maxBytesFor(maxRecords, options),
     maxRecords,
     batchSize: maxRecords,
-    shareAcquireMode: acquireModes[options.acquireMode],
+    shareAcquireMode: options.acquireMode === "record_limit" ? 1 : 0,
     topics: byTopic(asked),
     forgottenTopicsData: [...Map.groupBy(session.forgotten, ({ topicId }) => topicId)].map(
       ([topicId, partitions]) => ({

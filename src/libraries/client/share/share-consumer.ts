@@ -240,6 +240,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
   async #leave(): Promise<void> {
     const core = this.#core;
     this.#starting = undefined;
+    if (this.#failedJobs?.hasLetters) await this.#reruns?.skipLetters();
     const deadline = core.cluster.deadline();
     await Promise.all([core.suspend(deadline), this.#reruns?.stop(deadline)]);
     core.membership = undefined;
@@ -280,6 +281,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     await this.#leaving;
     await core.drained(draining.remainingMs());
     await this.#failedJobs?.written(CLOSE_DRAIN_MS);
+    if (this.#failedJobs?.hasLetters) await this.#reruns?.skipLetters();
     const deadline = core.cluster.deadline();
     await Promise.all([core.close(deadline), this.#reruns?.stop(deadline)]);
     await this.#decoding.close();

@@ -3,6 +3,9 @@ import { ConsumerRecord, type RecordOrigin, type RecordPlace } from "../reading/
 import { AcknowledgeType } from "./acknowledgements.ts";
 import { ShareLease, type LeaseSession } from "./share-lease.ts";
 
+/** Called once with the broker's error, if there is one, and with the end of a renewed lock. */
+export type Answered = (refusal: KafkaError | undefined, lockedUntilMs: number) => void;
+
 /** Sends the acknowledgements of a record. */
 export interface RecordHolder extends LeaseSession {
   /** Why the record is no longer locked for this member. */
@@ -12,16 +15,8 @@ export interface RecordHolder extends LeaseSession {
   letGo(offset: number, durationMs: number): void;
   /** Applies `deadLetter` to a failed job. Returns `undefined` if the broker is to decide. */
   failed(offset: number, isRejected: boolean, cause: unknown): Promise<void> | undefined;
-  /**
-   * Queues an acknowledgement for the broker. `answered` is called once with the broker's error, if there is one, and
-   * with the end of a renewed lock.
-   */
-  acknowledge(
-    offset: number,
-    type: AcknowledgeType,
-    lockedUntilMs: number,
-    answered?: (refusal: KafkaError | undefined, lockedUntilMs: number) => void,
-  ): void;
+  /** Queues an acknowledgement for the broker. */
+  acknowledge(offset: number, type: AcknowledgeType, untilMs: number, answered?: Answered): void;
 }
 
 /** Acknowledgements that end the lock of a record. */
@@ -196,10 +191,7 @@ export class ShareRecord<
     });
   }
 
-  #tell(
-    type: AcknowledgeType,
-    answered?: (refusal: KafkaError | undefined, lockedUntilMs: number) => void,
-  ): void {
+  #tell(type: AcknowledgeType, answered?: Answered): void {
     this.#holder.acknowledge(this.offset, type, this.#lockedUntilMs, answered);
   }
 

@@ -1,7 +1,8 @@
 import { messageOf } from "../../../common/core/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
-import { rerunPermissionsText } from "../admin/dead-letters/rerun-group.ts";
+import { rerunGroupOf, rerunPermissionsText } from "../admin/dead-letters/rerun-group.ts";
 import { unreadableTopics } from "../admin/describe-topics.ts";
+import { groupLagOf } from "../admin/lag.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { AuthorizationError, brokerError, isKafkaError, kafkaError } from "../errors.ts";
 import { RerunReader } from "./rerun-reader.ts";
@@ -9,6 +10,9 @@ import type { ShareCore } from "./share-core.ts";
 import { CONSUMER_NEEDS } from "../missing-permission.ts";
 
 const RESTART_MS = 30_000;
+/** How long a member that leaves tries to get past its letters, and how often it asks. */
+const SKIP_MS = 3_000;
+const ASK_EVERY_MS = 100;
 
 /** Keeps a member in its rerun group. An error there ends no loop, but for a missing permission of a member that needs the reruns. */
 export class ShareReruns {
@@ -40,6 +44,20 @@ export class ShareReruns {
       return Promise.resolve();
     const { signal } = (this.#running = new AbortController());
     return new Promise((onTried) => void this.#run(signal, onTried));
+  }
+
+  /** Skips the letters at the end of the topic, which would count as lag until the next member starts. It ends at the first job. */
+  async skipLetters(): Promise<void> {
+    const { cluster, options, buffer } = this.#consumer;
+    const deadline = cluster.deadline({ timeoutMs: SKIP_MS });
+    const groups = [{ group: rerunGroupOf(options.group), type: "Share" }] as const;
+    while (this.#running && !this.#isDenied && !buffer.hasUntaken && deadline.remainingMs() > 0) {
+      this.#reader?.skipToEnd();
+      const call = { timeoutMs: deadline.remainingMs(), withMembers: false };
+      const [found] = await groupLagOf(cluster, groups, call).catch(() => []);
+      if (found?.value?.lag === 0 && found.value.partitions.length > 0) return;
+      await deadline.wait(ASK_EVERY_MS);
+    }
   }
 
   /** Sends the acknowledgements of reruns and leaves the group. The consumer must have released its records. */
