@@ -71,6 +71,8 @@ export class AcquiredChunk
 {
   readonly place: SharePartition;
   readonly seeks = 0;
+  /** That of its first record. */
+  readonly deliveryCount: number;
   readonly clock: Acquirer["clock"];
   readonly signal: AbortSignal;
   /** Whether its record is here again because it could not be moved to the dead letter topic. */
@@ -118,6 +120,7 @@ export class AcquiredChunk
     const measure = measureChunk(bytes, firstOffset);
     super(owner, bytes, measure, { ...options, aborted: undefined });
     this.place = place;
+    this.deliveryCount = ranges[0]?.deliveryCount ?? 1;
     this.clock = acquirer.clock;
     this.signal = acquirer.signal;
     this.lockedUntilMs = options.lockedUntilMs;

@@ -12,7 +12,7 @@ export interface BufferOwner {
   admits(record: ShareRecord): boolean;
 }
 
-/** Acquired records: those to take, in order of the responses, and those that are not acknowledged. Renews their locks. */
+/** Acquired records: those to take, and those that are not acknowledged. Renews their locks. */
 export class ShareBuffer {
   /** The chunk of the last record that {@link take} returned. */
   takenFrom: AcquiredChunk | undefined;
@@ -45,9 +45,11 @@ export class ShareBuffer {
     return false;
   }
 
+  /** Jobs with more deliveries come first, because a job before them could crash the process, and cost them another. */
   add(chunk: AcquiredChunk): void {
     this.#lock(chunk);
-    this.#row.push(chunk);
+    const at = this.#row.findLastIndex((other) => other.deliveryCount >= chunk.deliveryCount);
+    this.#row.splice(at + 1, 0, chunk);
   }
 
   /** Makes a record that was taken the next one to take, which costs no delivery. A member that is closing has released it. */
