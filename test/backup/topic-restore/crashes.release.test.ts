@@ -22,7 +22,7 @@ for (const [seed, [kind, configs]] of Object.entries(KINDS).entries()) {
     withOperator({ brokers: 3, configs, set }, async (operator, tiered, backup) => {
       const { cluster, bucket } = tiered;
       const random = new SimRandom(seed);
-      await operator.ok("topic alter orders -p 3");
+      await operator.ok("topic alter orders -p 3 --yes");
       {
         await using kafka = await operator.connect();
         for (let index = 0; index < 20; index++) {
