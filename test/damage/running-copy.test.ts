@@ -11,7 +11,7 @@ function withNode(work: (copy: RunningCopy) => Promise<void>): Promise<void> {
 }
 
 test("a file copy of a running node serves its records, in each order of the files", async () => {
-  for (const seed of [0, 7, 13, 16, 19]) await checkCopy(planOf(seed));
+  for (const seed of [0, 7, 13, 16, 19, 58]) await checkCopy(planOf(seed));
 });
 
 test("a copy that lacks only empty metadata records starts, whatever the times of its files", () =>

@@ -31,8 +31,8 @@ export function setOutdatedAside(
   names: readonly string[],
 ): readonly string[] {
   const { entry } = log;
-  if (entry === undefined || entry.swaps.length > 0) return names;
-  const listed = new Set(entry.segments.map(({ baseOffset }) => baseOffset));
+  if (entry === undefined) return names;
+  const listed = new Set([...entry.segments, ...entry.swaps].map(({ baseOffset }) => baseOffset));
   const outdated = names.filter((name) => {
     const base = name.endsWith(SegmentSuffix.producerSnapshot) ? undefined : offsetOfFileName(name);
     return base !== undefined && !listed.has(base) && isCovered(entry, base);
