@@ -7,6 +7,7 @@ import {
   database,
   expireLease,
   openDatabase,
+  orders,
   OutboxScene,
 } from "./outbox-scene.fixture.ts";
 
@@ -107,3 +108,22 @@ for (const api of [
     assert.deepEqual(await scene.delivered(), ["1"]);
   });
 }
+
+test("events that are older than the retention of their topic keep their times, and stay", async () => {
+  const dayMs = 86_400_000;
+  await using scene = await OutboxScene.open({ settings: { "log.retention.ms": dayMs } });
+  const { clock } = scene.kit.broker;
+  const { outbox } = await scene.relaying();
+  const times = [30, 20, 10].map((days) => Math.floor(clock.nowMs()) - days * dayMs);
+  await database.transaction(async (tx) => {
+    for (const timestamp of times)
+      await outbox.send(tx, orders, { key: "k", value: "v", timestamp });
+  });
+  await scene.delivered();
+  await clock.advance(330_000);
+  const records = await scene.kit.broker.topic(orders).records();
+  assert.deepEqual(
+    records.map(({ timestamp }) => timestamp),
+    times,
+  );
+});

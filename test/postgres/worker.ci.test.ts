@@ -645,35 +645,3 @@ test("a call does not reach the function if the process has frozen past its sess
   await scene.until("the function is called", () => calledIn.length > 0);
   assert.deepEqual(calledIn, [2]);
 });
-
-for (const method of ["send", "schedule"] as const) {
-  test(`${method} of an outbox stores no copy that the retention of its topic would delete at once`, async () => {
-    await using scene = await openScene();
-    const { kafka, outbox } = await startInstance(scene);
-    const keep = (name: string, ms: number) =>
-      kafka.admin.alterConfigs({ type: "topic", name }, { "retention.ms": ms });
-    await keep(orders.name, -1);
-    await keep("paid", DAY_MS);
-    const timestamp = Math.floor(scene.kit.broker.clock.nowMs()) - 2 * DAY_MS;
-    await kafka.producer().send(orders, { key: "k", value: "a", timestamp });
-    const options = {
-      group: "billing",
-      until: "end",
-      retry: { attempts: 1, delayMs: 10 },
-    } as const;
-    const refusals: unknown[] = [];
-    const worker = outbox.worker(orders, options, async (record, call) => {
-      try {
-        if (method === "send") await call.send("paid", record);
-        else await call.schedule("paid", record, { inMs: DAY_MS });
-      } catch (thrown) {
-        refusals.push((thrown as { code?: string }).code);
-        await keep("paid", -1);
-        throw thrown;
-      }
-    });
-    await finished(scene, worker);
-    assert.deepEqual(refusals, method === "send" ? ["RETENTION_TOO_SHORT"] : []);
-    assert.deepEqual(await lettersOf(scene), []);
-  });
-}

@@ -41,7 +41,7 @@ import type {
   OutboxTransactionOptions,
   OutboxWorkerOptions,
 } from "./worker/worker-options.ts";
-import { EventEncoder, type EncodedEvent } from "./writing/event-encoder.ts";
+import { EventEncoder } from "./writing/event-encoder.ts";
 import {
   DOUBTFUL_ID_WARNING,
   eventIdOf,
@@ -205,14 +205,13 @@ export class Outbox<Tx = unknown> {
       throw invalidOption("a scheduled event needs exactly one time", "Give either at or inMs.");
     this.#gauges.register();
     const { clock } = this.#kafka.cluster.platform;
-    const write = async (event: Promise<EncodedEvent>): Promise<void> => {
+    const id = await this.#encoder.store(topic, record, async (event) => {
       if (await this.#writer.schedule(transaction, event, dueBy(clock, due))) return;
       throw invalidOption(
         `an event for another topic than ${(await event).topic} is already scheduled as "${due.name}"`,
         "All topics share the names of scheduled events, so give each kind a prefix, as in reminder:42. To replace the event, cancel it first.",
       );
-    };
-    const id = await this.#encoder.store(topic, record, write, { isScheduled: true });
+    });
     this.#watch.stored({ isScheduled: true });
     return id;
   }

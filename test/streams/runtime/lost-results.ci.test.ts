@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { topic } from "../../../src/libraries/client/index.ts";
+import { setOrigin } from "../../../src/libraries/client/reading/consumer-record.ts";
 import { MoldauError } from "../../../src/common/core/errors.ts";
 import {
   streams,
@@ -24,7 +25,7 @@ function copying(options: StreamsOptions = {}, sink = {}): App {
 async function sendAged(scene: Scene, ...hours: number[]): Promise<void> {
   const nowMs = Math.floor(scene.kit.broker.clock.nowMs() / HOUR_MS) * HOUR_MS;
   const records = hours.map((value) => ({ key: "k", value, timestamp: nowMs - value * HOUR_MS }));
-  await scene.kafka.producer().sendAll(input, records);
+  await scene.kafka.producer({ checkRetention: false }).sendAll(input, records);
 }
 
 async function failureOf(starting: Promise<{ ended: Promise<void> }>): Promise<MoldauError> {
@@ -59,7 +60,7 @@ for (const [source, sourceHours, hours, isRefused] of [
   ["a longer retention", 500, [1, 230, 2], false],
   ["a longer retention", 500, [160], false],
 ] as const) {
-  const title = `records of ${hours.join(", ")} hours from a source with ${source} are ${isRefused ? "refused" : "kept"}`;
+  const title = `records of ${hours.join(", ")} hours from a source with ${source} are not lost`;
   for (const writer of ["a stream program", "a producer", "a transaction"]) {
     test(`${title} by ${writer}`, async () => {
       await using scene = await Scene.open(1, WEEK);
@@ -75,10 +76,8 @@ for (const [source, sourceHours, hours, isRefused] of [
         }
       };
       const isProgram = writer === "a stream program";
-      if (isRefused) {
-        const error = await failureOf(
-          isProgram ? scene.start("a", copying()) : Promise.resolve({ ended: write() }),
-        );
+      if (isRefused && !isProgram) {
+        const error = await failureOf(Promise.resolve({ ended: write() }));
         assert.equal(error.code, "RETENTION_TOO_SHORT");
         assert.deepEqual(await scene.results(), []);
         if (writer === "a transaction") await write({ timestamp: undefined });
@@ -125,32 +124,56 @@ for (const transactional of [false, true]) {
   });
 }
 
-for (const hasRecent of [false, true]) {
-  test(`a backdated result ${hasRecent ? "passes behind a recent one" : "is refused by an empty sink"}`, async () => {
-    await using scene = await Scene.open(1, WEEK);
-    const time = (hours: number) => scene.kit.broker.clock.nowMs() - hours * HOUR_MS;
-    if (hasRecent) await scene.kafka.producer().send(output, { key: "k", value: 0 });
-    await scene.kafka.producer().send(input, { key: "k", value: 200 });
-    const starting = scene.start("a", copying({}, { time }));
-    if (hasRecent) assert.deepEqual(await starting.then(() => valuesOf(scene)), [0, 200]);
-    else assert.equal((await failureOf(starting)).code, "RETENTION_TOO_SHORT");
+for (const keepsKey of [true, false]) {
+  test(`old results ${keepsKey ? "with" : "without"} keys keep their times, and stay for the retention of each partition`, async () => {
+    await using scene = await Scene.open(3, WEEK);
+    const { clock } = scene.kit.broker;
+    const nowMs = Math.floor(clock.nowMs());
+    const time = (hours: number) => nowMs - hours * HOUR_MS;
+    const records = [900, 700, 500, 400, 300, 200].map((value) => ({
+      key: keepsKey ? `k${value}` : null,
+      value,
+    }));
+    await scene.kafka.producer().sendAll(input, records);
+    const app = streams("app");
+    app.stream(input).to(output, { time });
+    await scene.start("a", app);
+    await scene.untilRead();
+    await clock.advance(600_000);
+    const results = await scene.kit.broker.topic(output).records();
+    assert.deepEqual(
+      new Map(results.map(({ value, timestamp }) => [value, timestamp])),
+      new Map(records.map(({ value }) => [value, time(value)])),
+    );
   });
 }
 
-for (const onError of ["throw", "skip", { deadLetter: "dead" }] as const) {
-  test(`a result that retention would delete stops a program with onError ${JSON.stringify(onError)}`, async () => {
-    await using scene = await Scene.open(1, WEEK);
-    await setRetention(scene, input.name, -1);
-    await sendAged(scene, 170, 160);
-    const error = await failureOf(scene.start("a", copying({ onError })));
-    assert.match(error.message, /topic out keeps records for 7 days, so it would delete/);
-    assert.deepEqual(await scene.results(), []);
-    if (onError === "throw") await follow(scene, error);
-    const time = () => scene.kit.broker.clock.nowMs();
-    await scene.start("a", copying({ onError }, onError === "throw" ? {} : { time }));
-    assert.deepEqual(await valuesOf(scene), [170, 160]);
-  });
-}
+test("an old record that is no copy from a source is refused, and so is a dead letter that runs again", async () => {
+  await using scene = await Scene.open(1, WEEK);
+  const { kafka } = scene;
+  const tooShort = { code: "RETENTION_TOO_SHORT" };
+  await sendAged(scene, 200, 1);
+  for await (const record of kafka.consume(input, { from: "earliest", until: "end" })) {
+    const { key, value, timestamp } = record;
+    await assert.rejects(kafka.producer().send(output, { key, value, timestamp }), tooShort);
+    setOrigin(record as never, { topic: input.name, partition: 0, offset: 0, timestamp });
+    await assert.rejects(kafka.producer().send(output, Object.assign({}, record)), tooShort);
+    break;
+  }
+  assert.deepEqual(await scene.results(), []);
+});
+
+test("a transactional worker notices a loss in a partition from which it has had no record", async () => {
+  await using scene = await Scene.open(1);
+  const options = { group: "g", transactional: true } as const;
+  const first = scene.kafka.worker(input, options, () => undefined);
+  await scene.kit.broker.clock.advance(20_000);
+  await first.stop();
+  await sendAged(scene, 2, 1);
+  await scene.kafka.admin.deleteRecords([{ topic: input.name, partition: 0, before: 1 }]);
+  const second = scene.kafka.worker(input, { ...options, until: "end" }, () => undefined);
+  await assert.rejects(second.done, { code: "OFFSET_OUT_OF_RANGE" });
+});
 
 for (const config of [
   { "cleanup.policy": "compact" },
@@ -169,7 +192,7 @@ test("a first start after retention withholds the incomplete window, and keeps a
   await using scene = await Scene.open(1, WEEK);
   await sendAged(scene, 4, 4, 3, 3, 2);
   await scene.kafka.admin.deleteRecords([{ topic: input.name, partition: 0, before: 1 }]);
-  const app = streams("app");
+  const app = streams("app", { startFrom: { n: "history" } });
   app
     .stream(input)
     .repartition("again")
@@ -188,8 +211,8 @@ test("a first start after retention withholds the incomplete window, and keeps a
   assert.equal(settings.find(({ name }) => name === "retention.ms")?.value, "-1");
 });
 
-function hourly(): App {
-  const app = streams("app");
+function hourly(options: StreamsOptions = {}): App {
+  const app = streams("app", options);
   app
     .stream(input)
     .window(tumbling({ sizeMs: HOUR_MS, graceMs: 0 }))
@@ -201,13 +224,14 @@ function hourly(): App {
 }
 
 const BUSY = Array.from({ length: 256 }, () => 3);
-for (const [kind, others, config, published] of [
+for (const [kind, others, config, expected] of [
   ["empty", [], {}, [6, 5, 4, 3, 2]],
   ["emptied by hand", [], { "retention.ms": 500 * HOUR_MS }, []],
-  ["quiet", [3], {}, [5, 4, 3, 2]],
-  ["busy", BUSY, {}, [5, 4, 3, 2]],
+  ["quiet", [3], {}, "doubtful"],
+  ["busy", BUSY, {}, "doubtful"],
+  ["quiet beside one that retention has cut", [3], { "retention.ms": 6 * HOUR_MS }, [5, 4, 3, 2]],
   ["empty, with retention.bytes", [], { "retention.bytes": 1e6 }, [6, 5, 4, 3, 2]],
-  ["far from its retention.bytes", BUSY, { "retention.bytes": 1e9 }, [5, 4, 3, 2]],
+  ["far from its retention.bytes", BUSY, { "retention.bytes": 1e9 }, "doubtful"],
   ["possibly at its retention.bytes", BUSY, { "retention.bytes": 1e6 }, [2]],
   ["quiet, without retention", [3], { "retention.ms": -1 }, [2]],
   ["empty, with a short retention", [], { "retention.ms": 5 * HOUR_MS }, [4, 3, 2]],
@@ -218,21 +242,27 @@ for (const [kind, others, config, published] of [
     await admin.alterConfigs({ type: "topic", name: input.name }, config);
     const nowMs = Math.floor(scene.kit.broker.clock.nowMs() / HOUR_MS) * HOUR_MS;
     const send = (partition: number, hours: readonly number[]) =>
-      scene.kafka.producer().sendAll(
+      scene.kafka.producer({ checkRetention: false }).sendAll(
         input,
         hours.map((value) => {
           const key = partition === 0 ? "a" : "d";
           return { key, partition, value, timestamp: nowMs - value * HOUR_MS };
         }),
       );
-    await send(0, [6, 5, 4, 3, 2, 1]);
+    const isCut = kind.includes("beside");
+    await send(0, [...(isCut ? [200] : []), 6, 5, 4, 3, 2, 1]);
+    if (isCut) await admin.deleteRecords([{ topic: input.name, partition: 0, before: 1 }]);
     await send(1, [200, ...others]);
     await admin.deleteRecords([{ topic: input.name, partition: 1, before: 1 }]);
     const ages = async () => (await valuesOf(scene)).map((start) => (nowMs - start) / HOUR_MS);
     const lines: unknown[] = [];
     const warn = (...line: unknown[]): void => void lines.push(line);
     const logger = { error: warn, warn, info() {}, debug() {} };
-    const running = await hourly().start(await scene.kit.broker.connect({ logger }));
+    const published = expected === "doubtful" ? [2] : expected;
+    if (expected === "doubtful")
+      await assert.rejects(hourly().start(scene.kafka), /later than its retention.ms explains/);
+    const options = expected === "doubtful" ? ({ startFrom: { n: "history" } } as const) : {};
+    const running = await hourly(options).start(await scene.kit.broker.connect({ logger }));
     assert.deepEqual(await ages(), published);
     await running.close();
 
@@ -281,6 +311,17 @@ for (const [choice, published] of [
     assert.deepEqual(await valuesOf(scene), published);
   });
 }
+
+test("a new table of a topic that has lost rows is refused until that is accepted", async () => {
+  await using scene = await Scene.open(1, WEEK);
+  await sendAged(scene, 2, 1);
+  await scene.kafka.admin.deleteRecords([{ topic: input.name, partition: 0, before: 1 }]);
+  const app = streams("app");
+  app.table(input).to(output);
+  await assert.rejects(app.start(scene.kafka), /in is not compacted, and has lost records/);
+  await using _ = await app.start(scene.kafka, { acceptOffsets: true });
+  assert.deepEqual(await valuesOf(scene), [1]);
+});
 
 test("a new table is refused if its stream skips the tombstones of a topic that is compacted in the cluster", async () => {
   await using scene = await Scene.open(1);

@@ -57,8 +57,12 @@ export function setAttempt(record: ConsumerRecord, attempt: number): void {
   if (attempt > 1) attempts.set(record, attempt);
 }
 
+/** Marks a dead letter that runs again. It is a field, so that `{ ...record }` has it too. */
+export const RERUN: unique symbol = Symbol.for("moldau.rerun");
+
 export function setOrigin(record: ConsumerRecord, origin: FirstPosition): void {
   origins.set(record, origin);
+  Object.assign(record, { [RERUN]: true });
 }
 
 let readOrigin: (record: ConsumerRecord) => RecordOrigin;

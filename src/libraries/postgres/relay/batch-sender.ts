@@ -1,12 +1,15 @@
 import { checkRetention } from "../../client/admin/declared-retention.ts";
+import { readRetentions } from "../../client/admin/topic-retention.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { isKafkaError } from "../../client/errors.ts";
 import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
+import { abortWithShields } from "../../client/producer/copying/shields.ts";
 import {
   engineOf,
   isWorthAnotherTry,
   TransactionalProducer,
 } from "../../client/producer/transactional-producer.ts";
+import { RECENT_MS } from "../../client/producer/copying/old-copies.ts";
 import type { Transaction } from "../../client/producer/transactions/transaction.ts";
 import type { AnyTopic } from "../../client/topics/topic.ts";
 import { assert } from "../../../common/core/assert.ts";
@@ -44,6 +47,7 @@ export class BatchSender {
     this.#producer = new TransactionalProducer(cluster, name, {
       ...WRITE_LARGE_RECORDS,
       compression,
+      checkRetention: false,
       blockTimeoutMs: STEP_TIMEOUT_MS,
       deliveryTimeoutMs: STEP_TIMEOUT_MS,
     });
@@ -69,6 +73,8 @@ export class BatchSender {
     let topic: string | undefined;
     try {
       for (topic of topics) await this.#checkTopic(topic, signal);
+      topic = undefined;
+      await this.#shield(transaction, events);
       for (const event of events) transaction.post((topic = event.topic), recordOf(event));
       topic = undefined;
       await untilAborted(engineOf(this.#producer).drain(), signal);
@@ -94,6 +100,23 @@ export class BatchSender {
     if (declared === undefined || this.#checkedIds.get(name) === topicId) return;
     await checkRetention(this.#cluster, declared, call);
     this.#checkedIds.set(name, topicId);
+  }
+
+  /** Events may have waited for longer than their topic keeps records. The next transaction needs a recovery, and so an error. */
+  async #shield(transaction: Transaction, events: Batch["events"]): Promise<void> {
+    const nowMs = this.#cluster.platform.clock.nowMs();
+    const old = events.filter(({ timestamp }) => Number(timestamp) < nowMs - RECENT_MS);
+    if (old.length === 0) return;
+    const names = old.map(({ topic }) => topic);
+    const retentions = await readRetentions(this.#cluster, names, { timeoutMs: STEP_TIMEOUT_MS });
+    const expired = old.filter(
+      ({ topic, timestamp }) => Number(timestamp) < nowMs - (retentions.get(topic)?.ms ?? Infinity),
+    );
+    const records = [...Map.groupBy(expired, ({ topic }) => topic)].map(
+      ([topic, ofTopic]) => [topic, ofTopic.map(recordOf)] as const,
+    );
+    if (await abortWithShields(this.#cluster, transaction, records))
+      throw new Error("events have waited for longer than the retention, and are sent again");
   }
 
   async #commit(transaction: Transaction, batchId: string, signal: AbortSignal): Promise<void> {

@@ -5,7 +5,6 @@ import { isObject, offset, whole } from "../../client/options/kinds.ts";
 import { checkArgument } from "../../client/options/options.ts";
 import { RECORD_BYTES_MAX } from "../../client/options/topic-limits.ts";
 import { bytesOf } from "../../client/producer/batches/failed-records.ts";
-import { OldCopies } from "../../client/producer/copying/old-copies.ts";
 import { checkTopic, noRecord } from "../../client/producer/records/check-call.ts";
 import { encodeFailed, invalidOption } from "../../client/producer/records/producer-error.ts";
 import {
@@ -49,12 +48,10 @@ export interface EncodedEvent {
 export class EventEncoder {
   readonly #cluster: Cluster;
   readonly #outboxName: string;
-  readonly #oldCopies: OldCopies;
 
   constructor(cluster: Cluster, outboxName: string) {
     this.#cluster = cluster;
     this.#outboxName = outboxName;
-    this.#oldCopies = new OldCopies(cluster);
   }
 
   /** Calls `write` in the same tick, within a span whose context the event carries. Resolves with the event's id. */
@@ -62,13 +59,12 @@ export class EventEncoder {
     topic: TopicLike,
     record: UntypedRecord,
     write: (event: Promise<EncodedEvent>) => Promise<unknown>,
-    { isScheduled = false } = {},
   ): Promise<string> {
     this.#checkCall(topic, record);
     const headers = headersWithoutId(topic, record);
     const details = { topic: nameOf(topic), clientId: this.#cluster.clientId };
     const span = activeTracing(this.#cluster)?.startSend(details, headers);
-    const event = this.#encode(topic, record, span?.headers ?? headers, isScheduled);
+    const event = this.#encode(topic, record, span?.headers ?? headers);
     try {
       await write(event);
     } catch (thrown) {
@@ -96,7 +92,6 @@ export class EventEncoder {
     topic: TopicLike,
     record: UntypedRecord,
     headers: readonly NewHeader[],
-    isScheduled: boolean,
   ): Promise<EncodedEvent> {
     const { platform } = this.#cluster;
     const { timestamp } = record;
@@ -104,11 +99,7 @@ export class EventEncoder {
     const name = nameOf(topic);
     const id = newUuid(platform.random);
     const headerBytes = headers.length === 0 ? null : encodeHeaderList(headers);
-    let copiedKey = copyOf(encodeKey(topic, record.key, platform));
-    if (!isScheduled)
-      copiedKey = copyOf(
-        this.#oldCopies.checkedKey(name, record, copiedKey, platform.clock.nowMs()),
-      );
+    const copiedKey = copyOf(encodeKey(topic, record.key, platform));
     // Nothing waits for the key if the value is invalid.
     copiedKey.catch(() => undefined);
     const encodedValue = encodeValue(topic, record.value, platform);

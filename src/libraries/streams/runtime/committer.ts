@@ -6,6 +6,7 @@ import type { GroupMetadata } from "../../client/group/membership.ts";
 import { KIB } from "../../client/options/kinds.ts";
 import { RECORD_BYTES_MAX } from "../../client/options/topic-limits.ts";
 import type { QueuedBatch } from "../../client/producer/batches/producer-topic.ts";
+import { abortWithShields } from "../../client/producer/copying/shields.ts";
 import type { RawRecord } from "../../client/producer/records/producer-record.ts";
 import { engineOf, TransactionalProducer } from "../../client/producer/transactional-producer.ts";
 import type { Transaction } from "../../client/producer/transactions/transaction.ts";
@@ -21,7 +22,6 @@ import { PARTITIONERS } from "../placement/partitioners.ts";
 import type { Output } from "../task/contract.ts";
 import { waitBestEffort } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
-import { refuseExpiredResults } from "./expired-results.ts";
 import { fingerprintOf, type LastBatch } from "./offsets/last-batches.ts";
 import { isMetadataRefusal, MetadataLimit } from "./offsets/metadata-limit.ts";
 import { wasTooLarge, type CommitReport } from "./pace/commit-limit.ts";
@@ -100,12 +100,10 @@ export class Committer {
     inBackground(this.#context, this.#context.stopped, this.#working);
   }
 
-  async #run(transaction: Transaction, commits: readonly TaskCommit[]): Promise<void> {
+  async #run(first: Transaction, commits: readonly TaskCommit[]): Promise<void> {
     const { cluster, pace, settings, stopped } = this.#context;
     const { clock } = cluster.platform;
     await this.#owner.beforeCommit(commits);
-    if (commits.some(({ outputs }) => outputs.expired !== undefined))
-      await refuseExpiredResults(this.#context, commits);
     stopped.throwIfAborted();
     assert(this.#producer !== undefined, "a transaction must have a producer");
     const times = engineOf(this.#producer).sendTimes;
@@ -120,6 +118,8 @@ export class Committer {
     });
     pace.beginCommit();
     try {
+      const isAborted = await abortWithShields(cluster, first, expiredResults(commits));
+      const transaction = isAborted ? await this.#producer.begin() : first;
       this.#written.clear();
       await this.#write(transaction, commits);
       writtenMs = clock.monotonicMs();
@@ -304,6 +304,7 @@ export class Committer {
       await this.close(0);
       signal.throwIfAborted();
       this.#producer = new TransactionalProducer(cluster, this.#transactionalId, {
+        checkRetention: false,
         transactionTimeoutMs,
         deliveryTimeoutMs: transactionTimeoutMs,
         blockTimeoutMs: transactionTimeoutMs,
@@ -324,6 +325,16 @@ export class Committer {
     if (timeoutMs > 0) await waitBestEffort(this.#context.cluster, timeoutMs, producer.close());
     await Promise.allSettled([engineOf(producer).close({ drainMs: 0 })]);
   }
+}
+
+/** The results of each sink that gets one which is older than its retention. */
+function expiredResults(commits: readonly TaskCommit[]): [string, RawRecord[]][] {
+  const sinks = new Set(commits.flatMap(({ outputs }) => [...(outputs.expired ?? [])]));
+  const all = sinks.size === 0 ? [] : commits.flatMap(({ outputs }) => [...outputs]);
+  return [...sinks].map((sink) => [
+    sink,
+    all.flatMap((output) => (output.topic === sink ? recordOfOutput(output, undefined) : [])),
+  ]);
 }
 
 function recordOfOutput(

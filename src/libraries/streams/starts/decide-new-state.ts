@@ -139,6 +139,25 @@ export function missingChoice(plan: Plan, states: readonly NewState[]): Error | 
   );
 }
 
+/** The refusal of a table whose own topic has lost rows, so that each lookup would take them for missing. */
+export function lostRows(
+  states: readonly NewState[],
+  retentions: ReadonlyMap<string, { readonly isCompacted: boolean }>,
+): Error | undefined {
+  const tables = states.filter(
+    ({ step }) => step.kind === "table" && step.inputs[0]!.kind === "source",
+  );
+  const topic = tables
+    .flatMap(({ inputs }) => inputs)
+    .find(({ topic, first }) => first > 0 && retentions.get(topic)?.isCompacted === false)?.topic;
+  if (topic === undefined) return undefined;
+  return refusal(
+    "TOPOLOGY_CHANGED",
+    `the table "${topic}" may lack rows, because ${topic} is not compacted, and has lost records`,
+    `Run \`moldau topic alter ${topic} -c cleanup.policy=compact\`, and write the rows again. If the lost rows do not count, start once with acceptOffsets: true.`,
+  );
+}
+
 export function lossWarnings(plan: Plan, states: readonly NewState[]): StartWarning[] {
   return states
     .filter(({ losses }) => losses.length > 0)

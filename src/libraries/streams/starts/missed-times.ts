@@ -26,6 +26,8 @@ interface RecordTimes {
 }
 
 export class MissedTimes {
+  /** The topics that were either quiet before their first record, or have lost newer records than their retention explains. */
+  readonly doubtful = new Set<string>();
   readonly #preparation: Preparation;
   readonly #retentions: ReadonlyMap<string, TopicRetention>;
   readonly #samples = new Map<string, RecordTimes[]>();
@@ -70,7 +72,7 @@ export class MissedTimes {
 
   /**
    * A partition may have had no records for long before its first one, and retention by time deletes no record that is newer
-   * than `retention.ms`. A topic whose records are all newer may have been cut by hand, so it begins with its oldest record.
+   * than `retention.ms`. But records may have been deleted by hand or under a shorter retention, unless the topic shows otherwise.
    */
   async #expiredTime(input: StepInput, all: readonly StepInput[]): Promise<number> {
     const { topic, begin, first, end } = input;
@@ -81,12 +83,11 @@ export class MissedTimes {
     if (mayBeFull || retention.ms > this.nowMs) return Infinity;
     const expired = this.nowMs - retention.ms;
     if (first === end) return (await this.#wasWrittenAfter(input, expired)) ? Infinity : expired;
-    let oldest = await this.firstTime(input);
-    if (oldest === Infinity) return expired;
     for (const other of all)
-      if (other.topic === topic && oldest > expired)
-        oldest = Math.min(oldest, await this.firstTime(other));
-    return Math.max(expired, oldest);
+      if (other.topic === topic && other.first > 0 && (await this.firstTime(other)) <= expired)
+        return expired;
+    this.doubtful.add(topic);
+    return Infinity;
   }
 
   /** A broker remembers the producers of deleted records, by default for a day. */

@@ -22,6 +22,7 @@ import {
   closesResults,
   decideNewState,
   lossWarnings,
+  lostRows,
   missingChoice,
   newInputWarnings,
   ownChoice,
@@ -37,7 +38,7 @@ import {
   findStartTimes,
   needsStartTime,
   downstreamWarnings,
-  undecidedMerge,
+  undecidedLoss,
 } from "./start-times.ts";
 
 export interface PlannedStart {
@@ -96,7 +97,10 @@ export async function planStart(
   return {
     plan: timed,
     states,
-    refusal: await undecidedMerge(timed, states, missed),
+    refusal:
+      first.acceptOffsets === true
+        ? undefined
+        : (lostRows(states, retentions) ?? (await undecidedLoss(timed, states, missed))),
     warnings: [
       ...warnings,
       ...unknownChoiceWarnings(plan),

@@ -42,27 +42,44 @@ export async function findStartTimes(
   return starts;
 }
 
-/** A topic that is merged with the source of a loss may be its archive, which only the program knows. */
-export async function undecidedMerge(
+/** Refuses a start if only the user can know whether deleted records are missing from the results. */
+export async function undecidedLoss(
   plan: Plan,
   states: readonly NewState[],
   missed: MissedTimes,
 ): Promise<Error | undefined> {
-  for (const { step, from, inputs } of states) {
-    const time = plan.starts?.get(step.id)?.time;
-    if (from !== undefined || time === undefined || !isMergedOnly(step)) continue;
-    const cut = new Set(inputs.flatMap(({ topic, first }) => (first > 0 ? topic : [])));
-    for (const input of inputs) {
-      if (cut.size === 0 || cut.has(input.topic)) continue;
-      if ((await missed.firstTime(input)) >= time) continue;
-      return refusal(
-        "TOPOLOGY_CHANGED",
-        `the step "${step.name}" lacks the deleted records of ${[...cut].join(" and ")}, but ${input.topic} has records from that time`,
-        `If ${input.topic} has the deleted records too, start once with acceptOffsets: true. Otherwise add \`${startFromLine(plan, [step.name!], "history")}\` to \`streams\`, which withholds the incomplete results.`,
-      );
-    }
+  for (const state of states) {
+    const question = state.from === undefined && (await questionFor(plan, state, missed));
+    if (!question) continue;
+    const name = state.step.name!;
+    return refusal(
+      "TOPOLOGY_CHANGED",
+      `the step "${name}" may lack a part of its input: ${question.doubt}`,
+      `If ${question.condition}, start once with acceptOffsets: true. Otherwise add \`${startFromLine(plan, [name], "history")}\` to \`streams\`, which withholds the incomplete results.`,
+    );
   }
   return undefined;
+}
+
+async function questionFor(
+  { starts }: Plan,
+  { step, inputs }: NewState,
+  missed: MissedTimes,
+): Promise<{ doubt: string; condition: string } | undefined> {
+  const time = starts?.get(step.id)?.time;
+  const cut = [...new Set(inputs.flatMap(({ topic, first }) => (first > 0 ? topic : [])))];
+  if (time === undefined || cut.length === 0) return undefined;
+  for (const input of isMergedOnly(step) ? inputs : []) {
+    if (cut.includes(input.topic) || (await missed.firstTime(input)) >= time) continue;
+    const doubt = `${cut.join(" and ")} has lost records, but ${input.topic} has records from that time`;
+    return { doubt, condition: `${input.topic} has the lost records too` };
+  }
+  const topic = cut.find((name) => missed.doubtful.has(name));
+  if (topic === undefined) return undefined;
+  return {
+    doubt: `${topic} has lost records, and begins later than its retention.ms explains`,
+    condition: "it was only quiet, or the lost records do not count",
+  };
 }
 
 function isMergedOnly(step: Step): boolean {

@@ -16,8 +16,8 @@ export interface Output {
 /** A list that creates the object of each output on access. */
 export interface OutputList extends Iterable<Output> {
   readonly length: number;
-  /** The oldest timestamp for each topic that gets outputs from before its retention. */
-  readonly expired?: ReadonlyMap<string, number> | undefined;
+  /** The topics that get outputs from before its retention. */
+  readonly expired?: ReadonlySet<string> | undefined;
   /** Frees the bytes of the outputs for reuse. Nothing may read them afterwards. */
   release(): void;
 }

@@ -18,7 +18,7 @@ export class Outputs {
   #limitTopic: string | undefined;
   #limitBytes = 0;
   #expiredBeforeMs = -Infinity;
-  #expired: Map<string, number> | undefined;
+  #expired: Set<string> | undefined;
 
   constructor(host: ProcessorHost) {
     this.#host = host;
@@ -36,11 +36,7 @@ export class Outputs {
   add(output: Output, row?: UpdatedRow): void {
     this.#host.checkOutput?.(output);
     const limit = this.#recordBytesLimit(output);
-    if (output.timestamp < this.#expiredBeforeMs) {
-      const { topic, timestamp } = output;
-      this.#expired ??= new Map();
-      this.#expired.set(topic, Math.min(timestamp, this.#expired.get(topic) ?? Infinity));
-    }
+    if (output.timestamp < this.#expiredBeforeMs) (this.#expired ??= new Set()).add(output.topic);
     const list = this.#list;
     // Strings are measured by writing them.
     list.push(output);

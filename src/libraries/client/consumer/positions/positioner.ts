@@ -170,9 +170,10 @@ export class Positioner {
     return true;
   }
 
-  /** Whether the next owner would begin at a later place, as long as the partition has no commit. */
+  /** Whether the next owner would begin at a later place while the partition has no commit, or a worker would not notice a loss. */
   #needsSavedStart({ resetsTo }: AssignedPartition): boolean {
-    const { group, from } = this.#context.options;
+    const { group, from, commit } = this.#context.options;
+    if (commit === "manual" && this.#context.history.expectsCommits) return true;
     return group !== undefined && movesWithTime(resetsTo ?? from);
   }
 

@@ -108,6 +108,15 @@ export class CopyRetention {
     }
   }
 
+  /** The copies with the current time that must precede a record, for `abortWithShields`. */
+  shieldsFor(record: RawRecord): RawRecord[] {
+    if (!this.#isExposed(record)) return [];
+    const own = this.#partitionOf(record);
+    const partitions = own === undefined ? [...this.#exposed] : [own];
+    for (const partition of partitions) this.#exposed.delete(partition);
+    return partitions.map((partition) => ({ ...record, partition, timestamp: undefined }));
+  }
+
   wouldRefuse(record: Placed): boolean {
     return !this.#isAsInSource && this.#isExposed(record);
   }

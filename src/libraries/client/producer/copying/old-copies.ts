@@ -1,13 +1,14 @@
-/** Applies `CopyRetention` to the copies of consumed records, which keep their timestamps. */
+/** Applies `CopyRetention` to records with a timestamp of their own, such as the copies of consumed records. */
 import type { NewField } from "../../../../common/records/build.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
+import { RERUN } from "../../reading/consumer-record.ts";
 import type { UntypedRecord } from "../records/producer-record.ts";
 import type { EncodedField } from "../records/record-encoder.ts";
 import { CopyRetention } from "./copy-retention.ts";
 
-/** A copy is checked if it is older than this, with facts that are no older than this. */
-const RECENT_MS = 60_000;
-const OTHER_REMEDY = "Send `{ ...record, timestamp: undefined }` to give the copy the current time";
+/** A record is checked if it is older than this, with facts that are no older than this. */
+export const RECENT_MS = 60_000;
+const OTHER_REMEDY = "Send `{ ...record, timestamp: undefined }` to give it the current time";
 
 interface Lookup {
   readonly atMs: number;
@@ -24,10 +25,12 @@ export class OldCopies {
     this.#cluster = cluster;
   }
 
-  /** Returns the key, or a promise of it that rejects if the record is a copy that would be deleted at once. */
+  /** Returns the key, or a promise of it that rejects if the record would be deleted at once. */
   checkedKey(target: string, record: UntypedRecord, key: EncodedField, atMs: number): EncodedField {
-    const { offset, topic: source, timestamp = atMs } = record;
-    if (offset === undefined || timestamp >= atMs - RECENT_MS) return key;
+    const { timestamp = atMs } = record;
+    if (timestamp >= atMs - RECENT_MS) return key;
+    // A dead letter has outlived its record in the source.
+    const source = record.offset === undefined || RERUN in record ? undefined : record.topic;
     let lookups = this.#lookups.get(target);
     if (lookups === undefined) this.#lookups.set(target, (lookups = new Map()));
     let lookup = lookups.get(source);

@@ -100,7 +100,11 @@ export async function fromFile(
       return carryOut(terminal, options, {
         changes: [changeOf(target, [])],
         apply: async () => {
-          const producer = new Producer(cluster, { ...WRITE_LARGE_RECORDS, ...how });
+          const producer = new Producer(cluster, {
+            ...WRITE_LARGE_RECORDS,
+            ...how,
+            checkRetention: false,
+          });
           await importing.run(terminal, producer, runs, stop);
           await printWarnings(terminal, choice?.notes?.() ?? []);
           return [outcomeOf(importing)];
