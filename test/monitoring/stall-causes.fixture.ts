@@ -312,7 +312,8 @@ export const ROWS: Readonly<Record<HoldCause, readonly [Row, ...Row[]]>> = {
       work: "compaction",
       isLong: true,
       roles: ["controller", "broker"],
-      set: [COMPACT],
+      // By default, the producer would wait for the sync of the only replica.
+      set: [COMPACT, "log.flush.interval.ms=1000"],
       async provoke(scene) {
         const { disk } = scene.cluster.host(2);
         await scene.writeSegments(1);
