@@ -317,7 +317,7 @@ test("a new table of a topic that has lost rows is refused until that is accepte
   await sendAged(scene, 2, 1);
   await scene.kafka.admin.deleteRecords([{ topic: input.name, partition: 0, before: 1 }]);
   const app = streams("app");
-  app.table(input).to(output);
+  app.table(input).updates().map(Number).to(output);
   await assert.rejects(app.start(scene.kafka), /in is not compacted, and has lost records/);
   await using _ = await app.start(scene.kafka, { acceptOffsets: true });
   assert.deepEqual(await valuesOf(scene), [1]);
