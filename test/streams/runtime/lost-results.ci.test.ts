@@ -25,7 +25,7 @@ function copying(options: StreamsOptions = {}, sink = {}): App {
 async function sendAged(scene: Scene, ...hours: number[]): Promise<void> {
   const nowMs = Math.floor(scene.kit.broker.clock.nowMs() / HOUR_MS) * HOUR_MS;
   const records = hours.map((value) => ({ key: "k", value, timestamp: nowMs - value * HOUR_MS }));
-  await scene.kafka.producer({ checkRetention: false }).sendAll(input, records);
+  await scene.kafka.producer().sendAll(input, records);
 }
 
 async function failureOf(starting: Promise<{ ended: Promise<void> }>): Promise<MoldauError> {
@@ -148,14 +148,13 @@ for (const keepsKey of [true, false]) {
   });
 }
 
-test("an old record that is no copy from a source is refused, and so is a dead letter that runs again", async () => {
+test("the old copy of a dead letter that runs again is refused, although its source keeps records no longer", async () => {
   await using scene = await Scene.open(1, WEEK);
   const { kafka } = scene;
   const tooShort = { code: "RETENTION_TOO_SHORT" };
   await sendAged(scene, 200, 1);
   for await (const record of kafka.consume(input, { from: "earliest", until: "end" })) {
-    const { key, value, timestamp } = record;
-    await assert.rejects(kafka.producer().send(output, { key, value, timestamp }), tooShort);
+    const { timestamp } = record;
     setOrigin(record as never, { topic: input.name, partition: 0, offset: 0, timestamp });
     await assert.rejects(kafka.producer().send(output, Object.assign({}, record)), tooShort);
     break;
@@ -242,7 +241,7 @@ for (const [kind, others, config, expected] of [
     await admin.alterConfigs({ type: "topic", name: input.name }, config);
     const nowMs = Math.floor(scene.kit.broker.clock.nowMs() / HOUR_MS) * HOUR_MS;
     const send = (partition: number, hours: readonly number[]) =>
-      scene.kafka.producer({ checkRetention: false }).sendAll(
+      scene.kafka.producer().sendAll(
         input,
         hours.map((value) => {
           const key = partition === 0 ? "a" : "d";

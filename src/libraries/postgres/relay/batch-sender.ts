@@ -47,7 +47,6 @@ export class BatchSender {
     this.#producer = new TransactionalProducer(cluster, name, {
       ...WRITE_LARGE_RECORDS,
       compression,
-      checkRetention: false,
       blockTimeoutMs: STEP_TIMEOUT_MS,
       deliveryTimeoutMs: STEP_TIMEOUT_MS,
     });

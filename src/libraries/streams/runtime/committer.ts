@@ -304,7 +304,6 @@ export class Committer {
       await this.close(0);
       signal.throwIfAborted();
       this.#producer = new TransactionalProducer(cluster, this.#transactionalId, {
-        checkRetention: false,
         transactionTimeoutMs,
         deliveryTimeoutMs: transactionTimeoutMs,
         blockTimeoutMs: transactionTimeoutMs,

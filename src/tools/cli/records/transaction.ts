@@ -25,10 +25,7 @@ export async function sendInTransaction(
   cluster: Cluster,
   { transactionalId, topic, records, timeoutMs, options }: OneTransaction,
 ): Promise<RecordMetadata[]> {
-  const producer = new TransactionalProducer(cluster, transactionalId, {
-    ...options,
-    checkRetention: false,
-  });
+  const producer = new TransactionalProducer(cluster, transactionalId, options);
   try {
     const transaction = await producer.begin({ timeoutMs });
     try {
