@@ -28,6 +28,7 @@ export interface JobContext {
   readonly ending: AbortSignal;
   readonly waiting: WaitingJobs<JobDelivery>;
   atWork: number;
+  redeliveredAtWork: number;
   moveRedelivered(): Promise<void>;
 }
 
@@ -187,6 +188,7 @@ export class JobDelivery implements Delivery {
 
   setAtWork(isAtWork: boolean): void {
     this.#context.atWork += isAtWork ? 1 : -1;
+    if (this.#job.deliveryCount > 1) this.#context.redeliveredAtWork += isAtWork ? 1 : -1;
   }
 
   end(): undefined {

@@ -1,3 +1,4 @@
+import { readLetterEntry } from "../../failures/letter-headers.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { RecordLoop } from "../../reading/reading-core.ts";
 import { RecordTaker } from "../../reading/record-taker.ts";
@@ -12,8 +13,13 @@ import { WaitingJobs } from "./waiting-jobs.ts";
 /** How long other jobs wait for the brokers before and after the call of a job that may crash the process. */
 const SETTLE_MS = 5_000;
 
+const MADE_WAY = { ...SUSPECT, error: "it had to wait for a job that may crash its process" };
+
 /** What outlasts a source. */
-export type JobParts = Omit<JobContext, "ending" | "waiting" | "atWork" | "moveRedelivered">;
+export type JobParts = Pick<
+  JobContext,
+  "core" | "decoding" | "guard" | "failedJobs" | "concurrency"
+>;
 
 /** The jobs of a share group, for the engine. Each job is a lane. */
 export class JobSource implements Source, RecordLoop<AcquiredChunk> {
@@ -29,7 +35,12 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
 
   constructor(parts: JobParts, reruns: ShareReruns, start: () => Promise<void>) {
     this.#reruns = reruns;
-    const own = { ending: this.#ending.signal, waiting: this.waiting, atWork: 0 };
+    const own = {
+      ending: this.#ending.signal,
+      waiting: this.waiting,
+      atWork: 0,
+      redeliveredAtWork: 0,
+    };
     this.#context = { ...parts, ...own, moveRedelivered: () => this.#moveRedelivered() };
     parts.core.isFull = (ofReruns) => this.#suspect !== undefined || this.waiting.isFull(ofReruns);
     this.#taker = new RecordTaker({ ...parts, start, finish: () => Promise.resolve() });
@@ -57,12 +68,30 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
     return this.#taker.take().then((later) => later && this.#deliver(later));
   }
 
-  #deliver(job: ShareRecord): JobDelivery {
+  #deliver(job: ShareRecord): ReturnType<Source["take"]> {
+    const chunk = this.#context.core.buffer.takenFrom!;
     this.#taker.acknowledge(this);
-    const delivery = new JobDelivery(this.#context, this.#context.core.buffer.takenFrom!, job);
+    const reason = job.deliveryCount > 3 && this.#reasonToRenew(chunk, job);
+    if (reason) {
+      this.#suspect = this.#context.failedJobs.move(chunk, job, reason);
+      return this.take();
+    }
+    const delivery = new JobDelivery(this.#context, chunk, job);
     this.#suspect = delivery.settled?.promise;
     this.#freshInRow = job.deliveryCount === 1 ? this.#freshInRow + 1 : 0;
     return delivery;
+  }
+
+  /** The crashes of other jobs must not cost a job its last deliveries. Each reason applies once, so that a crashing job ends. */
+  #reasonToRenew(chunk: AcquiredChunk, job: ShareRecord): typeof SUSPECT | undefined {
+    const { core, redeliveredAtWork } = this.#context;
+    const left = core.settings.deliveryLimit - job.deliveryCount;
+    const former = chunk.request && readLetterEntry(chunk.sourceOf(job).headers);
+    if (chunk.isUnmovable) return undefined;
+    if (left === 1 && redeliveredAtWork > 0 && former?.error !== MADE_WAY.error) return MADE_WAY;
+    const { attempts, errorName = SUSPECT.errorName } = former ?? {};
+    const hasReturned = attempts === 0 && errorName !== SUSPECT.errorName;
+    return left <= 0 && hasReturned ? SUSPECT : undefined;
   }
 
   /** **A job that kills its process takes no other job with it.** Each crash costs a delivery of all jobs that the member has acquired. */
