@@ -5,7 +5,7 @@ import { listOf, nullable, text, whole } from "../options/kinds.ts";
 import { topicPartitions } from "../options/topic-partition.ts";
 import type { AnyTopic } from "../topics/topic.ts";
 import * as Acls from "./acls.ts";
-import { check, topicToCreate, typedTopic } from "./arguments.ts";
+import { check, listAsIn, topicToCreate, typedTopic } from "./arguments.ts";
 import * as Brokers from "./brokers.ts";
 import type { ConfigEntry, ConfigResourceType } from "./config-values.ts";
 import * as Configs from "./configs.ts";
@@ -89,7 +89,8 @@ export class Admin implements AsyncDisposable {
     topics: readonly Topics.NewTopic[],
     options: Topics.CreateTopicsOptions = {},
   ): Promise<readonly Outcome<Topics.CreatedTopic>[]> {
-    check({ topics, options }, listOf(topicToCreate), Topics.createTopicsOptions);
+    const list = listAsIn('createTopics([{ name: "orders", partitions: 3 }])', topicToCreate);
+    check({ topics, options }, list, Topics.createTopicsOptions);
     return await Topics.createTopics(this.#cluster, topics, options);
   }
 
@@ -107,7 +108,8 @@ export class Admin implements AsyncDisposable {
     topics: readonly Topics.TopicSelector[],
     options: CallOptions = {},
   ): Promise<readonly Outcome[]> {
-    check({ topics, options }, listOf(Topics.topicSelector), callOptions);
+    const list = listAsIn('deleteTopics(["orders"])', Topics.topicSelector);
+    check({ topics, options }, list, callOptions);
     return await Topics.deleteTopics(this.#cluster, topics, options);
   }
 
@@ -274,7 +276,8 @@ export class Admin implements AsyncDisposable {
     groups: readonly GroupInfo.GroupSelector[],
     options: GroupInfo.DescribeGroupsOptions = {},
   ): Promise<readonly Outcome<GroupInfo.AnyGroupDescription>[]> {
-    check({ groups, options }, listOf(GroupInfo.groupSelector), GroupInfo.describeGroupsOptions);
+    const list = listAsIn('describeGroups(["billing"])', GroupInfo.groupSelector);
+    check({ groups, options }, list, GroupInfo.describeGroupsOptions);
     return await GroupInfo.describeGroups(this.#cluster, groups, options);
   }
 
@@ -690,7 +693,7 @@ export class Admin implements AsyncDisposable {
     acls: readonly Acls.NewAcl[],
     options: CallOptions = {},
   ): Promise<readonly Outcome[]> {
-    check({ acls, options }, listOf(Acls.newAcl), callOptions);
+    check({ acls, options }, listAsIn("createAcls([{ … }])", Acls.newAcl), callOptions);
     return await Acls.createAcls(this.#cluster, acls, options);
   }
 

@@ -1,6 +1,6 @@
 import { assert } from "../../../common/core/assert.ts";
 import { kind, type AnyKind, type Kind, type Presence } from "../options/kind.ts";
-import { isObject } from "../options/kinds.ts";
+import { isObject, listOf } from "../options/kinds.ts";
 import { checkArgument, invalidArgument } from "../options/options.ts";
 import { isTypedTopic, type AnyTopic } from "../topics/topic.ts";
 import { newTopic, type NewTopic } from "./topics.ts";
@@ -16,6 +16,15 @@ export const typedTopic = kind<AnyTopic>("what `topic()` gives", (value, path) =
 export const topicToCreate = kind<NewTopic>(newTopic.words, (value, path) =>
   isTypedTopic(value) ? undefined : newTopic.refusal(value, path),
 );
+
+/** A list that kafkajs takes in another form, so the remedy shows a correct call. */
+export function listAsIn<T>(example: string, item: Kind<T>): Kind<readonly T[]> {
+  const list = listOf(item);
+  return kind(list.words, (value, path) => {
+    const refusal = list.refusal(value, path);
+    return refusal && !Array.isArray(value) ? { ...refusal, remedy: `Call ${example}.` } : refusal;
+  });
+}
 
 type KindOfAny<Arguments> = {
   [Name in keyof Arguments]: Kind<Arguments[Name], Presence>;
