@@ -1,8 +1,8 @@
 import { commandFor, shellWord } from "../../../common/core/shell-word.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import type { AnyTopic } from "../topics/topic.ts";
-import { describeConfigs } from "./configs.ts";
 import { TopicMismatch } from "./ensure.ts";
+import { settingsOf } from "./topic-retention.ts";
 
 const POLICY = "cleanup.policy";
 const LIMITS = ["retention.ms", "retention.bytes"];
@@ -20,10 +20,7 @@ export async function checkRetention(
 ): Promise<void> {
   const isCompacted = config[POLICY]?.includes("delete") === false;
   if (!isCompacted && !isEndless(config["retention.ms"])) return;
-  const call = { ...options, names: [POLICY, ...LIMITS] };
-  const [described] = await describeConfigs(cluster, [{ type: "topic", name }], call);
-  if (described?.error?.retriable === true) throw described.error;
-  const found = new Map(described?.value?.map((entry) => [entry.name, entry.value]));
+  const found = await settingsOf(cluster, name, options);
   const limits = LIMITS.filter(
     (limit) => !isEndless(found.get(limit)) && (isCompacted || isEndless(config[limit])),
   );

@@ -52,6 +52,17 @@ export async function readRetentions(
   return retentions;
 }
 
+/** The settings of a topic by name, which are none if the user may not read them. Throws an error that may pass. */
+export async function settingsOf(
+  cluster: Cluster,
+  name: string,
+  options: CallOptions,
+): Promise<Map<string, string | null>> {
+  const [found] = await describeConfigs(cluster, [{ type: "topic", name }], options);
+  if (found?.error?.retriable === true) throw found.error;
+  return new Map(found?.value?.map((entry) => [entry.name, entry.value]));
+}
+
 export async function orUnknown<T>(read: Promise<T>): Promise<T | undefined> {
   try {
     return await read;

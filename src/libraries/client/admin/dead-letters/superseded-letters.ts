@@ -1,7 +1,7 @@
 import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { readRanges, type OffsetRange } from "../../consumer/read-ranges.ts";
-import { describeConfigs } from "../configs.ts";
+import { settingsOf } from "../topic-retention.ts";
 import type { OpenEntry } from "./letter-scan.ts";
 
 /** The keys of the letters of a source partition, each with its newest offset there. */
@@ -44,13 +44,8 @@ export class SupersededLetters {
 
   async #keysOf(topic: string): Promise<Map<string, Keys>> {
     const all = new Map<string, Keys>();
-    const [settings] = await describeConfigs(
-      this.#cluster,
-      [{ type: "topic", name: topic }],
-      this.#call,
-    );
-    const policy = settings?.value?.find(({ name }) => name === "cleanup.policy")?.value;
-    if (policy?.includes("compact") !== true) return all;
+    const settings = await settingsOf(this.#cluster, topic, this.#call);
+    if (settings.get("cleanup.policy")?.includes("compact") !== true) return all;
     for await (const entries of this.#scan()) {
       for (const { record, letter } of entries) {
         if (

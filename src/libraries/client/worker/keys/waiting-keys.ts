@@ -1,4 +1,4 @@
-import { describeConfigs } from "../../admin/configs.ts";
+import { settingsOf } from "../../admin/topic-retention.ts";
 import type { ConsumerCore } from "../../consumer/core/consumer-core.ts";
 import type { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
@@ -132,11 +132,8 @@ export class WaitingKeys implements KeyContext {
     if (deadLetter === undefined || nowMs - known.askedMs < SETTINGS_AGE_MS) return known.waitMaxMs;
     known.askedMs = nowMs;
     this.#retentions.set(topic, known);
-    const options = { signal, names: Object.keys(DEFAULTS) };
-    describeConfigs(cluster, [{ type: "topic", name: topic }], options).then(
-      ([found]) => {
-        if (found?.error?.retriable !== true) known.waitMaxMs = retentionMs(found?.value) / 2;
-      },
+    settingsOf(cluster, topic, { signal }).then(
+      (settings) => (known.waitMaxMs = retentionMs(settings) / 2),
       () => undefined,
     );
     return known.waitMaxMs;
@@ -159,9 +156,8 @@ export class WaitingKeys implements KeyContext {
   }
 }
 
-function retentionMs(entries: readonly { name: string; value: string | null }[] = []): number {
-  const valueOf = (name: keyof typeof DEFAULTS): string =>
-    entries.find((entry) => entry.name === name)?.value ?? DEFAULTS[name];
+function retentionMs(settings?: ReadonlyMap<string, string | null>): number {
+  const valueOf = (name: keyof typeof DEFAULTS): string => settings?.get(name) ?? DEFAULTS[name];
   const limitOf = (policy: string, name: keyof typeof DEFAULTS): number =>
     valueOf("cleanup.policy").includes(policy) && Number(valueOf(name)) > 0
       ? Number(valueOf(name))
