@@ -25,7 +25,7 @@ export const LETTER_HEADERS = {
   errorStack: "moldau.deadletter.error.stack",
   /** `true` if the letter lacks the record's key, value and headers. */
   truncated: "moldau.deadletter.truncated",
-  /** In the request of a job that `afterMs` delays: when it may run, in milliseconds since 1970. */
+  /** In the request of a failed job: when it may run, in milliseconds since 1970. */
   dueMs: "moldau.deadletter.due",
   /** `rerun` in a request, and `discard` in a marker. A letter has none. */
   action: "moldau.deadletter.action",

@@ -28,6 +28,8 @@ export type Recovery = "retry" | "dead" | "cancelled";
 
 /** A record whose handler has thrown, as its loop passes it on. */
 export interface FailedRecord {
+  /** Gets the delay before the retry. */
+  readonly onWait?: (delayMs: number) => void;
   readonly record: ConsumerRecord;
   readonly failures: PartitionFailures;
   /** Aborted when the record must wait no longer, because of a revocation, a seek or a shutdown. */
@@ -113,6 +115,7 @@ export class RecordRetries {
       ...((note.heldBy !== undefined || errors === BLOCKED_ERRORS || isCrash) &&
         this.#remedyOf(failed, note)),
     });
+    failed.onWait?.(delayMs);
     await cluster.deadline({ timeoutMs: Infinity, signal }).wait(delayMs);
     return signal.aborted ? "cancelled" : "retry";
   }

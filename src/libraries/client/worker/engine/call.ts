@@ -82,11 +82,19 @@ export class Call {
     if (this.delivery.isLost(this.#cluster.platform.clock.monotonicMs())) this.cancel(LOST);
   }
 
+  /** Whether it has timed out, and no broker is to blame. */
+  get isTooSlow(): boolean {
+    return this.isOverdue && !this.#hasMetOutage;
+  }
+
+  get #hasMetOutage(): boolean {
+    return this.isLateByBrokers || this.#cluster.lastSilenceMs >= this.beganMs;
+  }
+
   /** **A function that returns after its signal was aborted has failed**, because it may have left work out. */
   checkReturn(): void {
     if (!this.isOverdue && !this.isCancelled) return;
     const cause: unknown = this.signal.reason;
-    const isOutage = this.isLateByBrokers || this.#cluster.lastSilenceMs >= this.beganMs;
-    throw isOutage ? new RetryLater("a broker did not answer in time", { cause }) : cause;
+    throw this.#hasMetOutage ? new RetryLater("a broker did not answer in time", { cause }) : cause;
   }
 }

@@ -186,7 +186,7 @@ class Engine implements Running, TurnContext {
           if (this.#plan.around === undefined) call.checkReturn();
         } catch (thrown) {
           if (call !== undefined) this.#ended(call);
-          if (await this.#recover(turn, count, thrown)) continue;
+          if (await this.#recover(turn, count, thrown, call)) continue;
           break;
         }
         this.#ended(call);
@@ -253,8 +253,9 @@ class Engine implements Running, TurnContext {
   // Failures. Each method resolves with whether the delivery continues.
 
   /** Ends the run, halves a batch, waits for a retry, or writes a letter. */
-  async #recover(turn: Turn, count: number, thrown: unknown): Promise<boolean> {
+  async #recover(turn: Turn, count: number, thrown: unknown, call?: Call): Promise<boolean> {
     const { delivery } = turn;
+    turn.lastCallMs = call === undefined ? 0 : this.#clock.monotonicMs() - call.beganMs;
     if (isKafkaError(thrown) && FENCED.has(thrown.code)) this.#fail(thrown);
     // The error may come from the abort of the call, so it uses up no attempt.
     if (this.#state === "over" || this.#failure !== undefined) return false;
@@ -266,7 +267,9 @@ class Engine implements Running, TurnContext {
     delivery.threw?.(thrown);
     turn.freeSlot();
     if (turn.undecodable !== undefined) return true;
-    if (count > 1 && later === undefined) return this.#halve(turn, count, thrown);
+    // A function may wrap the abort of its signal in `RetryLater`, although only the batch is too long.
+    if (count > 1 && (later === undefined || call?.isTooSlow === true))
+      return this.#halve(turn, count, thrown);
     const recovery = await this.#plan.retries.recover(this.#failed(turn), thrown, ++turn.errors);
     return recovery === "dead" ? this.#gaveUp(turn) : recovery === "retry";
   }
@@ -309,6 +312,7 @@ class Engine implements Running, TurnContext {
       failures: delivery.failures,
       signal: delivery.waits,
       successesBefore,
+      onWait: (delayMs) => delivery.waitsFor?.(delayMs),
       onWriting: (isWriting) => {
         if (isWriting) turn.setAtWork(true, delivery);
         // The result is known a few promises later. A revocation or a stop that continued now would commit without it.

@@ -1,11 +1,12 @@
 import type { Clock, Timer } from "../../../../common/platform/clock.ts";
 
-/** Limits how many calls run at a time. Callers get free slots in the order in which they asked. */
+/** Limits how many calls run at a time. Callers get free slots in the order in which they asked, urgent ones first. */
 export class Slots {
   readonly #clock: Clock;
   readonly #max: number;
   /** The function that gives each waiting caller its slot, and whether the caller needs all. */
   readonly #waiting = new Map<() => void, boolean>();
+  readonly #urgent = new Map<() => void, boolean>();
   #used = 0;
   #stuck = 0;
   #isExclusive = false;
@@ -22,16 +23,17 @@ export class Slots {
 
   /** Takes a slot if one is free and no other caller is waiting. */
   tryTake(isExclusive = false): boolean {
-    return this.#waiting.size === 0 && this.#takeFree(isExclusive);
+    return this.#waiting.size + this.#urgent.size === 0 && this.#takeFree(isExclusive);
   }
 
   /** Waits for a slot, or until all are free. Resolves with false, and without a slot, if the signal is aborted first. */
-  take(signal?: AbortSignal, isExclusive = false): Promise<boolean> {
+  take(signal?: AbortSignal, { isExclusive = false, isUrgent = false } = {}): Promise<boolean> {
     if (signal?.aborted === true) return Promise.resolve(false);
     if (this.tryTake(isExclusive)) return Promise.resolve(true);
+    const waiting = isUrgent ? this.#urgent : this.#waiting;
     return new Promise((resolve) => {
       const cancel = (): void => {
-        this.#waiting.delete(give);
+        waiting.delete(give);
         resolve(false);
         if (isExclusive) this.#giveOut();
       };
@@ -39,14 +41,14 @@ export class Slots {
         signal?.removeEventListener("abort", cancel);
         resolve(true);
       };
-      this.#waiting.set(give, isExclusive);
+      waiting.set(give, isExclusive);
       signal?.addEventListener("abort", cancel, { once: true });
     });
   }
 
   release(): void {
     if (--this.#used <= this.#stuck) this.#isExclusive = false;
-    if (this.#waiting.size > 0) this.#giveOut();
+    if (this.#waiting.size + this.#urgent.size > 0) this.#giveOut();
   }
 
   /** A call that may never return keeps its slot, but no other call waits for it. */
@@ -71,10 +73,12 @@ export class Slots {
   }
 
   #giveOut(): void {
-    for (const [give, isExclusive] of this.#waiting) {
-      if (!this.#takeFree(isExclusive)) return;
-      this.#waiting.delete(give);
-      give();
+    for (const waiting of [this.#urgent, this.#waiting]) {
+      for (const [give, isExclusive] of waiting) {
+        if (!this.#takeFree(isExclusive)) return;
+        waiting.delete(give);
+        give();
+      }
     }
   }
 

@@ -51,6 +51,8 @@ export interface Delivery {
   failed(): void;
   /** Follows {@link failed} if a call has thrown. The source may then end the retries through {@link errorOf}. */
   threw?(thrown: unknown): void;
+  /** The first record's retry is due after this time. */
+  waitsFor?(delayMs: number): void;
   /** The call may never return, so it no longer runs alone. */
   stuck?(): void;
   /** The first records have a success or an acknowledged letter. */

@@ -3,6 +3,9 @@ import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { Slots } from "./slots.ts";
 import type { Delivery } from "./source.ts";
 
+/** A retry after a shorter call goes before those of a service that hangs. */
+const QUICK_MS = 1_000;
+
 /** What the turns of an engine share. */
 export interface TurnContext {
   readonly slots: Slots;
@@ -18,6 +21,8 @@ export class Turn {
   errors = 0;
   /** The count of successes in the partition when the last call began. */
   successesBefore = 0;
+  /** How long the last failed call has taken. */
+  lastCallMs = 0;
   readonly #context: TurnContext;
   #slot: "none" | "plain" | "retry" = "none";
   #isAlone = false;
@@ -71,8 +76,9 @@ export class Turn {
     const { waits, runsAlone } = this.delivery;
     const isRetry = this.errors > 0;
     this.freeSlot();
-    if (isRetry && !(await retrySlots.take(waits))) return false;
-    while (await slots.take(waits, runsAlone)) {
+    if (isRetry && !(await retrySlots.take(waits, { isUrgent: this.lastCallMs < QUICK_MS })))
+      return false;
+    while (await slots.take(waits, { isExclusive: runsAlone })) {
       if (!slots.isPaused && !waits.aborted) {
         this.#slot = isRetry ? "retry" : "plain";
         this.#isAlone = runsAlone;

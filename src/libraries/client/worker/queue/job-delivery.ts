@@ -1,6 +1,6 @@
 import type { Timer } from "../../../../common/platform/clock.ts";
 import type { FailureNote } from "../../failures/commit-note.ts";
-import { retryLaterIn, RetryLater } from "../../failures/handler-errors.ts";
+import { RetryLater } from "../../failures/handler-errors.ts";
 import { readLetterEntry } from "../../failures/letter-headers.ts";
 import { batchOf, ConsumerRecord, placeOf } from "../../reading/consumer-record.ts";
 import { copyRecord } from "../../reading/record-copy.ts";
@@ -49,7 +49,7 @@ export class JobDelivery implements Delivery {
   #wasCalled = false;
   #beganMs = 0;
   #failedMs = Infinity;
-  /** The end of its `afterMs`, which holds across a move. */
+  /** The end of its delay, which holds across a move. */
   #dueMs: number | undefined;
   #wait: { readonly over: AbortController; readonly timer: Timer } | undefined;
 
@@ -151,9 +151,8 @@ export class JobDelivery implements Delivery {
     this.#wait = { over: new AbortController(), timer };
   }
 
-  threw(thrown: unknown): void {
-    const afterMs = retryLaterIn(thrown)?.afterMs;
-    this.#dueMs = afterMs && Math.ceil(this.#context.core.cluster.platform.clock.nowMs() + afterMs);
+  waitsFor(delayMs: number): void {
+    this.#dueMs = Math.ceil(this.#context.core.cluster.platform.clock.nowMs() + delayMs);
   }
 
   moveIfRedelivered(): void {
