@@ -198,6 +198,12 @@ export class DeadLetterTopic {
     return this.#sendInOrder(record, { ...facts, action: "rerun" });
   }
 
+  /** Writes the marker that closes the earlier entries about a record. */
+  sendMarker({ topic, partition, offset, origin }: LetterSource, group: string): Promise<void> {
+    const empty = { topic, partition, offset, origin, keyBytes: null, valueBytes: null };
+    return this.#sendInOrder({ ...empty, headers: [] }, { group, action: "discard" });
+  }
+
   /** The record's partition chooses that of the entry, so that all entries about one record are in order. */
   async #sendInOrder(record: LetterSource, facts: LetterFacts): Promise<void> {
     const { partitions } = await this.#cluster.topic(this.#topic);

@@ -159,6 +159,7 @@ test("only the last block of headers describes a letter, its request and its mar
     errorStack: "at charge",
     isTruncated: false,
     dueMs: undefined,
+    lease: undefined,
   });
   assert.ok(canRunAgain(letter));
   const request = rerunRequestFor(STORED_LETTER);
@@ -179,4 +180,17 @@ test("the request of a moved job says when it is due", () => {
   ]);
   const request = { kind: "rerun", attempts: 0, dueMs: 1_700_000_120_000 };
   assert.partialDeepStrictEqual(readLetterEntry(stored), request);
+});
+
+test("the lease of a running job is a request, and so is its copy", () => {
+  for (const lease of ["own", "17"]) {
+    const stored = headersOf([
+      ["moldau.deadletter.topic", "mails"],
+      ["moldau.deadletter.due", "1700000060000"],
+      ["moldau.deadletter.lease", lease],
+      ["moldau.deadletter.action", "rerun"],
+    ]);
+    const request = { kind: "rerun", dueMs: 1_700_000_060_000, lease };
+    assert.partialDeepStrictEqual(readLetterEntry(stored), request);
+  }
 });

@@ -27,9 +27,14 @@ export const LETTER_HEADERS = {
   truncated: "moldau.deadletter.truncated",
   /** In the request of a failed job: when it may run, in milliseconds since 1970. */
   dueMs: "moldau.deadletter.due",
+  /** In the request of a job that is running: {@link OWN_LEASE}, or in a copy of such a request, its offset. */
+  lease: "moldau.deadletter.lease",
   /** `rerun` in a request, and `discard` in a marker. A letter has none. */
   action: "moldau.deadletter.action",
 } as const;
+
+/** Marks a lease that the instance which runs the job has written. */
+export const OWN_LEASE = "own";
 
 /** The position of a record in its source topic. */
 export interface LetterOrigin {
@@ -54,6 +59,7 @@ export interface LetterEntry {
   readonly errorStack: string | undefined;
   readonly isTruncated: boolean;
   readonly dueMs: number | undefined;
+  readonly lease: string | undefined;
 }
 
 export interface LetterHeader {
@@ -101,6 +107,7 @@ export function readLetterEntry(headers: Iterable<LetterHeader>): LetterEntry | 
     errorStack: text(LETTER_HEADERS.errorStack),
     isTruncated: text(LETTER_HEADERS.truncated) === "true",
     dueMs: count(LETTER_HEADERS.dueMs),
+    lease: text(LETTER_HEADERS.lease),
   };
 }
 

@@ -2,7 +2,12 @@ import { messageOf } from "../../../common/core/errors.ts";
 import { yieldToEventLoop } from "../../../common/platform/waiting.ts";
 import { clientError } from "../errors.ts";
 import { createDeadLetterTopic } from "../failures/create-dead-letter-topic.ts";
-import { DeadLetterTopic, failureFacts, type LetterFacts } from "../failures/dead-letter-topic.ts";
+import {
+  DeadLetterTopic,
+  failureFacts,
+  type LetterFacts,
+  type LetterSource,
+} from "../failures/dead-letter-topic.ts";
 import { readLetterEntry } from "../failures/letter-headers.ts";
 import type { AnyTopic } from "../topics/topic.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
@@ -43,7 +48,7 @@ export class FailedJobs {
 
   /** Resolves when the job has its letter, and is accepted. */
   giveUp(chunk: AcquiredChunk, job: ShareRecord, cause: unknown): Promise<void> {
-    return this.#track(this.#writeLetter(chunk, job, cause));
+    return this.track(this.#writeLetter(chunk, job, cause));
   }
 
   /**
@@ -70,7 +75,26 @@ export class FailedJobs {
         this.#core.wakeLoop();
       },
     );
-    return this.#track(moving);
+    return this.track(moving);
+  }
+
+  /** Writes a request, and leaves the acknowledgement to the caller. */
+  request(source: LetterSource, facts: LetterFacts): Promise<void> {
+    return this.track(this.#deadLetters.sendRequest(source, facts));
+  }
+
+  /** Ends the lease of a job: with a marker after its success, or with a request that has the `news`. Never rejects. */
+  async endLease(source: LetterSource, news: LetterFacts | "success"): Promise<void> {
+    const { cluster, options } = this.#core;
+    const { group } = options;
+    try {
+      if (news === "success") await this.#deadLetters.sendMarker(source, group);
+      else await this.request(source, { group, attempts: 0, ...news });
+    } catch (thrown) {
+      const message =
+        "the lease of a long job cannot be ended, so the job runs again when it is due";
+      cluster.logger.warn(message, { group, ...source.origin, reason: messageOf(thrown) });
+    }
   }
 
   /** Resolves when the entries are written, at the latest after the time. */
@@ -87,7 +111,8 @@ export class FailedJobs {
     return this.#deadLetters.close({ drainMs: 0 });
   }
 
-  #track(writing: Promise<void>): Promise<void> {
+  /** Makes {@link written} wait for this too. */
+  track(writing: Promise<void>): Promise<void> {
     this.#writing.add(writing);
     return writing.finally(() => this.#writing.delete(writing));
   }

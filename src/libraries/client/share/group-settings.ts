@@ -10,6 +10,7 @@ import type { ResolvedShareOptions, ShareStartPlace } from "./share-options.ts";
 const START = "share.auto.offset.reset";
 const ISOLATION = "share.isolation.level";
 const DELIVERY_LIMIT = "share.delivery.count.limit";
+const WINDOW = "share.partition.max.record.locks";
 /** A rerun gets as much time and as many deliveries as any other job. */
 const OF_RERUNS = ["share.record.lock.duration.ms", DELIVERY_LIMIT];
 /** How long a change of a setting usually needs at most to reach a broker. */
@@ -28,6 +29,8 @@ const CHECK_EVERY_MS = 30_000;
 export class GroupSettings {
   /** After this many deliveries the broker drops a job. Older brokers do not show it, and this is their default. */
   deliveryLimit = 5;
+  /** How many offsets a partition delivers from its oldest unfinished job on. The same holds for its default. */
+  window = 2_000;
   readonly #cluster: Cluster;
   readonly #group: string;
   readonly #signal: AbortSignal;
@@ -133,7 +136,7 @@ export class GroupSettings {
       ? cluster.anyConnection(deadline)
       : cluster.connectionTo(nodeId, deadline));
     const resource = { resourceType: resourceTypes.codeOf("group"), resourceName: group };
-    const configurationKeys = [START, ISOLATION, ...OF_RERUNS];
+    const configurationKeys = [START, ISOLATION, WINDOW, ...OF_RERUNS];
     const body = { resources: [{ ...resource, configurationKeys }] };
     // A short timeout of the request itself would close a connection that others share.
     const bounds = cluster.anyBrokerBounds(cluster.deadline({ signal }));
@@ -144,6 +147,7 @@ export class GroupSettings {
       answer.results[0]?.configs.map((one) => [one.name, configEntryOf(one)]),
     );
     this.deliveryLimit = Number(entries.get(DELIVERY_LIMIT)?.value ?? this.deliveryLimit);
+    this.window = Number(entries.get(WINDOW)?.value ?? this.window);
     for (const { name, value } of entries.values())
       if (OF_RERUNS.includes(name) && value !== null) this.#ofReruns[name] = value;
     const missing = Object.keys(this.#wanted).filter((name) => {

@@ -7,7 +7,8 @@ import { acceptRequest } from "../failures/rerun-decoder.ts";
 import { TopicSelection } from "../reading/topic-selection.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
-import { SUSPECT, suspectFrom } from "./failed-jobs.ts";
+import { SUSPECT, suspectFrom, type FailedJobs } from "./failed-jobs.ts";
+import { watchLease } from "./lease-watch.ts";
 import { ShareCore } from "./share-core.ts";
 import { resolveShareOptions } from "./share-options.ts";
 import { SharePartition } from "./share-partition.ts";
@@ -26,11 +27,12 @@ export class RerunReader extends ShareCore {
   /** Resolves with the error that has ended the reading. */
   readonly failure = Promise.withResolvers<unknown>();
   readonly #consumer: ShareCore;
+  readonly #failedJobs: FailedJobs;
   /** The number of entries in the last response, if none of them was a request. */
   #skipped = 0;
   #skipsToEnd = false;
 
-  constructor(consumer: ShareCore, deadLetter: string) {
+  constructor(consumer: ShareCore, deadLetter: string, failedJobs: FailedJobs) {
     const { group, rack, maxRecords, maxPollIntervalMs, fetchWaitMs } = consumer.options;
     const own = {
       group: rerunGroupOf(group),
@@ -47,6 +49,7 @@ export class RerunReader extends ShareCore {
       consumer.settings,
     );
     this.#consumer = consumer;
+    this.#failedJobs = failedJobs;
   }
 
   /** Skipping does not wait for the loop, because a request may follow a long backlog of letters. */
@@ -74,8 +77,14 @@ export class RerunReader extends ShareCore {
     try {
       for (let entry = this.buffer.take(); entry !== undefined; entry = this.buffer.take()) {
         entries++;
-        if (this.#queue(this.buffer.takenFrom!, entry)) hasRequest = true;
-        else entry.settle(AcknowledgeType.ACCEPT);
+        if (!acceptRequest(entry, this.#consumer.options.group))
+          entry.settle(AcknowledgeType.ACCEPT);
+        else if (readLetterEntry(entry.headers)?.lease !== undefined)
+          void watchLease(this, this.#failedJobs, entry);
+        else {
+          this.#queue(this.buffer.takenFrom!, entry);
+          hasRequest = true;
+        }
       }
     } catch (thrown) {
       this.fail(thrown);
@@ -84,10 +93,8 @@ export class RerunReader extends ShareCore {
     if (hasRequest) this.#consumer.wakeLoop();
   }
 
-  /** Returns whether the entry has become a job. */
-  #queue(chunk: AcquiredChunk, request: ShareRecord): boolean {
-    const { options, selection, buffer, jobs, settings } = this.#consumer;
-    if (!acceptRequest(request, options.group)) return false;
+  #queue(chunk: AcquiredChunk, request: ShareRecord): void {
+    const { selection, buffer, jobs, settings } = this.#consumer;
     const { topic, partition, offset, timestamp } = request.origin;
     const { own: headers } = splitLetterHeaders(request.headers);
     // In a compacted topic, the letter of a job without a key has got its origin as the key.
@@ -101,6 +108,5 @@ export class RerunReader extends ShareCore {
     const lost = Math.min(suspectFrom(this.#consumer) - 1, settings.deliveryLimit - 2);
     const deliveryCount = request.deliveryCount + (isSuspect ? lost : 0);
     buffer.add(chunk.asRerun(request, place, { batch, deliveryCount, jobs }));
-    return true;
   }
 }

@@ -91,7 +91,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     this.#core = core;
     if (deadLetter !== undefined) {
       this.#failedJobs = new FailedJobs(core, options.deadLetter || deadLetter);
-      this.#reruns = new ShareReruns(core, deadLetter);
+      this.#reruns = new ShareReruns(core, deadLetter, this.#failedJobs);
       core.giveUp = this.#failedJobs.giveUp.bind(this.#failedJobs);
     }
     this.#registration = new ClientRegistration(core, this, parts.kept, () => this.#stop());

@@ -5,6 +5,7 @@ import { unreadableTopics } from "../admin/describe-topics.ts";
 import { groupLagOf } from "../admin/lag.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { AuthorizationError, brokerError, isKafkaError, kafkaError } from "../errors.ts";
+import type { FailedJobs } from "./failed-jobs.ts";
 import { RerunReader } from "./rerun-reader.ts";
 import type { ShareCore } from "./share-core.ts";
 import { CONSUMER_NEEDS } from "../missing-permission.ts";
@@ -18,13 +19,20 @@ const ASK_EVERY_MS = 100;
 export class ShareReruns {
   readonly #consumer: ShareCore;
   readonly #topic: string;
+  readonly #failedJobs: FailedJobs;
   readonly #isNeeded: boolean;
   #reader: RerunReader | undefined;
   /** Set between {@link start} and {@link stop}. */
   #running: AbortController | undefined;
   #isDenied = false;
 
-  constructor(consumer: ShareCore, deadLetter: string, { isNeeded = false } = {}) {
+  constructor(
+    consumer: ShareCore,
+    deadLetter: string,
+    failedJobs: FailedJobs,
+    { isNeeded = false } = {},
+  ) {
+    this.#failedJobs = failedJobs;
     this.#isNeeded = isNeeded;
     this.#consumer = consumer;
     this.#topic = deadLetter;
@@ -98,7 +106,7 @@ export class ShareReruns {
     const deadline = this.#consumer.cluster.deadline({ timeoutMs: Infinity, signal });
     await deadline.retry(() => this.#checkTopic());
     deadline.check();
-    const reader = new RerunReader(this.#consumer, this.#topic);
+    const reader = new RerunReader(this.#consumer, this.#topic, this.#failedJobs);
     this.#reader = reader;
     await reader.join();
     onJoined();

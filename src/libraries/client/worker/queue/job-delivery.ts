@@ -1,5 +1,6 @@
 import type { Timer } from "../../../../common/platform/clock.ts";
 import type { FailureNote } from "../../failures/commit-note.ts";
+import type { LetterFacts } from "../../failures/dead-letter-topic.ts";
 import { RetryLater } from "../../failures/handler-errors.ts";
 import { readLetterEntry } from "../../failures/letter-headers.ts";
 import { batchOf, ConsumerRecord, placeOf } from "../../reading/consumer-record.ts";
@@ -12,10 +13,13 @@ import type { ShareDecoding } from "../../share/share-decoding.ts";
 import type { ShareRecord } from "../../share/share-record.ts";
 import type { Delivery } from "../engine/source.ts";
 import { JobFailures, type OutageGuard } from "./job-failures.ts";
+import { JobLease } from "./job-lease.ts";
 import type { WaitingJobs } from "./waiting-jobs.ts";
 
 /** A broker delivers only 2,000 offsets beyond an unfinished job, so a job that has been failing for this long is moved. */
 const MOVE_AFTER_MS = 30_000;
+/** A shorter call is not worth a lease. */
+const LONG_MS = 5_000;
 
 /** What the jobs of a source share. */
 export interface JobContext {
@@ -27,6 +31,8 @@ export interface JobContext {
   /** Aborted when the source ends. */
   readonly ending: AbortSignal;
   readonly waiting: WaitingJobs<JobDelivery>;
+  /** The jobs whose deliveries have not ended. */
+  readonly taken: Set<JobDelivery>;
   atWork: number;
   redeliveredAtWork: number;
   moveRedelivered(): Promise<void>;
@@ -46,8 +52,12 @@ export class JobDelivery implements Delivery {
   readonly #chunk: AcquiredChunk;
   readonly #job: ShareRecord;
   readonly #error: Error | undefined;
+  readonly #original: ConsumerRecord;
+  #lease: JobLease | undefined;
+  #hasSucceeded = false;
   #wasCalled = false;
-  #beganMs = 0;
+  /** When its running call began. */
+  #beganMs = Infinity;
   #failedMs = Infinity;
   /** The end of its delay, which holds across a move. */
   #dueMs: number | undefined;
@@ -70,6 +80,8 @@ export class JobDelivery implements Delivery {
     this.#context = context;
     this.#chunk = chunk;
     this.#job = job;
+    this.#original = chunk.originalOf(job);
+    context.taken.add(this);
     this.#error = verdict === undefined ? decoding.errorOf(job) : new Error(verdict);
   }
 
@@ -99,7 +111,18 @@ export class JobDelivery implements Delivery {
   }
 
   isLost(): boolean {
+    if (this.#lease?.isWritten === true) return this.#lease.isExpired || this.signal.aborted;
     return this.#job.lockRemainingMs === 0;
+  }
+
+  leaseIfLong(): void {
+    const { core, failedJobs } = this.#context;
+    if (this.#lease !== undefined || this.#chunk.nowMs() - this.#beganMs < LONG_MS) return;
+    if (this.isLost() || this.#chunk.isUnmovable) return;
+    this.#lease = new JobLease(core, failedJobs, this.#original, () => {
+      if (this.isLost()) this.#chunk.forget(this.offset);
+      else this.#job.settle(AcknowledgeType.ACCEPT);
+    });
   }
 
   isWanted(nowMs: number): boolean {
@@ -120,8 +143,7 @@ export class JobDelivery implements Delivery {
     // The job has all slots by now, so no crash comes between the write and the acceptance of a move, which would double a job.
     if (runsAlone) return this.#context.moveRedelivered().then(() => this.handOut());
     if (isFirst && this.#error === undefined) return [this.#forCall(this.#job)];
-    const original = this.#chunk.originalOf(this.#job);
-    const decoding = this.#context.decoding.decodeCopies(this.#chunk, [original]);
+    const decoding = this.#context.decoding.decodeCopies(this.#chunk, [this.#original]);
     return decoding.then((copies) => copies.map((copy) => this.#forCall(copy)));
   }
 
@@ -138,6 +160,7 @@ export class JobDelivery implements Delivery {
 
   /** **Crashes make no waiting job a letter.** Each costs it a delivery, so a job that has lost one is moved, and a suspect at once. */
   failed(): void {
+    this.#beganMs = Infinity;
     if (this.#wait !== undefined) return;
     const { isRerun } = this.#job;
     const isUrgent = this.settled !== undefined && !this.#error && !this.#chunk.isUnmovable;
@@ -181,6 +204,7 @@ export class JobDelivery implements Delivery {
     const { core, concurrency } = this.#context;
     this.records = [];
     if (outcome === "letter") return;
+    this.#hasSucceeded = true;
     this.failures.succeeded();
     core.pace.finished((this.#chunk.nowMs() - this.#beganMs) / concurrency);
   }
@@ -191,17 +215,35 @@ export class JobDelivery implements Delivery {
   }
 
   end(): undefined {
-    const { core, waiting } = this.#context;
+    const { core, waiting, taken, failedJobs } = this.#context;
+    taken.delete(this);
     this.#wait?.timer.cancel();
     if (this.#wait !== undefined) this.signal.removeEventListener("abort", this);
     if (waiting.of(this.#job.isRerun).delete(this)) core.wakeLoop();
-    const telling = this.#tellBroker();
+    const telling = this.#lease
+      ? failedJobs.track(this.#endLease(this.#lease))
+      : this.#tellBroker();
     this.settled?.resolve(telling);
+  }
+
+  async #endLease(lease: JobLease): Promise<void> {
+    const { failedJobs } = this.#context;
+    await lease.end();
+    if (!lease.isWritten) return this.#tellBroker();
+    if (this.#hasSucceeded) return failedJobs.endLease(this.#original, "success");
+    // A letter ends the lease too, and an expired one becomes a request anyway.
+    if (this.records.length > 0 && !lease.isExpired)
+      return failedJobs.endLease(this.#original, this.#news);
+  }
+
+  get #news(): LetterFacts {
+    const { failure } = this;
+    return failure ? { error: failure.message, errorName: failure.name, dueMs: this.#dueMs } : {};
   }
 
   #tellBroker(): Promise<void> | void {
     const { failedJobs, ending } = this.#context;
-    const [chunk, job, failure] = [this.#chunk, this.#job, this.failure];
+    const [chunk, job] = [this.#chunk, this.#job];
     if (this.records.length === 0)
       return this.settled
         ? job.accept().catch(() => undefined)
@@ -211,7 +253,6 @@ export class JobDelivery implements Delivery {
     // A release costs a delivery, so a few deployments would make a job a letter.
     if (ending.aborted && this.#wait === undefined && job.deliveryCount === 1)
       return job.settle(AcknowledgeType.RELEASE);
-    const news = failure && { error: failure.message, errorName: failure.name, dueMs: this.#dueMs };
-    return failedJobs.move(chunk, job, news ?? {});
+    return failedJobs.move(chunk, job, this.#news);
   }
 }

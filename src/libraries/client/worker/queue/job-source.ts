@@ -1,3 +1,4 @@
+import type { GroupPartitionLag } from "../../admin/lag.ts";
 import { readLetterEntry } from "../../failures/letter-headers.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { RecordLoop } from "../../reading/reading-core.ts";
@@ -39,6 +40,7 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
       ending: this.#ending.signal,
       waiting: this.waiting,
       atWork: 0,
+      taken: new Set<JobDelivery>(),
       redeliveredAtWork: 0,
     };
     this.#context = { ...parts, ...own, moveRedelivered: () => this.#moveRedelivered() };
@@ -113,6 +115,17 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
     const { core, ending: signal } = this.#context;
     const deadline = core.cluster.deadline({ timeoutMs: SETTLE_MS, signal });
     return deadline.within(Promise.all(steps)).catch(() => undefined);
+  }
+
+  /** **A long call does not stop its partition.** It gives up its lock once half a window of later jobs has finished. */
+  leaseLongJobs({ topic, partition, committed, end, lag }: GroupPartitionLag): void {
+    const { core, taken } = this.#context;
+    const half = core.settings.window / 2;
+    if (committed === null || end === null || lag === null || end - committed - lag < half) return;
+    for (const job of taken) {
+      const isHere = job.partition.topic === topic && job.partition.partition === partition;
+      if (isHere && end - job.offset > half) job.leaseIfLong();
+    }
   }
 
   keepAlive(): void {

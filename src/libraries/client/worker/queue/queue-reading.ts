@@ -1,4 +1,4 @@
-import { groupLagOf } from "../../admin/lag.ts";
+import { groupLagOf, type GroupLag } from "../../admin/lag.ts";
 import { only } from "../../admin/outcome.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { listOffsets, OffsetSpec } from "../../consumer/positions/list-offsets.ts";
@@ -48,12 +48,13 @@ export class QueueReading implements Reading {
     registerWorker(core, parts.work, { sharesReruns: true });
     this.selection = core.selection;
     this.#core = core;
-    this.#reruns = new ShareReruns(core, deadLetter, { isNeeded: true });
+    const failedJobs = new FailedJobs(core, deadLetter);
+    this.#reruns = new ShareReruns(core, deadLetter, failedJobs, { isNeeded: true });
     this.#parts = {
       core,
       decoding: new ShareDecoding(core, parts.onLetter),
       guard: new OutageGuard(settings.retryPolicy),
-      failedJobs: new FailedJobs(core, deadLetter),
+      failedJobs,
       concurrency: settings.concurrency,
     };
     this.#codecs = new CodecWatch(core, settings.timeoutMs);
@@ -103,7 +104,11 @@ export class QueueReading implements Reading {
   async refresh(): Promise<void> {
     if (this.#source === undefined) return;
     this.#codecs.check(this.#source.decodings);
-    this.lag = await this.#readLag().catch(() => undefined);
+    const { lag, partitions = [] } = (await this.#readLag().catch(() => undefined)) ?? {};
+    const own = partitions.filter(({ hasReruns }) => !hasReruns);
+    // The group has no partitions until its first member has got some.
+    this.lag = own.length > 0 ? (lag ?? undefined) : undefined;
+    for (const partition of own) this.#source.leaseLongJobs(partition);
     await this.#makeWay(this.#source).catch(() => undefined);
   }
 
@@ -117,13 +122,11 @@ export class QueueReading implements Reading {
     waiting.makeWay(new Map(ends.map(({ partition, offset }) => [partition, offset])));
   }
 
-  async #readLag(): Promise<number | undefined> {
+  async #readLag(): Promise<GroupLag> {
     const { cluster, options, closing: signal } = this.#core;
     const call = { timeoutMs: LAG_MS, signal, withMembers: false };
     const selector = { group: options.group, type: "Share" } as const;
-    const { lag, partitions } = only(await groupLagOf(cluster, [selector], call));
-    // The group has no partitions until its first member has got some.
-    return partitions.some(({ hasReruns }) => !hasReruns) ? (lag ?? undefined) : undefined;
+    return only(await groupLagOf(cluster, [selector], call));
   }
 
   stop(): void {
