@@ -1,6 +1,7 @@
 import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { readRanges, type OffsetRange } from "../../consumer/read-ranges.ts";
+import { isKafkaError } from "../../errors.ts";
 import { settingsOf } from "../topic-retention.ts";
 import type { OpenEntry } from "./letter-scan.ts";
 
@@ -44,8 +45,11 @@ export class SupersededLetters {
 
   async #keysOf(topic: string): Promise<Map<string, Keys>> {
     const all = new Map<string, Keys>();
-    const settings = await settingsOf(this.#cluster, topic, this.#call);
-    if (settings.get("cleanup.policy")?.includes("compact") !== true) return all;
+    const settings = await settingsOf(this.#cluster, topic, this.#call).catch((thrown: unknown) => {
+      // A letter can outlast its source topic.
+      if (!isKafkaError(thrown) || thrown.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw thrown;
+    });
+    if (settings?.get("cleanup.policy")?.includes("compact") !== true) return all;
     for await (const entries of this.#scan()) {
       for (const { record, letter } of entries) {
         if (
