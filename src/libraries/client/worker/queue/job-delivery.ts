@@ -34,7 +34,6 @@ export interface JobContext {
   /** The jobs whose deliveries have not ended. */
   readonly taken: Set<JobDelivery>;
   atWork: number;
-  redeliveredAtWork: number;
   moveRedelivered(): Promise<void>;
 }
 
@@ -211,7 +210,6 @@ export class JobDelivery implements Delivery {
 
   setAtWork(isAtWork: boolean): void {
     this.#context.atWork += isAtWork ? 1 : -1;
-    if (this.#job.deliveryCount > 1) this.#context.redeliveredAtWork += isAtWork ? 1 : -1;
   }
 
   end(): undefined {

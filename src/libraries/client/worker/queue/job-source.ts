@@ -41,7 +41,6 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
       waiting: this.waiting,
       atWork: 0,
       taken: new Set<JobDelivery>(),
-      redeliveredAtWork: 0,
     };
     this.#context = { ...parts, ...own, moveRedelivered: () => this.#moveRedelivered() };
     parts.core.isFull = (ofReruns) => this.#suspect !== undefined || this.waiting.isFull(ofReruns);
@@ -86,11 +85,11 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
 
   /** The crashes of other jobs must not cost a job its last deliveries. Each reason applies once, so that a crashing job ends. */
   #reasonToRenew(chunk: AcquiredChunk, job: ShareRecord): typeof SUSPECT | undefined {
-    const { core, redeliveredAtWork } = this.#context;
+    const { core } = this.#context;
     const left = core.settings.deliveryLimit - job.deliveryCount;
     const former = chunk.request && readLetterEntry(chunk.sourceOf(job).headers);
     if (chunk.isUnmovable) return undefined;
-    if (left === 1 && redeliveredAtWork > 0 && former?.error !== MADE_WAY.error) return MADE_WAY;
+    if (left === 1 && this.isAtWork && former?.error !== MADE_WAY.error) return MADE_WAY;
     const { attempts, errorName = SUSPECT.errorName } = former ?? {};
     const hasReturned = attempts === 0 && errorName !== SUSPECT.errorName;
     return left <= 0 && hasReturned ? SUSPECT : undefined;
