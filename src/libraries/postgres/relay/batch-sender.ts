@@ -64,8 +64,11 @@ export class BatchSender {
     return sentId ?? NO_BATCH;
   }
 
-  /** Commits the events together with their note. Resolves with the failure if a topic is to blame, and rejects for other errors. */
-  async send({ id, events }: Batch, signal: AbortSignal): Promise<TopicFailure | undefined> {
+  /** Commits the events together with their note. Resolves with the failure if a topic is to blame, or with "again" if the batch needs a new sender. */
+  async send(
+    { id, events }: Batch,
+    signal: AbortSignal,
+  ): Promise<TopicFailure | "again" | undefined> {
     const transaction = this.#transaction;
     assert(transaction !== undefined, "the recovery must precede the first batch");
     const topics = new Set(events.map((event) => event.topic));
@@ -73,7 +76,7 @@ export class BatchSender {
     try {
       for (topic of topics) await this.#checkTopic(topic, signal);
       topic = undefined;
-      await this.#shield(transaction, events);
+      if (await this.#shield(transaction, events)) return "again";
       for (const event of events) transaction.post((topic = event.topic), recordOf(event));
       topic = undefined;
       await untilAborted(engineOf(this.#producer).drain(), signal);
@@ -101,11 +104,11 @@ export class BatchSender {
     this.#checkedIds.set(name, topicId);
   }
 
-  /** Events may have waited for longer than their topic keeps records. The next transaction needs a recovery, and so an error. */
-  async #shield(transaction: Transaction, events: Batch["events"]): Promise<void> {
+  /** Events may have waited for longer than their topic keeps records. Returns whether it has used the transaction up. */
+  async #shield(transaction: Transaction, events: Batch["events"]): Promise<boolean> {
     const nowMs = this.#cluster.platform.clock.nowMs();
     const old = events.filter(({ timestamp }) => Number(timestamp) < nowMs - RECENT_MS);
-    if (old.length === 0) return;
+    if (old.length === 0) return false;
     const names = old.map(({ topic }) => topic);
     const retentions = await readRetentions(this.#cluster, names, { timeoutMs: STEP_TIMEOUT_MS });
     const expired = old.filter(
@@ -114,8 +117,7 @@ export class BatchSender {
     const records = [...Map.groupBy(expired, ({ topic }) => topic)].map(
       ([topic, ofTopic]) => [topic, ofTopic.map(recordOf)] as const,
     );
-    if (await abortWithShields(this.#cluster, transaction, records))
-      throw new Error("events have waited for longer than the retention, and are sent again");
+    return abortWithShields(this.#cluster, transaction, records);
   }
 
   async #commit(transaction: Transaction, batchId: string, signal: AbortSignal): Promise<void> {

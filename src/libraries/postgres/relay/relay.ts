@@ -145,6 +145,7 @@ export class Relay {
       const polledMs = this.#clock.monotonicMs();
       const [first] = batch.events;
       const failure = first && (await sender.send(batch, this.#abandon.signal));
+      if (failure === "again") return;
       if (first !== undefined && failure !== undefined) {
         if (choice.eventsMax > 1) return this.#held.suspect(failure.topic);
         this.#problems.held(first, failure.error);
