@@ -1,8 +1,7 @@
 /** A program refuses to write where results or dead letters would be lost, and its remedy works. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { topic } from "../../../src/libraries/client/index.ts";
-import { setOrigin } from "../../../src/libraries/client/reading/consumer-record.ts";
+import { topic, Unprocessable } from "../../../src/libraries/client/index.ts";
 import { MoldauError } from "../../../src/common/core/errors.ts";
 import {
   streams,
@@ -151,14 +150,21 @@ for (const keepsKey of [true, false]) {
 test("the old copy of a dead letter that runs again is refused, although its source keeps records no longer", async () => {
   await using scene = await Scene.open(1, WEEK);
   const { kafka } = scene;
-  const tooShort = { code: "RETENTION_TOO_SHORT" };
   await sendAged(scene, 200, 1);
-  for await (const record of kafka.consume(input, { from: "earliest", until: "end" })) {
-    const { timestamp } = record;
-    setOrigin(record as never, { topic: input.name, partition: 0, offset: 0, timestamp });
-    await assert.rejects(kafka.producer().send(output, Object.assign({}, record)), tooShort);
-    break;
-  }
+  const errors: unknown[] = [];
+  await using worker = kafka.worker(input, { group: "g" }, async (record) => {
+    if (!record.isRerun) throw new Unprocessable("a bug");
+    const copy = Object.assign({}, record);
+    if (record.value === 200)
+      await kafka
+        .producer()
+        .send(output, copy)
+        .catch((error) => errors.push(error.code));
+  });
+  await scene.until("both are letters", () => worker.status().deadLetters === 2);
+  await kafka.admin.rerunDeadLetters("g", { all: true });
+  await scene.until("the rerun has failed", () => errors.length > 0);
+  assert.deepEqual(errors, ["RETENTION_TOO_SHORT"]);
   assert.deepEqual(await scene.results(), []);
 });
 

@@ -1,7 +1,12 @@
 import { encodeHeaderList } from "../../../common/records/encoded-headers.ts";
 import { copyRecord } from "../reading/record-copy.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
-import { setAttempt, setOrigin, type ConsumerRecord } from "../reading/consumer-record.ts";
+import {
+  rerunHeaders,
+  setAttempt,
+  setOrigin,
+  type ConsumerRecord,
+} from "../reading/consumer-record.ts";
 import { RecordDecodeError, type RecordDecoder } from "../reading/topic-decoder.ts";
 import { canRunAgain, readLetterEntry, splitLetterHeaders } from "./letter-headers.ts";
 
@@ -53,5 +58,6 @@ export function asFirstDelivered(request: ConsumerRecord): ConsumerRecord {
   const record = copyRecord(request, { position: request.origin, headerBytes });
   record.decoded(request.key, request.value, request.header);
   setAttempt(record, request.attempt);
+  rerunHeaders.add(record.headers);
   return record;
 }

@@ -57,12 +57,11 @@ export function setAttempt(record: ConsumerRecord, attempt: number): void {
   if (attempt > 1) attempts.set(record, attempt);
 }
 
-/** Marks a dead letter that runs again. It is a field, so that `{ ...record }` has it too. */
-export const RERUN: unique symbol = Symbol.for("moldau.rerun");
+/** The headers of dead letters that run again, by which a copy such as `{ ...record }` is known too. */
+export const rerunHeaders: WeakSet<object> = new WeakSet();
 
 export function setOrigin(record: ConsumerRecord, origin: FirstPosition): void {
   origins.set(record, origin);
-  Object.assign(record, { [RERUN]: true });
 }
 
 let readOrigin: (record: ConsumerRecord) => RecordOrigin;

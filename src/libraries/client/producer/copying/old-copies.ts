@@ -1,7 +1,7 @@
 /** Applies `CopyRetention` to the copies of consumed records, which keep their timestamps. */
 import type { NewField } from "../../../../common/records/build.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
-import { RERUN } from "../../reading/consumer-record.ts";
+import { rerunHeaders } from "../../reading/consumer-record.ts";
 import type { UntypedRecord } from "../records/producer-record.ts";
 import type { EncodedField } from "../records/record-encoder.ts";
 import { CopyRetention } from "./copy-retention.ts";
@@ -30,7 +30,7 @@ export class OldCopies {
     const { timestamp = atMs } = record;
     if (timestamp >= atMs - RECENT_MS) return key;
     // A dead letter has outlived its record in the source.
-    const source = RERUN in record ? undefined : record.topic;
+    const source = rerunHeaders.has(record.headers ?? record) ? undefined : record.topic;
     let lookups = this.#lookups.get(target);
     if (lookups === undefined) this.#lookups.set(target, (lookups = new Map()));
     let lookup = lookups.get(source);
