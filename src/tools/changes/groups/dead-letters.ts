@@ -67,7 +67,7 @@ export async function letterWarnings(
     warnings.push(
       "No dead letter matches. Letters that are queued, done or discarded do not count.",
     );
-  if (queued > 0)
+  if (queued > 0 && letters === 0)
     warnings.push(
       `${countText(queued, "queued record")} cannot be discarded, because a worker may be running it. Let your function throw Unprocessable for such a record. It then becomes a dead letter, which you can discard.`,
     );

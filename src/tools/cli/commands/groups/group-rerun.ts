@@ -192,7 +192,10 @@ async function apply(run: Run, change: () => Promise<RerunResult>): Promise<Exit
     { changes: [letterChange(run, run.counts)] },
     [{ error }],
   );
-  return error !== undefined || unchangedOf(run.counts) > 0 ? ExitCode.partial : code;
+  // A queued record is no dead letter, so all chosen letters are discarded.
+  return error !== undefined || unchangedOf({ ...run.counts, queued: 0 }) > 0
+    ? ExitCode.partial
+    : code;
 }
 
 /** The number of chosen letters that stay as they are. */
