@@ -16,6 +16,7 @@ test("the file of the manual is planned, applied, and then unchanged", async () 
     "schema orders-value",
     "acl allow User:billing read topic:orders",
     "acl allow User:billing describe topic:orders",
+    "acl allow User:billing describe-configs topic:orders",
     "acl allow User:billing read group:billing",
     "acl allow User:billing alter-configs group:billing",
   ];

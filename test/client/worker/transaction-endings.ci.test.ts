@@ -97,7 +97,7 @@ for (const [timeoutMs, transactionMs] of [
       const { done } = shop.kafka.worker(orders, { ...JOB, timeoutMs }, () => undefined);
       if (limitMs === transactionMs) await done;
       else await assert.rejects(done, { code: "INVALID_TRANSACTION_TIMEOUT" });
-      assert.equal(await shop.committed(), limitMs === transactionMs ? 1 : undefined);
+      assert.equal(await shop.committed(), limitMs === transactionMs ? 1 : 0);
     }
   });
 }

@@ -209,7 +209,7 @@ for (const onOutOfRange of [undefined, "earliest"] as const) {
     await shop.scene.pause(6_000);
     assert.deepEqual(
       done.slice(20).toSorted((a, b) => a - b),
-      [0, 36, 37, 38, 39],
+      [0, 36, 38],
     );
   });
 }

@@ -36,6 +36,7 @@ const OF_ORDERS = [
   may("topic", "orders", "read"),
   may("topic", "orders", "write"),
   may("group", "mail", "read"),
+  may("group", "mail.moldau-reruns", "describe"),
 ];
 
 /** All use `orders` and the group `mail`. `bob` reads schemas, and `eve` lists all groups. */

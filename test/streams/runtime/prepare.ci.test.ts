@@ -159,6 +159,10 @@ test("a new table must not start after its first rows", async () => {
   const both = parts.plan((app, source) => [counts(app, source), table(app, source)]);
   await parts.write(["a", "b"]);
   await parts.deleteBefore(1);
+  await kafka.admin.alterConfigs(
+    { type: "topic", name: "rows.in" },
+    { "cleanup.policy": "compact" },
+  );
   await parts.setOffset(2);
   await assert.rejects(
     prepareProgram(kafka, both),

@@ -238,6 +238,10 @@ test("a new table does not start behind its first rows, whoever has committed th
     ["a", "b"].map((key) => ({ key, value: "", partition: 0 })),
   );
   await kafka.admin.deleteRecords([{ topic: "orders", partition: 0, before: 1 }]);
+  await kafka.admin.alterConfigs(
+    { type: "topic", name: "orders" },
+    { "cleanup.policy": "compact" },
+  );
   // A consumer had the name of the program.
   await commit(2);
   await assert.rejects(prepareProgram(kafka, table), { ...refused, remedy: /group reset shop/ });
