@@ -290,6 +290,45 @@ for (const [seed, instances, partitions] of [
   });
 }
 
+for (const cause of ["two kills", "a crashing job"]) {
+  test(`after ${cause}, slow jobs do not run one by one, and new jobs do not wait for all of them`, async () => {
+    await using queue = await openQueue(0);
+    const { scene } = queue;
+    const done = new Set<number>();
+    let crash = (): void => undefined;
+    const start = async (): Promise<void> => {
+      const kafka = await queue.connect();
+      let isDead = false;
+      crash = () => {
+        isDead = true;
+        kafka.cluster.close();
+        void scene.pause(500).then(start);
+      };
+      const worker = kafka.worker(jobs, { ...QUEUE, concurrency: 50 }, async ({ value }) => {
+        const crashes = value === 20 && cause === "a crashing job";
+        if (value < 48) await scene.pause(crashes ? 5_000 : 10_000);
+        if (isDead) return;
+        if (crashes) crash();
+        else done.add(value);
+      });
+      worker.done.catch(() => undefined);
+    };
+    await start();
+    await queue.send(numbers(48));
+    for (const _ of numbers(2)) {
+      await scene.pause(7_000);
+      if (cause === "two kills") crash();
+    }
+    await scene.pause(3_000);
+    await queue.send([48]);
+    await scene.pause(15_000);
+    assert.ok(done.has(48), "the new job has run");
+    await scene.pause(175_000);
+    const letters = cause === "two kills" ? [] : [20];
+    assert.deepEqual([await queue.letters(), done.size], [letters, 49 - letters.length]);
+  });
+}
+
 test("options that need a consumer group are refused, and so is such a group", async () => {
   await using queue = await openQueue(1);
   const { kafka } = queue;

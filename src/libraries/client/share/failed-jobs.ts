@@ -20,6 +20,12 @@ export const SUSPECT = {
   error: "it was delivered together with a job that may crash its process",
 };
 
+/** The cause of a job that has lost two deliveries. It runs beside few of its kind, and is a suspect only if it loses another. */
+export const PROBATION = {
+  errorName: "Redelivered",
+  error: "it was delivered several times, as after crashes of its process",
+};
+
 /** From this delivery on, a job is suspected of killing its process. That is the third, unless the group's limit is lower than four. */
 export function suspectFrom({ settings }: ShareCore): number {
   return Math.min(3, Math.max(2, settings.deliveryLimit - 1));

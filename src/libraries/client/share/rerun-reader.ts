@@ -7,7 +7,7 @@ import { acceptRequest } from "../failures/rerun-decoder.ts";
 import { TopicSelection } from "../reading/topic-selection.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
-import { SUSPECT, suspectFrom, type FailedJobs } from "./failed-jobs.ts";
+import { PROBATION, SUSPECT, suspectFrom, type FailedJobs } from "./failed-jobs.ts";
 import { watchLease } from "./lease-watch.ts";
 import { ShareCore } from "./share-core.ts";
 import { resolveShareOptions } from "./share-options.ts";
@@ -104,9 +104,11 @@ export class RerunReader extends ShareCore {
     const record = { key, value: request.valueBytes, timestamp, headers };
     const batch = buildBatch([record], { baseOffset: offset });
     const place = new SharePartition(request.origin, ZERO_UUID, selection.decoderOf(topic));
-    const isSuspect = readLetterEntry(request.headers)?.errorName === SUSPECT.errorName;
+    const { errorName } = readLetterEntry(request.headers)!;
     const lost = Math.min(suspectFrom(this.#consumer) - 1, settings.deliveryLimit - 2);
-    const deliveryCount = request.deliveryCount + (isSuspect ? lost : 0);
+    let { deliveryCount } = request;
+    if (errorName === SUSPECT.errorName) deliveryCount += lost;
+    if (errorName === PROBATION.errorName) deliveryCount += Math.max(0, lost - 1);
     buffer.add(chunk.asRerun(request, place, { batch, deliveryCount, jobs }));
   }
 }

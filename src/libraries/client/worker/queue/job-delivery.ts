@@ -7,7 +7,7 @@ import { batchOf, ConsumerRecord, placeOf } from "../../reading/consumer-record.
 import { copyRecord } from "../../reading/record-copy.ts";
 import { AcknowledgeType } from "../../share/acknowledgements.ts";
 import type { AcquiredChunk } from "../../share/acquired-chunk.ts";
-import { suspectFrom, type FailedJobs } from "../../share/failed-jobs.ts";
+import { PROBATION, suspectFrom, type FailedJobs } from "../../share/failed-jobs.ts";
 import type { ShareCore } from "../../share/share-core.ts";
 import type { ShareDecoding } from "../../share/share-decoding.ts";
 import type { ShareRecord } from "../../share/share-record.ts";
@@ -20,6 +20,8 @@ import type { WaitingJobs } from "./waiting-jobs.ts";
 const MOVE_AFTER_MS = 30_000;
 /** A shorter call is not worth a lease. */
 const LONG_MS = 5_000;
+/** Quicker suspects all run alone, which costs less than the further crash that finds one of a group. */
+const SLOW_MS = 1_000;
 
 /** What the jobs of a source share. */
 export interface JobContext {
@@ -33,6 +35,9 @@ export interface JobContext {
   readonly waiting: WaitingJobs<JobDelivery>;
   /** The jobs whose deliveries have not ended. */
   readonly taken: Set<JobDelivery>;
+  /** The running jobs that have lost two deliveries. */
+  readonly onProbation: Set<JobDelivery>;
+  hasSlowSuspects: boolean;
   atWork: number;
   moveRedelivered(): Promise<void>;
 }
@@ -52,6 +57,7 @@ export class JobDelivery implements Delivery {
   readonly #job: ShareRecord;
   readonly #error: Error | undefined;
   readonly #original: ConsumerRecord;
+  readonly #isOnProbation: boolean;
   #lease: JobLease | undefined;
   #hasSucceeded = false;
   #wasCalled = false;
@@ -76,6 +82,7 @@ export class JobDelivery implements Delivery {
     this.runsAlone = isSuspect && verdict === undefined;
     this.settled = isSuspect ? Promise.withResolvers() : undefined;
     this.#dueMs = request?.dueMs;
+    this.#isOnProbation = request?.errorName === PROBATION.errorName;
     this.#context = context;
     this.#chunk = chunk;
     this.#job = job;
@@ -159,7 +166,7 @@ export class JobDelivery implements Delivery {
 
   /** **Crashes make no waiting job a letter.** Each costs it a delivery, so a job that has lost one is moved, and a suspect at once. */
   failed(): void {
-    this.#beganMs = Infinity;
+    this.#callEnded();
     if (this.#wait !== undefined) return;
     const { isRerun } = this.#job;
     const isUrgent = this.settled !== undefined && !this.#error && !this.#chunk.isUnmovable;
@@ -205,11 +212,30 @@ export class JobDelivery implements Delivery {
     if (outcome === "letter") return;
     this.#hasSucceeded = true;
     this.failures.succeeded();
-    core.pace.finished((this.#chunk.nowMs() - this.#beganMs) / concurrency);
+    core.pace.finished(this.#callEnded() / concurrency);
+  }
+
+  /** Returns how long the call has taken. */
+  #callEnded(): number {
+    const durationMs = this.#chunk.nowMs() - this.#beganMs;
+    this.#beganMs = Infinity;
+    if (this.settled !== undefined && durationMs >= SLOW_MS) this.#context.hasSlowSuspects = true;
+    return durationMs;
   }
 
   setAtWork(isAtWork: boolean): void {
     this.#context.atWork += isAtWork ? 1 : -1;
+    if (isAtWork && this.#isOnProbation) this.#context.onProbation.add(this);
+    else this.#endProbation();
+  }
+
+  stuck(): void {
+    this.#context.hasSlowSuspects ||= this.settled !== undefined;
+    this.#endProbation();
+  }
+
+  #endProbation(): void {
+    if (this.#context.onProbation.delete(this)) this.#context.core.wakeLoop();
   }
 
   end(): undefined {

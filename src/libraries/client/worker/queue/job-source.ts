@@ -4,7 +4,7 @@ import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { RecordLoop } from "../../reading/reading-core.ts";
 import { RecordTaker } from "../../reading/record-taker.ts";
 import type { AcquiredChunk } from "../../share/acquired-chunk.ts";
-import { SUSPECT } from "../../share/failed-jobs.ts";
+import { PROBATION, SUSPECT, suspectFrom } from "../../share/failed-jobs.ts";
 import type { ShareRecord } from "../../share/share-record.ts";
 import type { ShareReruns } from "../../share/share-reruns.ts";
 import type { Source } from "../engine/source.ts";
@@ -40,10 +40,17 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
       ending: this.#ending.signal,
       waiting: this.waiting,
       atWork: 0,
+      hasSlowSuspects: false,
+      onProbation: new Set<JobDelivery>(),
       taken: new Set<JobDelivery>(),
     };
     this.#context = { ...parts, ...own, moveRedelivered: () => this.#moveRedelivered() };
-    parts.core.isFull = (ofReruns) => this.#suspect !== undefined || this.waiting.isFull(ofReruns);
+    // This many make the fewest rounds: those of all groups, and one for each job of the group that crashes.
+    const probationMax = Math.ceil(Math.sqrt(parts.concurrency));
+    parts.core.isFull = (ofReruns) =>
+      this.#suspect !== undefined ||
+      this.waiting.isFull(ofReruns) ||
+      (ofReruns && own.onProbation.size >= probationMax);
     this.#taker = new RecordTaker({ ...parts, start, finish: () => Promise.resolve() });
   }
 
@@ -72,27 +79,31 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
   #deliver(job: ShareRecord): ReturnType<Source["take"]> {
     const chunk = this.#context.core.buffer.takenFrom!;
     this.#taker.acknowledge(this);
-    const reason = job.deliveryCount > 3 && this.#reasonToRenew(chunk, job);
+    this.#freshInRow = job.deliveryCount === 1 ? this.#freshInRow + 1 : 0;
+    const isSuspect = job.deliveryCount >= suspectFrom(this.#context.core);
+    const reason = isSuspect && this.#reasonToRenew(chunk, job);
     if (reason) {
       this.#suspect = this.#context.failedJobs.move(chunk, job, reason);
       return this.take();
     }
     const delivery = new JobDelivery(this.#context, chunk, job);
     this.#suspect = delivery.settled?.promise;
-    this.#freshInRow = job.deliveryCount === 1 ? this.#freshInRow + 1 : 0;
     return delivery;
   }
 
   /** The crashes of other jobs must not cost a job its last deliveries. Each reason applies once, so that a crashing job ends. */
   #reasonToRenew(chunk: AcquiredChunk, job: ShareRecord): typeof SUSPECT | undefined {
-    const { core } = this.#context;
+    const { core, hasSlowSuspects } = this.#context;
     const left = core.settings.deliveryLimit - job.deliveryCount;
     const former = chunk.request && readLetterEntry(chunk.sourceOf(job).headers);
     if (chunk.isUnmovable) return undefined;
-    if (left === 1 && this.isAtWork && former?.error !== MADE_WAY.error) return MADE_WAY;
-    const { attempts, errorName = SUSPECT.errorName } = former ?? {};
-    const hasReturned = attempts === 0 && errorName !== SUSPECT.errorName;
-    return left <= 0 && hasReturned ? SUSPECT : undefined;
+    const { attempts, error, errorName } = former ?? {};
+    const isMarked = errorName === SUSPECT.errorName || errorName === PROBATION.errorName;
+    if (left <= 0)
+      return attempts === 0 && errorName !== undefined && !isMarked ? SUSPECT : undefined;
+    if (hasSlowSuspects && !isMarked) return PROBATION;
+    const isLastCall = left === 1 && job.deliveryCount > 3;
+    return isLastCall && this.isAtWork && error !== MADE_WAY.error ? MADE_WAY : undefined;
   }
 
   /** **A job that kills its process takes no other job with it.** Each crash costs a delivery of all jobs that the member has acquired. */
