@@ -199,6 +199,25 @@ test("a job that crashes its process makes no letters of the jobs that wait", as
   assert.deepEqual([await queue.letters(), done.size], [[20], 40]);
 });
 
+test("moved jobs that hang take only half of the slots", async () => {
+  await using queue = await openQueue(0);
+  const { scene, kafka } = queue;
+  let [running, most] = [0, 0];
+  const seen = new Set<number>();
+  const options = { ...QUEUE, concurrency: 10, timeoutMs: 20_000 };
+  await using _ = kafka.worker(jobs, options, async ({ value }, { signal }) => {
+    const retries = Number(seen.has(value));
+    seen.add(value);
+    most = Math.max(most, (running += retries));
+    await new Promise((resolve) => signal.addEventListener("abort", resolve));
+    running -= retries;
+    throw new RetryLater("no answer");
+  });
+  await queue.send(numbers(12));
+  await scene.pause(150_000);
+  assert.equal(most, 5);
+});
+
 test("a rerun that keeps failing moves only when it holds up others", async () => {
   await using queue = await openQueue(1);
   const { scene, kafka } = queue;

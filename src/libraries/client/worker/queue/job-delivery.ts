@@ -50,6 +50,7 @@ export class JobDelivery implements Delivery {
   readonly offset: number;
   readonly failures: JobFailures;
   runsAlone: boolean;
+  readonly hasFailed: boolean;
   /** Set if the job has few deliveries left. It resolves when the broker knows how this delivery has ended. */
   readonly settled: PromiseWithResolvers<unknown> | undefined;
   readonly #context: JobContext;
@@ -89,6 +90,10 @@ export class JobDelivery implements Delivery {
     this.#original = chunk.originalOf(job);
     context.taken.add(this);
     this.#error = verdict === undefined ? decoding.errorOf(job) : new Error(verdict);
+    // One that is not due becomes a retry in `handOut`. A job that may crash its process must not be kept waiting, or be moved.
+    const isDue = (this.#dueMs ?? Infinity) <= core.cluster.platform.clock.nowMs();
+    this.hasFailed = isDue && !isSuspect && !this.#isOnProbation;
+    if (this.hasFailed) this.failed();
   }
 
   get signal(): AbortSignal {
