@@ -21,8 +21,19 @@ const CRASHES_MAX = 16;
 const ACCEPT_MS = 500;
 const END_MS = 400_000;
 const AFTER_MS = 45_000;
+/** The offsets that a partition delivers beyond an unfinished job, in a run with long jobs. */
+const WINDOW = 100;
 
-type Kind = "healthy" | "flaky" | "later" | "delayed" | "hangs" | "broken" | "crashes" | "aborted";
+type Kind =
+  | "healthy"
+  | "flaky"
+  | "later"
+  | "delayed"
+  | "hangs"
+  | "broken"
+  | "crashes"
+  | "aborted"
+  | "long";
 const MAY_BE_LETTER: ReadonlySet<Kind> = new Set(["broken", "crashes"]);
 
 interface Job {
@@ -35,6 +46,8 @@ interface Job {
   /** The end of its last `afterMs`. */
   dueMs: number;
   ranEarly?: boolean;
+  /** When the call of a long job began that is running or has succeeded. */
+  beganMs?: number | undefined;
   doneMs?: number;
 }
 
@@ -56,14 +69,16 @@ class QueueModel {
   /** When the locks of jobs were lost. The group then forgets an `afterMs` that is not stored yet. */
   readonly #lossesMs: number[] = [];
   readonly #deploymentsMs: number[] = [];
+  readonly #hasLongJobs: boolean;
   #isOver = false;
 
-  constructor(scene: KitScene, kafka: Kafka, seed: number) {
+  constructor(scene: KitScene, kafka: Kafka, seed: number, hasLongJobs: boolean) {
+    this.#hasLongJobs = hasLongJobs;
     this.#scene = scene;
     this.#kafka = kafka;
     this.#random = new SimRandom(seed, "queue");
-    this.#partitions = this.#random.between(1, 3);
-    this.#concurrency = this.#pick([4, 10, 50]);
+    this.#partitions = hasLongJobs ? 1 : this.#random.between(1, 3);
+    this.#concurrency = hasLongJobs ? 50 : this.#pick([4, 10, 50]);
   }
 
   get #nowMs(): number {
@@ -75,12 +90,14 @@ class QueueModel {
     await this.#kafka.admin.createTopic({ name: "jobs", partitions: this.#partitions });
     await Promise.all(numbers(random.between(1, 3)).map(() => this.#start()));
     for (const round of numbers(ROUNDS)) {
-      await this.#send(round);
-      await scene.pause(this.#pick([0, 300, 4_000, 12_000]));
+      await (this.#hasLongJobs ? this.#sendLong() : this.#send(round));
+      await scene.pause(this.#pick(this.#hasLongJobs ? [17_000, 40_000] : [0, 300, 4_000, 12_000]));
       const event = random.between(0, 7);
       if (event < 3) await this.#deploy();
       if (event === 3) await scene.broker.faults.restart();
       if (event === 3) this.#lossesMs.push(this.#nowMs);
+      const [first] = this.#instances;
+      if (event === 4 && this.#hasLongJobs && first) this.#crash(first);
     }
     const endMs = this.#nowMs + END_MS;
     while ((await this.#open()).length > 0 && this.#nowMs < endMs) {
@@ -113,6 +130,11 @@ class QueueModel {
     await assert.rejects(aborting, /abort/);
   }
 
+  #sendLong(): Promise<void> {
+    const kinds = numbers(WINDOW + 20).map((): Kind => "healthy");
+    return this.#sendAll(["long", this.#pick(["long", "healthy"]), ...kinds]);
+  }
+
   async #sendAll(kinds: readonly Kind[]): Promise<void> {
     await using producer = this.#kafka.producer();
     await producer.sendAll(
@@ -135,18 +157,15 @@ class QueueModel {
     const options = { group: "jobs", order: "none", concurrency: this.#concurrency } as const;
     const worker = kafka.worker(
       jobs,
-      { ...options, timeoutMs: TIMEOUT_MS },
+      { ...options, timeoutMs: this.#hasLongJobs ? Infinity : TIMEOUT_MS },
       async (record, call) => {
         const job = this.#jobs[record.value]!;
         if (job.durationMs > 0) await scene.pause(job.durationMs);
         if (instance.isDead) return;
+        if (job.kind === "long") return this.#workLong(record.value, instance, call.signal);
         if (job.kind !== "crashes") return this.#work(record.value, call.signal);
-        instance.isDead = true;
         job.calls++;
-        this.#lossesMs.push(this.#nowMs);
-        this.#instances.delete(instance);
-        kafka.cluster.close();
-        void scene.pause(RESTART_MS).then(() => (this.#isOver ? undefined : this.#start()));
+        this.#crash(instance);
       },
     );
     const instance: Instance = { kafka, worker, isDead: false };
@@ -154,6 +173,28 @@ class QueueModel {
     worker.done.catch(
       (thrown) => instance.isDead || this.#breaches.push(`a worker has failed: ${thrown}`),
     );
+  }
+
+  #crash(instance: Instance): void {
+    instance.isDead = true;
+    this.#lossesMs.push(this.#nowMs);
+    this.#instances.delete(instance);
+    instance.kafka.cluster.close();
+    void this.#scene.pause(RESTART_MS).then(() => (this.#isOver ? undefined : this.#start()));
+  }
+
+  /** **A long job begins again only after its call was aborted, or after a crash or a restart of the broker.** */
+  async #workLong(id: number, instance: Instance, signal: AbortSignal): Promise<void> {
+    const job = this.#jobs[id]!;
+    const { beganMs } = job;
+    if (beganMs !== undefined && !this.#lossesMs.some((lostMs) => lostMs >= beganMs))
+      this.#breaches.push(`job ${id} (long) has run twice`);
+    job.beganMs = this.#nowMs;
+    const aborted = new Promise((end) => signal.addEventListener("abort", end));
+    await Promise.race([aborted, this.#scene.pause(job.curedMs - job.sentMs)]);
+    if (instance.isDead) return;
+    if (signal.aborted) job.beganMs = undefined;
+    else job.doneMs ??= this.#nowMs;
   }
 
   async #work(id: number, signal: AbortSignal): Promise<void> {
@@ -243,13 +284,14 @@ class QueueModel {
   }
 }
 
-export async function checkQueue(seed: number): Promise<void> {
+export async function checkQueue(seed: number, { hasLongJobs = false } = {}): Promise<void> {
   // A crashed member keeps its partitions until its session ends, and the assignor may give them to no other.
   const settings = {
     "group.share.min.session.timeout.ms": SESSION_MS,
     "group.share.session.timeout.ms": SESSION_MS,
+    ...(hasLongJobs && { "group.share.partition.max.record.locks": WINDOW }),
   };
   await using scene = await KitScene.open({ seed, settings, logLevel: "error" });
-  const model = new QueueModel(scene, await scene.connect({ logger: "silent" }), seed);
+  const model = new QueueModel(scene, await scene.connect({ logger: "silent" }), seed, hasLongJobs);
   assert.deepEqual(await model.run(), []);
 }

@@ -38,6 +38,8 @@ export interface JobContext {
   /** The running jobs that have lost two deliveries. */
   readonly onProbation: Set<JobDelivery>;
   hasSlowSuspects: boolean;
+  /** The partitions that were held up at the last check, and the offsets below which a long job would do that again. */
+  heldUp: readonly { topic: string; partition: number; below: number }[];
   atWork: number;
   moveRedelivered(): Promise<void>;
 }
@@ -60,6 +62,7 @@ export class JobDelivery implements Delivery {
   readonly #original: ConsumerRecord;
   readonly #isOnProbation: boolean;
   #lease: JobLease | undefined;
+  #leaseTimer: Timer | undefined;
   #hasSucceeded = false;
   #wasCalled = false;
   /** When its running call began. */
@@ -126,10 +129,21 @@ export class JobDelivery implements Delivery {
     return this.#job.lockRemainingMs === 0;
   }
 
+  /** Gives the running call a lease as soon as it is long, if it may hold up its partition. */
   leaseIfLong(): void {
+    if (this.#lease !== undefined || this.#beganMs === Infinity || this.#chunk.isUnmovable) return;
+    const { topic, partition, offset } = this.partition;
+    const found = this.#context.heldUp.find(
+      (one) => one.topic === topic && one.partition === partition,
+    );
+    if (found === undefined || offset >= found.below) return;
+    const leftMs = Math.max(0, this.#beganMs + LONG_MS - this.#chunk.nowMs());
+    this.#leaseTimer ??= this.#chunk.clock.setTimer(leftMs, () => this.#beginLease());
+  }
+
+  #beginLease(): void {
     const { core, failedJobs } = this.#context;
-    if (this.#lease !== undefined || this.#chunk.nowMs() - this.#beganMs < LONG_MS) return;
-    if (this.isLost() || this.#chunk.isUnmovable) return;
+    if (this.isLost()) return;
     this.#lease = new JobLease(core, failedJobs, this.#original, () => {
       if (this.isLost()) this.#chunk.forget(this.offset);
       else this.#job.settle(AcknowledgeType.ACCEPT);
@@ -138,6 +152,7 @@ export class JobDelivery implements Delivery {
 
   isWanted(nowMs: number): boolean {
     this.#beganMs = nowMs;
+    if (this.#context.heldUp.length > 0) this.leaseIfLong();
     return !this.#context.ending.aborted;
   }
 
@@ -224,6 +239,8 @@ export class JobDelivery implements Delivery {
   #callEnded(): number {
     const durationMs = this.#chunk.nowMs() - this.#beganMs;
     this.#beganMs = Infinity;
+    this.#leaseTimer?.cancel();
+    this.#leaseTimer = undefined;
     if (this.settled !== undefined && durationMs >= SLOW_MS) this.#context.hasSlowSuspects = true;
     return durationMs;
   }
@@ -246,6 +263,7 @@ export class JobDelivery implements Delivery {
   end(): undefined {
     const { core, waiting, taken, failedJobs } = this.#context;
     taken.delete(this);
+    this.#leaseTimer?.cancel();
     this.#wait?.timer.cancel();
     if (this.#wait !== undefined) this.signal.removeEventListener("abort", this);
     if (waiting.of(this.#job.isRerun).delete(this)) core.wakeLoop();

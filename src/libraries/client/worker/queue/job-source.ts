@@ -40,6 +40,7 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
       ending: this.#ending.signal,
       waiting: this.waiting,
       atWork: 0,
+      heldUp: [],
       hasSlowSuspects: false,
       onProbation: new Set<JobDelivery>(),
       taken: new Set<JobDelivery>(),
@@ -128,14 +129,15 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
   }
 
   /** **A long call does not stop its partition.** It gives up its lock once half a window of later jobs has finished. */
-  leaseLongJobs({ topic, partition, committed, end, lag }: GroupPartitionLag): void {
-    const { core, taken } = this.#context;
-    const half = core.settings.window / 2;
-    if (committed === null || end === null || lag === null || end - committed - lag < half) return;
-    for (const job of taken) {
-      const isHere = job.partition.topic === topic && job.partition.partition === partition;
-      if (isHere && end - job.offset > half) job.leaseIfLong();
-    }
+  leaseLongJobs(partitions: readonly GroupPartitionLag[]): void {
+    const context = this.#context;
+    const half = context.core.settings.window / 2;
+    context.heldUp = partitions.flatMap(({ topic, partition, committed, end, lag }) =>
+      committed === null || end === null || lag === null || end - committed - lag < half
+        ? []
+        : { topic, partition, below: end - half },
+    );
+    for (const job of context.taken) job.leaseIfLong();
   }
 
   keepAlive(): void {

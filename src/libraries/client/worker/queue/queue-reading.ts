@@ -108,7 +108,7 @@ export class QueueReading implements Reading {
     const own = partitions.filter(({ hasReruns }) => !hasReruns);
     // The group has no partitions until its first member has got some.
     this.lag = own.length > 0 ? (lag ?? undefined) : undefined;
-    for (const partition of own) this.#source.leaseLongJobs(partition);
+    this.#source.leaseLongJobs(own);
     await this.#makeWay(this.#source).catch(() => undefined);
   }
 
