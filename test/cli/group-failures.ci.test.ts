@@ -292,3 +292,19 @@ test("a discard says why a queued job stays, and its remedy works", async () => 
   await moldau.ok(["group", "discard", group, "--all", "--yes"]);
   assert.deepEqual((await kafka.admin.deadLetters({ group })).causes, []);
 });
+
+test("for a job queue, the list says which jobs it lacks, and how to end them", async () => {
+  const [topic, group] = [await moldau.topic(1, ["a"]), uniqueName("mail")];
+  const failed = Promise.withResolvers<void>();
+  let isHopeless = false;
+  await using _ = kafka.worker(topic, { group, order: "none" }, () => {
+    failed.resolve();
+    throw isHopeless ? new Unprocessable("no such user") : new RetryLater("down", { afterMs: 100 });
+  });
+  await failed.promise;
+  const { stderr } = await moldau.run(["group", "failures", group], ON_TERMINAL);
+  assert.match(stderr, /may be missing here\.[^]*throw Unprocessable/);
+  isHopeless = true;
+  const isDead = async () => (await kafka.admin.deadLetters({ group })).causes[0]?.dead === 1;
+  await eventually(kafka.cluster.platform.clock, "the job is a letter", isDead);
+});

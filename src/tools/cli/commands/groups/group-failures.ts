@@ -27,6 +27,12 @@ import { printWarnings } from "../../terminal/warnings.ts";
 import { queryCommand } from "../query-command.ts";
 import { groupArgument } from "./group-options.ts";
 import { errorMessage, errorName, heldBy } from "./group-shape.ts";
+import { describeGroups } from "../../../../libraries/client/admin/describe-groups.ts";
+
+/** A share group has no commits in which its members could note a failure. */
+const UNLISTED_JOBS =
+  "A job that is stuck, or has been failing for less than 30 seconds, may be missing here. The program's log has it.\n" +
+  "To end a job that keeps failing, let the function throw Unprocessable for it. To run a stuck one again, restart the program.";
 
 const failureShape = shape(
   "Failure",
@@ -130,8 +136,10 @@ export const groupFailures = queryCommand({
       const topics = own.map((cause) => cause.topic);
       await printWarnings(terminal, (await checkReaders(cluster, group, topics)).warnings);
     }
-    if (readByPeople(terminal, options))
-      await write(terminal.stderr, `${advice(list, group, topic)}\n`);
+    if (!readByPeople(terminal, options)) return ExitCode.ok;
+    await write(terminal.stderr, `${advice(list, group, topic)}\n`);
+    const [described] = group === undefined ? [] : await describeGroups(cluster, [group]);
+    if (described?.value?.type === "Share") await write(terminal.stderr, `${UNLISTED_JOBS}\n`);
     return ExitCode.ok;
   },
 });
