@@ -22,7 +22,8 @@ test("a topic without a leader delays a batch for 15 seconds, and a stop does no
   const batch = { id: "a", events: [{ ...EVENT, topic: "orders" }], bytesMax: Infinity };
   const beganMs = clock.nowMs();
   const seconds = (): number => Math.round((clock.nowMs() - beganMs) / 1_000);
-  assert.deepEqual([(await sender.send(batch, stop.signal))?.topic, seconds()], ["orders", 15]);
+  assert.partialDeepStrictEqual(await sender.send(batch, stop.signal), { topic: "orders" });
+  assert.equal(seconds(), 15);
 
   const stopped = assert.rejects(sender.send(batch, stop.signal), { code: "CANCELLED" });
   await scene.pause(1_000);

@@ -97,8 +97,9 @@ export async function planStart(
   return {
     plan: timed,
     states,
+    // A reset has shown its losses before it was confirmed, and a deployment must not stop a running program.
     refusal:
-      first.acceptOffsets === true
+      previous !== undefined || first.acceptOffsets === true
         ? undefined
         : (lostRows(states, retentions) ?? (await undecidedLoss(timed, states, missed))),
     warnings: [
