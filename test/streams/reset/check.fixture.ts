@@ -72,6 +72,7 @@ class Trial {
   readonly #placement: Random;
   readonly #onError: "throw" | "skip";
   #hash: KeyHash;
+  #wasReset = false;
   #instance: (ReturnType<typeof declareProgram> & { kafka: Kafka; running: Running }) | undefined;
 
   constructor(cluster: ConsoleCluster, random: Random, placement: Random) {
@@ -147,8 +148,12 @@ class Trial {
     const program = declareProgram(this.#nodes, this.#onError);
     const kafka = await this.#cluster.connect("app");
     const folder = this.#random.below(2) === 0 ? undefined : join(this.#cluster.folder, "state");
+    // Otherwise a step that is reset after a loss withholds its first windows.
+    const acceptOffsets = this.#wasReset && this.#deleted.size > 0;
+    this.#wasReset = false;
     // A killed instance leaves the group before its transaction ends.
-    const running = await program.app.start(kafka, { folder, transactionTimeoutMs: 15_000 });
+    const options = { folder, acceptOffsets, transactionTimeoutMs: 15_000 };
+    const running = await program.app.start(kafka, options);
     running.ended.catch(() => undefined);
     this.#cluster.defer(() => running.close());
     this.#instance = { ...program, kafka, running };
@@ -186,6 +191,7 @@ class Trial {
     const { code, stdout, stderr } = await run(line);
     assert.equal(code, 0, stderr);
     step.factor++;
+    this.#wasReset = true;
     const gone = new Set([...this.#deleted].map(({ source }) => source));
     for (const node of this.#nodes) {
       const isRebuilt = upstream(node).includes(step);
