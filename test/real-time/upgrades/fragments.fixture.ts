@@ -24,7 +24,7 @@ const print = async (name) => {
   for await (const { key, value } of observer.consume(name, { from: "earliest", until: "end" }))
     console.log(name, String(key), String(value));
 };
-const printOffsets = async (group) => console.log((await observer.admin.groupOffsets(group)).map(({ offset }) => offset));
+const printOffsets = async (group) => console.log((await observer.admin.groupOffsets(group)).toSorted((a, b) => a.topic.localeCompare(b.topic)).map(({ offset }) => offset));
 await write("orders", ...[1, 2, 3].map((total) => ({ key: "ada", value: JSON.stringify({ id: "order-" + total, total }) })));
 ${before}
 ${code}
