@@ -90,7 +90,8 @@ class Scene {
       const lag = await this.kafka.admin
         .groupLag({ group: this.group, type: "Share" })
         .catch(() => undefined);
-      return lag?.partitions.length === PARTITIONS && lag.partitions.every((one) => one.lag === 0);
+      const own = lag?.partitions.filter(({ hasReruns }) => hasReruns !== true);
+      return own?.length === PARTITIONS && lag!.partitions.every((one) => one.lag === 0);
     });
   }
 
