@@ -310,7 +310,7 @@ test("a job stays locked while its dead letter cannot be written", async () => {
 test("a job that waits for its next attempt goes to another member when its worker stops", async () => {
   await scene.queue(kafka, "waiting", { jobs: 1 });
   const runs = new Runs();
-  const options = { group: "waiting", order: "none", retry: { delayMs: 600_000 } } as const;
+  const options = { group: "waiting", order: "none", retry: { delayMs: 15_000 } } as const;
   const worker = kafka.worker("waiting", options, (record) => {
     throw new Error(`${runs.jobs.push(jobOf(record))}`);
   });

@@ -36,14 +36,20 @@ const OF_ORDERS = [
   may("topic", "orders", "read"),
   may("topic", "orders", "write"),
   may("group", "mail", "read"),
-  may("group", "mail.moldau-reruns", "describe"),
 ];
 
 /** All use `orders` and the group `mail`. `bob` reads schemas, and `eve` lists all groups. */
 const USERS = {
   ada: PASSWORD,
   bob: { password: PASSWORD, acls: [...OF_ORDERS, may("topic", "_schemas", "read")] },
-  eve: { password: PASSWORD, acls: [...OF_ORDERS, may("cluster", "kafka-cluster", "describe")] },
+  eve: {
+    password: PASSWORD,
+    acls: [
+      ...OF_ORDERS,
+      may("cluster", "kafka-cluster", "describe"),
+      may("group", "mail.moldau-reruns", "describe"),
+    ],
+  },
 };
 
 export interface FeatureOptions {
