@@ -16,7 +16,7 @@ export interface Output {
 /** A list that creates the object of each output on access. */
 export interface OutputList extends Iterable<Output> {
   readonly length: number;
-  /** The topics that get outputs from before its retention. */
+  /** The topics that get outputs from before their retention. */
   readonly expired?: ReadonlySet<string> | undefined;
   /** Frees the bytes of the outputs for reuse. Nothing may read them afterwards. */
   release(): void;
