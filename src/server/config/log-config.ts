@@ -21,6 +21,8 @@ export interface LogConfig {
   readonly indexIntervalBytes: number;
   /** -1 keeps records for ever. */
   readonly retentionMs: number;
+  /** `retention.ms` is not set, so records that have expired before they are written stay for that time. */
+  readonly keepsOldRecords: boolean;
   /** The maximum size of one partition; -1 keeps everything. */
   readonly retentionBytes: number;
   readonly flushMessages: number;
@@ -84,6 +86,13 @@ export function logConfigOf(broker: BrokerConfig, overrides: TopicOverrides): Lo
     segmentIndexBytes: get("segment.index.bytes"),
     indexIntervalBytes: get("index.interval.bytes"),
     retentionMs,
+    // Compaction writes segments again, so they would never expire.
+    keepsOldRecords:
+      !compact &&
+      !overrides.has("retention.ms") &&
+      !(["ms", "minutes", "hours"] as const).some((unit) =>
+        broker.isExplicit(`log.retention.${unit}`),
+      ),
     retentionBytes,
     flushMessages: get("flush.messages"),
     flushMs: get("flush.ms"),

@@ -8,6 +8,7 @@ export interface RetentionConfig {
   readonly retentionMs: number;
   /** −1 = unlimited. */
   readonly retentionBytes: number;
+  readonly keepsOldRecords?: boolean;
   /** The records stay in the bucket, so a timestamp in the future need not keep them on the disk. */
   readonly isLocal?: boolean;
 }
@@ -56,5 +57,21 @@ function isTooOld(segment: LogSegment, config: RetentionConfig, nowMs: number): 
   if (!config.delete || config.retentionMs < 0) return false;
   const timestampMs = segment.largestTimestampMs();
   const usesFileTime = config.isLocal === true && timestampMs > nowMs;
-  return nowMs - (usesFileTime ? segment.modifiedMs() : timestampMs) > config.retentionMs;
+  const newestMs = usesFileTime ? segment.modifiedMs() : timestampMs;
+  return hasExpired(config, nowMs, newestMs, () => segment.modifiedMs());
+}
+
+/**
+ * Whether a segment is past `retention.ms`. By default a segment that had expired before its last write counts from that
+ * write, so that an import is not deleted at once. Other segments count from their records, also on a replica that has moved.
+ */
+export function hasExpired(
+  { retentionMs, keepsOldRecords }: RetentionConfig,
+  nowMs: number,
+  newestMs: number,
+  writtenMs: () => number,
+): boolean {
+  if (nowMs - newestMs <= retentionMs) return false;
+  const atMs = keepsOldRecords === true ? writtenMs() : newestMs;
+  return atMs - newestMs <= retentionMs || nowMs - atMs > retentionMs;
 }

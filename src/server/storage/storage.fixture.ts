@@ -53,6 +53,7 @@ export function logConfig(changes: Partial<LogConfig> = {}): LogConfig {
     flushMessages: Number.MAX_SAFE_INTEGER,
     flushMs: Number.MAX_SAFE_INTEGER,
     flushesOnlyReplica: false,
+    keepsOldRecords: false,
     fileDeleteDelayMs: 60_000,
     maxMessageBytes: 1_048_588,
     maxDecompressedMessageBytes: 64 * 1024 * 1024,

@@ -24,7 +24,7 @@ function copying(options: StreamsOptions = {}, sink = {}): App {
 async function sendAged(scene: Scene, ...hours: number[]): Promise<void> {
   const nowMs = Math.floor(scene.kit.broker.clock.nowMs() / HOUR_MS) * HOUR_MS;
   const records = hours.map((value) => ({ key: "k", value, timestamp: nowMs - value * HOUR_MS }));
-  await scene.kafka.producer().sendAll(input, records);
+  await scene.kafka.producer({ checkRetention: false }).sendAll(input, records);
 }
 
 async function failureOf(starting: Promise<{ ended: Promise<void> }>): Promise<MoldauError> {
@@ -247,7 +247,7 @@ for (const [kind, others, config, expected] of [
     await admin.alterConfigs({ type: "topic", name: input.name }, config);
     const nowMs = Math.floor(scene.kit.broker.clock.nowMs() / HOUR_MS) * HOUR_MS;
     const send = (partition: number, hours: readonly number[]) =>
-      scene.kafka.producer().sendAll(
+      scene.kafka.producer({ checkRetention: false }).sendAll(
         input,
         hours.map((value) => {
           const key = partition === 0 ? "a" : "d";
@@ -325,6 +325,23 @@ test("a new table of a topic that has lost rows is refused until that is accepte
   app.table(input).updates().map(Number).to(output);
   await assert.rejects(app.start(scene.kafka), /in is not compacted, and has lost records/);
   await using _ = await app.start(scene.kafka, { acceptOffsets: true });
+  assert.deepEqual(await valuesOf(scene), [1]);
+});
+
+test("a table that is added to a running program is refused if its topic has lost rows, and the program continues", async () => {
+  await using scene = await Scene.open(1, WEEK);
+  const rows = numbersIn("rows");
+  await scene.kafka.admin.ensure(rows);
+  await scene.kafka.producer().sendAll(
+    rows,
+    [1, 2].map((value) => ({ key: `k${value}`, value })),
+  );
+  await scene.kafka.admin.deleteRecords([{ topic: rows.name, partition: 0, before: 1 }]);
+  await scene.start("a", copying());
+  const app = copying();
+  app.table(rows);
+  await assert.rejects(scene.start("b", app), /rows is not compacted, and has lost records/);
+  await sendAged(scene, 1);
   assert.deepEqual(await valuesOf(scene), [1]);
 });
 

@@ -1,5 +1,6 @@
 /** Reads when topics delete their records. */
 import { MoldauError } from "../../../common/core/errors.ts";
+import { KEEPS_OLD_RECORDS } from "../../../common/core/settings/keeps-old-records.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { describeConfigs } from "./configs.ts";
 
@@ -9,6 +10,7 @@ const NAMES = [
   "retention.bytes",
   "message.timestamp.type",
   "max.message.bytes",
+  KEEPS_OLD_RECORDS,
 ];
 
 /** A limit that the topic does not have is `Infinity`. */
@@ -18,8 +20,8 @@ export interface TopicRetention {
   /** The size of the largest batch. */
   readonly batchBytes: number;
   readonly isCompacted: boolean;
-  /** Whether the broker replaces the timestamps of records. */
-  readonly hasAppendTimes: boolean;
+  /** A record whose own timestamp is older than this is deleted at once. */
+  readonly ageMsMax: number;
 }
 
 /** Leaves out the topics whose settings cannot be read. */
@@ -41,12 +43,14 @@ export async function readRetentions(
       const limit = Number(values.get(name) ?? -1);
       return policy.includes("delete") && limit >= 0 ? limit : Infinity;
     };
+    const keepsOld =
+      values.has(KEEPS_OLD_RECORDS) || values.get("message.timestamp.type") === "LogAppendTime";
     retentions.set(topic, {
       ms: limitOf("retention.ms"),
       bytes: limitOf("retention.bytes"),
       batchBytes: Number(values.get("max.message.bytes") ?? Infinity),
       isCompacted: policy.includes("compact"),
-      hasAppendTimes: values.get("message.timestamp.type") === "LogAppendTime",
+      ageMsMax: keepsOld ? Infinity : limitOf("retention.ms"),
     });
   }
   return retentions;

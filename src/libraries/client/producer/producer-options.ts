@@ -78,6 +78,8 @@ export const producerOptions = declareOptions({
   adaptivePartitioning: flag().or(true),
   /** Whether the broker may create missing topics. Default false. */
   createTopics: flag().or(false),
+  /** Whether to refuse a record that the topic's retention would delete at once, because its timestamp is old. Default true. */
+  checkRetention: flag().or(true),
   /** Called when posted records have failed. Without it the next `flush` rejects. */
   onError: callback<(error: Error, records: FailedRecords) => void>(),
 });

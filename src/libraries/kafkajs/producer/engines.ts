@@ -32,6 +32,7 @@ export function sharedOptions(owner: ClientOwner, config: ProducerConfig): Share
     retryBackoffMs: Math.max(Number(owner.retry.initialRetryTime), 1),
     inFlightRequestsMax: Math.max(Math.min(inFlight, IN_FLIGHT_REQUESTS_MAX), 1),
     createTopics: Boolean(allowAutoTopicCreation),
+    checkRetention: false,
   };
 }
 

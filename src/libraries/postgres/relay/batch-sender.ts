@@ -3,7 +3,7 @@ import { readRetentions } from "../../client/admin/topic-retention.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { isKafkaError } from "../../client/errors.ts";
 import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
-import { abortWithShields } from "../../client/producer/copying/shields.ts";
+import { writeAbortedCopies } from "../../client/producer/copying/aborted-copies.ts";
 import {
   engineOf,
   isWorthAnotherTry,
@@ -47,6 +47,7 @@ export class BatchSender {
     this.#producer = new TransactionalProducer(cluster, name, {
       ...WRITE_LARGE_RECORDS,
       compression,
+      checkRetention: false,
       blockTimeoutMs: STEP_TIMEOUT_MS,
       deliveryTimeoutMs: STEP_TIMEOUT_MS,
     });
@@ -76,7 +77,7 @@ export class BatchSender {
     try {
       for (topic of topics) await this.#checkTopic(topic, signal);
       topic = undefined;
-      if (await this.#shield(transaction, events)) return "again";
+      if (await this.#keepOldEvents(transaction, events)) return "again";
       for (const event of events) transaction.post((topic = event.topic), recordOf(event));
       topic = undefined;
       await untilAborted(engineOf(this.#producer).drain(), signal);
@@ -105,19 +106,20 @@ export class BatchSender {
   }
 
   /** Events may have waited for longer than their topic keeps records. Returns whether it has used the transaction up. */
-  async #shield(transaction: Transaction, events: Batch["events"]): Promise<boolean> {
+  async #keepOldEvents(transaction: Transaction, events: Batch["events"]): Promise<boolean> {
     const nowMs = this.#cluster.platform.clock.nowMs();
     const old = events.filter(({ timestamp }) => Number(timestamp) < nowMs - RECENT_MS);
     if (old.length === 0) return false;
     const names = old.map(({ topic }) => topic);
     const retentions = await readRetentions(this.#cluster, names, { timeoutMs: STEP_TIMEOUT_MS });
     const expired = old.filter(
-      ({ topic, timestamp }) => Number(timestamp) < nowMs - (retentions.get(topic)?.ms ?? Infinity),
+      ({ topic, timestamp }) =>
+        Number(timestamp) < nowMs - (retentions.get(topic)?.ageMsMax ?? Infinity),
     );
     const records = [...Map.groupBy(expired, ({ topic }) => topic)].map(
       ([topic, ofTopic]) => [topic, ofTopic.map(recordOf)] as const,
     );
-    return abortWithShields(this.#cluster, transaction, records);
+    return writeAbortedCopies(this.#cluster, transaction, records);
   }
 
   async #commit(transaction: Transaction, batchId: string, signal: AbortSignal): Promise<void> {

@@ -6,7 +6,7 @@ import type { GroupMetadata } from "../../client/group/membership.ts";
 import { KIB } from "../../client/options/kinds.ts";
 import { RECORD_BYTES_MAX } from "../../client/options/topic-limits.ts";
 import type { QueuedBatch } from "../../client/producer/batches/producer-topic.ts";
-import { abortWithShields } from "../../client/producer/copying/shields.ts";
+import { writeAbortedCopies } from "../../client/producer/copying/aborted-copies.ts";
 import type { RawRecord } from "../../client/producer/records/producer-record.ts";
 import { engineOf, TransactionalProducer } from "../../client/producer/transactional-producer.ts";
 import type { Transaction } from "../../client/producer/transactions/transaction.ts";
@@ -118,7 +118,7 @@ export class Committer {
     });
     pace.beginCommit();
     try {
-      const isAborted = await abortWithShields(cluster, first, expiredResults(commits));
+      const isAborted = await writeAbortedCopies(cluster, first, expiredResults(commits));
       const transaction = isAborted ? await this.#producer.begin() : first;
       this.#written.clear();
       await this.#write(transaction, commits);
@@ -304,6 +304,7 @@ export class Committer {
       await this.close(0);
       signal.throwIfAborted();
       this.#producer = new TransactionalProducer(cluster, this.#transactionalId, {
+        checkRetention: false,
         transactionTimeoutMs,
         deliveryTimeoutMs: transactionTimeoutMs,
         blockTimeoutMs: transactionTimeoutMs,

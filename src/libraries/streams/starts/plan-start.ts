@@ -21,6 +21,7 @@ import type { Plan } from "../topology/plan.ts";
 import {
   closesResults,
   decideNewState,
+  isRewound,
   lossWarnings,
   lostRows,
   missingChoice,
@@ -86,7 +87,12 @@ export async function planStart(
     : placed;
   const facts = { ...found, newSteps, previous: history?.manifest ?? previous };
   const states = decideNewState(plan, { ...facts, history: history?.generation });
-  const refusal = missingChoice(plan, states) ?? (history && doubtfulOffset(first, found));
+  // A reset has shown its losses before it was confirmed.
+  const added = states.filter(({ step }) => !isRewound(step, previous));
+  const refusal =
+    missingChoice(plan, states) ??
+    (history && doubtfulOffset(first, found)) ??
+    (first.acceptOffsets === true ? undefined : lostRows(added, retentions));
   const needsOffsets =
     history !== undefined ||
     states.some((state) => state.consumed.length > 0 && needsStartTime(plan, state));
@@ -97,11 +103,11 @@ export async function planStart(
   return {
     plan: timed,
     states,
-    // A reset has shown its losses before it was confirmed, and a deployment must not stop a running program.
+    // At a later start the doubtful results are withheld, because the running instances may have stopped for it.
     refusal:
       previous !== undefined || first.acceptOffsets === true
         ? undefined
-        : (lostRows(states, retentions) ?? (await undecidedLoss(timed, states, missed))),
+        : await undecidedLoss(timed, states, missed),
     warnings: [
       ...warnings,
       ...unknownChoiceWarnings(plan),

@@ -2,6 +2,7 @@
 import type { Clock } from "../../../common/platform/clock.ts";
 import { nextTurn } from "../../../common/platform/next-turn.ts";
 import type { Log } from "../../storage/log.ts";
+import { hasExpired } from "../../storage/retention.ts";
 import type { LogHistory } from "../catalogue/log-history.ts";
 import type { RemoteSegment } from "../catalogue/remote-segment.ts";
 import type { SegmentCatalogue, TieredRange } from "../catalogue/segment-catalogue.ts";
@@ -46,7 +47,8 @@ export async function retainedStart(
 
 export function isTooOld(segment: RemoteSegment, { config }: RetainedLog, nowMs: number): boolean {
   const newestMs = segment.maxTimestampMs >= 0 ? segment.maxTimestampMs : segment.eventTimestampMs;
-  return config.delete && config.retentionMs >= 0 && nowMs - newestMs > config.retentionMs;
+  if (!config.delete || config.retentionMs < 0) return false;
+  return hasExpired(config, nowMs, newestMs, () => segment.eventTimestampMs);
 }
 
 /**

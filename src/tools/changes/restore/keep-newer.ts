@@ -220,6 +220,7 @@ async function append(job: Job): Promise<Outcome> {
     // A record may fit into its topic only because it is compressed.
     compression: "gzip",
     createTopics: false,
+    checkRetention: false,
     transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
   });
   let appended = 0;

@@ -25,7 +25,10 @@ export async function sendInTransaction(
   cluster: Cluster,
   { transactionalId, topic, records, timeoutMs, options }: OneTransaction,
 ): Promise<RecordMetadata[]> {
-  const producer = new TransactionalProducer(cluster, transactionalId, options);
+  const producer = new TransactionalProducer(cluster, transactionalId, {
+    ...options,
+    checkRetention: false,
+  });
   try {
     const transaction = await producer.begin({ timeoutMs });
     try {

@@ -70,7 +70,7 @@ export async function replay(
   const ahead = { ...selected, ranges, filter: new RecordFilter(range, reader.decoder()), signal };
   await preview(retention, scanRanges(kafka.cluster, topic, ahead), copyOf);
   const writer = new TopicWriter({
-    producer: kafka.producer(WRITE_LARGE_RECORDS),
+    producer: kafka.producer({ ...WRITE_LARGE_RECORDS, checkRetention: false }),
     topic: target,
     clock,
     perSecond,

@@ -108,8 +108,8 @@ export class CopyRetention {
     }
   }
 
-  /** The copies with the current time that must precede a record, for `abortWithShields`. */
-  shieldsFor(record: RawRecord): RawRecord[] {
+  /** The copies with the current time that must precede a record, for `writeAbortedCopies`. */
+  currentCopiesFor(record: RawRecord): RawRecord[] {
     if (!this.#isExposed(record)) return [];
     const own = this.#partitionOf(record);
     const partitions = own === undefined ? [...this.#exposed] : [own];
@@ -159,6 +159,5 @@ export class CopyRetention {
 }
 
 function limitsOf(retention: TopicRetention | undefined): Limits {
-  const { ms = Infinity, bytes = Infinity, hasAppendTimes = false } = retention ?? {};
-  return { ms: hasAppendTimes ? Infinity : ms, bytes };
+  return { ms: retention?.ageMsMax ?? Infinity, bytes: retention?.bytes ?? Infinity };
 }

@@ -1,4 +1,4 @@
-/** Applies `CopyRetention` to the copies of consumed records, which keep their timestamps. */
+/** Applies `CopyRetention` to records with a timestamp of their own, such as the copies of consumed records. */
 import type { NewField } from "../../../../common/records/build.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { rerunHeaders } from "../../reading/consumer-record.ts";
@@ -8,7 +8,7 @@ import { CopyRetention } from "./copy-retention.ts";
 
 /** A record is checked if it is older than this, with facts that are no older than this. */
 export const RECENT_MS = 60_000;
-const OTHER_REMEDY = "Send `{ ...record, timestamp: undefined }` to give it the current time";
+const OTHER_REMEDY = "Leave `timestamp` undefined to give it the current time";
 
 interface Lookup {
   readonly atMs: number;
@@ -30,7 +30,8 @@ export class OldCopies {
     const { timestamp = atMs } = record;
     if (timestamp >= atMs - RECENT_MS) return key;
     // A dead letter has outlived its record in the source.
-    const source = rerunHeaders.has(record.headers ?? record) ? undefined : record.topic;
+    const isCopy = record.offset !== undefined && !rerunHeaders.has(record.headers ?? record);
+    const source = isCopy ? record.topic : undefined;
     let lookups = this.#lookups.get(target);
     if (lookups === undefined) this.#lookups.set(target, (lookups = new Map()));
     let lookup = lookups.get(source);

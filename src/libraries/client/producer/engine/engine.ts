@@ -267,7 +267,7 @@ export class ProducerEngine {
     if (value instanceof Promise) value = this.#late(value, topic, "value", record.value);
     const { timestamp = this.#nowMs() } = record;
     if (record.timestamp !== undefined) checkTimestamp(record.timestamp);
-    if (record.offset !== undefined)
+    if (record.timestamp !== undefined && this.options.checkRetention)
       key = this.#oldCopies.checkedKey(target.name, record, key, this.#nowMs());
     const partition = chosenPartition(record);
     const tracing = this.createsSpans ? activeTracing(this.#cluster) : undefined;

@@ -378,7 +378,12 @@ async function send(sending: Sending): Promise<Tally> {
     before: teeOf(terminal, options),
     after: makeReport(terminal, options),
   });
-  await importing.run(terminal, new Producer(cluster, rest), input.runs, stop);
+  await importing.run(
+    terminal,
+    new Producer(cluster, { ...rest, checkRetention: false }),
+    input.runs,
+    stop,
+  );
   return importing;
 }
 

@@ -100,8 +100,8 @@ export async function fromFile(
       return carryOut(terminal, options, {
         changes: [changeOf(target, [])],
         apply: async () => {
-          const producer = new Producer(cluster, { ...WRITE_LARGE_RECORDS, ...how });
-          await importing.run(terminal, producer, runs, stop);
+          const sending = { ...WRITE_LARGE_RECORDS, ...how, checkRetention: false };
+          await importing.run(terminal, new Producer(cluster, sending), runs, stop);
           await printWarnings(terminal, choice?.notes?.() ?? []);
           return [outcomeOf(importing)];
         },

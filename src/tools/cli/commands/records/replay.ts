@@ -271,7 +271,12 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
     return printPlan(terminal, options, target, count);
   }
   const { transactionTimeoutMs: _timeout, ...how } = producerOptions(options, properties);
-  const producer = new Producer(cluster, { ...WRITE_LARGE_RECORDS, ...how, createTopics: false });
+  const producer = new Producer(cluster, {
+    ...WRITE_LARGE_RECORDS,
+    ...how,
+    createTopics: false,
+    checkRetention: false,
+  });
   const { clock } = cluster.platform;
   const writer = new TopicWriter({ producer, topic: target, clock, perSecond, signal });
   return carryOut(terminal, options, {

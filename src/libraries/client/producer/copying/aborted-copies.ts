@@ -1,14 +1,14 @@
 /**
  * Keeps retention from deleting the old records of a transaction at once. Retention stops at the first segment with a
- * recent record, so an aborted copy with the current time shields all records behind it, and their timestamps stay.
+ * recent record, so an aborted copy with the current time keeps all records behind it, and their timestamps stay.
  */
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { RawRecord } from "../records/producer-record.ts";
 import type { Transaction } from "../transactions/transaction.ts";
 import { CopyRetention } from "./copy-retention.ts";
 
-/** Writes the shields that the records need, and then aborts the transaction. Returns false if they need none. */
-export async function abortWithShields(
+/** Writes the copies that the records need, and then aborts the transaction. Returns false if they need none. */
+export async function writeAbortedCopies(
   cluster: Cluster,
   transaction: Transaction,
   recordsByTopic: Iterable<readonly [string, readonly RawRecord[]]>,
@@ -16,9 +16,9 @@ export async function abortWithShields(
   let isUsed = false;
   for (const [target, records] of recordsByTopic) {
     const retention = await CopyRetention.of(cluster, { target });
-    const shields = records.flatMap((record) => retention.shieldsFor(record));
-    if (shields.length === 0) continue;
-    await transaction.sendAll(target, shields);
+    const copies = records.flatMap((record) => retention.currentCopiesFor(record));
+    if (copies.length === 0) continue;
+    await transaction.sendAll(target, copies);
     isUsed = true;
   }
   if (isUsed) await transaction.abort();
