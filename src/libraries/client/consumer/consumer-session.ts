@@ -6,8 +6,7 @@ import { checkDeadLetter, type RetryPolicy } from "../failures/retry-policy.ts";
 import { createMembership } from "../group/create-membership.ts";
 import type { GroupMetadata, Membership, MembershipOptions } from "../group/membership.ts";
 import { renewalLocks } from "../group/renewal-lock.ts";
-import { ClientRegistration } from "../reading/client-registration.ts";
-import { IdleConsumer, type Closable, type KeptConsumers } from "../reading/idle-consumer.ts";
+import { ConsumerLife, type Closable, type KeptConsumers } from "../reading/consumer-life.ts";
 import { TopicSelection, type TopicsToRead } from "../reading/topic-selection.ts";
 import { chosenOffsetListeners } from "../reading/transaction-reads.ts";
 import { resolveOptions, type ConsumeOptions } from "./consumer-options.ts";
@@ -47,12 +46,7 @@ export class ConsumerSession implements ConsumerLoopOwner {
   readonly events = new RebalanceEvents();
   readonly #deadLetters: DeadLetterTopic | undefined;
   readonly #createMembership: typeof createMembership;
-  readonly #idle: IdleConsumer;
-  readonly #registration: ClientRegistration;
-  /** Set while the consumer leaves its group because no loop was running. Never rejects. */
-  #leaving: Promise<void> | undefined;
-  #starting: Promise<void> | undefined;
-  #closing: Promise<void> | undefined;
+  readonly #life: ConsumerLife;
 
   /** Throws `INVALID_ARGUMENT` for invalid topics and options. */
   constructor(
@@ -72,20 +66,24 @@ export class ConsumerSession implements ConsumerLoopOwner {
     this.#createMembership = parts.createMembership ?? createMembership;
     this.#deadLetters = DeadLetterTopic.forDecodeErrors(cluster, resolved.onDecodeError);
     this.decoding = new ConsumerDecoding(core, this.#deadLetters, parts.onLetter);
-    this.#registration = new ClientRegistration(core, parts.owner, parts.kept, () =>
+    this.#life = new ConsumerLife(core, {
+      kept: parts.kept,
+      owner: parts.owner,
+      begin: () => this.#begin(),
+      leave: () => this.#leave(),
+      close: (drainMs) => this.#close(drainMs),
       // The loop gets the error.
-      core.stopThen(() => void this.close().catch(() => undefined)),
-    );
-    this.#idle = new IdleConsumer(cluster, resolved.group, () => this.#leaveWhenIdle());
-    this.#registration.listen();
+      onAbort: () => core.stopThen(() => void this.close().catch(() => undefined)),
+    });
+    this.#life.listen();
   }
 
   get isClosed(): boolean {
-    return this.#closing !== undefined;
+    return this.#life.isClosed;
   }
 
   start(): Promise<void> {
-    this.#idle.stop();
+    this.#life.loopStarted();
     return this.#start();
   }
 
@@ -95,18 +93,16 @@ export class ConsumerSession implements ConsumerLoopOwner {
     else await this.committer.finish();
   }
 
-  readonly ended = (): void => {
-    if (this.#closing === undefined) this.#idle.loopEnded();
-  };
+  readonly ended = (): void => this.#life.loopEnded();
 
   /** Runs `work` as a member, also outside of a loop. */
   async whileMember(work: (wasAway: boolean) => Promise<void>): Promise<void> {
-    const wasAway = this.core.membership === undefined || this.#leaving !== undefined;
+    const wasAway = this.core.membership === undefined || this.#life.leaving !== undefined;
     try {
       await this.#start();
       await work(wasAway);
     } finally {
-      this.#idle.used();
+      if (this.#life.isIdle) this.#life.loopEnded();
     }
   }
 
@@ -130,34 +126,21 @@ export class ConsumerSession implements ConsumerLoopOwner {
   }
 
   close(drainMs = this.core.drainMs): Promise<void> {
-    return (this.#closing ??= this.#close(drainMs));
+    return this.#life.close(drainMs);
   }
 
-  /**
-   * Leaves the group because no loop has been running for a while. The next loop or call joins again and continues at
-   * the same positions.
-   */
-  #leaveWhenIdle(): Promise<void> {
-    if (this.#closing !== undefined) return Promise.resolve();
-    this.#leaving ??= this.#leave(this.core.membership).finally(() => {
-      this.#leaving = undefined;
-    });
-    return this.#leaving;
-  }
-
-  async #leave(membership: Membership | undefined): Promise<void> {
+  /** The next loop or call joins again, and continues at the same positions. */
+  async #leave(): Promise<void> {
+    const { membership } = this.core;
     if (membership !== undefined) await this.#leaveGroup(membership);
-    if (this.#idle.isIdle && this.#closing === undefined) this.#suspend();
-  }
-
-  #suspend(): void {
-    this.#registration.suspend();
+    if (!this.#life.isIdle) return;
+    this.#life.suspend();
     this.core.suspend();
   }
 
   async #leaveGroup(membership: Membership): Promise<void> {
     const core = this.core;
-    this.#starting = undefined;
+    this.#life.forgetStart();
     core.cluster.logger.info("no loop reads the records of a consumer, so it left its group", {
       group: core.options.group,
       remedy: "Close consumers that are not needed any more.",
@@ -172,45 +155,26 @@ export class ConsumerSession implements ConsumerLoopOwner {
   }
 
   #start(): Promise<void> {
-    if (this.#closing === undefined) this.#registration.resume();
-    if (this.#closing !== undefined || this.core.isStopping) return Promise.resolve();
-    this.#starting ??= this.#begin().catch((thrown: unknown) => {
-      // The next loop tries again.
-      this.#starting = undefined;
-      // Closing while it starts is no error.
-      if (this.#closing !== undefined || this.core.isStopping) return;
-      throw thrown;
-    });
-    if (this.core.membership !== undefined && this.#leaving === undefined) this.committer.start();
-    return this.#starting;
+    const starting = this.#life.start();
+    const isMember = this.core.membership !== undefined && this.#life.leaving === undefined;
+    if (isMember && !this.core.isStopping) this.committer.start();
+    return starting;
   }
 
   async #begin(): Promise<void> {
     const core = this.core;
     const { group, partitions } = core.options;
-    if (group === undefined) {
-      await assignTopics(core, partitions, core.options.metadataMaxAgeMs);
-      return;
-    }
-    await this.#leaving;
-    // The consumer may have released its connections while a call waited.
-    this.#registration.resume();
-    await IdleConsumer.relieve(core.cluster, group);
+    if (group === undefined) return assignTopics(core, partitions, core.options.metadataMaxAgeMs);
+    await ConsumerLife.relieve(core.cluster, group);
     await checkGroupTopics(core);
     if (core.options.from === "latest") await core.noteTopics(core.selection.names ?? null);
     const options = this.#membershipOptions(group);
-    const assignment = new GroupAssignment(
-      core,
-      this.committer,
-      this.events,
-      options.rebalanceTimeoutMs,
-      (error) => {
-        core.membership = undefined;
-        this.#starting = undefined;
-        this.committer.stop();
-        core.fail(error);
-      },
-    );
+    const assignment = new GroupAssignment(core, this.committer, this.events, (error) => {
+      core.membership = undefined;
+      this.#life.forgetStart();
+      this.committer.stop();
+      core.fail(error);
+    });
     const membership = await this.#createMembership(core.cluster, options, assignment);
     // Nothing would end a member that joins after `close`, so it would keep its partitions.
     if (core.isStopping) return;
@@ -243,11 +207,9 @@ export class ConsumerSession implements ConsumerLoopOwner {
 
   async #close(drainMs: number): Promise<void> {
     const core = this.core;
-    this.#registration.ignoreSignal();
-    this.#idle.stop();
     core.isStopping = true;
     core.wakeLoop();
-    await this.#leaving;
+    await this.#life.leaving;
     await core.drained(drainMs);
     core.isDrained = true;
     this.committer.stop();

@@ -331,12 +331,8 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
    *
    * Rejects if offsets could not be committed. The consumer is closed anyway.
    */
-  close(options: ConsumerCloseOptions = {}): Promise<void> {
-    try {
-      return this.#session.close(consumerCloseOptions.read(options).drainMs);
-    } catch (thrown) {
-      return Promise.reject(thrown);
-    }
+  async close(options: ConsumerCloseOptions = {}): Promise<void> {
+    await this.#session.close(consumerCloseOptions.read(options).drainMs);
   }
 
   /** Whether {@link close} was called, or the signal was aborted. */

@@ -3,8 +3,6 @@ import { callback, duration, isObject, offset } from "../options/kinds.ts";
 import { checkArgument, declareOptions, invalidArgument } from "../options/options.ts";
 import { topicPartition, topicPartitions } from "../options/topic-partition.ts";
 
-const WORKER_OPTIONS = ["concurrency", "maxAtWork", "retry", "deadLetter"];
-
 const offsetToRead = offset();
 const recordWork = callback();
 
@@ -24,29 +22,25 @@ export function checkWork(work: unknown): void {
   checkArgument(recordWork, work, "work");
 }
 
-/** Throws `INVALID_ARGUMENT` if this method of a consumer has got an option that only a worker has. */
-export function refuseWorkerOptions(options: unknown, method: string): void {
-  const name = WORKER_OPTIONS.find((one) => isObject(options) && options[one] !== undefined);
-  if (name === undefined) return;
-  throw invalidArgument({
-    message: `${method} has no option ${name}, because a consumer only reads`,
-    remedy:
-      'Use kafka.worker(topics, { group, retry, deadLetter }, fn) with the same group and deadLetter. For a concurrency that is a number or "key", add order: "key".',
-  });
+/** Makes a check that throws `INVALID_ARGUMENT` if a method of the reader has got an option that only a worker has. */
+function refusalOf(reader: string, names: readonly string[], remedy: string) {
+  return (options: unknown, method: string): void => {
+    const name = names.find((one) => isObject(options) && options[one] !== undefined);
+    const message = `${method} has no option ${name}, because ${reader} only reads`;
+    if (name !== undefined) throw invalidArgument({ message, remedy });
+  };
 }
 
-/** The same for a share consumer, which has `deadLetter`. */
-export function refuseQueueOptions(options: unknown, method: string): void {
-  const name = ["concurrency", "retry"].find(
-    (one) => isObject(options) && options[one] !== undefined,
-  );
-  if (name === undefined) return;
-  throw invalidArgument({
-    message: `${method} has no option ${name}, because a share consumer only reads`,
-    remedy:
-      'Use kafka.worker(topics, { group, order: "none", concurrency, retry, deadLetter }, fn) with the same group and deadLetter.',
-  });
-}
+export const refuseWorkerOptions = refusalOf(
+  "a consumer",
+  ["concurrency", "maxAtWork", "retry", "deadLetter"],
+  'Use kafka.worker(topics, { group, retry, deadLetter }, fn) with the same group and deadLetter. For a concurrency that is a number or "key", add order: "key".',
+);
+export const refuseQueueOptions = refusalOf(
+  "a share consumer",
+  ["concurrency", "retry"],
+  'Use kafka.worker(topics, { group, order: "none", concurrency, retry, deadLetter }, fn) with the same group and deadLetter.',
+);
 
 export const consumerCloseOptions = declareOptions({
   /**

@@ -7,8 +7,7 @@ import {
   refuseQueueOptions,
   type ConsumerCloseOptions,
 } from "../reading/consumer-arguments.ts";
-import { ClientRegistration } from "../reading/client-registration.ts";
-import { IdleConsumer, type KeptConsumers } from "../reading/idle-consumer.ts";
+import { ConsumerLife, type KeptConsumers } from "../reading/consumer-life.ts";
 import { RecordIterator } from "../reading/record-iterator.ts";
 import { CLOSE_DRAIN_MS } from "../reading/reading-core.ts";
 import { callInSpan, isThenable } from "../reading/record-work.ts";
@@ -70,12 +69,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
   readonly #decoding: ShareDecoding;
   readonly #failedJobs: FailedJobs | undefined;
   readonly #reruns: ShareReruns | undefined;
-  readonly #idle: IdleConsumer;
-  readonly #registration: ClientRegistration;
-  /** Set while the consumer leaves the group because no loop was running. Never rejects. */
-  #leaving: Promise<void> | undefined;
-  #starting: Promise<void> | undefined;
-  #closing: Promise<void> | undefined;
+  readonly #life: ConsumerLife;
 
   /** Throws `INVALID_ARGUMENT` for invalid topics and options. */
   constructor(
@@ -94,11 +88,15 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
       this.#reruns = new ShareReruns(core, deadLetter, this.#failedJobs);
       core.giveUp = this.#failedJobs.giveUp.bind(this.#failedJobs);
     }
-    this.#registration = new ClientRegistration(core, this, parts.kept, () => this.#stop());
-    this.#idle = new IdleConsumer(cluster, undefined, () => this.#leaveWhenIdle());
-    core.onMembershipFailed = () => {
-      this.#starting = undefined;
-    };
+    const life = (this.#life = new ConsumerLife(core, {
+      kept: parts.kept,
+      owner: this,
+      begin: () => this.#begin(),
+      leave: () => this.#leave(),
+      close: (drainMs) => this.#close(drainMs),
+      onAbort: () => this.#stop(),
+    }));
+    core.onMembershipFailed = () => life.forgetStart();
     const decoding = (this.#decoding = new ShareDecoding(core));
     this.#owner = {
       core,
@@ -106,12 +104,12 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
       start: () => {
         decoding.releaseFailed();
         core.loopStarted();
-        this.#idle.stop();
-        return this.#start();
+        life.loopStarted();
+        return life.start();
       },
       ended: () => {
         core.loopEnded();
-        if (this.#closing === undefined) this.#idle.loopEnded(keptMsOf(core));
+        life.loopEnded(keptMsOf(core));
       },
       finish: () => (core.isStopping ? this.close() : Promise.resolve()),
       done: (record) => {
@@ -124,7 +122,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
         core.pace.failed();
       },
     };
-    this.#registration.listen();
+    life.listen();
   }
 
   // Loops
@@ -159,9 +157,9 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
 
   /** Joins the group. The group may assign partitions a little later. */
   async ready(): Promise<void> {
-    if (this.#closing !== undefined) throw clientError("CLOSED", "the consumer was closed");
-    this.#idle.stop();
-    await this.#start();
+    if (this.isClosed) throw clientError("CLOSED", "the consumer was closed");
+    this.#life.loopStarted();
+    await this.#life.start();
     this.#core.throwFailure();
   }
 
@@ -191,19 +189,13 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
    * they are delivered again. When the option `signal` closes the consumer, it waits as long as necessary. Records
    * that are already acquired still reach the loop for up to a second.
    */
-  close(options: ConsumerCloseOptions = {}): Promise<void> {
-    try {
-      const { drainMs } = consumerCloseOptions.read(options);
-      this.#closing ??= this.#close(drainMs ?? this.#core.drainMs);
-      return this.#closing;
-    } catch (thrown) {
-      return Promise.reject(thrown);
-    }
+  async close(options: ConsumerCloseOptions = {}): Promise<void> {
+    await this.#life.close(consumerCloseOptions.read(options).drainMs ?? this.#core.drainMs);
   }
 
   /** Whether {@link close} was called, or the signal was aborted. */
   get isClosed(): boolean {
-    return this.#closing !== undefined;
+    return this.#life.isClosed;
   }
 
   /** Whether a loop is processing a record. */
@@ -215,44 +207,20 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     return this.close();
   }
 
-  #start(): Promise<void> {
-    if (this.#closing !== undefined || this.#core.isStopping) return Promise.resolve();
-    this.#starting ??= this.#begin().catch((thrown: unknown) => {
-      // The next loop tries again.
-      this.#starting = undefined;
-      this.#core.membership = undefined;
-      // Closing while it starts is no error.
-      if (this.#closing !== undefined || this.#core.isStopping) return;
-      throw thrown;
-    });
-    return this.#starting;
-  }
-
-  /** Leaves the group because no loop has been running for a while. The next loop joins again. */
-  #leaveWhenIdle(): Promise<void> {
-    if (this.#closing !== undefined) return Promise.resolve();
-    this.#leaving ??= this.#leave().finally(() => {
-      this.#leaving = undefined;
-    });
-    return this.#leaving;
-  }
-
+  /** The next loop joins again. */
   async #leave(): Promise<void> {
     const core = this.#core;
-    this.#starting = undefined;
+    this.#life.forgetStart();
     if (this.#failedJobs?.hasLetters) await this.#reruns?.skipLetters();
     const deadline = core.cluster.deadline();
     await Promise.all([core.suspend(deadline), this.#reruns?.stop(deadline)]);
     core.membership = undefined;
-    this.#registration.suspend();
+    this.#life.suspend();
   }
 
   async #begin(): Promise<void> {
-    const core = this.#core;
-    await this.#leaving;
-    this.#registration.resume();
     await this.#failedJobs?.prepare();
-    await core.join();
+    await this.#core.join();
     void this.#reruns?.start();
   }
 
@@ -267,8 +235,6 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
 
   async #close(drainMs: number): Promise<void> {
     const core = this.#core;
-    this.#registration.ignoreSignal();
-    this.#idle.stop();
     core.isEnding = true;
     const draining = core.cluster.deadline({ timeoutMs: drainMs });
     await new Promise<void>((resolve) => {
@@ -278,7 +244,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
         resolve();
       });
     });
-    await this.#leaving;
+    await this.#life.leaving;
     await core.drained(draining.remainingMs());
     await this.#failedJobs?.written(CLOSE_DRAIN_MS);
     if (this.#failedJobs?.hasLetters) await this.#reruns?.skipLetters();

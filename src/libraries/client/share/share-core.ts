@@ -264,7 +264,12 @@ export class ShareCore
     if (this.isEnding) return;
     warnOfMissingTopics(cluster, this.selection, closing);
     this.membership = new EpochMember(cluster, this.#membershipOptions(), this, shareGroups);
-    await this.membership.join(cluster.deadline({ timeoutMs: Infinity, signal: closing }));
+    try {
+      await this.membership.join(cluster.deadline({ timeoutMs: Infinity, signal: closing }));
+    } catch (thrown) {
+      this.membership = undefined;
+      throw thrown;
+    }
   }
 
   #membershipOptions(): MembershipOptions {

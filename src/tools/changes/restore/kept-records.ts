@@ -6,10 +6,7 @@ import { logBounds } from "../../../libraries/client/admin/log-positions.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { kafkaError } from "../../../libraries/client/errors.ts";
 import { partitionOfKey } from "../../../libraries/client/producer/batches/partitioner.ts";
-import {
-  copyOfRecord,
-  type SourceRecord,
-} from "../../../libraries/client/producer/copying/record-copy.ts";
+import { copyOfRecord, type SourceRecord } from "../copies/record-copy.ts";
 import type { RawRecord } from "../../../libraries/client/producer/records/producer-record.ts";
 import type { TransactionalProducer } from "../../../libraries/client/producer/transactional-producer.ts";
 import type { ConsumerRecord } from "../../../libraries/client/reading/consumer-record.ts";

@@ -5,10 +5,7 @@ import type { PartitionOffset } from "../../../libraries/client/admin/log-positi
 import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import { readDeadLetter } from "../../../libraries/client/failures/letter-formats.ts";
 import { partitionOfKey } from "../../../libraries/client/producer/batches/partitioner.ts";
-import {
-  copyOfRecord,
-  type SourceRecord,
-} from "../../../libraries/client/producer/copying/record-copy.ts";
+import { copyOfRecord, type SourceRecord } from "../copies/record-copy.ts";
 import { headersToWrite } from "../../../libraries/client/topics/headers.ts";
 import type { OffsetMove } from "../groups/offset-moves.ts";
 import { sentenceAbout } from "./name-list.ts";

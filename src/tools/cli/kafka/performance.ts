@@ -1,5 +1,5 @@
 import { Consumer } from "../../../libraries/client/consumer/consumer.ts";
-import { RateLimit } from "../../../libraries/client/producer/copying/rate-limit.ts";
+import { RateLimit } from "../../changes/copies/rate-limit.ts";
 import { Producer } from "../../../libraries/client/producer/producer.ts";
 import type { Random } from "../../../common/platform/random.ts";
 import type { Options } from "../command-line/command.ts";

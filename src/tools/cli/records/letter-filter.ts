@@ -1,6 +1,6 @@
 import { identifyCause } from "../../../libraries/client/failures/cause-id.ts";
 import { readDeadLetter } from "../../../libraries/client/failures/letter-formats.ts";
-import { isActionFor } from "../../../libraries/client/producer/copying/dead-letter-return.ts";
+import { isActionFor } from "../../changes/copies/dead-letter-return.ts";
 import { parseCauseId } from "../parsing/dead-letter-choice.ts";
 import type { RecordChoice } from "./record-choice.ts";
 

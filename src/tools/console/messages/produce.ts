@@ -6,7 +6,7 @@ import type {
   RawRecord,
   RecordMetadata,
 } from "../../../libraries/client/producer/records/producer-record.ts";
-import { TopicWriter } from "../../../libraries/client/producer/copying/topic-writer.ts";
+import { TopicWriter } from "../../changes/copies/topic-writer.ts";
 import { newUuid } from "../../../common/platform/uuid-v4.ts";
 import { BadRequest, list, numberIn, object, optional, text, wholeIn } from "../shared/checks.ts";
 import { schemaHeaderOf } from "../../../common/schemas/wire-format.ts";

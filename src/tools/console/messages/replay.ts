@@ -8,12 +8,9 @@ import {
   isActionFor,
   returnDeadLetter,
   type ReplayTarget,
-} from "../../../libraries/client/producer/copying/dead-letter-return.ts";
-import {
-  copyOfRecord,
-  type SourceRecord,
-} from "../../../libraries/client/producer/copying/record-copy.ts";
-import { TopicWriter } from "../../../libraries/client/producer/copying/topic-writer.ts";
+} from "../../changes/copies/dead-letter-return.ts";
+import { copyOfRecord, type SourceRecord } from "../../changes/copies/record-copy.ts";
+import { TopicWriter } from "../../changes/copies/topic-writer.ts";
 import {
   awaitTransactions,
   earlyRecordNotes,

@@ -15,8 +15,7 @@ export class GroupAssignment implements MembershipListener {
   readonly #core: ConsumerCore;
   readonly #committer: Committer;
   readonly #events: RebalanceEvents;
-  readonly #rebalanceTimeoutMs: number;
-  readonly #onFailed: (error: KafkaError) => void;
+  readonly onFailed: (error: KafkaError) => void;
   /** Start of a rebalance that has not ended. */
   #beganMs: number | undefined;
 
@@ -24,14 +23,12 @@ export class GroupAssignment implements MembershipListener {
     core: ConsumerCore,
     committer: Committer,
     events: RebalanceEvents,
-    rebalanceTimeoutMs: number,
     onFailed: (error: KafkaError) => void,
   ) {
     this.#core = core;
     this.#committer = committer;
     this.#events = events;
-    this.#rebalanceTimeoutMs = rebalanceTimeoutMs;
-    this.#onFailed = onFailed;
+    this.onFailed = onFailed;
   }
 
   /** The member joins: measures the time until partitions are assigned. */
@@ -75,10 +72,6 @@ export class GroupAssignment implements MembershipListener {
     this.#events.publish({ kind: isLost ? "lost" : "revoked", partitions });
   }
 
-  onFailed(error: KafkaError): void {
-    this.#onFailed(error);
-  }
-
   /** Waits until the program has processed its records of these partitions, as long as the rebalance allows. */
   #workDone(going: readonly AssignedPartition[], signal: AbortSignal | undefined): Promise<void> {
     const core = this.#core;
@@ -87,7 +80,7 @@ export class GroupAssignment implements MembershipListener {
       if (loop?.isAtWork !== true || core.isDrained || core.closing.aborted) return true;
       return !going.some((one) => loop.isAtWorkOn?.(one) ?? loop.firstUndone(one) !== undefined);
     };
-    return core.untilProgress(isDone, this.#rebalanceTimeoutMs * WORK_SHARE, signal);
+    return core.untilProgress(isDone, core.options.rebalanceTimeoutMs * WORK_SHARE, signal);
   }
 
   async #commit(going: readonly AssignedPartition[]): Promise<void> {

@@ -30,19 +30,17 @@ function assignmentTest(
   work: (scene: MemberScene, parts: Parts) => Promise<void> | void,
 ): void {
   test(name, () =>
-    MemberScene.run("processed", (scene) => {
-      const events = new NotedEvents();
-      const failures: KafkaError[] = [];
-      const onFailed = (error: KafkaError): void => void failures.push(error);
-      const assignment = new GroupAssignment(
-        scene.core,
-        scene.committer,
-        events,
-        REBALANCE_MS,
-        onFailed,
-      );
-      return work(scene, { assignment, events: events.noted, failures });
-    }),
+    MemberScene.run(
+      "processed",
+      (scene) => {
+        const events = new NotedEvents();
+        const failures: KafkaError[] = [];
+        const onFailed = (error: KafkaError): void => void failures.push(error);
+        const assignment = new GroupAssignment(scene.core, scene.committer, events, onFailed);
+        return work(scene, { assignment, events: events.noted, failures });
+      },
+      { rebalanceTimeoutMs: REBALANCE_MS },
+    ),
   );
 }
 

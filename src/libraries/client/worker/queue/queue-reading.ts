@@ -86,7 +86,6 @@ export class QueueReading implements Reading {
     try {
       await core.join();
     } catch (cause) {
-      core.membership = undefined;
       if (!isKafkaError(cause) || cause.code !== "GROUP_ID_NOT_FOUND") throw cause;
       const { group } = core.options;
       throw kafkaError(`the group ${group} is no share group, so it cannot have order "none"`, {

@@ -1,8 +1,8 @@
 import { WRITE_LARGE_RECORDS } from "../../../../libraries/client/options/topic-limits.ts";
 import type { RawRecord } from "../../../../libraries/client/producer/records/producer-record.ts";
 import { Producer } from "../../../../libraries/client/producer/producer.ts";
-import { returnDeadLetter } from "../../../../libraries/client/producer/copying/dead-letter-return.ts";
-import { RateLimit } from "../../../../libraries/client/producer/copying/rate-limit.ts";
+import { returnDeadLetter } from "../../../changes/copies/dead-letter-return.ts";
+import { RateLimit } from "../../../changes/copies/rate-limit.ts";
 import { headersToWrite } from "../../../../libraries/client/topics/headers.ts";
 import { RecordDecoder } from "../../../selection/record-decoder.ts";
 import { hasConditions } from "../../../selection/selection.ts";

@@ -5,16 +5,10 @@ import { MovedKeys, ShiftedOffsets } from "../../../changes/risks/copy-risks.ts"
 import { createTopicLike } from "../../../admin/create-topic-like.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { WRITE_LARGE_RECORDS } from "../../../../libraries/client/options/topic-limits.ts";
-import {
-  returnDeadLetter,
-  type ReplayTarget,
-} from "../../../../libraries/client/producer/copying/dead-letter-return.ts";
-import { RateLimit } from "../../../../libraries/client/producer/copying/rate-limit.ts";
-import {
-  copyOfRecord,
-  type SourceRecord,
-} from "../../../../libraries/client/producer/copying/record-copy.ts";
-import { TopicWriter } from "../../../../libraries/client/producer/copying/topic-writer.ts";
+import { returnDeadLetter, type ReplayTarget } from "../../../changes/copies/dead-letter-return.ts";
+import { RateLimit } from "../../../changes/copies/rate-limit.ts";
+import { copyOfRecord, type SourceRecord } from "../../../changes/copies/record-copy.ts";
+import { TopicWriter } from "../../../changes/copies/topic-writer.ts";
 import { Producer } from "../../../../libraries/client/producer/producer.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";

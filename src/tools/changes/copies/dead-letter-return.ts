@@ -1,6 +1,9 @@
-import { readDeadLetter, type DeadLetter } from "../../failures/letter-formats.ts";
-import { headersToWrite } from "../../topics/headers.ts";
-import type { RawRecord } from "../records/producer-record.ts";
+import {
+  readDeadLetter,
+  type DeadLetter,
+} from "../../../libraries/client/failures/letter-formats.ts";
+import { headersToWrite } from "../../../libraries/client/topics/headers.ts";
+import type { RawRecord } from "../../../libraries/client/producer/records/producer-record.ts";
 
 export interface ReplayTarget {
   readonly topic: string;

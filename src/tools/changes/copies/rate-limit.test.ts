@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimClock } from "../../../../common/platform/simulated/clock.ts";
+import { SimClock } from "../../../common/platform/simulated/clock.ts";
 import { RateLimit } from "./rate-limit.ts";
 
 /** Times at which records are sent, in milliseconds. */

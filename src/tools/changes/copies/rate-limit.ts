@@ -1,4 +1,4 @@
-import type { Clock } from "../../../../common/platform/clock.ts";
+import type { Clock } from "../../../common/platform/clock.ts";
 
 /** Timers are too inexact for shorter waits, which are added to the wait of the next record. */
 const WAIT_MIN_MS = 2;

@@ -1,6 +1,9 @@
-import type { Clock } from "../../../../common/platform/clock.ts";
-import type { RawRecord, RecordMetadata } from "../records/producer-record.ts";
-import type { Producer } from "../producer.ts";
+import type { Clock } from "../../../common/platform/clock.ts";
+import type {
+  RawRecord,
+  RecordMetadata,
+} from "../../../libraries/client/producer/records/producer-record.ts";
+import type { Producer } from "../../../libraries/client/producer/producer.ts";
 import { RateLimit } from "./rate-limit.ts";
 
 export interface TopicWriterOptions {

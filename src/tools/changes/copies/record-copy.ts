@@ -1,4 +1,4 @@
-import type { RawRecord } from "../records/producer-record.ts";
+import type { RawRecord } from "../../../libraries/client/producer/records/producer-record.ts";
 
 /** The fields of a consumed record that a copy needs. */
 export interface SourceRecord {
