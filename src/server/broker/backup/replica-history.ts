@@ -8,12 +8,19 @@ import { encodeRuns } from "../../backup/timeline/runs.ts";
 import { WatermarkRecorder } from "../../backup/timeline/watermark-recorder.ts";
 import type { Log } from "../../storage/log.ts";
 import { epochAt } from "../../tiering/catalogue/log-history.ts";
-import { SHARE_GROUP_STATE_TOPIC } from "../metadata/internal-topics.ts";
+import {
+  REMOTE_LOG_METADATA_TOPIC,
+  SHARE_GROUP_STATE_TOPIC,
+  TRANSACTION_STATE_TOPIC,
+} from "../metadata/internal-topics.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { BackupContext } from "./backup-context.ts";
 
 /** Without a complete point for so long, an hour by default, compaction continues, so that no disk fills up. */
 export const WAITED_PERIODS_MAX = 24;
+
+/** No point saves these topics, so none would take their times. */
+const UNSAVED = [REMOTE_LOG_METADATA_TOPIC, TRANSACTION_STATE_TOPIC];
 
 /** Prepares the replicas of a broker for restores to a time between two points. */
 export class ReplicaHistory {
@@ -33,10 +40,11 @@ export class ReplicaHistory {
   }
 
   /** A replica was opened or moved, or has another state. */
-  update({ log, isLeader, isRestoring, leaderEpoch }: Partition): void {
+  update({ log, topic, isLeader, isRestoring, leaderEpoch }: Partition): void {
     const { clock, retentionMs } = this.#context;
     if (this.#delaysCompaction && log.pins.savedOffset === Infinity) log.pins.savedOffset = 0;
-    if (!isLeader || isRestoring || retentionMs === 0) log.watermarks = undefined;
+    if (!isLeader || isRestoring || retentionMs === 0 || UNSAVED.includes(topic))
+      log.watermarks = undefined;
     else if (log.watermarks === undefined || this.#epochs.get(log) !== leaderEpoch) {
       log.watermarks = new WatermarkRecorder(clock, log);
       this.#epochs.set(log, leaderEpoch);
