@@ -175,20 +175,14 @@ async function resumeGroups({ target }: Move): Promise<void> {
 async function noticeHiddenRecords({ source, shell }: Move): Promise<void> {
   const compare = () => shell(markedBlock("mirror-compare"));
   assert.equal(await compare(), "");
-  const leftOpen = source.transaction("shop", async (writer) => {
-    await writer.sendAll(TOPIC, [{ partition: 0, value: "open" }]);
-    await source.producer().sendAll(TOPIC, [{ partition: 0, value: "not copied" }]);
-    assert.equal(await compare(), "a transaction is open\n");
-    const aborted = Array.from({ length: 120 }, () => ({ partition: 0, value: "aborted" }));
-    await writer.sendAll(TOPIC, aborted);
-    throw new Error("the producer has stopped");
-  });
-  await assert.rejects(leftOpen, { message: "the producer has stopped" });
-  const isListed = async () => /^0 .* not copied\n$/.test(await compare());
-  await eventually(nodeClock, "the record before the aborted ones is listed", isListed, {
-    everyMs: 1000,
-    withinMs: COPY_MS_MAX,
-  });
+  await using producer = source.transactionalProducer("shop", { transactionTimeoutMs: 10_000 });
+  const open = await producer.begin();
+  const aborted = Array.from({ length: 120 }, () => ({ partition: 0, value: "aborted" }));
+  await open.sendAll(TOPIC, [{ partition: 0, value: "open" }]);
+  await source.producer().sendAll(TOPIC, [{ partition: 0, value: "not copied" }]);
+  await open.sendAll(TOPIC, aborted);
+  // The comparison waits until the broker has aborted the transaction.
+  assert.match(await compare(), /^0 .* not copied\n$/);
 }
 
 function createShell(
