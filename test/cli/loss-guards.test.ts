@@ -11,6 +11,7 @@ import { scratchFolder } from "./moldau.fixture.ts";
 import { Session } from "./session.fixture.ts";
 
 const DAY_MS = 86_400_000;
+const WEEK = "log.retention.hours=168";
 const scratch = scratchFolder();
 after(() => scratch.remove());
 
@@ -78,7 +79,7 @@ test("produce does not guess the format of a CSV file, or send JSON in place of 
 });
 
 test("a copy or an import either writes nothing, or retention keeps all its records", async () => {
-  await using moldau = await Session.open(["log.retention.check.interval.ms=1000"]);
+  await using moldau = await Session.open([WEEK, "log.retention.check.interval.ms=1000"]);
   const { clock } = moldau.target;
   const random = new SimRandom(7);
   const file = join(scratch.path, "records.ndjson");
@@ -116,11 +117,13 @@ test("a copy or an import either writes nothing, or retention keeps all its reco
 });
 
 test("old records are copied behind recent ones, and to a topic like their source", async () => {
-  await using moldau = await Session.open();
+  await using moldau = await Session.open([WEEK]);
   const kafka = await moldau.target.connect();
   const [source, live] = [await moldau.topic(), await moldau.topic(1, ["recent"])];
   const timestamp = moldau.target.clock.nowMs() - 8 * DAY_MS;
-  await kafka.producer().sendAll(source, [{ value: "old", timestamp }, { value: "recent" }]);
+  await kafka
+    .producer({ checkRetention: false })
+    .sendAll(source, [{ value: "old", timestamp }, { value: "recent" }]);
   await moldau.ok(words(`replay ${source} ${live} -n 1`));
   await moldau.ok(words(`replay ${source} ${source}-all --create`));
   await moldau.fails(words(`replay ${source} ${source}-old --create -n 1`), 1);

@@ -5,7 +5,7 @@ import { segmentOf } from "../catalogue/segments.fixture.ts";
 import { arrange, NOW_MS, tenRecords, type Situation } from "./retained-log.fixture.ts";
 import { retainedStart } from "./total-retention.ts";
 
-const OLD = { retentionMs: 99 };
+const OLD = { retentionMs: 99, keepsOldRecords: false };
 const OVERLAPPING = [0, 5, 10, 20, 30].map((offset) => tenRecords(offset));
 const ON_THE_DISK_TOO = {
   localStartOffset: 15,
@@ -35,6 +35,10 @@ const ROWS: [name: string, given: Situation, start?: number, reason?: RegExp][] 
     "the timestamp 0 counts",
     { config: OLD, finished: [{ ...tenRecords(0), maxTimestampMs: 0 }] },
     10,
+  ],
+  [
+    "by default the upload counts for a segment that had expired before it",
+    { config: { retentionMs: 99 }, finished: [{ ...tenRecords(0), maxTimestampMs: 0 }] },
   ],
   ["retention.bytes remain", { config: { retentionBytes: 30 } }, 10, /retention.bytes=30/],
   ["no less than retention.bytes remain", { config: { retentionBytes: 21 } }, 10],
