@@ -17,12 +17,12 @@ import type { ElementOf } from "../../../common/protocol/schema.ts";
 import type { Acl } from "../../../common/security/authorizer/acl.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
-import { brokerError, throwOnError } from "../errors.ts";
+import { brokerError } from "../errors.ts";
 import { text } from "../options/kinds.ts";
 import { unionOf } from "../options/options.ts";
 import { aclOperations, type AclOperation } from "./names/acl-operations.ts";
 import type { Outcome } from "./outcome.ts";
-import { askAny, byController } from "./requests/routes.ts";
+import { askAny, byController, errorCheck } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { enumeration, type NameOf } from "./names/enumeration.ts";
 
@@ -150,11 +150,8 @@ export async function createAcls(
       };
       const bounds = cluster.bounds(deadline);
       const { results } = await connection.request(createAclsCall, body, bounds);
-      for (const [index, item] of items.entries()) {
-        const answer = results[index];
-        if (answer === undefined) continue;
-        settle.answered(item, answer.errorCode, answer.errorMessage, () => undefined);
-      }
+      for (const [index, item] of items.entries())
+        settle.answered(item, results[index], () => undefined);
     },
   });
   return acls.map((acl) => ({ name: aclText(acl), ...resultOf(settled, acl) }));
@@ -172,20 +169,17 @@ export function aclText(acl: NewAcl | AclBinding): string {
   return `${permission} ${principal} from ${host} to ${operation} ${resourceType} ${name}`;
 }
 
+const checkAcls = errorCheck({ api: "DescribeAcls" });
+
 export async function describeAcls(
   cluster: Cluster,
   filter: AclFilter = {},
   options: CallOptions = {},
 ): Promise<readonly AclBinding[]> {
   const deadline = cluster.deadline(options);
-  const response = await askAny(
-    cluster,
-    describeAclsCall,
-    wireFilter(filter),
-    deadline,
-    ({ errorCode, errorMessage }) => throwOnError(errorCode, { api: "DescribeAcls" }, errorMessage),
+  return bindingsIn(
+    await askAny(cluster, describeAclsCall, wireFilter(filter), deadline, checkAcls),
   );
-  return bindingsIn(response);
 }
 
 /** Lists ACLs as one broker knows them. The broker is asked once. */
@@ -202,7 +196,7 @@ export async function describeAclsAt(
     wireFilter(filter),
     cluster.bounds(deadline),
   );
-  throwOnError(response.errorCode, { api: "DescribeAcls" }, response.errorMessage);
+  checkAcls(response);
   return bindingsIn(response);
 }
 
@@ -228,9 +222,7 @@ export async function deleteAcls(
       const bounds = cluster.bounds(deadline);
       const { filterResults } = await connection.request(deleteAclsCall, body, bounds);
       for (const [index, item] of items.entries()) {
-        const answer = filterResults[index];
-        if (answer === undefined) continue;
-        settle.answered(item, answer.errorCode, answer.errorMessage, () =>
+        settle.answered(item, filterResults[index], (answer) =>
           answer.matchingAcls.map(deletionOf),
         );
       }
@@ -256,7 +248,7 @@ function bindingOf(wire: Acl): AclBinding {
   return {
     resourceType: concrete(resourceTypes.nameOf(wire.resourceType)),
     resourceName: wire.resourceName,
-    patternType: concretePattern(patternTypes.nameOf(wire.patternType)),
+    patternType: concrete(patternTypes.nameOf(wire.patternType)),
     principal: wire.principal,
     host: wire.host,
     operation: aclOperations.nameOf(wire.operation),
@@ -265,16 +257,12 @@ function bindingOf(wire: Acl): AclBinding {
 }
 
 /** Names that only filters use never occur in responses. */
-function concrete<Name extends string>(name: Name): Exclude<Name, "any"> | "unknown" {
+function concrete<Name extends string>(name: Name): Exclude<Name, "any" | "match"> | "unknown" {
   return isConcrete(name) ? name : "unknown";
 }
 
-function isConcrete<Name extends string>(name: Name): name is Exclude<Name, "any"> {
-  return name !== "any";
-}
-
-function concretePattern(name: PatternTypeName | "unknown"): AclPatternType {
-  return name === "any" || name === "match" ? "unknown" : name;
+function isConcrete<Name extends string>(name: Name): name is Exclude<Name, "any" | "match"> {
+  return name !== "any" && name !== "match";
 }
 
 function wireFilter(filter: AclFilter) {

@@ -23,7 +23,7 @@ import { declareOptions } from "../options/options.ts";
 import { aclOperationsOf, type AclOperation } from "./names/acl-operations.ts";
 import { describeFeatures, type FeatureDescription } from "./features.ts";
 import { describeMetadataQuorum, type QuorumEndpoint } from "./quorum.ts";
-import { askController, brokerIds, callOptions } from "./requests/routes.ts";
+import { askController, brokerIds, callOptions, errorCheck } from "./requests/routes.ts";
 import { orNull } from "./names/enumeration.ts";
 
 const describeClusterCall = apiCall(describeClusterRequest, describeClusterResponse);
@@ -189,18 +189,8 @@ export async function unregisterBroker(
   options: CallOptions = {},
 ): Promise<void> {
   const deadline = cluster.deadline(options);
-  await askController(
-    cluster,
-    unregisterBrokerCall,
-    { brokerId },
-    deadline,
-    ({ errorCode, errorMessage }) =>
-      throwOnError(
-        errorCode,
-        { api: "UnregisterBroker", broker: `broker ${brokerId}` },
-        errorMessage,
-      ),
-  );
+  const check = errorCheck({ api: "UnregisterBroker", broker: `broker ${brokerId}` });
+  await askController(cluster, unregisterBrokerCall, { brokerId }, deadline, check);
 }
 
 export async function unregisterController(
@@ -209,16 +199,6 @@ export async function unregisterController(
   options: CallOptions = {},
 ): Promise<void> {
   const deadline = cluster.deadline(options);
-  await askController(
-    cluster,
-    unregisterControllerCall,
-    { controllerId },
-    deadline,
-    ({ errorCode, errorMessage }) =>
-      throwOnError(
-        errorCode,
-        { api: "UnregisterController", broker: `controller ${controllerId}` },
-        errorMessage,
-      ),
-  );
+  const check = errorCheck({ api: "UnregisterController", broker: `controller ${controllerId}` });
+  await askController(cluster, unregisterControllerCall, { controllerId }, deadline, check);
 }

@@ -115,9 +115,8 @@ export async function describeConfigs(
     brokerOf: (resource) => brokerOf(resource) ?? brokerId,
     async ask(connection, items, settle) {
       const body = {
-        resources: items.map(({ type, name }) => ({
-          resourceType: resourceTypes.codeOf(type),
-          resourceName: name,
+        resources: items.map((item) => ({
+          ...wireResource(item),
           configurationKeys: options.names ?? null,
         })),
         includeSynonyms: options.includeSynonyms !== false,
@@ -125,13 +124,10 @@ export async function describeConfigs(
       };
       const bounds = cluster.bounds(deadline);
       const { results } = await connection.request(describeConfigsCall, body, bounds);
-      const answers = new Map(results.map((result) => [answerKey(result), result]));
+      const answers = new Map(results.map((result) => [keyOf(result), result]));
       for (const item of items) {
-        const answer = answers.get(itemKey(item));
-        if (answer === undefined) continue;
-        settle.answered(item, answer.errorCode, answer.errorMessage, () =>
-          answer.configs.map(configEntryOf),
-        );
+        const answer = answers.get(keyOf(wireResource(item)));
+        settle.answered(item, answer, ({ configs }) => configs.map(configEntryOf));
       }
     },
   });
@@ -146,12 +142,6 @@ export async function alterConfigs(
   alterations: readonly ConfigAlteration[],
   options: ValidateOption = {},
 ): Promise<readonly Outcome[]> {
-  for (const { changes } of alterations) {
-    if (typeof changes === "object" && changes !== null) continue;
-    throw clientError("INVALID_ARGUMENT", "no config changes are given", {
-      remedy: 'Give them by name: { "retention.ms": 86_400_000 }.',
-    });
-  }
   const deadline = cluster.deadline(options);
   const settled = await byBroker<ConfigAlteration, undefined>({
     cluster,
@@ -165,21 +155,17 @@ export async function alterConfigs(
         : brokerOf(resource),
     async ask(connection, items, settle) {
       const body = {
-        resources: items.map(({ resource: { type, name }, changes }) => ({
-          resourceType: resourceTypes.codeOf(type),
-          resourceName: name,
+        resources: items.map(({ resource, changes }) => ({
+          ...wireResource(resource),
           configs: changesIn(changes).map(alterable),
         })),
         validateOnly: options.validateOnly === true,
       };
       const bounds = cluster.bounds(deadline);
       const { responses } = await connection.request(alterConfigsCall, body, bounds);
-      const answers = new Map(responses.map((response) => [answerKey(response), response]));
-      for (const item of items) {
-        const answer = answers.get(itemKey(item.resource));
-        if (answer === undefined) continue;
-        settle.answered(item, answer.errorCode, answer.errorMessage, () => undefined);
-      }
+      const answers = new Map(responses.map((response) => [keyOf(response), response]));
+      for (const item of items)
+        settle.answered(item, answers.get(keyOf(wireResource(item.resource))), () => undefined);
     },
   });
   return alterations.map((alteration) => ({
@@ -242,16 +228,11 @@ export function resourceName({ type, name }: ConfigResource): string {
   return `${type} ${name}`;
 }
 
-function itemKey({ type, name }: ConfigResource): string {
-  return `${resourceTypes.codeOf(type)} ${name}`;
+function wireResource({ type, name }: ConfigResource) {
+  return { resourceType: resourceTypes.codeOf(type), resourceName: name };
 }
 
-interface AnsweredResource {
-  readonly resourceType: number;
-  readonly resourceName: string;
-}
-
-function answerKey({ resourceType, resourceName: name }: AnsweredResource): string {
+function keyOf({ resourceType, resourceName: name }: ReturnType<typeof wireResource>): string {
   return `${resourceType} ${name}`;
 }
 

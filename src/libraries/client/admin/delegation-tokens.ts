@@ -16,17 +16,19 @@ import {
 } from "../../../common/protocol/messages/renew-delegation-token.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { KafkaError, throwOnError } from "../errors.ts";
+import { KafkaError } from "../errors.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
 import { duration, listOf, text, unchecked } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
-import { askAny, askController } from "./requests/routes.ts";
+import { askAny, askController, errorCheck } from "./requests/routes.ts";
 
 const createTokenCall = apiCall(createDelegationTokenRequest, createDelegationTokenResponse);
 const renewTokenCall = apiCall(renewDelegationTokenRequest, renewDelegationTokenResponse);
 const expireTokenCall = apiCall(expireDelegationTokenRequest, expireDelegationTokenResponse);
 const describeTokensCall = apiCall(describeDelegationTokenRequest, describeDelegationTokenResponse);
+const checkToken = errorCheck({ api: "DelegationToken" });
+
 /** Makes the broker choose the time. */
 const BROKER_DEFAULT_MS = -1;
 
@@ -164,10 +166,6 @@ export async function describeDelegationTokens(
     expiryTimestamp: token.expiryTimestamp,
     maxTimestamp: token.maxTimestamp,
   }));
-}
-
-function checkToken({ errorCode }: { readonly errorCode: number }): void {
-  throwOnError(errorCode, { api: "DelegationToken" });
 }
 
 function textOf({ principalType, principalName }: WirePrincipal): string {

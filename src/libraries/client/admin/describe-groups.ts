@@ -35,7 +35,7 @@ import {
 import { groupType, type GroupType } from "./names/group-types.ts";
 import type { Outcome } from "./outcome.ts";
 import { byCoordinator } from "./requests/routes.ts";
-import { resultOf } from "./requests/settle.ts";
+import { resultOf, type Answer } from "./requests/settle.ts";
 import { streamsGroupOf, type StreamsGroupDescription } from "./streams-groups.ts";
 
 const classicCall = apiCall(describeGroupsRequest, describeGroupsResponse);
@@ -120,21 +120,45 @@ export async function describeGroups(
 
 /** Asks for each possible type of a group. It can have one at most. */
 async function describeAt(by: Describing, items: readonly GroupSelector[]): Promise<FoundGroups> {
-  const { connection } = by;
+  const { connection, bounds, options, withOperations: includeAuthorizedOperations } = by;
   const found: FoundGroups = new Map();
-  const ofType = (type: GroupType): string[] =>
-    items.filter((item) => mayBe(item, type)).map(groupName);
+  const ask = async <Group extends Answer & { readonly groupId: string }>(
+    type: GroupType,
+    request: (groupIds: string[]) => Promise<{ readonly groups: readonly Group[] }>,
+    describe: (group: Group, by: DescribedBy) => AnyGroupDescription,
+  ): Promise<void> => {
+    const groupIds = items.filter((item) => mayBe(item, type)).map(groupName);
+    if (groupIds.length === 0) return;
+    for (const group of (await request(groupIds)).groups) {
+      const { groupId, errorCode, errorMessage } = group;
+      const answer =
+        errorCode === ErrorCode.NONE
+          ? describe(group, by)
+          : brokerError(errorCode, { group: groupId }, errorMessage);
+      found.set(groupId, [...(found.get(groupId) ?? []), answer]);
+    }
+  };
   const asked: Promise<void>[] = [];
   if (connection.versionOf(consumerCall) !== undefined) {
-    asked.push(describeConsumer(by, ofType("Consumer"), found));
+    const request = (groupIds: string[]) =>
+      connection.request(consumerCall, { groupIds, includeAuthorizedOperations }, bounds);
+    asked.push(ask("Consumer", request, consumerGroupOf));
   }
   if (connection.versionOf(shareCall) !== undefined) {
-    asked.push(describeShare(by, ofType("Share"), found));
+    const request = (groupIds: string[]) =>
+      connection.request(shareCall, { groupIds, includeAuthorizedOperations }, bounds);
+    asked.push(ask("Share", request, shareGroupOf));
   }
-  if (connection.versionOf(streamsCall) !== undefined) {
-    asked.push(describeStreams(by, ofType("Streams"), found));
+  const streamsVersion = connection.versionOf(streamsCall);
+  if (streamsVersion !== undefined) {
+    const includeTopologyDescription =
+      options.includeTopology === true && streamsVersion >= STREAMS_TOPOLOGY_VERSION;
+    const wanted = { includeAuthorizedOperations, includeTopologyDescription };
+    const request = (groupIds: string[]) =>
+      connection.request(streamsCall, { groupIds, ...wanted }, bounds);
+    asked.push(ask("Streams", request, streamsGroupOf));
   }
-  asked.push(describeClassic(by, ofType("Classic"), found));
+  asked.push(ask("Classic", (groups) => requestClassic(by, groups), classicGroupOf));
   await Promise.all(asked);
   return found;
 }
@@ -143,84 +167,17 @@ function mayBe(item: GroupSelector, type: GroupType): boolean {
   return typeof item === "string" || item.type === "Unknown" || item.type === type;
 }
 
-/** Adds the description or the error of each group in a response. */
-function addGroups<
-  Group extends {
-    readonly groupId: string;
-    readonly errorCode: number;
-    readonly errorMessage: string | null;
-  },
->(
-  found: FoundGroups,
-  groups: readonly Group[],
-  describe: (group: Group) => AnyGroupDescription,
-): void {
-  for (const group of groups) {
-    const { groupId, errorCode, errorMessage } = group;
-    const answer =
-      errorCode === ErrorCode.NONE
-        ? describe(group)
-        : brokerError(errorCode, { group: groupId }, errorMessage);
-    const answers = found.get(groupId);
-    if (answers === undefined) found.set(groupId, [answer]);
-    else answers.push(answer);
-  }
-}
-
-async function describeClassic(
-  { connection, bounds, ...by }: Describing,
-  groups: readonly string[],
-  found: FoundGroups,
-): Promise<void> {
-  if (groups.length === 0) return;
+async function requestClassic(by: Describing, groups: readonly string[]) {
   const body = { groups, includeAuthorizedOperations: by.withOperations };
-  const response = await connection.request(classicCall, body, bounds);
-  // Older brokers describe a group that does not exist as dead.
-  const described = response.groups.map((group) =>
-    group.errorCode === ErrorCode.NONE && group.groupState === "Dead"
-      ? { ...group, errorCode: ErrorCode.GROUP_ID_NOT_FOUND }
-      : group,
-  );
-  addGroups(found, described, (group) => classicGroupOf(group, by));
-}
-
-async function describeConsumer(
-  { connection, bounds, ...by }: Describing,
-  groupIds: readonly string[],
-  found: FoundGroups,
-): Promise<void> {
-  if (groupIds.length === 0) return;
-  const body = { groupIds, includeAuthorizedOperations: by.withOperations };
-  const response = await connection.request(consumerCall, body, bounds);
-  addGroups(found, response.groups, (group) => consumerGroupOf(group, by));
-}
-
-async function describeShare(
-  { connection, bounds, ...by }: Describing,
-  groupIds: readonly string[],
-  found: FoundGroups,
-): Promise<void> {
-  if (groupIds.length === 0) return;
-  const body = { groupIds, includeAuthorizedOperations: by.withOperations };
-  const response = await connection.request(shareCall, body, bounds);
-  addGroups(found, response.groups, (group) => shareGroupOf(group, by));
-}
-
-async function describeStreams(
-  { connection, bounds, options, ...by }: Describing,
-  groupIds: readonly string[],
-  found: FoundGroups,
-): Promise<void> {
-  if (groupIds.length === 0) return;
-  const version = connection.versionOf(streamsCall) ?? STREAMS_TOPOLOGY_VERSION;
-  const body = {
-    groupIds,
-    includeAuthorizedOperations: by.withOperations,
-    includeTopologyDescription:
-      options.includeTopology === true && version >= STREAMS_TOPOLOGY_VERSION,
+  const response = await by.connection.request(classicCall, body, by.bounds);
+  return {
+    // Older brokers describe a group that does not exist as dead.
+    groups: response.groups.map((group) =>
+      group.errorCode === ErrorCode.NONE && group.groupState === "Dead"
+        ? { ...group, errorCode: ErrorCode.GROUP_ID_NOT_FOUND }
+        : group,
+    ),
   };
-  const response = await connection.request(streamsCall, body, bounds);
-  addGroups(found, response.groups, (group) => streamsGroupOf(group, by));
 }
 
 /** The most useful error: not that the group has another type, but any other one. */

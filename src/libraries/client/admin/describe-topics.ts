@@ -13,7 +13,7 @@ import type { TopicMetadata } from "../cluster/metadata-cache.ts";
 import { AuthorizationError, throwOnError } from "../errors.ts";
 import { requestTopics } from "../cluster/metadata-refresher.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
-import type { Cluster } from "../cluster/cluster.ts";
+import type { Cluster, PartitionMetadata } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
@@ -122,7 +122,7 @@ function listOf(topics: readonly TopicMetadata[], options: ListTopicsOptions): T
   const described: TopicDescription[] = [];
   for (const topic of topics) {
     if (topic.name === null || (topic.isInternal && options.includeInternal !== true)) continue;
-    described.push(descriptionOf({ ...topic, name: topic.name }, topic.partitions));
+    described.push(descriptionOf(topic, topic.partitions, false));
   }
   return described.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
@@ -177,7 +177,7 @@ async function describeInPages(
 ): Promise<void> {
   const { includeAuthorizedOperations: withOperations = false } = options;
   const limit = options.partitionsPerAnswer ?? PARTITIONS_PER_ANSWER;
-  const partitions = new Map<string, PartitionDescription[]>();
+  const partitions = new Map<string, WirePartition[]>();
   const heads = new Map<string, PagedTopic>();
   let left = [...names].sort();
   let cursor: DescribeTopicPartitionsResponse["nextCursor"] = null;
@@ -196,10 +196,9 @@ async function describeInPages(
     for (const topic of response.topics) {
       const name = topic.name ?? "";
       heads.set(name, topic);
-      const described = topic.partitions.map(partitionOf);
       const before = partitions.get(name);
-      if (before === undefined) partitions.set(name, described);
-      else pushAll(before, described);
+      if (before === undefined) partitions.set(name, [...topic.partitions]);
+      else pushAll(before, topic.partitions);
     }
     const next: DescribeTopicPartitionsResponse["nextCursor"] = response.nextCursor;
     if (next !== null) left = left.filter((name) => name >= next.topicName);
@@ -207,10 +206,8 @@ async function describeInPages(
     deadline.check();
   } while (cursor !== null);
   for (const name of names) {
-    const head = heads.get(name);
-    if (head === undefined) continue;
-    settle.answered(name, head.errorCode, null, () =>
-      topicOf({ ...head, name }, partitions.get(name) ?? [], withOperations),
+    settle.answered(name, heads.get(name), (head) =>
+      descriptionOf(head, partitions.get(name) ?? [], withOperations),
     );
   }
 }
@@ -237,49 +234,28 @@ async function describeByMetadata(
     if (topic === undefined) continue;
     // The topic exists, but one of its partitions has no leader.
     const isThere = topic.errorCode === ErrorCode.LEADER_NOT_AVAILABLE;
-    settle.answered(item, isThere ? ErrorCode.NONE : topic.errorCode, null, () =>
-      descriptionOf({ ...topic, name: topic.name ?? "" }, topic.partitions, withOperations),
+    const errorCode = isThere ? ErrorCode.NONE : topic.errorCode;
+    settle.answered(item, { errorCode }, () =>
+      descriptionOf(topic, topic.partitions, withOperations),
     );
   }
 }
 
-interface WirePartition {
-  readonly partitionIndex: number;
-  readonly leaderId: number;
-  readonly leaderEpoch: number;
-  readonly replicaNodes: readonly number[];
-  readonly isrNodes: readonly number[];
-  readonly offlineReplicas: readonly number[];
-  readonly eligibleLeaderReplicas?: readonly number[] | null;
-  readonly lastKnownElr?: readonly number[] | null;
-}
-
-interface WireTopic {
-  readonly name: string;
-  readonly topicId: string;
-  readonly isInternal: boolean;
-  readonly topicAuthorizedOperations: number;
-}
+/** Metadata lacks the eligible leader replicas. */
+type WirePartition = PartitionMetadata & Partial<ElementOf<PagedTopic["partitions"]>>;
 
 function descriptionOf(
-  topic: WireTopic,
-  partitions: readonly WirePartition[],
-  withOperations = false,
-): TopicDescription {
-  return topicOf(topic, partitions.map(partitionOf), withOperations);
-}
-
-function topicOf(
-  topic: WireTopic,
-  partitions: PartitionDescription[],
+  topic: Omit<TopicMetadata, "partitions">,
+  wire: readonly WirePartition[],
   withOperations: boolean,
 ): TopicDescription {
   const { name, topicId, isInternal, topicAuthorizedOperations } = topic;
+  const partitions = wire.map(partitionOf).sort((a, b) => a.partition - b.partition);
   return {
-    name,
+    name: name ?? "",
     topicId: topicId === ZERO_UUID ? null : topicId,
     isInternal,
-    partitions: partitions.sort((a, b) => a.partition - b.partition),
+    partitions,
     replicationFactor: partitions[0]?.replicas.length ?? 0,
     authorizedOperations: withOperations ? aclOperationsOf(topicAuthorizedOperations) : null,
   };

@@ -10,12 +10,12 @@ import {
 import { moldauVersion } from "../../../common/core/version.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
-import { clientError, throwOnError } from "../errors.ts";
+import { clientError } from "../errors.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
 import { oneOf, text, whole } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import type { Outcome } from "./outcome.ts";
-import { askAny, brokerTimeoutMs, byController } from "./requests/routes.ts";
+import { askAny, brokerTimeoutMs, byController, errorCheck } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import type { ValidateOption } from "./topics.ts";
 import { orNull } from "./names/enumeration.ts";
@@ -67,9 +67,8 @@ export async function describeFeatures(
 ): Promise<Features> {
   const deadline = cluster.deadline(options);
   const body = { clientSoftwareName: "moldau", clientSoftwareVersion: moldauVersion };
-  const response = await askAny(cluster, apiVersionsCall, body, deadline, ({ errorCode }) =>
-    throwOnError(errorCode, { api: "ApiVersions" }),
-  );
+  const check = errorCheck({ api: "ApiVersions" });
+  const response = await askAny(cluster, apiVersionsCall, body, deadline, check);
   const finalized = new Map(
     response.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]),
   );
@@ -122,13 +121,11 @@ export async function updateFeatures(
         validateOnly,
       };
       const response = await connection.request(updateFeaturesCall, body, cluster.bounds(deadline));
-      const { errorCode, errorMessage, results } = response;
-      const own = new Map(results.map((result) => [result.feature, result]));
+      const own = new Map(response.results.map((result) => [result.feature, result]));
       for (const item of items) {
         const result = version <= RESULTS_LAST_VERSION ? own.get(item.feature) : undefined;
-        const answer =
-          errorCode === 0 && result !== undefined ? result : { errorCode, errorMessage };
-        settle.answered(item, answer.errorCode, answer.errorMessage, () => undefined);
+        const answer = response.errorCode === 0 && result !== undefined ? result : response;
+        settle.answered(item, answer, () => undefined);
       }
     },
   });

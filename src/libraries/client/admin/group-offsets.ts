@@ -17,7 +17,7 @@ import {
 import type { ElementOf } from "../../../common/protocol/schema.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
-import type { BrokerConnection } from "../../../common/wire/connection.ts";
+import type { BrokerConnection, RequestOptions } from "../../../common/wire/connection.ts";
 import { throwOnError } from "../errors.ts";
 import {
   failureOfCommit,
@@ -34,6 +34,7 @@ import { type Outcome, type PartitionOutcome } from "./outcome.ts";
 import { byCoordinator } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
+import { entriesByTopic, indexesByTopic } from "./requests/by-topic.ts";
 
 // Version 10 needs topic ids, which an admin may not know.
 const offsetCommitCall = apiCall(offsetCommitRequest, offsetCommitResponse, 9);
@@ -112,7 +113,7 @@ type WireTopics =
   | OffsetFetchResponse["topics"]
   | ElementOf<OffsetFetchResponse["groups"]>["topics"];
 
-function queryOf(query: GroupOffsetsQuery) {
+export function queryOf(query: GroupOffsetsQuery) {
   return typeof query === "string" ? { group: query, partitions: undefined } : query;
 }
 
@@ -137,71 +138,39 @@ export async function listGroupOffsets(
     perRequestMax: GROUPS_PER_REQUEST_MAX,
     async ask(connection, items, settle) {
       const bounds = cluster.bounds(deadline);
-      const inList = (connection.versionOf(offsetFetchCall) ?? 0) >= OFFSET_FETCH_GROUPS_VERSION;
-      const answers = inList
-        ? await fetchTogether(connection, items, requireStable, bounds)
-        : await fetchOneByOne(connection, items, requireStable, bounds);
+      const answers = await fetchGroups(connection, items, requireStable, bounds);
       for (const item of items) {
-        const answer = answers.get(item);
+        const answer = answers.get(queryOf(item).group);
         if (answer === undefined) continue;
         const { errorCode, topics } = answer;
         const wrong = errorCode === ErrorCode.NONE ? firstError(topics) : errorCode;
-        settle.answered(item, wrong, null, () => offsetsOf(topics));
+        settle.answered(item, { errorCode: wrong }, () => offsetsOf(topics));
       }
     },
   });
   return groups.map((query) => ({ name: queryOf(query).group, ...resultOf(settled, query) }));
 }
 
-type Bounds = Parameters<BrokerConnection["request"]>[2];
-type Answers = Map<GroupOffsetsQuery, { readonly errorCode: number; readonly topics: WireTopics }>;
-
-async function fetchTogether(
+/** The answers by group. Older brokers take one request for each group. */
+async function fetchGroups(
   connection: BrokerConnection,
   items: readonly GroupOffsetsQuery[],
   requireStable: boolean,
-  bounds: Bounds,
-): Promise<Answers> {
-  const body = {
-    groups: items.map((item) => {
-      const { group, partitions } = queryOf(item);
-      return { groupId: group, topics: topicsOf(partitions) };
-    }),
-    requireStable,
-  };
-  const response = await connection.request(offsetFetchCall, body, bounds);
-  const byGroup = new Map(response.groups.map((answer) => [answer.groupId, answer]));
-  const answers: Answers = new Map();
-  for (const item of items) {
-    const answer = byGroup.get(queryOf(item).group);
-    if (answer !== undefined) answers.set(item, answer);
-  }
-  return answers;
-}
-
-async function fetchOneByOne(
-  connection: BrokerConnection,
-  items: readonly GroupOffsetsQuery[],
-  requireStable: boolean,
-  bounds: Bounds,
-): Promise<Answers> {
-  const answers: Answers = new Map();
-  await Promise.all(
-    items.map(async (item) => {
-      const { group, partitions } = queryOf(item);
-      const body = { groupId: group, topics: topicsOf(partitions), requireStable };
-      answers.set(item, await connection.request(offsetFetchCall, body, bounds));
-    }),
-  );
-  return answers;
-}
-
-function topicsOf(partitions: readonly TopicPartition[] | undefined) {
-  if (partitions === undefined) return null;
-  return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([name, of]) => ({
-    name,
-    partitionIndexes: of.map(({ partition }) => partition),
+  bounds: RequestOptions,
+): Promise<Map<string, { readonly errorCode: number; readonly topics: WireTopics }>> {
+  const groups = items.map(queryOf).map(({ group, partitions }) => ({
+    groupId: group,
+    topics: partitions === undefined ? null : indexesByTopic(partitions),
   }));
+  if ((connection.versionOf(offsetFetchCall) ?? 0) >= OFFSET_FETCH_GROUPS_VERSION) {
+    const response = await connection.request(offsetFetchCall, { groups, requireStable }, bounds);
+    return new Map(response.groups.map((answer) => [answer.groupId, answer]));
+  }
+  const asked = groups.map(async (group) => {
+    const answer = await connection.request(offsetFetchCall, { ...group, requireStable }, bounds);
+    return [group.groupId, answer] as const;
+  });
+  return new Map(await Promise.all(asked));
 }
 
 function firstError(topics: WireTopics): number {
@@ -248,24 +217,20 @@ export async function alterGroupOffsets(
     { api: "OffsetCommit", group },
     offsets,
     options,
-    async (connection, topics, bounds) => {
+    async (connection, items, bounds) => {
       const body = {
         groupId: group,
         generationIdOrMemberEpoch: NO_GENERATION,
         memberId: "",
         groupInstanceId: null,
-        topics: topics.map(([name, items]) => ({
-          name,
-          partitions: items.map(({ partition, offset, leaderEpoch, metadata }) => ({
-            partitionIndex: partition,
-            committedOffset: offset,
-            committedLeaderEpoch: leaderEpoch ?? -1,
-            committedMetadata: metadata ?? "",
-          })),
+        topics: entriesByTopic(items, ({ partition, offset, leaderEpoch, metadata }) => ({
+          partitionIndex: partition,
+          committedOffset: offset,
+          committedLeaderEpoch: leaderEpoch ?? -1,
+          committedMetadata: metadata ?? "",
         })),
       };
-      const response = await connection.request(offsetCommitCall, body, bounds);
-      return response.topics.map(({ name: topic, partitions }) => ({ topic, partitions }));
+      return (await connection.request(offsetCommitCall, body, bounds)).topics;
     },
   );
 }
@@ -285,20 +250,12 @@ export async function deleteGroupOffsets(
     { api: "OffsetDelete", group },
     partitions,
     options,
-    async (connection, topics, bounds) => {
-      const body = {
-        groupId: group,
-        topics: topics.map(([name, items]) => ({
-          name,
-          partitions: items.map(({ partition }) => ({ partitionIndex: partition })),
-        })),
-      };
+    async (connection, items, bounds) => {
+      const topics = entriesByTopic(items, ({ partition }) => ({ partitionIndex: partition }));
+      const body = { groupId: group, topics };
       const response = await connection.request(offsetDeleteCall, body, bounds);
       throwOnError(response.errorCode, { group });
-      return response.topics.map(({ name: topic, partitions: results }) => ({
-        topic,
-        partitions: results,
-      }));
+      return response.topics;
     },
   );
 }

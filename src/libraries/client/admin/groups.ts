@@ -136,9 +136,7 @@ export async function deleteGroups(
       const bounds = cluster.bounds(deadline);
       const body = { groupsNames: items };
       const { results } = await connection.request(deleteGroupsCall, body, bounds);
-      for (const { groupId, errorCode, errorMessage } of results) {
-        settle.answered(groupId, errorCode, errorMessage, () => undefined);
-      }
+      for (const result of results) settle.answered(result.groupId, result, () => undefined);
     },
   });
   return groups.map((group) => ({ name: group, ...resultOf(settled, group) }));
@@ -174,7 +172,7 @@ export async function removeMembers(
         })),
       };
       const response = await connection.request(leaveGroupCall, body, cluster.bounds(deadline));
-      settle.answered(group, response.errorCode, null, () =>
+      settle.answered(group, response, () =>
         leaving.map((member, index) =>
           removalOf(group, member, response.members[index]?.errorCode ?? ErrorCode.NONE),
         ),

@@ -32,6 +32,7 @@ import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
 import type { SettingsReport } from "../../../common/protocol/settings-report.ts";
 import type { StallReport } from "../../../common/protocol/stall-report.ts";
+import { entriesByTopic, settlePartitions } from "./requests/by-topic.ts";
 
 export const describeLogDirsCall = apiCall(logDirsAndBucketRequest, logDirsAndBucketResponse);
 const alterReplicaLogDirsCall = apiCall(alterReplicaLogDirsRequest, alterReplicaLogDirsResponse);
@@ -228,11 +229,9 @@ export async function describeReplicaLogDirs(
     contextOf: ({ topic, partition }) => ({ api: "DescribeLogDirs", topic, partition }),
     brokerOf: ({ brokerId }) => brokerId,
     async ask(connection, items, settle) {
-      const body = { topics: numbersByTopic(items) };
-      const bounds = cluster.bounds(deadline);
-      const response = await connection.request(describeLogDirsCall, body, bounds);
-      throwOnError(response.errorCode, { broker: connection.where, api: "DescribeLogDirs" });
-      const found = placesOf(response.results.map(logDirOf));
+      const question = { partitions: items, includeBucket: false };
+      const { logDirs } = await describeLogDirsAt(connection, question, cluster.bounds(deadline));
+      const found = placesOf(logDirs);
       for (const item of items) {
         const { current = null, future = null } = found.get(item.topic, item.partition) ?? {};
         settle.done(item, { current, future });
@@ -279,18 +278,16 @@ export async function alterReplicaLogDirs(
       const body = {
         dirs: [...Map.groupBy(items, ({ path }) => path)].map(([path, of]) => ({
           path,
-          topics: numbersByTopic(of).map(({ topic: name, partitions }) => ({ name, partitions })),
+          topics: entriesByTopic(of, ({ partition }) => partition),
         })),
       };
       const bounds = cluster.bounds(deadline);
       const response = await connection.request(alterReplicaLogDirsCall, body, bounds);
-      const asked = new PartitionIndex(items);
-      for (const { topicName, partitions } of response.results) {
-        for (const { partitionIndex, errorCode } of partitions) {
-          const item = asked.get(topicName, partitionIndex);
-          if (item !== undefined) settle.answered(item, errorCode, null, () => undefined);
-        }
-      }
+      const topics = response.results.map(({ topicName: name, partitions }) => ({
+        name,
+        partitions,
+      }));
+      settlePartitions(settle, items, topics, () => undefined);
     },
   });
   return moves.map((move) => replicaOutcome(move, settled));

@@ -23,11 +23,11 @@ import { anyOf, flag, offset, oneOf } from "../options/kinds.ts";
 import { declareData, declareOptions, oneField } from "../options/options.ts";
 import { describeTopics } from "./describe-topics.ts";
 import { partitionOutcome, type Outcome, type PartitionOutcome } from "./outcome.ts";
-import { PartitionIndex } from "./requests/partition-index.ts";
 import { withoutRepeats } from "./requests/repeats.ts";
 import { brokerTimeoutMs, byLeader, callOptions, type Ask } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
+import { entriesByTopic, settlePartitions } from "./requests/by-topic.ts";
 
 const listOffsetsCall = apiCall(listOffsetsRequest, listOffsetsResponse);
 const deleteRecordsCall = apiCall(deleteRecordsRequest, deleteRecordsResponse);
@@ -126,25 +126,18 @@ export async function listOffsets(
     const body = {
       replicaId: ReplicaId.CONSUMER,
       isolationLevel,
-      topics: [...Map.groupBy(served, ({ topic }) => topic)].map(([name, of]) => ({
-        name,
-        partitions: of.map(({ partition, at }) => ({
-          partitionIndex: partition,
-          timestamp: typeof at === "string" ? places[at].timestamp : at.timestamp,
-        })),
+      topics: entriesByTopic(served, ({ partition, at }) => ({
+        partitionIndex: partition,
+        timestamp: typeof at === "string" ? places[at].timestamp : at.timestamp,
       })),
       timeoutMs: brokerTimeoutMs(cluster, deadline),
     };
     const response = await connection.request(listOffsetsCall, body, cluster.bounds(deadline));
-    const asked = new PartitionIndex(served);
-    for (const { name, partitions } of response.topics) {
-      for (const found of partitions) {
-        const query = asked.get(name, found.partitionIndex);
-        if (query !== undefined) {
-          settle.answered(query, found.errorCode, null, () => foundOffsetOf(found));
-        }
-      }
-    }
+    settlePartitions(settle, served, response.topics, ({ offset, timestamp, leaderEpoch }) => ({
+      offset: orNull(offset),
+      timestamp: orNull(timestamp),
+      leaderEpoch: orNull(leaderEpoch),
+    }));
   };
   // A request can have a partition once only.
   const results = await Promise.all(
@@ -164,20 +157,6 @@ export async function listOffsets(
   );
   const settled = new Map(results.flatMap((result) => [...result]));
   return queries.map((query) => partitionOutcome(query, resultOf(settled, query)));
-}
-
-interface WireOffset {
-  readonly offset: number;
-  readonly timestamp: number;
-  readonly leaderEpoch: number;
-}
-
-function foundOffsetOf({ offset, timestamp, leaderEpoch }: WireOffset): FoundOffset {
-  return {
-    offset: orNull(offset),
-    timestamp: orNull(timestamp),
-    leaderEpoch: orNull(leaderEpoch),
-  };
 }
 
 /** The first and the next offset of a partition. */
@@ -252,23 +231,14 @@ export async function deleteRecords(
     contextOf: ({ topic, partition }) => ({ api: "DeleteRecords", topic, partition }),
     async ask(connection, items, settle) {
       const body = {
-        topics: [...Map.groupBy(items, ({ topic }) => topic)].map(([name, of]) => ({
-          name,
-          partitions: of.map(({ partition, before }) => ({
-            partitionIndex: partition,
-            offset: before === "end" ? HIGH_WATERMARK : before,
-          })),
+        topics: entriesByTopic(items, ({ partition, before }) => ({
+          partitionIndex: partition,
+          offset: before === "end" ? HIGH_WATERMARK : before,
         })),
         timeoutMs: brokerTimeoutMs(cluster, deadline),
       };
       const response = await connection.request(deleteRecordsCall, body, cluster.bounds(deadline));
-      const asked = new PartitionIndex(items);
-      for (const { name, partitions } of response.topics) {
-        for (const { partitionIndex, errorCode, lowWatermark } of partitions) {
-          const item = asked.get(name, partitionIndex);
-          if (item !== undefined) settle.answered(item, errorCode, null, () => ({ lowWatermark }));
-        }
-      }
+      settlePartitions(settle, items, response.topics, ({ lowWatermark }) => ({ lowWatermark }));
     },
   });
   return records.map((record) => partitionOutcome(record, resultOf(settled, record)));

@@ -23,7 +23,7 @@ import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
 import { listOf, text, whole } from "../options/kinds.ts";
 import { declareData, declareOptions, without } from "../options/options.ts";
-import { askAny, askController, brokerTimeoutMs } from "./requests/routes.ts";
+import { askAny, askController, brokerTimeoutMs, errorCheck } from "./requests/routes.ts";
 import { orNull } from "./names/enumeration.ts";
 
 const describeQuorumCall = apiCall(quorumWithRecoveryRequest, quorumWithRecoveryResponse);
@@ -195,10 +195,8 @@ export async function addRaftVoter(
     voterDirectoryId: directoryId,
     listeners: endpoints,
   };
-  const context = { api: "AddRaftVoter" };
-  await askController(cluster, addVoterCall, body, deadline, ({ errorCode, errorMessage }) =>
-    throwOnError(errorCode, context, errorMessage),
-  );
+  const check = errorCheck({ api: "AddRaftVoter" });
+  await askController(cluster, addVoterCall, body, deadline, check);
 }
 
 export async function removeRaftVoter(
@@ -208,8 +206,6 @@ export async function removeRaftVoter(
 ): Promise<void> {
   const deadline = cluster.deadline(options);
   const body = { clusterId: options.clusterId ?? null, voterId, voterDirectoryId: directoryId };
-  const context = { api: "RemoveRaftVoter" };
-  await askController(cluster, removeVoterCall, body, deadline, ({ errorCode, errorMessage }) =>
-    throwOnError(errorCode, context, errorMessage),
-  );
+  const check = errorCheck({ api: "RemoveRaftVoter" });
+  await askController(cluster, removeVoterCall, body, deadline, check);
 }

@@ -8,13 +8,12 @@ import {
 } from "../../../common/protocol/messages/describe-client-quotas.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { throwOnError } from "../errors.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
 import { anyOf, flag, mapOf, nullable, text, unchecked } from "../options/kinds.ts";
 import { declareOptions, unionOf } from "../options/options.ts";
 import type { Outcome } from "./outcome.ts";
-import { askAny, byController } from "./requests/routes.ts";
+import { askAny, byController, errorCheck } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import type { ValidateOption } from "./topics.ts";
 
@@ -87,14 +86,9 @@ export async function describeClientQuotas(
     const wanted = filter[entityType];
     return wanted === undefined ? [] : [{ entityType, ...matchOf(wanted) }];
   });
-  const response = await askAny(
-    cluster,
-    describeQuotasCall,
-    { components, strict: options.strict === true },
-    deadline,
-    ({ errorCode, errorMessage }) =>
-      throwOnError(errorCode, { api: "DescribeClientQuotas" }, errorMessage),
-  );
+  const body = { components, strict: options.strict === true };
+  const check = errorCheck({ api: "DescribeClientQuotas" });
+  const response = await askAny(cluster, describeQuotasCall, body, deadline, check);
   return (response.entries ?? []).map(({ entity, values }) => ({
     entity: Object.fromEntries(
       entity.map(({ entityType, entityName }) => [entityType, entityName]),
@@ -142,11 +136,8 @@ export async function alterClientQuotas(
           entry,
         ]),
       );
-      for (const item of items) {
-        const answer = answers.get(keyOf(partsOf(item.entity)));
-        if (answer === undefined) continue;
-        settle.answered(item, answer.errorCode, answer.errorMessage, () => undefined);
-      }
+      for (const item of items)
+        settle.answered(item, answers.get(keyOf(partsOf(item.entity))), () => undefined);
     },
   });
   return alterations.map((alteration) => ({

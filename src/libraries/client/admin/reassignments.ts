@@ -29,8 +29,9 @@ import { flag, listOf, nullable, oneOf, whole } from "../options/kinds.ts";
 import { declareData, declareOptions } from "../options/options.ts";
 import { partitionOutcome, type PartitionOutcome, type Settled } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
-import { askController, brokerTimeoutMs, byController } from "./requests/routes.ts";
+import { askController, brokerTimeoutMs, byController, errorCheck } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
+import { entriesByTopic, indexesByTopic, settlePartitions } from "./requests/by-topic.ts";
 
 const electLeadersCall = apiCall(electLeadersRequest, electLeadersResponse);
 export const alterReassignmentsCall = apiCall(
@@ -41,6 +42,9 @@ export const listReassignmentsCall = apiCall(
   listPartitionReassignmentsRequest,
   listPartitionReassignmentsResponse,
 );
+const checkAlteration = errorCheck({ api: "AlterPartitionReassignments" });
+const checkListing = errorCheck({ api: "ListPartitionReassignments" });
+
 /** Since this version a request can forbid to change the replication factor (KIP-860). */
 const FORBID_FACTOR_CHANGE_VERSION = 1;
 
@@ -100,8 +104,7 @@ export async function electLeaders(
     timeoutMs: brokerTimeoutMs(cluster, deadline),
   });
   if (partitions === null) {
-    const check = ({ errorCode }: { readonly errorCode: number }): void =>
-      throwOnError(errorCode, { api: "ElectLeaders" });
+    const check = errorCheck({ api: "ElectLeaders" });
     const response = await askController(cluster, electLeadersCall, bodyOf(null), deadline, check);
     return response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
       partitionResult.map(({ partitionId: partition, errorCode, errorMessage }) =>
@@ -172,30 +175,15 @@ export async function alterPartitionReassignments(
       const body = {
         timeoutMs: brokerTimeoutMs(cluster, deadline),
         allowReplicationFactorChange,
-        topics: [...Map.groupBy(items, ({ topic }) => topic)].map(([name, of]) => ({
-          name,
-          partitions: of.map(({ partition, replicas }) => ({
-            partitionIndex: partition,
-            replicas,
-          })),
+        topics: entriesByTopic(items, ({ partition, replicas }) => ({
+          partitionIndex: partition,
+          replicas,
         })),
       };
       const bounds = cluster.bounds(deadline);
       const response = await connection.request(alterReassignmentsCall, body, bounds);
-      throwOnError(
-        response.errorCode,
-        { api: "AlterPartitionReassignments" },
-        response.errorMessage,
-      );
-      const asked = new PartitionIndex(items);
-      for (const { name, partitions } of response.responses) {
-        for (const { partitionIndex, errorCode, errorMessage } of partitions) {
-          const item = asked.get(name, partitionIndex);
-          if (item !== undefined) {
-            settle.answered(item, errorCode, errorMessage, () => undefined);
-          }
-        }
-      }
+      checkAlteration(response);
+      settlePartitions(settle, items, response.responses, () => undefined);
     },
   });
   return reassignments.map((item) => partitionOutcome(item, resultOf(settled, item)));
@@ -207,23 +195,11 @@ export async function listPartitionReassignments(
   options: CallOptions = {},
 ): Promise<readonly OngoingReassignment[]> {
   const deadline = cluster.deadline(options);
-  const topics =
-    partitions === null
-      ? null
-      : numbersByTopic(partitions).map(({ topic, partitions: partitionIndexes }) => ({
-          name: topic,
-          partitionIndexes,
-        }));
+  const topics = partitions === null ? null : indexesByTopic(partitions);
   const body = { timeoutMs: brokerTimeoutMs(cluster, deadline), topics };
-  const response = await askController(
-    cluster,
-    listReassignmentsCall,
-    body,
-    deadline,
-    ({ errorCode, errorMessage }) =>
-      throwOnError(errorCode, { api: "ListPartitionReassignments" }, errorMessage),
+  return reassignmentsOf(
+    await askController(cluster, listReassignmentsCall, body, deadline, checkListing),
   );
-  return reassignmentsOf(response);
 }
 
 /** Asks the controller for all reassignments in progress, once and through this connection. */
@@ -236,7 +212,7 @@ export async function listReassignmentsAt(
     { ...bounds, topics: null },
     bounds,
   );
-  throwOnError(response.errorCode, { api: "ListPartitionReassignments" }, response.errorMessage);
+  checkListing(response);
   return reassignmentsOf(response);
 }
 

@@ -14,9 +14,9 @@ import {
 import type { ElementOf } from "../../../common/protocol/schema.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
-import { brokerError, throwOnError } from "../errors.ts";
+import { brokerError } from "../errors.ts";
 import type { Outcome } from "./outcome.ts";
-import { askAny, byController } from "./requests/routes.ts";
+import { askAny, byController, errorCheck } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { enumeration, type NameOf } from "./names/enumeration.ts";
 
@@ -87,14 +87,8 @@ export async function describeUserScramCredentials(
 ): Promise<readonly Outcome<readonly ScramCredential[]>[]> {
   const deadline = cluster.deadline(options);
   const body = { users: users?.map((name) => ({ name })) ?? null };
-  const context = { api: "DescribeUserScramCredentials" };
-  const response = await askAny(
-    cluster,
-    describeScramCall,
-    body,
-    deadline,
-    ({ errorCode, errorMessage }) => throwOnError(errorCode, context, errorMessage),
-  );
+  const check = errorCheck({ api: "DescribeUserScramCredentials" });
+  const response = await askAny(cluster, describeScramCall, body, deadline, check);
   const outcomes = new Map(response.results.map((result) => [result.user, outcomeOf(result)]));
   const names = users ?? [...outcomes.keys()].sort();
   return names.flatMap((name) => outcomes.get(name) ?? []);
@@ -142,11 +136,7 @@ export async function alterUserScramCredentials(
       const bounds = cluster.bounds(deadline);
       const { results } = await connection.request(alterScramCall, body, bounds);
       const answers = new Map(results.map((result) => [result.user, result]));
-      for (const item of items) {
-        const answer = answers.get(item.user);
-        if (answer === undefined) continue;
-        settle.answered(item, answer.errorCode, answer.errorMessage, () => undefined);
-      }
+      for (const item of items) settle.answered(item, answers.get(item.user), () => undefined);
     },
   });
   return alterations.map((alteration) => ({

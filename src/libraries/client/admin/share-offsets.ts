@@ -22,11 +22,12 @@ import { offset } from "../options/kinds.ts";
 import { declareData } from "../options/options.ts";
 import { partitionFields } from "../options/topic-partition.ts";
 import { changeGroupOffsets } from "./requests/change-group-offsets.ts";
-import type { GroupOffsetsQuery } from "./group-offsets.ts";
+import { queryOf, type GroupOffsetsQuery } from "./group-offsets.ts";
 import { type Outcome, type PartitionOutcome } from "./outcome.ts";
 import { byCoordinator } from "./requests/routes.ts";
 import { isTransient, resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
+import { entriesByTopic, type TopicEntries } from "./requests/by-topic.ts";
 
 const describeOffsetsCall = apiCall(
   describeShareGroupOffsetsRequest,
@@ -63,8 +64,7 @@ export async function listShareGroupOffsets(
   options: CallOptions = {},
 ): Promise<readonly Outcome<readonly ShareGroupOffset[]>[]> {
   const deadline = cluster.deadline(options);
-  const nameOf = (query: GroupOffsetsQuery): string =>
-    typeof query === "string" ? query : query.group;
+  const nameOf = (query: GroupOffsetsQuery): string => queryOf(query).group;
   const settled = await byCoordinator<GroupOffsetsQuery, readonly ShareGroupOffset[]>({
     cluster,
     items: groups,
@@ -77,7 +77,7 @@ export async function listShareGroupOffsets(
       const body = {
         groups: items.map((item) => ({
           groupId: nameOf(item),
-          topics: typeof item === "string" ? null : topicsOf(item.partitions),
+          topics: topicsOf(queryOf(item).partitions),
         })),
       };
       const bounds = cluster.bounds(deadline);
@@ -86,8 +86,7 @@ export async function listShareGroupOffsets(
       for (const item of items) {
         const answer = answers.get(nameOf(item));
         if (answer === undefined) continue;
-        const { errorCode, errorMessage } = partitionToRetry(answer) ?? answer;
-        settle.answered(item, errorCode, errorMessage, () => offsetsOf(answer));
+        settle.answered(item, partitionToRetry(answer) ?? answer, () => offsetsOf(answer));
       }
     },
   });
@@ -96,10 +95,12 @@ export async function listShareGroupOffsets(
 
 function topicsOf(partitions: readonly TopicPartition[] | undefined) {
   if (partitions === undefined) return null;
-  return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topicName, of]) => ({
-    topicName,
-    partitions: of.map(({ partition }) => partition),
-  }));
+  return withTopicNames(entriesByTopic(partitions, ({ partition }) => partition));
+}
+
+/** The requests of share groups have another name for this field. */
+function withTopicNames<Entry>(topics: readonly TopicEntries<Entry>[]) {
+  return topics.map(({ name: topicName, partitions }) => ({ topicName, partitions }));
 }
 
 /** A partition whose share coordinator could not answer yet. Without it, the lag of the group would be too small. */
@@ -136,20 +137,15 @@ export async function alterShareGroupOffsets(
     { api: "AlterShareGroupOffsets", group },
     offsets,
     options,
-    async (connection, topics, bounds) => {
-      const body = {
-        groupId: group,
-        topics: topics.map(([topicName, items]) => ({
-          topicName,
-          partitions: items.map(({ partition, startOffset }) => ({
-            partitionIndex: partition,
-            startOffset,
-          })),
-        })),
-      };
+    async (connection, items, bounds) => {
+      const topics = entriesByTopic(items, ({ partition, startOffset }) => ({
+        partitionIndex: partition,
+        startOffset,
+      }));
+      const body = { groupId: group, topics: withTopicNames(topics) };
       const response = await connection.request(alterOffsetsCall, body, bounds);
       throwOnError(response.errorCode, { group }, response.errorMessage);
-      return response.responses.map(({ topicName: topic, partitions }) => ({ topic, partitions }));
+      return response.responses.map(({ topicName: name, partitions }) => ({ name, partitions }));
     },
   );
 }
@@ -175,9 +171,8 @@ export async function deleteShareGroupOffsets(
       const body = { groupId: group, topics: items.map((topicName) => ({ topicName })) };
       const response = await connection.request(deleteOffsetsCall, body, cluster.bounds(deadline));
       throwOnError(response.errorCode, { group }, response.errorMessage);
-      for (const { topicName, errorCode, errorMessage } of response.responses) {
-        settle.answered(topicName, errorCode, errorMessage, () => undefined);
-      }
+      for (const answer of response.responses)
+        settle.answered(answer.topicName, answer, () => undefined);
     },
   });
   return topics.map((topic) => ({ name: topic, ...resultOf(settled, topic) }));

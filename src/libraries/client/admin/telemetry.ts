@@ -5,8 +5,7 @@ import {
 } from "../../../common/protocol/messages/get-telemetry-subscriptions.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
-import { throwOnError } from "../errors.ts";
-import { askAny } from "./requests/routes.ts";
+import { askAny, errorCheck } from "./requests/routes.ts";
 
 const subscriptionsCall = apiCall(
   getTelemetrySubscriptionsRequest,
@@ -19,8 +18,7 @@ export async function clientInstanceId(
 ): Promise<string> {
   if (cluster.clientInstanceId !== ZERO_UUID) return cluster.clientInstanceId;
   const deadline = cluster.deadline(options);
-  const check = ({ errorCode }: { readonly errorCode: number }): void =>
-    throwOnError(errorCode, { api: "GetTelemetrySubscriptions" });
+  const check = errorCheck({ api: "GetTelemetrySubscriptions" });
   const body = { clientInstanceId: ZERO_UUID };
   const response = await askAny(cluster, subscriptionsCall, body, deadline, check);
   return response.clientInstanceId;

@@ -188,11 +188,7 @@ function requestTopics(
       };
       const response = await connection.request(createTopicsCall, body, cluster.bounds(deadline));
       const answers = new Map(response.topics.map((answer) => [answer.name, answer]));
-      for (const item of items) {
-        const answer = answers.get(item.name);
-        if (answer === undefined) continue;
-        settle.answered(item, answer.errorCode, answer.errorMessage, () => createdOf(answer));
-      }
+      for (const item of items) settle.answered(item, answers.get(item.name), createdOf);
     },
   });
 }
@@ -285,9 +281,8 @@ export async function deleteTopics(
       const byId = new Map(response.responses.map((answer) => [answer.topicId, answer]));
       for (const item of items) {
         const answer = typeof item === "string" ? byName.get(item) : byId.get(item.topicId);
-        if (answer === undefined) continue;
-        settle.answered(item, answer.errorCode, answer.errorMessage, () => {
-          forgetTopic(cluster, answer.name);
+        settle.answered(item, answer, ({ name }) => {
+          forgetTopic(cluster, name);
           return undefined;
         });
       }
@@ -353,11 +348,7 @@ export async function createPartitions(
       const bounds = cluster.bounds(deadline);
       const response = await connection.request(createPartitionsCall, body, bounds);
       const answers = new Map(response.results.map((answer) => [answer.name, answer]));
-      for (const item of items) {
-        const answer = answers.get(item.topic);
-        if (answer === undefined) continue;
-        settle.answered(item, answer.errorCode, answer.errorMessage, () => undefined);
-      }
+      for (const item of items) settle.answered(item, answers.get(item.topic), () => undefined);
     },
   });
   if (options.validateOnly !== true && options.waitForLeaders !== false) {

@@ -32,7 +32,6 @@ import type { Named, TypeOf } from "../options/kind.ts";
 import { duration, listOf, offset, oneOf, text, whole } from "../options/kinds.ts";
 import { declareOptions, unionOf } from "../options/options.ts";
 import { only, partitionOutcome, valueOf, type Outcome, type PartitionOutcome } from "./outcome.ts";
-import { PartitionIndex } from "./requests/partition-index.ts";
 import {
   byBroker,
   byCoordinator,
@@ -43,6 +42,7 @@ import {
 } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
+import { indexesByTopic, settlePartitions } from "./requests/by-topic.ts";
 
 const listTransactionsCall = apiCall(listTransactionsRequest, listTransactionsResponse);
 const describeTransactionsCall = apiCall(describeTransactionsRequest, describeTransactionsResponse);
@@ -154,10 +154,6 @@ export interface FencedProducer {
   readonly producerEpoch: number;
 }
 
-const states: ReadonlyMap<string, TransactionState> = new Map(
-  stateNames.map((state) => [state, state]),
-);
-
 export async function listTransactions(
   cluster: Cluster,
   options: ListTransactionsOptions = {},
@@ -198,7 +194,7 @@ export async function listTransactions(
 }
 
 function stateOf(text: string): TransactionState {
-  return states.get(text) ?? "Unknown";
+  return stateNames.find((state) => state === text) ?? "Unknown";
 }
 
 export async function describeTransactions(
@@ -220,7 +216,7 @@ export async function describeTransactions(
       const response = await connection.request(describeTransactionsCall, body, bounds);
       for (const state of response.transactionStates) {
         const { transactionalId, producerId, producerEpoch, topics } = state;
-        settle.answered(transactionalId, state.errorCode, null, () => ({
+        settle.answered(transactionalId, state, () => ({
           transactionalId,
           state: stateOf(state.transactionState),
           coordinatorId,
@@ -246,22 +242,12 @@ export async function describeProducers(
   const deadline = cluster.deadline(options);
   const { brokerId } = options;
   const ask: Ask<TopicPartition, readonly ProducerState[]> = async (connection, items, settle) => {
-    const body = {
-      topics: [...Map.groupBy(items, ({ topic }) => topic)].map(([name, of]) => ({
-        name,
-        partitionIndexes: of.map(({ partition }) => partition),
-      })),
-    };
+    const body = { topics: indexesByTopic(items) };
     const bounds = cluster.bounds(deadline);
     const response = await connection.request(describeProducersCall, body, bounds);
-    const asked = new PartitionIndex(items);
-    for (const { name, partitions: answers } of response.topics) {
-      for (const { partitionIndex, errorCode, errorMessage, activeProducers } of answers) {
-        const item = asked.get(name, partitionIndex);
-        if (item === undefined) continue;
-        settle.answered(item, errorCode, errorMessage, () => activeProducers.map(producerStateOf));
-      }
-    }
+    settlePartitions(settle, items, response.topics, ({ activeProducers }) =>
+      activeProducers.map(producerStateOf),
+    );
   };
   const contextOf = ({ topic, partition }: TopicPartition) => ({
     api: "DescribeProducers",
@@ -334,8 +320,7 @@ export async function abortTransaction(
       };
       const bounds = cluster.bounds(deadline);
       const response = await connection.request(writeMarkersCall, body, bounds);
-      const answer = response.markers[0]?.topics[0]?.partitions[0];
-      if (answer !== undefined) settle.answered(item, answer.errorCode, null, () => undefined);
+      settle.answered(item, response.markers[0]?.topics[0]?.partitions[0], () => undefined);
     },
   });
   valueOf(resultOf(settled, item));
@@ -381,8 +366,8 @@ export async function fenceProducers(
         };
         const bounds = cluster.bounds(deadline);
         const answer = await connection.request(initProducerIdCall, body, bounds);
-        const { errorCode, producerId, producerEpoch } = answer;
-        settle.answered(transactionalId, errorCode, null, () => ({ producerId, producerEpoch }));
+        const { producerId, producerEpoch } = answer;
+        settle.answered(transactionalId, answer, () => ({ producerId, producerEpoch }));
       };
       await Promise.all(items.map(fence));
     },

@@ -158,7 +158,7 @@ async function askBrokers<Item extends Resource, Answer extends Resource & Resul
       for (const item of pending) {
         const answer = byKey.get(keyOf(item));
         if (answer === undefined) continue;
-        settle.answered(item, answer.errorCode, answer.errorMessage, () => answer);
+        settle.answered(item, answer, () => answer);
       }
     },
   });

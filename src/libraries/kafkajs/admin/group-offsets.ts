@@ -73,7 +73,7 @@ async function committedOffsets(
       const response = await connection.request(offsetFetchCall, body, cluster.bounds(deadline));
       const results = [response, ...response.topics.flatMap(({ partitions }) => partitions)];
       const failed = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-      settle.answered(groupId, failed?.errorCode ?? ErrorCode.NONE, null, () =>
+      settle.answered(groupId, { errorCode: failed?.errorCode ?? ErrorCode.NONE }, () =>
         response.topics.map(({ name, partitions }) => ({
           topic: name,
           partitions: partitions.map(({ partitionIndex, committedOffset, metadata }) => ({

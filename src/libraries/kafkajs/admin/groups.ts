@@ -72,7 +72,7 @@ export async function describeGroups(
       const bounds = cluster.bounds(deadline);
       const response = await connection.request(describeGroupsCall, { groups }, bounds);
       for (const group of response.groups) {
-        settle.answered(group.groupId, group.errorCode, null, () => descriptionOf(group));
+        settle.answered(group.groupId, group, descriptionOf);
       }
     },
   });

@@ -198,7 +198,7 @@ async function changeTopics<Topic extends { readonly name: string }>(
       for (const topic of pending) {
         const result = byName.get(topic.name);
         if (result === undefined) continue;
-        settle.answered(topic, result.errorCode, result.errorMessage, () => undefined);
+        settle.answered(topic, result, () => undefined);
       }
     },
   });

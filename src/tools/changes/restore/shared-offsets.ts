@@ -61,7 +61,7 @@ export async function sharedWithPresent(
       const asked = new Map(partitions.map((item) => [item.partition, item]));
       for (const found of topics[0]?.partitions ?? []) {
         const item = asked.get(found.partition);
-        if (item !== undefined) settle.answered(item, found.errorCode, null, () => found);
+        if (item !== undefined) settle.answered(item, found, () => found);
       }
     },
   });

@@ -46,8 +46,7 @@ export async function findTorn(
         const torn = abortedTransactions?.filter(({ firstOffset }) => firstOffset < fetchOffset);
         settle.answered(
           place,
-          isEarly ? ErrorCode.OFFSET_NOT_AVAILABLE : errorCode,
-          null,
+          { errorCode: isEarly ? ErrorCode.OFFSET_NOT_AVAILABLE : errorCode },
           () => new Map(torn?.map(({ producerId, firstOffset }) => [producerId, firstOffset])),
         );
       }

@@ -7,9 +7,16 @@ import type { CallOptions, Cluster, TopicMetadata } from "../../cluster/cluster.
 import type { BrokerConnection } from "../../../../common/wire/connection.ts";
 import type { CoordinatorType } from "../../cluster/coordinators.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { brokerError } from "../../errors.ts";
+import { brokerError, throwOnError } from "../../errors.ts";
 import type { Settled } from "../outcome.ts";
-import { expectedError, settleEach, type Settle, type SettlePlan } from "./settle.ts";
+import {
+  expectedError,
+  settleEach,
+  type Answer,
+  type ErrorContext,
+  type Settle,
+  type SettlePlan,
+} from "./settle.ts";
 
 /** Partitions in one request, which limits the time for decoding a response. */
 const PARTITIONS_PER_REQUEST_MAX = 2_000;
@@ -254,6 +261,11 @@ function leaderIn(topic: PartitionsByNumber | undefined, of: TopicPartition) {
   if (partition === undefined) return brokerError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, context);
   if (partition.leaderId < 0) return brokerError(ErrorCode.LEADER_NOT_AVAILABLE, context);
   return partition.leaderId;
+}
+
+/** The check for a response that has one error code for the whole request. */
+export function errorCheck(context: ErrorContext): (response: Answer) => void {
+  return ({ errorCode, errorMessage }) => throwOnError(errorCode, context, errorMessage);
 }
 
 /** Sends one request to any broker. Retries until the deadline. */

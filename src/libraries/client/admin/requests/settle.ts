@@ -35,6 +35,12 @@ export function isTransient(errorCode: number): boolean {
   return transient.has(errorCode);
 }
 
+/** The part of a response that has the result of one item, or of the whole request. */
+export interface Answer {
+  readonly errorCode: number;
+  readonly errorMessage?: string | null;
+}
+
 /** An attempt calls these with the result of each item. */
 export interface Settle<Item, Value> {
   done(item: Item, value: Value): void;
@@ -42,8 +48,12 @@ export interface Settle<Item, Value> {
   failed(item: Item, thrown: unknown): void;
   /** Settles the item with any error. */
   refused(item: Item, error: KafkaError): void;
-  /** Calls {@link failed} or {@link done}, depending on the error code. */
-  answered(item: Item, errorCode: number, detail: string | null, value: () => Value): void;
+  /** Calls {@link failed} or {@link done}, depending on the error code. Does nothing without an answer. */
+  answered<Found extends Answer>(
+    item: Item,
+    answer: Found | undefined,
+    value: (answer: Found) => Value,
+  ): void;
 }
 
 /** Options of {@link settleEach}. */
@@ -147,9 +157,15 @@ class Ledger<Item, Value> implements Settle<Item, Value> {
     this.results.set(item, { value: undefined, error: this.#explained(item, error) });
   }
 
-  answered(item: Item, errorCode: number, detail: string | null, value: () => Value): void {
-    if (errorCode === ErrorCode.NONE) this.done(item, value());
-    else this.failed(item, brokerError(errorCode, this.#plan.contextOf(item), detail));
+  answered<Found extends Answer>(
+    item: Item,
+    answer: Found | undefined,
+    value: (answer: Found) => Value,
+  ): void {
+    if (answer === undefined) return;
+    const { errorCode, errorMessage } = answer;
+    if (errorCode === ErrorCode.NONE) this.done(item, value(answer));
+    else this.failed(item, brokerError(errorCode, this.#plan.contextOf(item), errorMessage));
   }
 
   begin(): void {
