@@ -1,9 +1,4 @@
-import {
-  channel,
-  tracingChannel,
-  type Channel,
-  type TracingChannel,
-} from "node:diagnostics_channel";
+import { channel, tracingChannel, type TracingChannel } from "node:diagnostics_channel";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 
 /**
@@ -152,47 +147,15 @@ export interface RegistryEvent {
 /** A channel for single events. */
 export interface EventChannel<T> {
   /** The name to subscribe to. */
-  readonly name: string;
+  readonly name: string | symbol;
   /** Check this before creating a payload. */
   readonly hasSubscribers: boolean;
   publish(event: T): void;
 }
 
 /** A channel for operations that take time. All its calls get the same object. */
-export interface TraceChannel<T extends { durationMs?: number; error?: unknown }> {
+export class TraceChannel<T extends { durationMs?: number; error?: unknown }> {
   /** The name for `tracingChannel`. */
-  readonly name: string;
-  /** Check this before creating a payload. */
-  readonly hasSubscribers: boolean;
-  /** The operation starts. */
-  begin(trace: T): void;
-  /** The operation succeeded. Fill in the payload before. */
-  finish(trace: T, durationMs: number): void;
-  /** The operation failed. */
-  fail(trace: T, durationMs: number, error: unknown): void;
-}
-
-class MomentChannel<T> implements EventChannel<T> {
-  readonly name: string;
-  readonly #channel: Channel;
-
-  constructor(name: string) {
-    this.name = name;
-    this.#channel = channel(name);
-  }
-
-  get hasSubscribers(): boolean {
-    return this.#channel.hasSubscribers;
-  }
-
-  publish(event: T): void {
-    this.#channel.publish(event);
-  }
-}
-
-class SpanChannel<
-  T extends object & { durationMs?: number; error?: unknown },
-> implements TraceChannel<T> {
   readonly name: string;
   readonly #channels: TracingChannel<unknown, T>;
 
@@ -201,21 +164,25 @@ class SpanChannel<
     this.#channels = tracingChannel<unknown, T>(name);
   }
 
+  /** Check this before creating a payload. */
   get hasSubscribers(): boolean {
     return this.#channels.hasSubscribers;
   }
 
+  /** The operation starts. */
   begin(trace: T): void {
     this.#channels.start.publish(trace);
     this.#channels.end.publish(trace);
   }
 
+  /** The operation succeeded. Fill in the payload before. */
   finish(trace: T, durationMs: number): void {
     trace.durationMs = durationMs;
     this.#channels.asyncStart.publish(trace);
     this.#channels.asyncEnd.publish(trace);
   }
 
+  /** The operation failed. */
   fail(trace: T, durationMs: number, error: unknown): void {
     trace.error = error;
     this.#channels.error.publish(trace);
@@ -223,23 +190,17 @@ class SpanChannel<
   }
 }
 
-export const connectionChannel: EventChannel<ConnectionEvent> = new MomentChannel(
-  "moldau:client:connection",
-);
-export const metadataChannel: EventChannel<MetadataEvent> = new MomentChannel(
-  "moldau:client:metadata",
-);
-export const rebalanceChannel: EventChannel<RebalanceEvent> = new MomentChannel(
+export const connectionChannel: EventChannel<ConnectionEvent> = channel("moldau:client:connection");
+export const metadataChannel: EventChannel<MetadataEvent> = channel("moldau:client:metadata");
+export const rebalanceChannel: EventChannel<RebalanceEvent> = channel(
   "moldau:client:consumer:rebalance",
 );
-export const registryChannel: EventChannel<RegistryEvent> = new MomentChannel(
-  "moldau:client:registry",
-);
-export const requestChannel: TraceChannel<RequestTrace> = new SpanChannel("moldau:client:request");
-export const producerBatchChannel: TraceChannel<ProducerBatchTrace> = new SpanChannel(
+export const registryChannel: EventChannel<RegistryEvent> = channel("moldau:client:registry");
+export const requestChannel = new TraceChannel<RequestTrace>("moldau:client:request");
+export const producerBatchChannel = new TraceChannel<ProducerBatchTrace>(
   "moldau:client:producer:batch",
 );
-export const consumerFetchChannel: TraceChannel<ConsumerFetchTrace> = new SpanChannel(
+export const consumerFetchChannel = new TraceChannel<ConsumerFetchTrace>(
   "moldau:client:consumer:fetch",
 );
-export const commitChannel: TraceChannel<CommitTrace> = new SpanChannel("moldau:client:commit");
+export const commitChannel = new TraceChannel<CommitTrace>("moldau:client:commit");
