@@ -65,8 +65,8 @@ export class RecordAccumulator {
   readonly #listener: AccumulatorListener;
   readonly #waitingForSpace = new Set<ProducerTopic>();
   readonly #flushes = new WeakMap<QueuedBatch, Flush[]>();
-  #roomWaiters: (() => void)[] = [];
-  #idleWaiters: (() => void)[] = [];
+  readonly #roomWaiters: (() => void)[] = [];
+  readonly #idleWaiters: (() => void)[] = [];
   readonly #metrics: { bufferedBytes: number };
 
   constructor(
@@ -503,9 +503,7 @@ export class RecordAccumulator {
       if (this.#waitingForSpace.has(topic)) return;
     }
     if (this.#roomWaiters.length === 0 || !this.hasSpace) return;
-    const waiters = this.#roomWaiters;
-    this.#roomWaiters = [];
-    for (const resolve of waiters) resolve();
+    for (const resolve of this.#roomWaiters.splice(0)) resolve();
   }
 }
 
@@ -529,15 +527,9 @@ function noSuchPartition(topic: ProducerTopic, record: ParkedRecord): Error {
 
 /** A call of `flush`, which ends once all its batches are acknowledged or have failed. */
 class Flush {
-  readonly promise: Promise<void>;
+  readonly #done = Promise.withResolvers<void>();
+  readonly promise = this.#done.promise;
   #left = 1;
-  #resolve: () => void = () => undefined;
-
-  constructor() {
-    this.promise = new Promise((resolve) => {
-      this.#resolve = resolve;
-    });
-  }
 
   /** Adds something to wait for. */
   add(): void {
@@ -547,6 +539,6 @@ class Flush {
   /** Call this once for everything that was added, and once when all is added. */
   done(): void {
     this.#left--;
-    if (this.#left === 0) this.#resolve();
+    if (this.#left === 0) this.#done.resolve();
   }
 }

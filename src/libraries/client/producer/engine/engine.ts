@@ -7,7 +7,7 @@ import type { ProducerMetrics } from "../../diagnostics/client-metrics.ts";
 import { activeTracing, type Tracing } from "../../diagnostics/open-telemetry.ts";
 import { clientError, KafkaError } from "../../errors.ts";
 import { checkRecords, checkTopic, noRecord } from "../records/check-call.ts";
-import { GroupDelivery, PromisedDelivery, type Delivery } from "../records/delivery.ts";
+import { GroupDelivery, type Delivery } from "../records/delivery.ts";
 import {
   bytesOf,
   FailedBatch,
@@ -185,7 +185,7 @@ export class ProducerEngine {
   send(topic: TopicLike, record: UntypedRecord, signal?: AbortSignal): Promise<RecordMetadata> {
     if (signal !== undefined) return this.#sendUntil(topic, record, signal);
     return new Promise((resolve, reject) => {
-      this.add(topic, record, new PromisedDelivery(resolve, reject), true);
+      this.add(topic, record, { delivered: resolve, failed: reject }, true);
     });
   }
 
@@ -226,7 +226,7 @@ export class ProducerEngine {
     if (signal.aborted) throw cancelled(signal);
     let parked: ParkedRecord | undefined;
     const sent = new Promise<RecordMetadata>((resolve, reject) => {
-      parked = this.add(topic, record, new PromisedDelivery(resolve, reject), true);
+      parked = this.add(topic, record, { delivered: resolve, failed: reject }, true);
     });
     const onAbort = (): void => {
       if (parked === undefined || parked.isGone) return;
@@ -473,16 +473,20 @@ export class ProducerEngine {
   ): Promise<void> {
     this.#waitingFlushes++;
     try {
-      await this.#bounded(this.#flushed(), "flushed", { signal, timeoutMs });
+      await this.#bounded(this.drain(), "flushed", { signal, timeoutMs });
     } finally {
       this.#waitingFlushes--;
     }
     failures.throwNew();
   }
 
-  /** Does the same without reporting posted records. */
+  /**
+   * Resolves when all current records are acknowledged or have failed; with acks 0, when they have left the process. It
+   * does not report posted records.
+   */
   drain(): Promise<void> {
-    return this.#flushed();
+    const flushed = this.#accumulator.flush();
+    return this.options.acks === 0 ? flushed.then(() => this.#sender.posted()) : flushed;
   }
 
   get sendTimes(): Readonly<Sender["times"]> {
@@ -510,10 +514,8 @@ export class ProducerEngine {
 
   async #close({ drainMs, signal }: CloseOptions, failures: FailureReports): Promise<void> {
     try {
-      if (drainMs !== 0) {
-        const drained = this.#flushed();
-        await this.#bounded(drained, "drained", { signal, timeoutMs: drainMs });
-      }
+      if (drainMs !== 0)
+        await this.#bounded(this.drain(), "drained", { signal, timeoutMs: drainMs });
     } catch (thrown) {
       // The end of `drainMs` is no error of this call: records that were not sent fail below.
       const isTime = thrown instanceof KafkaError && thrown.code === "TIMED_OUT";
@@ -526,12 +528,6 @@ export class ProducerEngine {
       this.#cluster.metrics.remove(this.metrics);
     }
     failures.throwNew();
-  }
-
-  /** Resolves when all current records are acknowledged or have failed; with acks 0, when they have left the process. */
-  #flushed(): Promise<void> {
-    const flushed = this.#accumulator.flush();
-    return this.options.acks === 0 ? flushed.then(() => this.#sender.posted()) : flushed;
   }
 
   /** Fails all records that were not sent. Resolves when those in flight are answered. */

@@ -7,44 +7,20 @@ export interface Delivery {
   failed(error: Error): void;
 }
 
-/** The promise of one `send`. */
-export class PromisedDelivery implements Delivery {
-  readonly #resolve: (metadata: RecordMetadata) => void;
-  readonly #reject: (error: Error) => void;
-
-  constructor(resolve: (metadata: RecordMetadata) => void, reject: (error: Error) => void) {
-    this.#resolve = resolve;
-    this.#reject = reject;
-  }
-
-  delivered(metadata: RecordMetadata): void {
-    this.#resolve(metadata);
-  }
-
-  failed(error: Error): void {
-    this.#reject(error);
-  }
-}
-
 /** One promise for several records. It settles once all have, with the first error if there is one. */
 export class GroupDelivery {
-  readonly promise: Promise<RecordMetadata[]>;
+  readonly #done = Promise.withResolvers<RecordMetadata[]>();
+  readonly promise = this.#done.promise;
   readonly #results: RecordMetadata[] = [];
   readonly #count: number;
   #left: number;
   #failed = 0;
   #error: Error | undefined;
-  #resolve: (results: RecordMetadata[]) => void = () => undefined;
-  #reject: (error: Error) => void = () => undefined;
 
   constructor(count: number) {
     this.#count = count;
     this.#left = count;
-    this.promise = new Promise((resolve, reject) => {
-      this.#resolve = resolve;
-      this.#reject = reject;
-    });
-    if (count === 0) this.#resolve(this.#results);
+    if (count === 0) this.#done.resolve(this.#results);
   }
 
   /** The delivery of the record at this index. */
@@ -66,8 +42,8 @@ export class GroupDelivery {
   #settle(): void {
     this.#left--;
     if (this.#left > 0) return;
-    if (this.#error === undefined) this.#resolve(this.#results);
-    else this.#reject(someFailed(this.#error, this.#failed, this.#count));
+    if (this.#error === undefined) this.#done.resolve(this.#results);
+    else this.#done.reject(someFailed(this.#error, this.#failed, this.#count));
   }
 }
 

@@ -609,11 +609,11 @@ export class Sender {
     }
     if (found === false) {
       batch.mayBeWritten = false;
-      if (!batch.format.isTransactional) queue.loseSequence();
+      queue.loseSequence();
       return;
     }
     queue.drop(batch);
-    if (found === true && !batch.format.isTransactional) this.#succeed(batch, -1, -1);
+    if (found === true) this.#succeed(batch, -1, -1);
     else this.#giveUp(batch, maybeWritten(errorOf(batch.lastError)));
   }
 

@@ -1,11 +1,12 @@
 import type { Timer } from "../../../../common/platform/clock.ts";
-import { backoffMs, type BackoffBounds } from "../../../../common/wire/backoff.ts";
+import { backoffMs } from "../../../../common/wire/backoff.ts";
 import type { Cluster, TopicMetadata } from "../../cluster/cluster.ts";
 import { retryLimitsOf } from "../../cluster/connection-hooks.ts";
 import { isRetriableError, KafkaError, refusalOf } from "../../errors.ts";
 import type { PartitionQueue, ProducerTopic } from "../batches/producer-topic.ts";
 import { errorOf } from "../records/producer-error.ts";
 import { producerNeeds } from "../../missing-permission.ts";
+import type { ResolvedOptions } from "../producer-options.ts";
 
 /** How long a known topic may be missing before its records fail. The metadata of one broker may lag behind another. */
 const MISSING_MS_MAX = 5_000;
@@ -15,6 +16,8 @@ const APPEARS_MS_MAX = 1_000;
 const OTHER_BROKER_MS_MAX = 500;
 /** Before all times: there was no response yet. */
 const NEVER_MS = -Infinity;
+
+type LookupOptions = Pick<ResolvedOptions, "blockTimeoutMs" | "retryBackoff" | "createTopics">;
 
 export interface LookupListener {
   /** A topic was updated. `askedMs` is the time of the request, by the monotonic clock. */
@@ -26,26 +29,14 @@ export interface LookupListener {
 /** Requests metadata of topics, one request at a time for each. */
 export class TopicLookup {
   readonly #cluster: Cluster;
-  readonly #options: {
-    readonly blockTimeoutMs: number;
-    readonly retryBackoff: BackoffBounds;
-    readonly createTopics: boolean;
-  };
+  readonly #options: LookupOptions;
   readonly #listener: LookupListener;
   readonly #failures = new WeakMap<ProducerTopic, number>();
   readonly #errors = new WeakMap<ProducerTopic, unknown>();
   readonly #timers = new Set<Timer>();
   readonly #stop = new AbortController();
 
-  constructor(
-    cluster: Cluster,
-    options: {
-      readonly blockTimeoutMs: number;
-      readonly retryBackoff: BackoffBounds;
-      readonly createTopics: boolean;
-    },
-    listener: LookupListener,
-  ) {
+  constructor(cluster: Cluster, options: LookupOptions, listener: LookupListener) {
     this.#cluster = cluster;
     this.#options = options;
     this.#listener = listener;

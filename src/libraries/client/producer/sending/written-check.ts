@@ -60,8 +60,6 @@ async function isBehindLast(cluster: Cluster, batch: QueuedBatch): Promise<boole
   const known = producers.activeProducers.find(
     ({ producerId }) => producerId === identity?.producerId,
   );
-  // A leader does not forget a producer that has an open transaction.
-  if (known === undefined && batch.format.isTransactional) return false;
   if (known === undefined || identity === undefined) return undefined;
   // The first batch of an epoch raises the epoch that the leader knows.
   if (known.producerEpoch < identity.producerEpoch) return false;
