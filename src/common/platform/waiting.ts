@@ -50,6 +50,22 @@ export async function untilAborted<T>(
   }
 }
 
+/** Resolves with whether `work` has settled within `timeoutMs`. It never rejects, and leaves no timer behind. */
+export function settlesWithin(
+  clock: Pick<Clock, "setTimer">,
+  work: Promise<unknown>,
+  timeoutMs: number,
+): Promise<boolean> {
+  return new Promise((resolve) => {
+    const timer = clock.setTimer(timeoutMs, () => resolve(false));
+    const settled = (): void => {
+      timer.cancel();
+      resolve(true);
+    };
+    work.then(settled, settled);
+  });
+}
+
 /**
  * Waits for a dynamic `import`. A virtual clock stands still meanwhile, and the caller continues in an event of its
  * own, so that a simulation does not depend on how long the loading takes.

@@ -1,9 +1,5 @@
 import { EndpointType } from "../../../common/protocol/constants.ts";
 import {
-  describeClusterRequest,
-  describeClusterResponse,
-} from "../../../common/protocol/messages/describe-cluster.ts";
-import {
   unregisterBrokerRequest,
   unregisterBrokerResponse,
 } from "../../../common/protocol/messages/unregister-broker.ts";
@@ -25,8 +21,8 @@ import { describeFeatures, type FeatureDescription } from "./features.ts";
 import { describeMetadataQuorum, type QuorumEndpoint } from "./quorum.ts";
 import { askController, brokerIds, callOptions, errorCheck } from "./requests/routes.ts";
 import { orNull } from "./names/enumeration.ts";
+import { describeClusterCall } from "../cluster/controller-metadata.ts";
 
-const describeClusterCall = apiCall(describeClusterRequest, describeClusterResponse);
 const unregisterBrokerCall = apiCall(unregisterBrokerRequest, unregisterBrokerResponse);
 const unregisterControllerCall = apiCall(unregisterControllerRequest, unregisterControllerResponse);
 /** Since this version fenced brokers can be listed (KIP-1073). */

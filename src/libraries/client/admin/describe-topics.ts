@@ -6,12 +6,11 @@ import {
   describeTopicPartitionsResponse,
   type DescribeTopicPartitionsResponse,
 } from "../../../common/protocol/messages/describe-topic-partitions.ts";
-import { metadataRequest, metadataResponse } from "../../../common/protocol/messages/metadata.ts";
 import type { ElementOf } from "../../../common/protocol/schema.ts";
 import type { BrokerConnection, RequestOptions } from "../../../common/wire/connection.ts";
 import type { TopicMetadata } from "../cluster/metadata-cache.ts";
 import { AuthorizationError, throwOnError } from "../errors.ts";
-import { requestTopics } from "../cluster/metadata-refresher.ts";
+import { metadataCall, requestTopics } from "../cluster/metadata-refresher.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { Cluster, PartitionMetadata } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
@@ -30,7 +29,7 @@ const describePartitionsCall = apiCall(
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
 );
-const metadataCall = apiCall(metadataRequest, metadataResponse);
+
 /** The largest page of a broker by default (`max.request.partition.size.limit`). */
 const PARTITIONS_PER_ANSWER = 2_000;
 

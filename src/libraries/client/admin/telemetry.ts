@@ -1,16 +1,7 @@
 import { ZERO_UUID } from "../../../common/core/uuid.ts";
-import {
-  getTelemetrySubscriptionsRequest,
-  getTelemetrySubscriptionsResponse,
-} from "../../../common/protocol/messages/get-telemetry-subscriptions.ts";
-import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { askAny, errorCheck } from "./requests/routes.ts";
-
-const subscriptionsCall = apiCall(
-  getTelemetrySubscriptionsRequest,
-  getTelemetrySubscriptionsResponse,
-);
+import { subscriptionsCall } from "../diagnostics/telemetry-reporter.ts";
 
 export async function clientInstanceId(
   cluster: Cluster,

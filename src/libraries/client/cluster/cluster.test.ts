@@ -304,7 +304,9 @@ test("coordinators are looked up together, cached, and dropped with their broker
   scene.coordinatorId = 2;
   cluster.forget(brokerError(ErrorCode.NOT_COORDINATOR, { group: "g1" }));
   cluster.forget(brokerError(ErrorCode.ILLEGAL_GENERATION, { group: "g2" }));
-  const moved = await scene.world.clock.wait(cluster.coordinatorOf("g1", deadline, "own"));
+  const moved = await scene.world.clock.wait(
+    cluster.coordinatorOf("g1", deadline, { channel: "own" }),
+  );
   assert.equal(moved.nodeId, 2);
   assert.equal((await scene.world.clock.wait(cluster.coordinatorOf("g2", deadline))).nodeId, 1);
   for (const connection of scene.brokers[0]!.connections) connection.destroy();
@@ -371,7 +373,7 @@ test("lookups reject when the client closes, the deadline passes or the signal a
   const stop = new AbortController();
   const cancelled = codeOf(cluster.metadataOf(["t"], { signal: stop.signal }));
   const open = codeOf(cluster.metadataOf(["t"]));
-  const coordinator = codeOf(cluster.coordinatorOf("g", cluster.deadline(), "own"));
+  const coordinator = codeOf(cluster.coordinatorOf("g", cluster.deadline(), { channel: "own" }));
   stop.abort();
   assert.equal(await scene.world.clock.wait(cancelled), "CANCELLED");
   assert.equal(await scene.world.clock.wait(late), "TIMED_OUT");

@@ -37,7 +37,7 @@ import {
 } from "./cluster-options.ts";
 import type { BrokerConnection } from "../../../common/wire/connection.ts";
 import { hooksOf, retryLimitsOf, type ConnectionHooks } from "./connection-hooks.ts";
-import { ConnectionPool, SHARED_CHANNEL, type Endpoint } from "./connection-pool.ts";
+import { closed, ConnectionPool, SHARED_CHANNEL, type Endpoint } from "./connection-pool.ts";
 import { Coordinators, type CoordinatorType } from "./coordinators.ts";
 import { Deadline } from "./deadline.ts";
 import {
@@ -65,14 +65,6 @@ const CONNECT_HINT_AFTER_MS = 1_000;
 /** The watch of the leaders has connections of its own, because its short timeout would end other requests too. */
 const WATCH_CHANNEL = "leader-watch";
 const WATCH_TIMEOUT_MS = 5_000;
-
-/** The address of a broker in another response than Metadata (KIP-951). */
-export interface NodeEndpoint {
-  readonly nodeId: number;
-  readonly host: string;
-  readonly port: number;
-  readonly rack: string | null;
-}
 
 export interface CoordinatorOptions {
   /** From {@link Cluster.newChannel}. Default: the shared connection. */
@@ -432,7 +424,7 @@ export class Cluster {
     topic: string,
     partition: number,
     leader: LeaderAndEpoch,
-    endpoints: readonly NodeEndpoint[] = [],
+    endpoints: readonly BrokerMetadata[] = [],
   ): boolean {
     if (!this.#cache.learnLeader(topic, partition, leader)) return false;
     const found = endpoints.find(({ nodeId }) => nodeId === leader.leaderId);
@@ -593,10 +585,8 @@ export class Cluster {
   async coordinatorOf(
     key: string,
     deadline: Deadline,
-    options: string | CoordinatorOptions = {},
+    { channel = SHARED_CHANNEL, type = "group" }: CoordinatorOptions = {},
   ): Promise<BrokerConnection> {
-    const { channel = SHARED_CHANNEL, type = "group" } =
-      typeof options === "string" ? { channel: options } : options;
     try {
       return this.connectionTo(
         await this.coordinatorNodeOf(key, deadline, type),
@@ -741,10 +731,6 @@ function neverAnswered(error: KafkaError, attempts: number, triedMs: number): Ka
   if (attempts === 1) return error;
   const message = `${error.message} (${attempts} attempts in ${(triedMs / 1000).toFixed(1)} s)`;
   return clientError("BOOTSTRAP_FAILED", message, { cause: error.cause });
-}
-
-function closed(): KafkaError {
-  return clientError("CLOSED", "the client was closed");
 }
 
 function hasLeader({ partitions }: TopicMetadata): boolean {

@@ -385,6 +385,6 @@ function retire(endpoint: Endpoint, withinMs?: number): void {
   endpoint.channels.clear();
 }
 
-function closed(): KafkaError {
+export function closed(): KafkaError {
   return clientError("CLOSED", "the client was closed");
 }

@@ -9,7 +9,7 @@ import { apiCall } from "../../../common/wire/api-call.ts";
 import type { BrokerConnection, RequestOptions } from "../../../common/wire/connection.ts";
 import { clientError, throwOnError, type KafkaError } from "../errors.ts";
 
-const describeClusterCall = apiCall(describeClusterRequest, describeClusterResponse);
+export const describeClusterCall = apiCall(describeClusterRequest, describeClusterResponse);
 
 /** Asks a controller for the controllers, which then take the place of the brokers in the metadata (KIP-919). */
 export async function requestControllers(

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "../../../common/platform/clock.ts";
 import type { Random } from "../../../common/platform/random.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
-import { clientError, isRetriableError } from "../errors.ts";
+import { clientError, isRetriableError, type KafkaError } from "../errors.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../../common/wire/backoff.ts";
 import { Patience, PATIENT_TIMEOUT_MS, type RetryLimits } from "./patience.ts";
 
@@ -52,9 +52,7 @@ export class Deadline {
 
   /** Throws `TIMED_OUT` or `CANCELLED` if the deadline has passed. `cause` is the last error. */
   check(cause?: unknown): void {
-    if (this.signal?.aborted === true) {
-      throw clientError("CANCELLED", "cancelled", { cause: this.signal.reason });
-    }
+    if (this.signal?.aborted === true) throw cancelled(this.signal);
     if (cause !== undefined) this.#spend(this.#patience, cause);
     if (this.remainingMs() > 0) return;
     const message = `not done within ${Math.round(this.#timeoutMs) / 1000} s`;
@@ -149,6 +147,11 @@ export class Deadline {
       }
     }
   }
+}
+
+/** The error of a call whose signal is aborted. */
+export function cancelled(signal: AbortSignal): KafkaError {
+  return clientError("CANCELLED", "cancelled", { cause: signal.reason });
 }
 
 function isFinal(thrown: unknown): boolean {

@@ -43,10 +43,6 @@ export class MetadataCache {
     return this.#brokers;
   }
 
-  get topicCount(): number {
-    return this.#topics.size;
-  }
-
   /** The cached topic, even if it may be outdated. */
   topic(name: string): TopicMetadata | undefined {
     const known = this.#topics.get(name);

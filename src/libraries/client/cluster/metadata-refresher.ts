@@ -16,7 +16,7 @@ import { Coalesced } from "./coalesced.ts";
 import type { BrokerConnection, RequestOptions } from "../../../common/wire/connection.ts";
 import type { MetadataCache } from "./metadata-cache.ts";
 
-const metadataCall = apiCall(metadataRequest, metadataResponse);
+export const metadataCall = apiCall(metadataRequest, metadataResponse);
 /** Since this version null asks for all topics, and an empty list for none. */
 const NULL_IS_ALL_VERSION = 1;
 const AUTO_CREATE_VERSION = 4;

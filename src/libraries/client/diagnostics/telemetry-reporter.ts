@@ -3,7 +3,7 @@ import { ZERO_UUID, type Uuid } from "../../../common/core/uuid.ts";
 import { moldauVersion } from "../../../common/core/version.ts";
 import type { Timer } from "../../../common/platform/clock.ts";
 import type { Platform } from "../../../common/platform/platform.ts";
-import { loadModule } from "../../../common/platform/waiting.ts";
+import { loadModule, settlesWithin } from "../../../common/platform/waiting.ts";
 import { ErrorCode, errorName } from "../../../common/protocol/error-code.ts";
 import {
   getTelemetrySubscriptionsRequest,
@@ -27,7 +27,7 @@ import type { ClientMetrics } from "./client-metrics.ts";
 import { Measurer } from "./measurements.ts";
 import type { encodeMetrics } from "./otlp-metrics.ts";
 
-const subscriptionsCall = apiCall(
+export const subscriptionsCall = apiCall(
   getTelemetrySubscriptionsRequest,
   getTelemetrySubscriptionsResponse,
 );
@@ -104,8 +104,11 @@ export class TelemetryReporter {
   async close(): Promise<void> {
     const isSubscribed = this.#state === "running" && this.#subscription !== undefined;
     this.stop();
+    const { clock } = this.#options.platform;
+    const pushing = this.#pushing;
     // The last push would repeat the counts of one that is not answered.
-    if (this.#pushing !== undefined && !(await this.#endsSoon(this.#pushing))) return;
+    if (pushing !== undefined && !(await settlesWithin(clock, pushing, LAST_PUSH_TIMEOUT_MS)))
+      return;
     const subscription = this.#subscription;
     const connection = this.#options.openConnection();
     if (!isSubscribed || subscription === undefined || connection === undefined) return;
@@ -121,18 +124,6 @@ export class TelemetryReporter {
     this.#state = "closed";
     this.#timer?.cancel();
     this.#options.metrics.keepsDeparted = false;
-  }
-
-  #endsSoon(push: Promise<number>): Promise<boolean> {
-    const { clock } = this.#options.platform;
-    return new Promise((resolve) => {
-      const timer = clock.setTimer(LAST_PUSH_TIMEOUT_MS, () => resolve(false));
-      const ended = (): void => {
-        timer.cancel();
-        resolve(true);
-      };
-      push.then(ended, ended);
-    });
   }
 
   #after(delayMs: number): void {

@@ -20,6 +20,7 @@ import type {
   OffsetToCommit,
   Subscription,
 } from "./membership.ts";
+import { leftError } from "./member/group-member.ts";
 
 const describeGroupsCall = apiCall(describeGroupsRequest, describeGroupsResponse);
 /** The most changes of protocol without a successful join: one there, one back. */
@@ -79,9 +80,9 @@ export class AutoMember implements Membership {
 
   async join(deadline: Deadline): Promise<void> {
     for (;;) {
-      if (this.#isLeft) throw this.#leftError();
+      if (this.#isLeft) throw leftError(this.#options.group);
       const member = this.#member ?? (await this.#choose(deadline));
-      if (this.#isLeft) throw this.#leftError();
+      if (this.#isLeft) throw leftError(this.#options.group);
       this.#member = member;
       try {
         await member.join(deadline);
@@ -206,9 +207,5 @@ export class AutoMember implements Membership {
     this.join(this.#cluster.deadline({ timeoutMs: Infinity })).catch((thrown: unknown) => {
       if (!this.#isLeft) this.#listener.onFailed(asKafkaError(thrown));
     });
-  }
-
-  #leftError(): KafkaError {
-    return clientError("CLOSED", `group ${this.#options.group}: the member has left`);
   }
 }

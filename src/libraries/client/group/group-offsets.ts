@@ -18,7 +18,7 @@ import type { Deadline } from "../cluster/deadline.ts";
 import { brokerError, KafkaError, throwOnError } from "../errors.ts";
 import { forgetAfter, forgetCoordinator } from "./coordinator.ts";
 import type { OffsetToCommit } from "./membership.ts";
-import { namesById, offsetsOfUnknownIds, topicIds } from "./topic-ids.ts";
+import { namesById, offsetsOfUnknownIds, topicIds, topicsToCommit } from "./topic-ids.ts";
 import { findOnBrokers } from "./unknown-partitions.ts";
 
 const offsetCommitCall = apiCall(offsetCommitRequest, offsetCommitResponse);
@@ -94,7 +94,6 @@ export async function commitOffsets(
       isByName ? await offsetsOfUnknownIds(connection, offsets, cluster.bounds(deadline)) : [],
     );
     const accepted = offsets.filter((offset) => !refused.has(offset));
-    const byTopic = Map.groupBy(accepted, ({ topic }) => topic);
     const response = await connection.request(
       call,
       {
@@ -102,16 +101,7 @@ export async function commitOffsets(
         generationIdOrMemberEpoch: by.generationId,
         memberId: by.memberId,
         groupInstanceId: by.instanceId ?? null,
-        topics: [...byTopic].map(([name, of]) => ({
-          name,
-          topicId: ids?.get(name) ?? ZERO_UUID,
-          partitions: of.map(({ partition, offset, leaderEpoch, metadata }) => ({
-            partitionIndex: partition,
-            committedOffset: offset,
-            committedLeaderEpoch: leaderEpoch,
-            committedMetadata: metadata ?? "",
-          })),
-        })),
+        topics: topicsToCommit(accepted, ids),
       },
       cluster.bounds(deadline),
     );

@@ -24,6 +24,23 @@ export function namesById(ids: ReadonlyMap<string, Uuid> | undefined): ReadonlyM
   return new Map([...(ids ?? [])].map(([name, id]) => [id, name]));
 }
 
+/** The `topics` of OffsetCommit and TxnOffsetCommit. */
+export function topicsToCommit(
+  offsets: readonly OffsetToCommit[],
+  ids: ReadonlyMap<string, Uuid> | undefined,
+) {
+  return [...Map.groupBy(offsets, ({ topic }) => topic)].map(([name, of]) => ({
+    name,
+    topicId: ids?.get(name) ?? ZERO_UUID,
+    partitions: of.map(({ partition, offset, leaderEpoch, metadata }) => ({
+      partitionIndex: partition,
+      committedOffset: offset,
+      committedLeaderEpoch: leaderEpoch,
+      committedMetadata: metadata ?? "",
+    })),
+  }));
+}
+
 /**
  * The offsets with a `topicId` that this coordinator does not know under their topic's name. A commit by name asks
  * this first, because the coordinator cannot check it.

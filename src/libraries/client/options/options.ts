@@ -70,8 +70,7 @@ export class Options<F extends Fields> extends Kind<OptionsOf<F>> {
 
   /** Throws `INVALID_ARGUMENT` for an unknown name or an invalid value. */
   check(given: unknown, path = ""): void {
-    const refusal = this.refusal(given, path);
-    if (refusal !== undefined) throw invalidArgument(refusal);
+    checkArgument(this, given, path);
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Cluster } from "../cluster/cluster.ts";
-import type { Deadline } from "../cluster/deadline.ts";
+import { cancelled, type Deadline } from "../cluster/deadline.ts";
 import type { ProducerMetrics } from "../diagnostics/client-metrics.ts";
 import { clientError, isRetriableError, KafkaError, kafkaError } from "../errors.ts";
 import { renewalLocks } from "../group/renewal-lock.ts";
@@ -171,9 +171,7 @@ export class TransactionalProducer implements AsyncDisposable {
     { attemptsMax, signal }: ReturnType<typeof transactionOptions.read>,
   ): Promise<T> {
     for (let attempt = 1; ; attempt++) {
-      if (signal?.aborted === true) {
-        throw clientError("CANCELLED", "cancelled", { cause: signal.reason });
-      }
+      if (signal?.aborted === true) throw cancelled(signal);
       const transaction = await this.#begin(attempt, { signal });
       const reads = new TransactionReads();
       let thrown: unknown;

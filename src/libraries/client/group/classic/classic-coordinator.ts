@@ -190,7 +190,9 @@ export class ClassicCoordinator {
     const { group } = this.#options;
     const turn = this.#turn;
     const checkWanted = this.wanted(call.api.name);
-    const connection = await this.#cluster.coordinatorOf(group, deadline, this.#channel);
+    const connection = await this.#cluster.coordinatorOf(group, deadline, {
+      channel: this.#channel,
+    });
     checkWanted();
     // The connection to a former coordinator is not needed any more.
     if (this.#connection !== connection) this.#connection?.close();

@@ -1,5 +1,6 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { randomUuid } from "../../../../common/platform/random.ts";
+import { settlesWithin } from "../../../../common/platform/waiting.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
@@ -130,22 +131,14 @@ export class EpochMember extends GroupMember<EpochState, EpochEvent, EpochEffect
   }
 
   async moved(generationId: number): Promise<boolean> {
+    const { clock } = this.cluster.platform;
     // The coordinator may have been wrong about the epoch; the next heartbeat shows it.
     const retryAtMs = this.nowMs() + EPOCH_RETRY_MS;
     while (["stable", "revoking", "assigning"].includes(this.state.kind)) {
       if (this.state.data.epoch !== generationId || this.nowMs() >= retryAtMs) return true;
-      await this.#changedOr(retryAtMs);
+      await settlesWithin(clock, this.waiters.untilChanged(), retryAtMs - this.nowMs());
     }
     return false;
-  }
-
-  /** Resolves when the state changes, or at that time. */
-  async #changedOr(atMs: number): Promise<void> {
-    const { clock } = this.cluster.platform;
-    const isTime = Promise.withResolvers<void>();
-    const timer = clock.setTimer(atMs - this.nowMs(), isTime.resolve);
-    await Promise.race([this.waiters.untilChanged(), isTime.promise]);
-    timer.cancel();
   }
 
   protected get awaitsPoll(): boolean {

@@ -2,19 +2,12 @@ import { messageOf } from "../../../../common/core/errors.ts";
 import type { Uuid } from "../../../../common/core/uuid.ts";
 import type { Timer } from "../../../../common/platform/clock.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import {
-  metadataRequest,
-  metadataResponse,
-} from "../../../../common/protocol/messages/metadata.ts";
-import { apiCall } from "../../../../common/wire/api-call.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
+import { metadataCall } from "../../cluster/metadata-refresher.ts";
 
 /** Since version 12 topics can be asked for by id alone. */
 const METADATA_BY_ID_VERSION = 12;
-const metadataByIdCall = {
-  ...apiCall(metadataRequest, metadataResponse),
-  minVersion: METADATA_BY_ID_VERSION,
-};
+const metadataByIdCall = { ...metadataCall, minVersion: METADATA_BY_ID_VERSION };
 /** Until metadata is requested again for topics that the broker did not know. */
 const RETRY_MS = 1_000;
 

@@ -216,7 +216,7 @@ export abstract class GroupMember<
 }
 
 /** The error of calls after the member has left. */
-function leftError(group: string): KafkaError {
+export function leftError(group: string): KafkaError {
   return clientError("CLOSED", `group ${group}: the member has left`);
 }
 

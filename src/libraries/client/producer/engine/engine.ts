@@ -45,6 +45,7 @@ import { Sender } from "../sending/sender.ts";
 import { TopicLookup } from "../sending/topic-lookup.ts";
 import { TracedDelivery } from "../records/traced-delivery.ts";
 import { forgetIdleTopics, TOPIC_IDLE_MS_MAX } from "./idle-topics.ts";
+import { cancelled } from "../../cluster/deadline.ts";
 
 /** Reading the clock costs as much as a record, so one reading serves this many records of a tick. */
 const RECORDS_PER_TIME = 64;
@@ -622,8 +623,4 @@ function checkTimestamp(timestamp: number): void {
     `${timestamp} is not a record timestamp`,
     "Give whole milliseconds since 1970, or leave it out to use the current time.",
   );
-}
-
-function cancelled(signal: AbortSignal): KafkaError {
-  return clientError("CANCELLED", "cancelled", { cause: signal.reason });
 }

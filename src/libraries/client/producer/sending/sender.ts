@@ -3,7 +3,7 @@ import type { Clock, Timer } from "../../../../common/platform/clock.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { ProduceResponse } from "../../../../common/protocol/messages/produce.ts";
 import { backoffMs } from "../../../../common/wire/backoff.ts";
-import type { Cluster, NodeEndpoint } from "../../cluster/cluster.ts";
+import type { BrokerMetadata, Cluster } from "../../cluster/cluster.ts";
 import type { BrokerConnection } from "../../../../common/wire/connection.ts";
 import type { ProducerMetrics } from "../../diagnostics/client-metrics.ts";
 import { brokerError, isRetriableError, KafkaError, refusalOf } from "../../errors.ts";
@@ -24,6 +24,7 @@ import type { TopicLookup } from "./topic-lookup.ts";
 import { isWritten } from "./written-check.ts";
 import { splitRemedy } from "../../../../common/protocol/damage-advice.ts";
 import { warnOfDamage } from "../../cluster/damage-warning.ts";
+import { settlesWithin } from "../../../../common/platform/waiting.ts";
 
 /** While a request is under way, a batch waits for more records until it is this full. */
 const WORTH_A_REQUEST = 0.25;
@@ -364,15 +365,9 @@ export class Sender {
    * Resolves when the requests without a response have left the process, or after the request timeout. A connection
    * that is closed earlier drops them, although their records count as sent.
    */
-  posted(): Promise<void> {
+  async posted(): Promise<void> {
     const writing = [...this.#links.values()].flatMap((link) => link.connection?.posted() ?? []);
-    return new Promise((resolve) => {
-      const timer = this.#clock.setTimer(this.#parts.options.requestTimeoutMs, resolve);
-      void Promise.all(writing).then(() => {
-        timer.cancel();
-        resolve();
-      });
-    });
+    await settlesWithin(this.#clock, Promise.all(writing), this.#parts.options.requestTimeoutMs);
   }
 
   #answered(link: BrokerLink, request: ProduceRequest, response: ProduceResponse): void {
@@ -404,7 +399,7 @@ export class Sender {
   #take(
     batch: QueuedBatch,
     answer: PartitionResponse | undefined,
-    endpoints: readonly NodeEndpoint[],
+    endpoints: readonly BrokerMetadata[],
   ): void {
     const { topic, partition } = batch.queue;
     if (answer === undefined) {
@@ -450,7 +445,7 @@ export class Sender {
   #refused(
     batch: QueuedBatch,
     error: KafkaError,
-    endpoints: readonly NodeEndpoint[],
+    endpoints: readonly BrokerMetadata[],
     answer?: PartitionResponse,
   ): void {
     const { accumulator, cluster, identities } = this.#parts;

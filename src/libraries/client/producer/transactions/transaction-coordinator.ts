@@ -1,5 +1,4 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
-import { ZERO_UUID } from "../../../../common/core/uuid.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import {
   addOffsetsToTxnRequest,
@@ -21,7 +20,7 @@ import type { BrokerConnection } from "../../../../common/wire/connection.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { brokerError, isRetriableError, KafkaError, withContext } from "../../errors.ts";
 import type { GroupMetadata, OffsetToCommit } from "../../group/membership.ts";
-import { namesById, offsetsOfUnknownIds, topicIds } from "../../group/topic-ids.ts";
+import { namesById, offsetsOfUnknownIds, topicIds, topicsToCommit } from "../../group/topic-ids.ts";
 import { findOnBrokers } from "../../group/unknown-partitions.ts";
 import { initProducerIdCall, type ProducerIdentity } from "../batches/identity.ts";
 
@@ -177,16 +176,7 @@ export class TransactionCoordinator {
       generationIdOrMemberEpoch: generationId,
       memberId,
       groupInstanceId: instanceId,
-      topics: [...Map.groupBy(offsets, ({ topic }) => topic)].map(([name, those]) => ({
-        name,
-        topicId: ids?.get(name) ?? ZERO_UUID,
-        partitions: those.map(({ partition, offset, leaderEpoch, metadata: text }) => ({
-          partitionIndex: partition,
-          committedOffset: offset,
-          committedLeaderEpoch: leaderEpoch,
-          committedMetadata: text ?? "",
-        })),
-      })),
+      topics: topicsToCommit(offsets, ids),
     };
     await this.#retry(deadline, async () => {
       const connection = await this.#connection(deadline, group);
