@@ -1,7 +1,7 @@
 import { messageOf } from "../../../common/core/errors.ts";
 import type { Timer } from "../../../common/platform/clock.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
-import type { Cluster, TopicMetadata } from "../cluster/cluster.ts";
+import type { CallOptions, Cluster, TopicMetadata } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import type { PartitionLayout, TopicLayouts } from "./assignors/assignor.ts";
 import type { Subscription } from "./membership.ts";
@@ -200,9 +200,6 @@ function textOf(layouts: readonly PartitionLayout[]): string {
     .join(";");
 }
 
-function optionsOf(deadline: Deadline): {
-  readonly timeoutMs: number;
-  readonly signal: AbortSignal | undefined;
-} {
+function optionsOf(deadline: Deadline): CallOptions {
   return { timeoutMs: deadline.remainingMs(), signal: deadline.signal };
 }

@@ -12,6 +12,7 @@ export interface AssignorMember {
   readonly owned: readonly TopicPartition[];
   readonly generation: number;
   readonly rack: string | null;
+  /** Data that the assignor keeps with the member. */
   readonly userData: Buffer | null;
 }
 

@@ -33,25 +33,18 @@ function assignRanges(members: readonly AssignorMember[], topics: TopicLayouts):
     const wanting = sorted.filter((member) => member.topics.includes(topic));
     if (wanting.length > 0) shares.push(new TopicShare(topic, partitions, wanting, assignment));
   }
-  if (shares.some((share) => share.isRackAware)) {
-    assignInRacks(shares);
-    for (const share of shares) share.assignInOrder(() => true);
-    for (const partitions of assignment.values()) partitions.sort(comparePartitions);
-  } else {
-    for (const share of shares) share.assignInOrder(() => true);
-  }
+  const usesRacks = shares.some((share) => share.isRackAware);
+  if (usesRacks) assignInRacks(shares);
+  for (const share of shares) share.assignInOrder(() => true);
+  if (usesRacks) for (const partitions of assignment.values()) partitions.sort(comparePartitions);
   return assignment;
 }
 
 /** Assigns the partitions with a replica in the members' own racks. Co-partitioned topics stay so. */
 function assignInRacks(shares: readonly TopicShare[]): void {
-  const alike = new Map<string, TopicShare[]>();
-  for (const share of shares) {
-    const key = JSON.stringify([share.partitions.length, share.members.map((m) => m.memberId)]);
-    const found = alike.get(key);
-    if (found === undefined) alike.set(key, [share]);
-    else found.push(share);
-  }
+  const alike = Map.groupBy(shares, ({ partitions, members }) =>
+    JSON.stringify([partitions.length, members.map(({ memberId }) => memberId)]),
+  );
   for (const group of alike.values()) {
     const [share] = group;
     if (group.length > 1) assignTogether(group);

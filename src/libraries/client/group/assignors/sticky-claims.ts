@@ -1,4 +1,5 @@
 import {
+  numbersByTopic,
   topicPartitionName,
   type TopicPartition,
 } from "../../../../common/core/topic-partition.ts";
@@ -44,10 +45,7 @@ export function encodeSticky({ partitions, generation }: Claim): Buffer | null {
   if (generation === UNKNOWN_GENERATION) return null;
   const writer = new Writer();
   codecOf(stickyUserData, STICKY_VERSION).encode(writer, {
-    previousAssignment: [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
-      topic,
-      partitions: of.map(({ partition }) => partition),
-    })),
+    previousAssignment: numbersByTopic(partitions),
     generation,
   });
   return writer.toBuffer();

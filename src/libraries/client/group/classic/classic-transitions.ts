@@ -114,9 +114,7 @@ export function continueWith(
     case "stall":
       return { state: { kind: "stalled", data }, effects: [...before, { kind: "stalled" }] };
     case "fail": {
-      const { topics, ticket } = data;
-      const again = { rejoinReason: null, offersMore: false, failures: 0 };
-      const fresh = { ...data, ...again, memberId: "", topics, ticket };
+      const fresh = { ...data, memberId: "", rejoinReason: null, offersMore: false, failures: 0 };
       const { error } = then;
       return {
         state: { kind: "idle", data: fresh },
@@ -127,15 +125,10 @@ export function continueWith(
 }
 
 /** Joins again: immediately after the first failure, later after a pause. */
-export function again(
-  data: MemberData,
-  inputs: ClassicInputs,
-  reason: string,
-  before: readonly ClassicEffect[] = [],
-): ClassicStep {
+export function again(data: MemberData, inputs: ClassicInputs, reason: string): ClassicStep {
   return data.failures === 0
-    ? join({ ...data, failures: 1 }, inputs, reason, before)
-    : pause(data, inputs, reason, before);
+    ? join({ ...data, failures: 1 }, inputs, reason)
+    : pause(data, inputs, reason);
 }
 
 /** Joins again with all assignors of the member, because the group supports none of the first ones. */

@@ -5,6 +5,7 @@ import { consumerProtocolAssignment } from "../../../../common/protocol/records/
 import { consumerProtocolSubscription } from "../../../../common/protocol/records/common/consumer-protocol-subscription.ts";
 import type { Fields, InputOf, Message, ValueOf } from "../../../../common/protocol/schema.ts";
 import { Writer } from "../../../../common/protocol/writer.ts";
+import type { AssignorMember } from "../assignors/assignor.ts";
 
 /**
  * Encodes and decodes what members of a classic group send one another through the coordinator: subscriptions in
@@ -19,17 +20,8 @@ const SUBSCRIPTION_VERSION = 3;
 const ASSIGNMENT_VERSION = 0;
 const VERSION_MAX = 3;
 
-/** The subscription of a member. */
-export interface MemberSubscription {
-  readonly topics: readonly string[];
-  /** Data that the assignor keeps with the member. */
-  readonly userData: Buffer | null;
-  /** The partitions that the member keeps during the rebalance; none with an eager assignor. */
-  readonly owned: readonly TopicPartition[];
-  /** The generation of `owned`, -1 if it is not known. */
-  readonly generation: number;
-  readonly rack: string | null;
-}
+/** The subscription of a member. With an eager assignor, it owns no partitions during the rebalance. */
+export type MemberSubscription = Omit<AssignorMember, "memberId" | "instanceId">;
 
 /** Encodes a subscription for JoinGroup. Fields that an older version lacks are left out. */
 export function encodeSubscription(
