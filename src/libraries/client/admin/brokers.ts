@@ -1,9 +1,5 @@
 import { EndpointType } from "../../../common/protocol/constants.ts";
 import {
-  describeClusterRequest,
-  describeClusterResponse,
-} from "../../../common/protocol/messages/describe-cluster.ts";
-import {
   unregisterBrokerRequest,
   unregisterBrokerResponse,
 } from "../../../common/protocol/messages/unregister-broker.ts";
@@ -23,10 +19,10 @@ import { declareOptions } from "../options/options.ts";
 import { aclOperationsOf, type AclOperation } from "./names/acl-operations.ts";
 import { describeFeatures, type FeatureDescription } from "./features.ts";
 import { describeMetadataQuorum, type QuorumEndpoint } from "./quorum.ts";
-import { askController, brokerIds, callOptions } from "./requests/routes.ts";
+import { askController, brokerIds, callOptions, errorCheck } from "./requests/routes.ts";
 import { orNull } from "./names/enumeration.ts";
+import { describeClusterCall } from "../cluster/controller-metadata.ts";
 
-const describeClusterCall = apiCall(describeClusterRequest, describeClusterResponse);
 const unregisterBrokerCall = apiCall(unregisterBrokerRequest, unregisterBrokerResponse);
 const unregisterControllerCall = apiCall(unregisterControllerRequest, unregisterControllerResponse);
 /** Since this version fenced brokers can be listed (KIP-1073). */
@@ -189,18 +185,8 @@ export async function unregisterBroker(
   options: CallOptions = {},
 ): Promise<void> {
   const deadline = cluster.deadline(options);
-  await askController(
-    cluster,
-    unregisterBrokerCall,
-    { brokerId },
-    deadline,
-    ({ errorCode, errorMessage }) =>
-      throwOnError(
-        errorCode,
-        { api: "UnregisterBroker", broker: `broker ${brokerId}` },
-        errorMessage,
-      ),
-  );
+  const check = errorCheck({ api: "UnregisterBroker", broker: `broker ${brokerId}` });
+  await askController(cluster, unregisterBrokerCall, { brokerId }, deadline, check);
 }
 
 export async function unregisterController(
@@ -209,16 +195,6 @@ export async function unregisterController(
   options: CallOptions = {},
 ): Promise<void> {
   const deadline = cluster.deadline(options);
-  await askController(
-    cluster,
-    unregisterControllerCall,
-    { controllerId },
-    deadline,
-    ({ errorCode, errorMessage }) =>
-      throwOnError(
-        errorCode,
-        { api: "UnregisterController", broker: `controller ${controllerId}` },
-        errorMessage,
-      ),
-  );
+  const check = errorCheck({ api: "UnregisterController", broker: `controller ${controllerId}` });
+  await askController(cluster, unregisterControllerCall, { controllerId }, deadline, check);
 }

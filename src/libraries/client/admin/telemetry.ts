@@ -1,17 +1,7 @@
 import { ZERO_UUID } from "../../../common/core/uuid.ts";
-import {
-  getTelemetrySubscriptionsRequest,
-  getTelemetrySubscriptionsResponse,
-} from "../../../common/protocol/messages/get-telemetry-subscriptions.ts";
-import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
-import { throwOnError } from "../errors.ts";
-import { askAny } from "./requests/routes.ts";
-
-const subscriptionsCall = apiCall(
-  getTelemetrySubscriptionsRequest,
-  getTelemetrySubscriptionsResponse,
-);
+import { askAny, errorCheck } from "./requests/routes.ts";
+import { subscriptionsCall } from "../diagnostics/telemetry-reporter.ts";
 
 export async function clientInstanceId(
   cluster: Cluster,
@@ -19,8 +9,7 @@ export async function clientInstanceId(
 ): Promise<string> {
   if (cluster.clientInstanceId !== ZERO_UUID) return cluster.clientInstanceId;
   const deadline = cluster.deadline(options);
-  const check = ({ errorCode }: { readonly errorCode: number }): void =>
-    throwOnError(errorCode, { api: "GetTelemetrySubscriptions" });
+  const check = errorCheck({ api: "GetTelemetrySubscriptions" });
   const body = { clientInstanceId: ZERO_UUID };
   const response = await askAny(cluster, subscriptionsCall, body, deadline, check);
   return response.clientInstanceId;
