@@ -133,3 +133,36 @@ test("old records are copied behind recent ones, and to a topic like their sourc
   await moldau.ok(words(remedy));
   await moldau.ok(line);
 });
+
+test("setting a longer retention asks first if that deletes an import", async () => {
+  await using moldau = await Session.open();
+  const kafka = await moldau.target.connect();
+  const [imported, ordinary] = [await moldau.topic(), await moldau.topic(1, ["recent"])];
+  const timestamp = moldau.target.clock.nowMs() - 90 * DAY_MS;
+  await kafka.producer().sendAll(imported, [{ value: "old", timestamp }, { value: "recent" }]);
+  const file = join(scratch.path, "longer.yaml");
+  writeFileSync(file, `topics:\n  ${imported}:\n    config: { retention.ms: ${30 * DAY_MS} }\n`);
+  for (const line of [
+    `topic alter ${imported} -c retention.ms=${30 * DAY_MS}`,
+    `config set broker default log.retention.ms=${30 * DAY_MS}`,
+    `apply ${file}`,
+  ]) {
+    const { code, stderr } = await moldau.run(words(line));
+    assert.notEqual(code, 0, line);
+    assert.match(stderr, new RegExp(`can delete the older records of ${imported} at once`), line);
+  }
+  await moldau.ok(words(`topic alter ${ordinary} -c retention.ms=${30 * DAY_MS}`));
+  await moldau.ok(words(`topic alter ${imported} -c retention.ms=${100 * DAY_MS}`));
+});
+
+test("a suggested command reaches the cluster that the flags have chosen", async () => {
+  await using moldau = await Session.open([WEEK]);
+  const env = { MOLDAU_BOOTSTRAP: "127.0.0.1:1" };
+  const [topic, file] = [await moldau.topic(), join(scratch.path, "old.ndjson")];
+  writeFileSync(file, '{"value":"v","timestamp":1}\n');
+  const line = words(`produce ${topic} -f ndjson -l ${file} -b ${moldau.target.bootstrap}`);
+  const { stderr } = await moldau.run(line, { env });
+  const remedy = words(/: moldau (.*)\n$/.exec(stderr)![1]!);
+  assert.equal((await moldau.run(remedy, { env })).code, 0);
+  assert.equal((await moldau.run(line, { env })).code, 0);
+});

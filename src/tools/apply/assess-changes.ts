@@ -11,6 +11,7 @@ import {
   needsConfirmation,
   type Change as Planned,
 } from "./change.ts";
+import { keptImportRisks } from "../changes/risks/kept-imports.ts";
 
 export interface Item extends Change {
   readonly planned: Planned;
@@ -30,9 +31,15 @@ export async function assessChanges(
 ): Promise<Omit<Plan<Item>, "apply">> {
   const edit = aclEditOf(declared);
   const topics = changes.filter(isOpen).filter((change) => change.kind === "topic");
+  const losses = new Map<Planned, readonly string[]>();
+  for (const topic of topics) {
+    const limit = topic.action === "alter" ? topic.config.get("retention.ms") : undefined;
+    const imports = await keptImportRisks(cluster, [topic.name], limit);
+    losses.set(topic, [...topic.risks, ...imports.map(({ message }) => message)]);
+  }
   const risky = topics.filter(({ risks }) => risks.length > 0);
   return {
-    changes: changes.map(itemOf),
+    changes: changes.map((planned) => itemOf(planned, losses.get(planned))),
     warnings: [
       ...topics.flatMap(({ warnings = [] }) => warnings),
       ...(await blockedWriteWarnings(cluster, minInsyncRaisesOf(declared))),
@@ -40,14 +47,13 @@ export async function assessChanges(
       ...(await assessAcls(cluster, edit, acls)),
     ],
     ...(needsConfirmation(edit) && { question: "Change it anyway?" }),
-    subjectsOf: (item) =>
-      item.planned.kind === "topic" && item.planned.risks.length > 0 ? ownSubject(item) : [],
+    subjectsOf: (item) => ((losses.get(item.planned)?.length ?? 0) > 0 ? ownSubject(item) : []),
   };
 }
 
-function itemOf(planned: Planned): Item {
+function itemOf(planned: Planned, risks: readonly string[] | undefined): Item {
   const { kind, name, action, differences, refusal, isUnchanged } = planned;
-  const loss = planned.kind === "topic" ? planned.risks : undefined;
+  const loss = risks ?? (planned.kind === "topic" ? planned.risks : undefined);
   const item = { kind, name, action, differences, loss, planned };
   if (refusal !== undefined) return { ...item, settled: { result: "failed", error: refusal } };
   return isUnchanged ? { ...item, settled: { result: "unchanged" } } : item;

@@ -10,6 +10,7 @@ const NAMES = [
   "retention.bytes",
   "message.timestamp.type",
   "max.message.bytes",
+  "segment.ms",
   KEEPS_OLD_RECORDS,
 ];
 
@@ -19,6 +20,8 @@ export interface TopicRetention {
   readonly bytes: number;
   /** The size of the largest batch. */
   readonly batchBytes: number;
+  /** The time that a segment spans, and so for which records can outlive `ms`. */
+  readonly segmentMs: number;
   readonly isCompacted: boolean;
   /** A record whose own timestamp is older than this is deleted at once. */
   readonly ageMsMax: number;
@@ -49,6 +52,7 @@ export async function readRetentions(
       ms: limitOf("retention.ms"),
       bytes: limitOf("retention.bytes"),
       batchBytes: Number(values.get("max.message.bytes") ?? Infinity),
+      segmentMs: Number(values.get("segment.ms") ?? 0),
       isCompacted: policy.includes("compact"),
       ageMsMax: keepsOld ? Infinity : limitOf("retention.ms"),
     });

@@ -1,4 +1,3 @@
-import { KEEPS_OLD_RECORDS } from "../../../common/core/settings/keeps-old-records.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import { callOptions } from "../../client/admin/requests/routes.ts";
 import { AuthorizationError } from "../../client/errors.ts";
@@ -109,7 +108,6 @@ export async function checkSettings(
     "segment.bytes",
     "message.timestamp.before.max.ms",
     "message.timestamp.after.max.ms",
-    KEEPS_OLD_RECORDS,
   ];
   const resources = uses.map(({ topic }) => ({ type: "topic", name: topic }) as const);
   const outcomes = await kafka.admin.describeConfigsOf(resources, {
@@ -133,8 +131,7 @@ export async function checkSettings(
         Math.min(batchBytesMax, segmentBytes, RECORD_BYTES_MAX) - BATCH_OVERHEAD_BYTES;
       const deletes = values.get("cleanup.policy")?.includes("delete") === true;
       const limitOf = (name: string): number => (deletes ? Number(values.get(name) ?? -1) : -1);
-      const keepsOld =
-        values.has(KEEPS_OLD_RECORDS) || values.get("message.timestamp.type") === "LogAppendTime";
+      const keepsTimes = values.get("message.timestamp.type") !== "LogAppendTime";
       return [
         use.topic,
         {
@@ -143,7 +140,7 @@ export async function checkSettings(
           hasRetention: values.get("cleanup.policy")?.includes("delete") !== false,
           expiresRecords: limitOf("retention.ms") >= 0 || limitOf("retention.bytes") >= 0,
           retentionMs:
-            !keepsOld && limitOf("retention.ms") >= 0 ? limitOf("retention.ms") : undefined,
+            keepsTimes && limitOf("retention.ms") >= 0 ? limitOf("retention.ms") : undefined,
           isCompacted: values.get("cleanup.policy")?.includes("compact") === true,
           timestampMsMax: { before: timestampLimit("before"), after: timestampLimit("after") },
         },

@@ -3,6 +3,8 @@ import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { ConfigChange, ConfigResource } from "../../../libraries/client/admin/configs.ts";
 import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import { blockedWriteRisks, MIN_INSYNC, raiseOf } from "./blocked-writes.ts";
+import { pushAll } from "../../../common/core/lists.ts";
+import { keptImportRisks } from "./kept-imports.ts";
 import { nameList } from "./name-list.ts";
 import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
 import { BRIEFLY, liveBrokers, readSettings, type Settings } from "./optional-reads.ts";
@@ -74,6 +76,10 @@ export async function brokerDefaultRisks(
         inherited,
         message: `${name} of ${owner} ${text}. ${topicsText(topics)}`,
       });
+  }
+  if (byName.has("log.retention.ms")) {
+    const topics = await inheritingTopics(cluster, "retention.ms", false);
+    pushAll(risks, await keptImportRisks(cluster, topics ?? [], values[0]?.after("retention.ms")));
   }
   const raise = values.map(raiseOf).find((one) => one !== undefined);
   if (raise === undefined) return risks;

@@ -24,6 +24,7 @@ import { connectionRisks } from "../risks/client-limits.ts";
 import { brokerDefaultRisks } from "../risks/broker-defaults.ts";
 import { topicRisks, newValue, valuesOfTopic, type SettingRisk } from "../risks/setting-risks.ts";
 import { raiseOf, type MinInsyncRaise, blockedWriteWarnings } from "../risks/blocked-writes.ts";
+import { keptImportRisks } from "../risks/kept-imports.ts";
 import { CLEANUP_SETTINGS, cleanupWarnings, type NewValues } from "./cleanup-loss.ts";
 
 const RESOURCES_PER_REQUEST_MAX = 100;
@@ -97,7 +98,7 @@ export async function planObservedSettings(
       ...(skipsUnchanged && differences.length === 0 ? UNCHANGED : failedBy(checked[index]?.error)),
     };
     if (change.settled !== undefined) changes.push(change);
-    else if (type === "topic") changes.push(assessTopic(change, effects));
+    else if (type === "topic") changes.push(await assessTopic(cluster, change, effects));
     else changes.push(type === "broker" ? await assessBroker(cluster, change, effects) : change);
   }
   return {
@@ -120,12 +121,18 @@ function changesPolicy(alteration: ObservedAlteration): boolean {
   );
 }
 
-function assessTopic(change: SettingChange, { cleanups, raises }: Effects): SettingChange {
+async function assessTopic(
+  cluster: Cluster,
+  change: SettingChange,
+  { cleanups, raises }: Effects,
+): Promise<SettingChange> {
   const { name, configs, present } = change;
   const values = new Map(
     configs.map((config) => [config.name, newValue(config, present.get(config.name)?.value)]),
   );
   const risks = topicRisks(name, present, values);
+  if (present.get("retention.ms")?.source === "default")
+    pushAll(risks, await keptImportRisks(cluster, [name], values.get("retention.ms")));
   const raise = raiseOf(valuesOfTopic(present, values));
   if (raise !== undefined) raises.set(name, raise);
   if (risks.some(deletesRecords)) cleanups.set(name, values);

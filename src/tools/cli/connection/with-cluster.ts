@@ -17,6 +17,7 @@ import { loginIn } from "../../../libraries/client/cluster/own-login.ts";
 import { rememberUser } from "../terminal/logged-in-user.ts";
 import { printWarnings } from "../terminal/warnings.ts";
 import { unusedSettings } from "./unused-settings.ts";
+import { rememberCluster } from "../terminal/chosen-cluster.ts";
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 /** Without `--timeout`, how long to retry an address where no broker listens: the user is waiting. */
@@ -130,6 +131,7 @@ export async function clusterOptions(
     ? await (await import("./secure.ts")).securityOptions(terminal, options, properties)
     : {};
   rememberUser(terminal, loginIn(security)?.user);
+  rememberCluster(terminal, options);
   const logger = loggerFor(terminal, options);
   logger.debug("connecting", {
     bootstrap: `${bootstrap.join()} (from ${sources.get("bootstrap.servers")})`,

@@ -5,6 +5,7 @@ import { escapeMessage } from "./control-characters.ts";
 import { remedyForUser } from "../../../libraries/client/missing-permission.ts";
 import { loggedInUser } from "./logged-in-user.ts";
 import { hideLogins } from "../../../common/core/settings/hide-logins.ts";
+import { inChosenCluster } from "./chosen-cluster.ts";
 
 /**
  * Why a command failed: a sentence with the cause, a remedy, and a code to search for.
@@ -339,7 +340,7 @@ export function printProblem(terminal: Terminal, problem: Problem, asJson: boole
   const { code } = problem;
   for (const { message, remedy: general } of [problem, ...problem.others]) {
     const remedy =
-      general === undefined ? undefined : remedyForUser(general, loggedInUser(terminal));
+      general && inChosenCluster(terminal, remedyForUser(general, loggedInUser(terminal)));
     if (asJson) {
       terminal.stderr.write(`${escapeMessage(JSON.stringify({ error: message, code, remedy }))}\n`);
       continue;

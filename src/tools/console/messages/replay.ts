@@ -61,7 +61,7 @@ export async function replay(
   const total = countOffsets(selected);
   const partitions = await prepareTarget(kafka, topic, target);
   const copyOf = copierTo({ topic: target, partitions });
-  const retention = await CopyRetention.of(kafka.cluster, { sources: [topic], target });
+  const retention = await CopyRetention.of(kafka.cluster, { source: topic, target });
   // A scan advances its ranges, and a filter counts its records.
   const ranges = selected.ranges.map((one) => ({ ...one }));
   const ahead = { ...selected, ranges, filter: new RecordFilter(range, reader.decoder()), signal };

@@ -1,5 +1,4 @@
 /** Refuses to write records that the retention of their new topic would delete at once. */
-import { smallest } from "../../../../common/core/lists.ts";
 import { bytesText, durationText } from "../../../../common/core/quantity-text.ts";
 import { commandFor } from "../../../../common/core/shell-word.ts";
 import { listOffsets } from "../../admin/offsets.ts";
@@ -13,7 +12,7 @@ const BRIEFLY = { timeoutMs: 5000 } as const;
 
 export interface Copy {
   readonly target: string;
-  readonly sources?: readonly string[];
+  readonly source?: string | undefined;
   /** The value of `--new-timestamps`, if the command has that flag. */
   readonly hasNewTimes?: boolean;
   /** How a program gives its records new timestamps. */
@@ -21,8 +20,8 @@ export interface Copy {
 }
 
 /** Infinite if the topic has no such limit, or does not tell it to this user. */
-type Limits = Pick<TopicRetention, "ms" | "bytes">;
-type Placed = Pick<RawRecord, "key" | "partition" | "timestamp">;
+type Limits = Pick<TopicRetention, "ms" | "bytes" | "segmentMs">;
+export type Placed = Pick<RawRecord, "key" | "partition" | "timestamp">;
 
 /**
  * Retention deletes a log from its start, up to the first segment with a record that has not expired. So an old record
@@ -34,33 +33,34 @@ export class CopyRetention {
   readonly #copy: Copy;
   readonly #limits: Limits;
   readonly #oldestMs: number;
-  /** The source keeps records no longer, so it has expired ones only because recent ones follow them. */
-  readonly #isAsInSource: boolean;
+  /** The source keeps records no longer. It has expired ones from this time on only until the rest of their segment expires. */
+  readonly #expiringFromMs: number;
   readonly #bytes: number[];
   /** The partitions that have no recent record yet. */
   readonly #exposed = new Set<number>();
   #expiredMs: number | undefined;
+  #hasRecent = false;
 
   private constructor(cluster: Cluster, copy: Copy, own: Limits, ofSource: Limits) {
     this.#copy = copy;
     this.#limits = {
+      ...own,
       ms: copy.hasNewTimes === true ? Infinity : own.ms,
       bytes: ofSource.bytes <= own.bytes ? Infinity : own.bytes,
     };
-    this.#oldestMs = cluster.platform.clock.nowMs() - this.#limits.ms;
-    this.#isAsInSource = ofSource.ms <= own.ms;
+    const nowMs = cluster.platform.clock.nowMs();
+    this.#oldestMs = nowMs - this.#limits.ms;
+    this.#expiringFromMs =
+      ofSource.ms <= own.ms ? nowMs - ofSource.ms - ofSource.segmentMs : Infinity;
     this.#bytes = cluster.knownTopic(copy.target)?.partitions.map(() => 0) ?? [];
   }
 
   static async of(cluster: Cluster, copy: Copy): Promise<CopyRetention> {
-    const { target: topic, sources = [] } = copy;
-    const found = await readRetentions(cluster, [topic, ...sources], BRIEFLY);
+    const { target: topic, source } = copy;
+    const found = await readRetentions(cluster, [topic, source ?? topic], BRIEFLY);
     await orUnknown(cluster.metadataOf([topic], BRIEFLY));
-    const limits = sources.map((source) => limitsOf(found.get(source)));
-    const retention = new CopyRetention(cluster, copy, limitsOf(found.get(topic)), {
-      ms: smallest(limits.map(({ ms }) => ms)),
-      bytes: smallest(limits.map(({ bytes }) => bytes)),
-    });
+    const ofSource = limitsOf(found.get(source ?? ""));
+    const retention = new CopyRetention(cluster, copy, limitsOf(found.get(topic)), ofSource);
     if (!found.has(topic) && retention.#bytes.length > 0 && copy.hasNewTimes !== true)
       retention.warnings.push(`The retention of ${topic} is unknown, and may delete old records.`);
     if (retention.#oldestMs <= 0) return retention;
@@ -88,8 +88,7 @@ export class CopyRetention {
   }
 
   endPreview(): void {
-    if (this.#expiredMs !== undefined && this.#exposed.size > 0)
-      throw this.#tooOld(this.#expiredMs);
+    if (this.#expiredMs !== undefined && !this.#hasRecent) throw this.#tooOld(this.#expiredMs);
     if (this.#bytes.some((bytes) => bytes > this.#limits.bytes)) {
       const limit = `keeps ${bytesText(this.#limits.bytes)} in a partition`;
       throw this.#refusal(`${limit}, so it would delete the first records at once`, "bytes");
@@ -99,13 +98,11 @@ export class CopyRetention {
   /** Throws for a record that is too old. A pipe has no preview, and needs this before each write. */
   check(record: Placed): void {
     if (this.#exposed.size === 0) return;
-    if (this.#isExposed(record)) {
-      if (!this.#isAsInSource) throw this.#tooOld(record.timestamp!);
-      this.#expiredMs = record.timestamp;
-    } else if (!this.#isExpired(record)) {
-      if (this.#isAsInSource) this.#exposed.clear();
-      else this.#exposed.delete(this.#partitionOf(record) ?? -1);
-    }
+    if (this.wouldRefuse(record)) throw this.#tooOld(record.timestamp!);
+    if (this.#isExposed(record)) this.#expiredMs = record.timestamp;
+    if (this.#isExpired(record)) return;
+    this.#hasRecent = true;
+    this.#exposed.delete(this.#partitionOf(record) ?? -1);
   }
 
   /** The copies with the current time that must precede a record, for `writeAbortedCopies`. */
@@ -118,7 +115,7 @@ export class CopyRetention {
   }
 
   wouldRefuse(record: Placed): boolean {
-    return !this.#isAsInSource && this.#isExposed(record);
+    return this.#isExposed(record) && record.timestamp! < this.#expiringFromMs;
   }
 
   #isExpired({ timestamp = -1 }: Placed): boolean {
@@ -147,7 +144,7 @@ export class CopyRetention {
     );
   }
 
-  #refusal(reason: string, unit: keyof Limits): KafkaError {
+  #refusal(reason: string, unit: "ms" | "bytes"): KafkaError {
     const { target, hasNewTimes, remedy } = this.#copy;
     const command = commandFor("topic alter", target, [`-c retention.${unit}=-1`]);
     const other = hasNewTimes === false ? "Pass --new-timestamps" : remedy;
@@ -159,5 +156,6 @@ export class CopyRetention {
 }
 
 function limitsOf(retention: TopicRetention | undefined): Limits {
-  return { ms: retention?.ageMsMax ?? Infinity, bytes: retention?.bytes ?? Infinity };
+  const { ageMsMax: ms = Infinity, bytes = Infinity, segmentMs = 0 } = retention ?? {};
+  return { ms, bytes, segmentMs };
 }

@@ -20,7 +20,7 @@ import { duration, abortSignal } from "../../options/kinds.ts";
 import { declareOptions } from "../../options/options.ts";
 import type { ResolvedOptions } from "../producer-options.ts";
 import { ParkedRecord, type EncodedRecord } from "../batches/parked-record.ts";
-import { OldCopies } from "../copying/old-copies.ts";
+import { keyAfter, OldCopies, RECENT_MS } from "../copying/old-copies.ts";
 import { PostFailures, type FailureReports, type PostFailureReader } from "./post-failures.ts";
 import { RegistryRetries } from "./registry-retries.ts";
 import { bufferFull, closedProducer, errorOf, invalidOption } from "../records/producer-error.ts";
@@ -131,7 +131,7 @@ export class ProducerEngine {
     this.#sweptMs = this.#clock.monotonicMs();
     this.options = options;
     this.#registry = new RegistryRetries(cluster, options.blockTimeoutMs);
-    this.#oldCopies = new OldCopies(cluster);
+    this.#oldCopies = new OldCopies(cluster, options.partitioner !== undefined);
     const onChange = (): void => this.#sender.schedule(false);
     this.#identities = (makeIdentities ?? defaultIdentities(cluster, options))(onChange);
     const { transactionalId, isTransactional } = this.#identities;
@@ -200,10 +200,12 @@ export class ProducerEngine {
     checkRecords(records);
     const all = [...records];
     const group = new GroupDelivery(all.length);
+    // A refusal of old records leaves no part of an import behind.
+    const verdict = this.#verdictOn(topic, all) ?? null;
     for (const [place, record] of all.entries()) {
       const member = group.member(place);
       try {
-        this.add(topic, record, member, true);
+        this.add(topic, record, member, true, verdict);
       } catch (thrown) {
         member.failed(errorOf(thrown));
       }
@@ -243,7 +245,8 @@ export class ProducerEngine {
 
   /**
    * Takes a record. If the buffer is full, the record waits with `mayWait`, else throws `BUFFER_FULL`. Also throws
-   * `CLOSED`, `ENCODE_FAILED` and other errors that are known immediately.
+   * `CLOSED`, `ENCODE_FAILED` and other errors that are known immediately. `verdict` is that on all records of the call, or
+   * null if they have passed.
    *
    * @returns the record, if it waits
    */
@@ -252,6 +255,7 @@ export class ProducerEngine {
     record: UntypedRecord,
     delivery: Delivery | undefined,
     mayWait: boolean,
+    verdict?: Promise<void> | null,
   ): ParkedRecord | undefined {
     const state = topic === this.#lastTopic ? this.#lastState : undefined;
     if (state === undefined) checkTopic(topic);
@@ -268,8 +272,13 @@ export class ProducerEngine {
     if (value instanceof Promise) value = this.#late(value, topic, "value", record.value);
     const { timestamp = this.#nowMs() } = record;
     if (record.timestamp !== undefined) checkTimestamp(record.timestamp);
-    if (record.timestamp !== undefined && this.options.checkRetention)
-      key = this.#oldCopies.checkedKey(target.name, record, key, this.#nowMs());
+    if (
+      verdict === undefined &&
+      record.timestamp !== undefined &&
+      timestamp < this.#nowMs() - RECENT_MS
+    )
+      verdict = this.#verdictOn(topic, [record]);
+    if (verdict) key = keyAfter(verdict, key);
     const partition = chosenPartition(record);
     const tracing = this.createsSpans ? activeTracing(this.#cluster) : undefined;
     return tracing === undefined
@@ -306,6 +315,11 @@ export class ProducerEngine {
   /** Continues the sequences of a closed engine. */
   takeOver(former: ProducerEngine): void {
     this.#accumulator.takeOver(former.#accumulator);
+  }
+
+  #verdictOn(topic: TopicLike, records: readonly UntypedRecord[]): Promise<void> | undefined {
+    if (!this.options.checkRetention) return undefined;
+    return this.#oldCopies.verdictOn(topic, records, this.#nowMs());
   }
 
   #late(

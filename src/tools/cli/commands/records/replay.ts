@@ -251,7 +251,7 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   const partitions = isDry && isMissing ? 0 : (await cluster.topic(target)).partitions.length;
   const copyOf = copierOf(options, { topic: target, partitions });
   const hasNewTimes = options["new-timestamps"];
-  const retention = await CopyRetention.of(cluster, { sources: [source], target, hasNewTimes });
+  const retention = await CopyRetention.of(cluster, { source, target, hasNewTimes });
   await printWarnings(terminal, retention.warnings);
   await preview(replay, retention, copyOf);
   if (isDry) {
