@@ -20,7 +20,9 @@ const words = (line: string): string[] => line.split(" ");
 test("a change of settings needs --yes exactly if it can delete records", async () => {
   await using moldau = await Session.open();
   const topic = await moldau.topic(1, ["a"]);
+  await moldau.ok(words("topic create empty -p 1 -c cleanup.policy=compact"));
   for (const [line, asks] of [
+    ["topic alter empty -p 2", false],
     [`topic alter ${topic} -c retention.ms=-1`, false],
     [`topic alter ${topic} --unset retention.ms`, true],
     [`topic alter ${topic} -c retention.ms=${DAY_MS} -p 2`, true],

@@ -209,7 +209,7 @@ export {
   type ClientPlatform,
   type ClusterOptions,
 } from "./cluster/cluster.ts";
-export type { BatchesOptions } from "./reading/batch-loop.ts";
+export type { BatchesOptions } from "./reading/consumer-arguments.ts";
 export type {
   CommitMode,
   ConsumeOptions,

@@ -19,7 +19,6 @@ import type { Transaction } from "./producer/transactions/transaction.ts";
 import { ShareConsumer, type TopicsToShare } from "./share/share-consumer.ts";
 import type { ShareOptions } from "./share/share-options.ts";
 import type { WorkerCall, WorkerDeadLetter, WorkerFunction } from "./worker/worker-function.ts";
-import type { WorkerExtension } from "./worker/worker-extension.ts";
 import type { WorkerOptions } from "./worker/worker-options.ts";
 import { Worker } from "./worker/worker.ts";
 
@@ -100,12 +99,12 @@ export class Kafka implements AsyncDisposable {
     return this.#keep(new Worker(this.cluster, topics, options as WorkerOptions, work));
   }
 
-  /** Starts a worker for a library above the client, which may have its own copy of this package. */
+  /** Starts a worker for a library above the client, which may have its own copy of this package, and so of the type `WorkerExtension`. */
   extendedWorker(
     topics: TopicsToRead,
     options: WorkerOptions,
     work: (given: never, call: never) => unknown,
-    extension: WorkerExtension,
+    extension: object,
   ): Worker {
     return this.#keep(new Worker(this.cluster, topics, options, work, { extension }));
   }

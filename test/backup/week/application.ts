@@ -59,6 +59,7 @@ export class Application {
     this.isDisturbed = false;
     const producer = kafka.transactionalProducer("checkout", {
       transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
+      checkRetention: false,
     });
     this.#jobs = [
       ...TOPICS.map((topic) => this.#repeat(kafka, () => this.#writer.send(kafka, topic))),

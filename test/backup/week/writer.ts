@@ -22,6 +22,7 @@ export class Writer {
   readonly #random: SimRandom;
   readonly #wrongTimeShare: number;
   #count = 0;
+  readonly #producers = new WeakMap<Kafka, ReturnType<Kafka["producer"]>>();
   #gateway: Kafka | undefined;
 
   constructor(site: Site, model: Model) {
@@ -34,7 +35,9 @@ export class Writer {
   async send(kafka: Kafka, topic: string, fields: Partial<ShopRecord> = {}): Promise<ShopRecord> {
     const record = this.#newRecord(topic, fields);
     const fact = this.#model.write(topic, record, since(this.#site.nowMs));
-    record.offset = (await kafka.producer().send(topic, record)).offset;
+    const producer = this.#producers.get(kafka) ?? kafka.producer({ checkRetention: false });
+    this.#producers.set(kafka, producer);
+    record.offset = (await producer.send(topic, record)).offset;
     confirm(fact, this.#site.nowMs);
     return record;
   }

@@ -298,7 +298,7 @@ test("a copy to another cluster refuses the records that expire, and names the o
   );
   assert.match(await warningsOf(old, "group seek billing orders:0=5 -y"), /before the start/);
 
-  await using copy = await Project.start();
+  await using copy = await Project.start({ settings: { "log.retention.hours": 168 } });
   await copy.moldau.ok("topic create other");
   const expiry = /keeps records for 7 days, so it would delete a record of/;
   const line = `replay ${records} orders --from-file`;

@@ -130,7 +130,9 @@ test("a group that begins at the end runs earlier requests, but no aborted one, 
   assert.deepEqual((await checkReaders(kafka.cluster, "early", [dead])).warnings, []);
   assert.deepEqual(worker.share.assignment, [{ topic: "early", partition: 0 }]);
   const { changes } = await planGroupDeletion(kafka.cluster, ["early.moldau-reruns"]);
-  assert.match(String(changes[0]?.warnings), /repeats all its earlier reruns/);
+  assert.match(String(changes[0]?.settled?.error), /early would repeat finished jobs/);
+  const both = await planGroupDeletion(kafka.cluster, ["early.moldau-reruns", "early"]);
+  assert.match(String(both.changes[0]?.warnings), /repeats all its earlier reruns/);
 });
 
 for (const [way, remove] of Object.entries<(group: string) => Promise<void>>({

@@ -106,3 +106,15 @@ test("a stuck job runs again only after its instance has stopped", async () => {
   await queue.scene.pause(120_000);
   assert.deepEqual([queue.counts.long, await queue.listed()], [2, []]);
 });
+
+test("a long job keeps its lease while its instance drains", async () => {
+  const end = Promise.withResolvers<void>();
+  await using queue = await openQueue(() => end.promise);
+  const stopped = queue.first.worker.stop({ drainMs: 600_000 });
+  await queue.start();
+  await queue.scene.pause(300_000);
+  end.resolve();
+  await stopped;
+  await queue.scene.pause(200_000);
+  assert.deepEqual([queue.counts.long, await queue.listed()], [1, []]);
+});

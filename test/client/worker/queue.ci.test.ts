@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
+import { silentLogger } from "../../../src/common/logging/logger.ts";
 import { SimRandom } from "../../../src/common/platform/simulated/random.ts";
 import {
   json,
@@ -16,6 +17,7 @@ import { Worker as WorkerClass } from "../../../src/libraries/client/worker/work
 import { operationsFor } from "../../../src/tools/apply/acl-words.ts";
 import { runWith } from "../documented-program.fixture.ts";
 import { KitScene, numbers, sorted } from "../kit-scene.fixture.ts";
+import { runCommand } from "./command.fixture.ts";
 
 const QUEUE = { group: "jobs", order: "none" } as const;
 const jobs = topic("jobs", { value: json<number>() });
@@ -347,6 +349,121 @@ for (const cause of ["two kills", "a crashing job"]) {
     assert.deepEqual([await queue.letters(), done.size], [letters, 49 - letters.length]);
   });
 }
+
+test("a long job that has lost deliveries to kills does not hold up new jobs", async () => {
+  await using queue = await openQueue(1);
+  const { scene } = queue;
+  const done: number[] = [];
+  for (const round of numbers(3)) {
+    const kafka = await queue.connect();
+    const worker = kafka.worker(jobs, { ...QUEUE, timeoutMs: Infinity }, async ({ value }) => {
+      if (value === 0) await scene.pause(100_000);
+      if (round === 2) done.push(value);
+    });
+    worker.done.catch(() => undefined);
+    await scene.pause(10_000);
+    if (round < 2) kafka.cluster.close();
+  }
+  await queue.send([1, 2, 3]);
+  await scene.pause(10_000);
+  assert.deepEqual(sorted(done), [1, 2, 3]);
+  await scene.pause(300_000);
+  assert.deepEqual([sorted(done), await queue.letters()], [[0, 1, 2, 3], []]);
+});
+
+test("an instance that drains gives up the jobs that it has not begun", async () => {
+  await using queue = await openQueue(0);
+  const { scene } = queue;
+  const done = new Set<number>();
+  const start = async (slowFrom: number): Promise<Worker> =>
+    (await queue.connect()).worker(jobs, { ...QUEUE, concurrency: 2 }, async ({ value }) => {
+      await scene.pause(value >= slowFrom ? 25_000 : 1);
+      done.add(value);
+    });
+  const first = await start(200);
+  await queue.send(numbers(300));
+  await scene.until("the slow jobs have begun", () => done.size === 200);
+  const stopped = first.stop({ drainMs: 60_000 });
+  await start(Infinity);
+  await scene.pause(10_000);
+  assert.equal(done.size, 298);
+  await stopped;
+});
+
+test("a queue does not start after its jobs were deleted, and its remedy works", async () => {
+  await using queue = await openQueue(10);
+  const { scene, kafka } = queue;
+  const done: number[] = [];
+  const start = (): Worker =>
+    kafka.worker(jobs, { ...QUEUE, concurrency: 1 }, async ({ value }) => {
+      await scene.pause(1_000);
+      done.push(value);
+    });
+  const deleteBefore = (before: number): Promise<unknown> =>
+    kafka.admin.deleteRecords([{ topic: "jobs", partition: 0, before }]);
+  const first = start();
+  await scene.untilDone(kafka, "jobs");
+  await deleteBefore(10);
+  await scene.pause(30_000);
+  assert.equal(first.status().alive, true, "finished jobs may be deleted");
+  await first.stop();
+
+  await queue.send(numbers(30).slice(10));
+  await deleteBefore(20);
+  const remedy = /moldau group reset jobs --shift 0/;
+  await assert.rejects(start().done, { code: "OFFSET_OUT_OF_RANGE", remedy });
+  const shop = { broker: scene.broker, hasUsers: false };
+  await runCommand(shop, "moldau group reset jobs --shift 0 -y");
+  await using _ = start();
+  await scene.untilDone(kafka, "jobs");
+  assert.deepEqual(done, [...numbers(10), ...numbers(30).slice(20)]);
+});
+
+test("a running queue reports the jobs that were deleted", async () => {
+  await using queue = await openQueue(100);
+  const { scene } = queue;
+  const reports: unknown[] = [];
+  const error = (_: string, fields?: { reason?: unknown }) => void reports.push(fields?.reason);
+  const kafka = await scene.connect({ logger: { ...silentLogger, error } });
+  const worker = kafka.worker(jobs, { ...QUEUE, concurrency: 1 }, () => scene.pause(1_000));
+  worker.done.catch((thrown) => reports.push(thrown));
+  await scene.pause(10_000);
+  await kafka.admin.deleteRecords([{ topic: "jobs", partition: 0, before: 90 }]);
+  await scene.pause(20_000);
+  assert.match(String(reports), /has removed up to \d+ jobs/);
+});
+
+test("a job that blocks the event loop beyond its lock, and succeeds, does not run again", async () => {
+  await using scene = await KitScene.open({ clock: "real" });
+  const kafka = await scene.connect({ logger: "silent" });
+  await scene.queue(kafka, "jobs", {
+    jobs: 1,
+    configs: { "share.record.lock.duration.ms": 1_000 },
+  });
+  let calls = 0;
+  await using _ = kafka.worker(jobs, QUEUE, () => {
+    calls++;
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_200);
+  });
+  await scene.untilDone(kafka, "jobs");
+  assert.deepEqual([calls, (await kafka.admin.deadLetters({ group: "jobs" })).causes], [1, []]);
+});
+
+test("a queue passes deleted jobs if the program says so", async () => {
+  await using queue = await openQueue(1);
+  const { scene, kafka } = queue;
+  const done: number[] = [];
+  const options = { ...QUEUE, onOutOfRange: "earliest" } as const;
+  const start = (): Worker => kafka.worker(jobs, options, ({ value }) => done.push(value));
+  const first = start();
+  await scene.untilDone(kafka, "jobs");
+  await first.stop();
+  await queue.send([1, 2, 3]);
+  await kafka.admin.deleteRecords([{ topic: "jobs", partition: 0, before: 3 }]);
+  await using _ = start();
+  await scene.untilDone(kafka, "jobs");
+  assert.deepEqual(done, [0, 3]);
+});
 
 test("options that need a consumer group are refused, and so is such a group", async () => {
   await using queue = await openQueue(1);

@@ -302,7 +302,8 @@ test("code of the settings dialog changes a setting", async () => {
   await page.getByRole("button", { name: "Edit retention.ms", exact: true }).click();
   await page.getByLabel(/^Value/).fill("7200000");
   const { cli, typescript } = await shown(page.getByRole("dialog").first());
-  await runCommands(cli);
+  // On a terminal the command asks before it lowers a retention.
+  await runCommands(`${cli} --yes`);
   await openLive("#/topics/orders/config");
   await page.getByText("7200000").first().waitFor();
   await runProgram(typescript.replace("7200000", "7300000"));

@@ -105,7 +105,7 @@ export async function groupLagOf(
   return lags;
 }
 
-function lagFrom({ partitions: all, ...group }: GroupFacts): GroupLag {
+export function lagFrom({ partitions: all, ...group }: GroupFacts): GroupLag {
   const lags = all.map(partitionLag);
   const total = totalOf(lags.filter((_lag, index) => !all[index]?.isDeadLetterTopic));
   const partitions = all.map((facts, index) => lagRow(facts, lags[index]));

@@ -2,13 +2,13 @@ import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { clientError } from "../errors.ts";
 import type { GroupMetadata, OffsetToCommit } from "../group/membership.ts";
-import type { BatchesOptions } from "../reading/batch-loop.ts";
 import {
   checkPartitions,
   checkPlace,
   checkWork,
   consumerCloseOptions,
   refuseWorkerOptions,
+  type BatchesOptions,
   type ConsumerCloseOptions,
 } from "../reading/consumer-arguments.ts";
 import { ConsumerRecord } from "../reading/consumer-record.ts";

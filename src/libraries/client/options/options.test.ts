@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { newTopic } from "../admin/topics.ts";
 import { clusterOptions } from "../cluster/cluster-options.ts";
 import { connectOptions } from "../connect.ts";
-import { batchesOptions } from "../reading/batch-loop.ts";
+import { batchesOptions } from "../reading/consumer-arguments.ts";
 import { consumeOptions } from "../consumer/consumer-options.ts";
 import { workerOptions } from "../worker/worker-options.ts";
 import { isKafkaError } from "../errors.ts";

@@ -1,25 +1,8 @@
-import type { Named, TypeOf } from "../options/kind.ts";
-import { bytes, count, duration } from "../options/kinds.ts";
-import { declareOptions } from "../options/options.ts";
+import { batchesOptions, type BatchesOptions } from "./consumer-arguments.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 import { IteratorLoop } from "./iterator-loop.ts";
 import type { LoopOwner, TakenFrom } from "./record-taker.ts";
 import { startSpan } from "./record-work.ts";
-
-export const batchesOptions = declareOptions({
-  /** The maximum number of records in one batch. Default 500. */
-  max: count().or(500),
-  /** A batch ends with the record that brings it to this many bytes, after decompression. Without it, only `max` counts. */
-  maxBytes: bytes(),
-  /**
-   * How long to wait for more records after the first one of a batch, in milliseconds; 0 takes only the buffered
-   * records. Default 0.
-   */
-  withinMs: duration().or(0),
-});
-
-/** The size of batches. */
-export interface BatchesOptions extends TypeOf<typeof batchesOptions>, Named {}
 
 /** A loop over batches of records. Subclasses track which records the program has. */
 export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord> extends IteratorLoop<

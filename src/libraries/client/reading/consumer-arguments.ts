@@ -1,5 +1,5 @@
 import type { Named, TypeOf } from "../options/kind.ts";
-import { callback, duration, isObject, offset } from "../options/kinds.ts";
+import { bytes, callback, count, duration, isObject, offset } from "../options/kinds.ts";
 import { checkArgument, declareOptions, invalidArgument } from "../options/options.ts";
 import { topicPartition, topicPartitions } from "../options/topic-partition.ts";
 
@@ -52,3 +52,18 @@ export const consumerCloseOptions = declareOptions({
 
 /** How a consumer is closed. */
 export interface ConsumerCloseOptions extends TypeOf<typeof consumerCloseOptions>, Named {}
+
+export const batchesOptions = declareOptions({
+  /** The maximum number of records in one batch. Default 500. */
+  max: count().or(500),
+  /** A batch ends with the record that brings it to this many bytes, after decompression. Without it, only `max` counts. */
+  maxBytes: bytes(),
+  /**
+   * How long to wait for more records after the first one of a batch, in milliseconds; 0 takes only the buffered
+   * records. Default 0.
+   */
+  withinMs: duration().or(0),
+});
+
+/** The size of batches. */
+export interface BatchesOptions extends TypeOf<typeof batchesOptions>, Named {}

@@ -99,6 +99,10 @@ export class ShareBuffer {
     for (const chunk of this.#locked) chunk.letGoOfAll();
   }
 
+  releaseUntaken(): void {
+    for (const chunk of this.#row) chunk.drop(true);
+  }
+
   /** Releases all locked records. */
   releaseAll(): void {
     this.#renewal.cancel();

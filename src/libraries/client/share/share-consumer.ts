@@ -1,10 +1,10 @@
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import type { BatchesOptions } from "../reading/batch-loop.ts";
 import {
   checkWork,
   consumerCloseOptions,
   refuseQueueOptions,
+  type BatchesOptions,
   type ConsumerCloseOptions,
 } from "../reading/consumer-arguments.ts";
 import { ConsumerLife, type KeptConsumers } from "../reading/consumer-life.ts";

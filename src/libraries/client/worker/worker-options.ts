@@ -21,7 +21,7 @@ import {
   wireDuration,
 } from "../options/kinds.ts";
 import { declareOptions, invalidArgument, without } from "../options/options.ts";
-import { batchesOptions } from "../reading/batch-loop.ts";
+import { batchesOptions } from "../reading/consumer-arguments.ts";
 import type { WorkerCall, WorkerDeadLetter } from "./worker-function.ts";
 
 /** A member learns of a rebalance only by a heartbeat, so this bounds the pause when an instance starts or stops. */

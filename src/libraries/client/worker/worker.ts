@@ -32,7 +32,8 @@ const RESTART_BACKOFF = { firstMs: 1_000, maxMs: 30_000 };
 
 /** Parts that a library above the client, or a test, passes in. */
 export interface WorkerParts extends Pick<ConsumerParts, "createMembership"> {
-  readonly extension?: WorkerExtension | undefined;
+  /** A `WorkerExtension`, whose type would bring the engine into the published declarations. */
+  readonly extension?: object | undefined;
 }
 
 /**
@@ -76,7 +77,7 @@ export class Worker implements AsyncDisposable {
     this.#settings = settings;
     this.#cluster = cluster;
     this.#work = work;
-    this.#extension = extension;
+    this.#extension = extension as WorkerExtension | undefined;
     const onLetter: LetterListener = (letter) => this.#letters.written(letter);
     this.#reading =
       settings.order === "none"
@@ -84,10 +85,11 @@ export class Worker implements AsyncDisposable {
             options: queueOptionsOf(options, extension !== undefined),
             work,
             onLetter,
+            onFatal: (error) => this.#fail(error),
           })
         : new GroupReading(cluster, topics, settings, {
             createMembership,
-            rules: extension?.readingRules,
+            rules: this.#extension?.readingRules,
             work,
             onLetter,
             onFatal: (error) => this.#fail(error),
@@ -208,16 +210,16 @@ export class Worker implements AsyncDisposable {
 
   async #refreshStatus(): Promise<void> {
     const { clock } = this.#cluster.platform;
-    const { signal } = this.#stopRequest;
+    // The long jobs of a queue need their leases during the stop too.
+    const { signal } = this.#closed;
     const attributes = { "messaging.consumer.group.name": this.#settings.group };
     const gauges = new Gauges(workerGauges(clock), attributes, () => this.status());
     for (let round = 0; !signal.aborted; round++) {
       gauges.register();
       await this.#reading.refresh(round);
-      if (round > 0) await this.#checkTopics();
+      if (round > 0 && !this.#stopRequest.signal.aborted) await this.#checkTopics();
       await sleep(clock, REFRESH_MS, signal);
     }
-    await this.#stopped.promise;
     gauges.close();
   }
 

@@ -17,6 +17,7 @@ import {
 } from "./offset-warnings.ts";
 import { readGroups, type FoundGroup, type GroupChange } from "./read-groups.ts";
 import { readLogs } from "./record-tally.ts";
+import { describeGroups } from "../../../libraries/client/admin/describe-groups.ts";
 
 export interface GroupDeletionOptions extends CallOptions {
   /** For a dry run: fails the deletions that the brokers would refuse. */
@@ -43,12 +44,13 @@ export async function planGroupDeletion(
     ),
     programNames(cluster),
   ]);
+  const kept = await keptOwners(cluster, names, call);
   const topics = new Map<string, readonly string[]>();
   const changes = groups.map((group): GroupChange => {
     const { name, description, positions } = group;
     const change = { kind: "group", name, group: name, action: "delete" } as const;
     if (isDeletedRerunGroup(group)) return { ...change, differences: [], ...UNCHANGED };
-    const error = refusalOf(group, validates);
+    const error = rerunRefusal(name, kept) ?? refusalOf(group, validates);
     if (error !== undefined)
       return { ...change, differences: [], settled: { result: "failed", error } };
     if (deletesInternalTopics) topics.set(name, internalTopicsOfGroup(group));
@@ -77,6 +79,23 @@ export async function planGroupDeletion(
       ),
   };
   return { ...(await withInternalTopics(cluster, plan, topics)), groups };
+}
+
+/** The share groups that stay, although the names include their rerun groups. */
+async function keptOwners(cluster: Cluster, names: readonly string[], call: CallOptions) {
+  const owners = names.flatMap((name) => ownerOfRerunGroup(name) ?? []);
+  const others = owners.filter((owner) => !names.includes(owner));
+  const found = others.length === 0 ? [] : await describeGroups(cluster, others, call);
+  return found.flatMap(({ name, value }) => (value?.type === "Share" ? name : []));
+}
+
+function rerunRefusal(group: string, keptGroups: readonly string[]): Error | undefined {
+  const owner = keptGroups.find((name) => name === ownerOfRerunGroup(group));
+  if (owner === undefined) return undefined;
+  return kafkaError(`Without ${group}, the share group ${owner} would repeat finished jobs.`, {
+    code: "INVALID_ARGUMENT",
+    remedy: `Delete it together with ${owner}, or keep both.`,
+  });
 }
 
 function rerunWarnings(group: string): string[] {

@@ -131,7 +131,7 @@ async function assessTopic(
     configs.map((config) => [config.name, newValue(config, present.get(config.name)?.value)]),
   );
   const risks = topicRisks(name, present, values);
-  if (present.get("retention.ms")?.source === "default")
+  if (!risks.some(deletesRecords) && present.get("retention.ms")?.source === "default")
     pushAll(risks, await keptImportRisks(cluster, [name], values.get("retention.ms")));
   const raise = raiseOf(valuesOfTopic(present, values));
   if (raise !== undefined) raises.set(name, raise);

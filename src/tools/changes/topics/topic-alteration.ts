@@ -1,6 +1,9 @@
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { ConfigChange } from "../../../libraries/client/admin/configs.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import {
+  describeTopics,
+  type TopicDescription,
+} from "../../../libraries/client/admin/describe-topics.ts";
 import {
   createPartitions,
   type NewPartitions,
@@ -19,6 +22,7 @@ import {
 } from "../plan.ts";
 import { type SettingChange, planObservedSettings } from "../settings/setting-change.ts";
 import { observeSettings, type ObservedAlteration } from "../settings/present-settings.ts";
+import { knownCount, listTopicRanges } from "../records/offset-ranges.ts";
 import { morePartitionsRisk } from "../risks/setting-risks.ts";
 import { type TopicChange, failedLookup } from "./topic-change.ts";
 import { readSettings } from "../risks/optional-reads.ts";
@@ -48,7 +52,9 @@ export async function planTopicAlteration(
     { timeoutMs },
   );
   const found = wanted.filter((_, index) => described[index]?.error === undefined);
-  const growing = found.flatMap(({ name, partitions }) => (partitions === undefined ? [] : name));
+  const growing = described.flatMap(({ value }, index) =>
+    wanted[index]!.partitions === undefined ? [] : (value ?? []),
+  );
   const growthLoss = await growthLosses(cluster, growing);
   const ofSettings = await planTopicSettings(cluster, found, options);
   const settingsByTopic = new Map(ofSettings.changes.map((change) => [change.name, change]));
@@ -92,19 +98,21 @@ export async function planTopicAlteration(
 /** More partitions harm the owner of an internal topic, and leave old values behind in a compacted topic. */
 async function growthLosses(
   cluster: Cluster,
-  names: readonly string[],
+  topics: readonly TopicDescription[],
 ): Promise<(name: string) => string | string[]> {
+  const names = topics.map(({ name }) => name);
   const resources = names.map((name) => ({ type: "topic", name }) as const);
   const [owners, settings] = await Promise.all([
     topicOwners(cluster, names),
     readSettings(cluster, resources, ["cleanup.policy"]),
   ]);
-  const compacted = new Set(
-    names.filter((_, index) => settings[index]?.get("cleanup.policy")?.value?.includes("compact")),
+  const compacted = await listTopicRanges(
+    cluster,
+    topics.filter((_, index) => settings[index]?.get("cleanup.policy")?.value?.includes("compact")),
   );
   return (name) =>
     lossOf(name, owners.get(name)) ??
-    (compacted.has(name)
+    (compacted.has(name) && knownCount(compacted.get(name)) !== 0
       ? `The topic ${name} is compacted, so a key that moves keeps its old value, even after a tombstone.`
       : []);
 }

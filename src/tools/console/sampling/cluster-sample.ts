@@ -55,6 +55,8 @@ export interface GroupSample {
   /** Set if the reruns of a share group cannot be read, so that its lag is unknown. */
   readonly lacksReruns?: true;
   readonly failure?: GroupFailure;
+  /** For a worker with `order: "key"`: how many keys wait, and the sum of the offsets that the other keys have reached. */
+  readonly waiting?: { readonly keys: number; readonly doneSum: number };
   /** Why the offsets are missing: the coordinator has not told them yet, or not for this user. */
   readonly missing?: "unknown" | "not allowed";
 }

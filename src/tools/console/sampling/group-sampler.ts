@@ -33,6 +33,7 @@ interface Known {
   deadLetterTopics: readonly string[];
   lacksReruns?: boolean;
   failure: GroupFailure | undefined;
+  waiting?: GroupSample["waiting"];
   missing: GroupSample["missing"];
   starts: number;
   /** The epoch of an empty group. It grows with members that come and go between two samples. */
@@ -223,7 +224,9 @@ function learnPositions(
   );
   const deadLetterTopics = deadLetterTopicsOf(positions);
   const failure = oldestFailureOf(positions);
+  const waiting = waitingKeysOf(positions);
   const isKnown =
+    JSON.stringify(known.waiting) === JSON.stringify(waiting) &&
     JSON.stringify(known.failure) === JSON.stringify(failure) &&
     JSON.stringify(known.unstarted) === JSON.stringify(unstarted) &&
     isSame(known.committed, positions) &&
@@ -237,8 +240,16 @@ function learnPositions(
   known.deadLetterTopics = deadLetterTopics;
   known.lacksReruns = rerunTopics === null;
   known.failure = failure;
+  known.waiting = waiting;
   known.missing = missing;
   known.sample = undefined;
+}
+
+function waitingKeysOf(positions: readonly GroupPosition[]): GroupSample["waiting"] {
+  const notes = positions.flatMap(({ waiting }) => waiting ?? []);
+  const keys = notes.reduce((sum, note) => sum + note.keys.length, 0);
+  if (keys === 0) return undefined;
+  return { keys, doneSum: notes.reduce((sum, note) => sum + note.doneUntil, 0) };
 }
 
 function oldestFailureOf(positions: readonly GroupPosition[]): GroupFailure | undefined {
@@ -285,6 +296,7 @@ function sampleOf(name: string, known: Known): GroupSample {
     ...(deadLetterTopics.length === 0 ? {} : { deadLetterTopics }),
     ...(known.lacksReruns && { lacksReruns: true }),
     ...(known.failure && { failure: known.failure }),
+    ...(known.waiting && { waiting: known.waiting }),
     ...(missing === undefined ? {} : { missing }),
   };
 }

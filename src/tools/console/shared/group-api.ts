@@ -34,6 +34,8 @@ export interface GroupRow extends Counted {
   readonly isLate: boolean;
   /** The record that has been failing longest, as the group's commits report it. Only Moldau's client reports one. */
   readonly failure?: GroupFailure;
+  /** The keys that wait in a worker with `order: "key"`. The lag counts from the oldest, while the other keys continue. */
+  readonly waitingKeys?: number;
   /** Present if this is the group of a program of `moldau/streams`. */
   readonly program?: StreamHealth;
 }

@@ -330,3 +330,24 @@ test("a connection whose rate counts offsets is marked as an upper bound", () =>
     assert.deepEqual(edges[1]?.upperBounds, isUncounted ? ["records"] : undefined);
   }
 });
+
+for (const [cause, progressOf] of Object.entries({
+  "a long job": (done: number, end: number): Partial<GroupSample> => ({
+    type: "share",
+    shareLags: new Map([["orders", new Map([[0, end - done]])]]),
+  }),
+  "a waiting key": (doneSum: number): Partial<GroupSample> => ({ waiting: { keys: 1, doneSum } }),
+}))
+  test(`a group whose offset is held by ${cause} is stuck only if it finishes no other record`, () => {
+    const view = new ClusterView();
+    const isStuckAt = (second: number, done: number): boolean | undefined => {
+      const end = 10 * second + 1;
+      const sample = sampleOf({ atMs: 1_000 * second, ends: [end], committed: [0] });
+      view.apply({ ...sample, groups: [{ ...sample.groups[0]!, ...progressOf(done, end) }] });
+      return view.groupRow("billing")?.isStuck;
+    };
+    for (let second = 0; second <= 60; second++)
+      assert.equal(isStuckAt(second, 10 * second), false);
+    for (let second = 61; second < 80; second++) isStuckAt(second, 600);
+    assert.equal(isStuckAt(80, 600), true);
+  });

@@ -1,4 +1,4 @@
-import { topicPartitionName } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition, topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { HIDDEN_ERROR } from "../messages/masks.ts";
 import type { ListedNote, ListedNotes } from "../notes/topic-notes.ts";
 import type {
@@ -79,8 +79,8 @@ interface TopicState {
 interface GroupState {
   readonly lag: CounterRate;
   readonly growth: LagGrowth;
-  /** Topic → partition → committed offset, and when it last changed. */
-  readonly offsets: Map<string, Map<number, { readonly offset: number; readonly movedMs: number }>>;
+  /** Topic → partition → committed offset, the finished records of a share group, and when either last changed. */
+  readonly offsets: Map<string, Map<number, { offset: number; finished: number; movedMs: number }>>;
   sample: GroupSample;
   hasRecords: boolean;
   committedSum: number;
@@ -359,6 +359,8 @@ export class ClusterView {
       const program = sample.programs?.get(group.name);
       const isSame =
         before?.sample === group &&
+        // Its lag can be the same although members have finished new records.
+        !(group.type === "share" && hasRecords) &&
         before.row.program === program &&
         before.row.lag === lag &&
         before.hasRecords === hasRecords &&
@@ -381,6 +383,7 @@ export class ClusterView {
         isLate,
         hasRecords,
         isStalled,
+        waiting,
         atMs,
         beforeMs,
         isAfterGap: sample.isAfterGap === true,
@@ -454,6 +457,7 @@ interface GroupInputs {
   /** The lag is more than last offsets that may be transaction markers. */
   readonly hasRecords: boolean;
   readonly isStalled: boolean;
+  readonly waiting: readonly WaitingRecord[];
   readonly lag: number | undefined;
   readonly isLagUpperBound: boolean;
   readonly oldestMs: number | undefined;
@@ -475,8 +479,17 @@ function nextGroup(
   const growth = wasKnown ? before.growth : new LagGrowth();
   growth.add(atMs, lag ?? 0);
   const committedSum = before?.sample === group ? before.committedSum : sumOfCommitted(group);
-  // A share group also works on the records after one that holds back its start offset.
-  const hasAcknowledged = group.type === "share" && (lag ?? 0) < (before?.row.lag ?? 0);
+  const isShare = group.type === "share";
+  const offsets =
+    before?.sample === group && !isShare
+      ? before.offsets
+      : withChangedOffsets(before, group, inputs);
+  // A share group also works on the records after one that holds back its start offset, and so does a worker with waiting keys.
+  const hasAcknowledged = isShare
+    ? [...offsets.values()].some((ofTopic) =>
+        [...ofTopic.values()].some((one) => one.movedMs === atMs),
+      )
+    : group.waiting?.doneSum !== before?.sample.waiting?.doneSum;
   // A group that had nothing to read gets the full time for its first commit.
   const wasIdle = !hasRecords || before?.hasRecords === false;
   const hasMoved = !wasKnown || before.committedSum !== committedSum || wasIdle || hasAcknowledged;
@@ -497,13 +510,12 @@ function nextGroup(
     ...(growth.isGrowing && !movement.isStill && { isFallingBehind: true }),
     isStuck,
     ...(isStalled && { isStalled }),
+    ...(group.waiting && { waitingKeys: group.waiting.keys }),
     isRestarting:
       isStuck && failedStarts >= CRASH_LOOP_STARTS && atMs - startedMs < CRASH_LOOP_PAUSE_MS,
     ...(oldestMs === undefined ? {} : { oldestMs }),
     isLate,
   };
-  const offsets =
-    before?.sample === group ? before.offsets : withChangedOffsets(before, group, atMs);
   return {
     lag: movement,
     growth,
@@ -518,12 +530,13 @@ function nextGroup(
   };
 }
 
-/** Committed offsets with the time of their last change. For a share group a smaller lag is a change too, and so is the first lag. */
+/** Committed offsets with the time of their last change. For a share group more finished records are a change too, and so is the first lag. */
 function withChangedOffsets(
   before: GroupState | undefined,
   { committed, shareLags }: GroupSample,
-  atMs: number,
+  { atMs, waiting }: GroupInputs,
 ): GroupState["offsets"] {
+  const ends = new Map(waiting.map((one) => [nameOfPartition(one), one.end]));
   const topics: GroupState["offsets"] = before?.offsets ?? new Map();
   for (const topic of topics.keys()) if (!committed.has(topic)) topics.delete(topic);
   for (const [topic, offsets] of committed) {
@@ -535,9 +548,12 @@ function withChangedOffsets(
     for (const [partition, offset] of offsets) {
       const was = before?.sample.shareLags?.get(topic)?.get(partition);
       const lag = shareLags?.get(topic)?.get(partition) ?? 0;
-      const hasMoved = was !== undefined && (was === 0 || lag < was);
-      if (partitions.get(partition)?.offset === offset && !hasMoved) continue;
-      partitions.set(partition, { offset, movedMs: atMs });
+      const known = partitions.get(partition);
+      const end = shareLags && ends.get(nameOfPartition({ topic, partition }));
+      const finished = end === undefined ? 0 : end - lag;
+      const hasMoved = was !== undefined && lag !== was && (was === 0 || lag < was);
+      if (known?.offset === offset && !hasMoved && finished <= known.finished) continue;
+      partitions.set(partition, { offset, movedMs: atMs, finished });
     }
   }
   return topics;

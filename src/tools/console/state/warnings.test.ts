@@ -51,3 +51,21 @@ test("a group behind its limit is reported with the age of its next record", () 
   ]);
   assert.deepEqual(titles, ["Group nightly is 2 h behind", "Group report is 40 min behind"]);
 });
+
+test("waiting keys are one warning, and the rerun group of a queue is none", () => {
+  const failure = {
+    topic: "orders",
+    partition: 0,
+    offset: 1,
+    attempts: 3,
+    sinceMs: 0,
+    name: "Error",
+    partitions: 1,
+  };
+  const titles = titlesOf([
+    group("hooks", { lag: 900, isFallingBehind: true, failure, waitingKeys: 3 }),
+    group("jobs", { type: "share" }),
+    group("jobs.moldau-reruns", { type: "share", lag: 1, isStuck: true }),
+  ]);
+  assert.deepEqual(titles, ["Group hooks has 3 waiting keys"]);
+});

@@ -8,6 +8,8 @@ import type { HealthInfo, Warning } from "../shared/health-api.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { isUpperBound } from "../shared/upper-bounds.ts";
 import { HEALTH_LEVELS } from "../../admin/stream-programs/health-levels.ts";
+import { withoutRerunGroups } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
+import { commandFor } from "../../../common/core/shell-word.ts";
 
 /** What is known of the cluster. */
 type Cluster = Pick<ClusterView, "sample" | "groupRows">;
@@ -76,7 +78,8 @@ function takesGroupAdvice({ program, members, isStuck }: KnownGroup): boolean {
 }
 
 /** Groups that fail at a record, then those that make no progress, then late ones, then those that fall behind, then those without members. */
-export function groupWarnings({ groupRows: all, sample }: Cluster): Warning[] {
+export function groupWarnings({ groupRows: listed, sample }: Cluster): Warning[] {
+  const all = withoutRerunGroups(listed, ({ name }) => name);
   const groupRows = all
     .filter(isKnown)
     .filter(takesGroupAdvice)
@@ -90,6 +93,7 @@ export function groupWarnings({ groupRows: all, sample }: Cluster): Warning[] {
     .sort((a, b) => (a.oldestMs ?? 0) - (b.oldestMs ?? 0));
   const growing = active
     .filter((row) => !row.isStuck && !row.isLate && row.isFallingBehind === true)
+    .filter(({ waitingKeys }) => waitingKeys === undefined)
     .sort(byLag);
   const unused = groupRows.filter((row) => !isUsed(row) && row.isStuck && !row.isLate).sort(byLag);
   return [
@@ -132,6 +136,15 @@ function failureWarnings(rows: readonly GroupRow[], nowMs: number): Warning[] {
       (a, b) => Number(a.isStopped) - Number(b.isStopped) || a.failure.sinceMs - b.failure.sinceMs,
     );
   const warnings = failing.slice(0, NAMED_MAX).map(({ row, failure, isStopped }): Warning => {
+    if (row.waitingKeys !== undefined && !isStopped) {
+      return {
+        severity: "warning",
+        title: `Group ${row.name} has ${counted(row.waitingKeys, "waiting key")}`,
+        why: `${failureText(failure, nowMs)} The other keys continue.`,
+        remedy: `List the keys with \`${commandFor("group failures", row.name, [])}\`.`,
+        link: linkTo(row),
+      };
+    }
     const lag = isKnown(row) ? ` The group's lag is ${lagText(row)}.` : "";
     return {
       severity: "warning",

@@ -5,8 +5,6 @@ import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { WorkerCall } from "../worker-function.ts";
 import type { Delivery } from "./source.ts";
 
-export const LOST = "the group has taken the partition away";
-
 export type Given = ConsumerRecord | ConsumerRecord[];
 
 /** The program's function. */
@@ -34,6 +32,7 @@ export class Call {
   isStuck = false;
   /** Whether the worker has stopped, or has lost the delivery. */
   isCancelled = false;
+  onEnded: (() => void) | undefined;
   readonly #cluster: Cluster;
   readonly #controller = new AbortController();
 
@@ -77,9 +76,21 @@ export class Call {
     this.#controller.abort(clientError("CANCELLED", reason));
   }
 
+  /** For the retry of a call that has timed out. It probably hangs again, so a rebalance or a stop does not wait for it. */
+  cancelWith(signal: AbortSignal): void {
+    const cancel = (): void => this.cancel("the worker stops, or gives the partition up");
+    signal.addEventListener("abort", cancel);
+    this.onEnded = () => signal.removeEventListener("abort", cancel);
+  }
+
   /** Call this after a wait, before the program's function. */
   cancelIfLost(): void {
-    if (this.delivery.isLost(this.#cluster.platform.clock.monotonicMs())) this.cancel(LOST);
+    if (this.delivery.isLost(this.#cluster.platform.clock.monotonicMs())) this.cancelAsLost();
+  }
+
+  cancelAsLost(): void {
+    const { isOfJob } = this.delivery.failures;
+    this.cancel(isOfJob ? "the job has lost its lock" : "the group has taken the partition away");
   }
 
   /** Whether it has timed out, and no broker is to blame. */

@@ -1,5 +1,5 @@
 import { RetryLater } from "../../failures/handler-errors.ts";
-import { LOST, type Call } from "./call.ts";
+import type { Call } from "./call.ts";
 
 /**
  * **A worker never runs two calls of one key**, or of one partition if that is its order. Lanes keep most calls apart. But a rerun has a
@@ -35,7 +35,7 @@ export class OverlappingCalls {
     this.#watched.add(signal);
     signal.addEventListener("abort", () => {
       this.#mayOverlap = true;
-      for (const call of this.#calls) if (call.delivery.signal === signal) call.cancel(LOST);
+      for (const call of this.#calls) if (call.delivery.signal === signal) call.cancelAsLost();
     });
   }
 

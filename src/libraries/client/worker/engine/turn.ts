@@ -23,6 +23,7 @@ export class Turn {
   successesBefore = 0;
   /** How long the last failed call has taken. */
   lastCallMs = 0;
+  hasTimedOut = false;
   readonly #context: TurnContext;
   #slot: "none" | "plain" | "retry" = "none";
   #isAlone = false;
@@ -117,6 +118,7 @@ export class Turn {
     const { delivery } = this;
     delivery.done(count, outcome);
     this.errors = 0;
+    this.hasTimedOut = false;
     while ((this.#halves?.at(-1) ?? -1) >= delivery.records.length) this.#halves!.pop();
     if (this.#slot !== "retry") return;
     this.#slot = "plain";

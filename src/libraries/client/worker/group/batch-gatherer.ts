@@ -1,4 +1,4 @@
-import type { batchesOptions } from "../../reading/batch-loop.ts";
+import type { batchesOptions } from "../../reading/consumer-arguments.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import { GroupDelivery } from "./group-delivery.ts";
 import type { PartitionWork } from "./partition-work.ts";

@@ -22,6 +22,8 @@ const MOVE_AFTER_MS = 30_000;
 const LONG_MS = 5_000;
 /** Quicker suspects all run alone, which costs less than the further crash that finds one of a group. */
 const SLOW_MS = 1_000;
+const SUCCEEDED_MAX = 1_000;
+const CRASHES = ", so it probably crashes its process";
 
 /** What the jobs of a source share. */
 export interface JobContext {
@@ -38,6 +40,10 @@ export interface JobContext {
   /** The running jobs that have lost two deliveries. */
   readonly onProbation: Set<JobDelivery>;
   hasSlowSuspects: boolean;
+  /** The job with few deliveries left whose first call is about to begin, or is running. */
+  suspect: JobDelivery | undefined;
+  /** The jobs that have succeeded after their locks were lost, as a function does that blocks the event loop. They do not run here again. */
+  readonly succeeded: Set<string>;
   /** The partitions that were held up at the last check, and the offsets below which a long job would do that again. */
   heldUp: readonly { topic: string; partition: number; below: number }[];
   atWork: number;
@@ -51,7 +57,8 @@ export class JobDelivery implements Delivery {
   readonly partition: ConsumerRecord;
   readonly offset: number;
   readonly failures: JobFailures;
-  runsAlone: boolean;
+  /** The source keeps other jobs away from a suspect, because a long one must not hold all slots. */
+  readonly runsAlone = false;
   readonly hasFailed: boolean;
   /** Set if the job has few deliveries left. It resolves when the broker knows how this delivery has ended. */
   readonly settled: PromiseWithResolvers<unknown> | undefined;
@@ -83,7 +90,7 @@ export class JobDelivery implements Delivery {
     this.offset = record.offset;
     // The request of a moved job has no attempts, unlike one that an operator has made from a letter.
     this.failures = new JobFailures(guard, request !== undefined && request.attempts !== 0);
-    this.runsAlone = isSuspect && verdict === undefined;
+    if (isSuspect && verdict === undefined) context.suspect = this;
     this.settled = isSuspect ? Promise.withResolvers() : undefined;
     this.#dueMs = request?.dueMs;
     this.#isOnProbation = request?.errorName === PROBATION.errorName;
@@ -92,7 +99,8 @@ export class JobDelivery implements Delivery {
     this.#job = job;
     this.#original = chunk.originalOf(job);
     context.taken.add(this);
-    this.#error = verdict === undefined ? decoding.errorOf(job) : new Error(verdict);
+    const hint = job.deliveryCount >= core.settings.deliveryLimit ? CRASHES : "";
+    this.#error = verdict === undefined ? decoding.errorOf(job) : new Error(verdict + hint);
     // One that is not due becomes a retry in `handOut`. A job that may crash its process must not be kept waiting, or be moved.
     const isDue = (this.#dueMs ?? Infinity) <= core.cluster.platform.clock.nowMs();
     this.hasFailed = isDue && !isSuspect && !this.#isOnProbation;
@@ -157,8 +165,6 @@ export class JobDelivery implements Delivery {
   }
 
   handOut(): ConsumerRecord[] | Promise<ConsumerRecord[]> {
-    const { runsAlone } = this;
-    this.runsAlone = false;
     if (this.#dueMs !== undefined && this.#wait === undefined) {
       const afterMs = this.#dueMs - this.#context.core.cluster.platform.clock.nowMs();
       const { error } = readLetterEntry(this.partition.headers)!;
@@ -166,8 +172,11 @@ export class JobDelivery implements Delivery {
     }
     const isFirst = !this.#wasCalled;
     this.#wasCalled = true;
-    // The job has all slots by now, so no crash comes between the write and the acceptance of a move, which would double a job.
-    if (runsAlone) return this.#context.moveRedelivered().then(() => this.handOut());
+    if (this.#context.suspect !== this) return this.#copies(isFirst);
+    return this.#context.moveRedelivered().then(() => this.#copies(isFirst));
+  }
+
+  #copies(isFirst: boolean): ConsumerRecord[] | Promise<ConsumerRecord[]> {
     if (isFirst && this.#error === undefined) return [this.#forCall(this.#job)];
     const decoding = this.#context.decoding.decodeCopies(this.#chunk, [this.#original]);
     return decoding.then((copies) => copies.map((copy) => this.#forCall(copy)));
@@ -227,9 +236,13 @@ export class JobDelivery implements Delivery {
   }
 
   done(_count: number, outcome: "success" | "letter"): void {
-    const { core, concurrency } = this.#context;
+    const { core, concurrency, succeeded } = this.#context;
     this.records = [];
     if (outcome === "letter") return;
+    if (this.isLost()) {
+      if (succeeded.size >= SUCCEEDED_MAX) succeeded.clear();
+      succeeded.add(identityOf(this.partition));
+    }
     this.#hasSucceeded = true;
     this.failures.succeeded();
     core.pace.finished(this.#callEnded() / concurrency);
@@ -248,7 +261,9 @@ export class JobDelivery implements Delivery {
   setAtWork(isAtWork: boolean): void {
     this.#context.atWork += isAtWork ? 1 : -1;
     if (isAtWork && this.#isOnProbation) this.#context.onProbation.add(this);
-    else this.#endProbation();
+    if (isAtWork) return;
+    this.#endProbation();
+    if (this.#context.core.watchesProgress) this.#context.core.progressed();
   }
 
   stuck(): void {
@@ -257,12 +272,16 @@ export class JobDelivery implements Delivery {
   }
 
   #endProbation(): void {
-    if (this.#context.onProbation.delete(this)) this.#context.core.wakeLoop();
+    const context = this.#context;
+    const wasSuspect = context.suspect === this;
+    if (wasSuspect) context.suspect = undefined;
+    if (context.onProbation.delete(this) || wasSuspect) context.core.wakeLoop();
   }
 
   end(): undefined {
     const { core, waiting, taken, failedJobs } = this.#context;
     taken.delete(this);
+    this.#endProbation();
     this.#leaseTimer?.cancel();
     this.#wait?.timer.cancel();
     if (this.#wait !== undefined) this.signal.removeEventListener("abort", this);
@@ -302,4 +321,9 @@ export class JobDelivery implements Delivery {
       return job.settle(AcknowledgeType.RELEASE);
     return failedJobs.move(chunk, job, this.#news);
   }
+}
+
+/** The timestamp tells a job from that of a re-created topic. */
+export function identityOf({ topic, partition, offset, timestamp }: ConsumerRecord): string {
+  return `${topic}-${partition}@${offset} ${timestamp}`;
 }

@@ -8,13 +8,20 @@ import { PROBATION, SUSPECT, suspectFrom } from "../../share/failed-jobs.ts";
 import type { ShareRecord } from "../../share/share-record.ts";
 import type { ShareReruns } from "../../share/share-reruns.ts";
 import type { Source } from "../engine/source.ts";
-import { JobDelivery, type JobContext } from "./job-delivery.ts";
+import { identityOf, JobDelivery, type JobContext } from "./job-delivery.ts";
 import { WaitingJobs } from "./waiting-jobs.ts";
+import { AcknowledgeType } from "../../share/acknowledgements.ts";
 
-/** How long other jobs wait for the brokers before and after the call of a job that may crash the process. */
+/** How long new jobs wait for a job that may crash the process. After that they run beside it, but no rerun and no other suspect does. */
 const SETTLE_MS = 5_000;
+/** How long such a job waits for the running calls. */
+const DRAIN_MS = 1_000;
 
-const MADE_WAY = { ...SUSPECT, error: "it had to wait for a job that may crash its process" };
+/** Before its last call, a suspect makes way for running calls, but only twice. */
+const MADE_WAY = [
+  "it had to wait for a job that may crash its process",
+  "it had to wait again for a job that may crash its process",
+];
 
 /** What outlasts a source. */
 export type JobParts = Pick<
@@ -42,6 +49,8 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
       atWork: 0,
       heldUp: [],
       hasSlowSuspects: false,
+      suspect: undefined,
+      succeeded: new Set<string>(),
       onProbation: new Set<JobDelivery>(),
       taken: new Set<JobDelivery>(),
     };
@@ -51,7 +60,7 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
     parts.core.isFull = (ofReruns) =>
       this.#suspect !== undefined ||
       this.waiting.isFull(ofReruns) ||
-      (ofReruns && own.onProbation.size >= probationMax);
+      (ofReruns && (this.#context.suspect !== undefined || own.onProbation.size >= probationMax));
     this.#taker = new RecordTaker({ ...parts, start, finish: () => Promise.resolve() });
   }
 
@@ -67,7 +76,7 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
     if (this.#ending.signal.aborted) return undefined;
     // If the next job crashed the process, the suspect would lose a delivery. After its last one, it would not even have a letter.
     if (this.#suspect !== undefined) {
-      return this.#waitFor([this.#suspect]).then(() => {
+      return this.#waitFor(this.#suspect).then(() => {
         this.#suspect = undefined;
         return this.take();
       });
@@ -81,6 +90,10 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
     const chunk = this.#context.core.buffer.takenFrom!;
     this.#taker.acknowledge(this);
     this.#freshInRow = job.deliveryCount === 1 ? this.#freshInRow + 1 : 0;
+    if (job.deliveryCount > 1 && this.#context.succeeded.delete(identityOf(chunk.sourceOf(job)))) {
+      job.settle(AcknowledgeType.ACCEPT);
+      return Promise.resolve().then(() => this.take());
+    }
     const isSuspect = job.deliveryCount >= suspectFrom(this.#context.core);
     const reason = isSuspect && this.#reasonToRenew(chunk, job);
     if (reason) {
@@ -92,9 +105,9 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
     return delivery;
   }
 
-  /** The crashes of other jobs must not cost a job its last deliveries. Each reason applies once, so that a crashing job ends. */
+  /** The crashes of other jobs must not cost a job its last deliveries. Each reason is limited, so that a crashing job ends. */
   #reasonToRenew(chunk: AcquiredChunk, job: ShareRecord): typeof SUSPECT | undefined {
-    const { core, hasSlowSuspects } = this.#context;
+    const { core, hasSlowSuspects, suspect } = this.#context;
     const left = core.settings.deliveryLimit - job.deliveryCount;
     const former = chunk.request && readLetterEntry(chunk.sourceOf(job).headers);
     if (chunk.isUnmovable) return undefined;
@@ -102,16 +115,20 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
     const isMarked = errorName === SUSPECT.errorName || errorName === PROBATION.errorName;
     if (left <= 0)
       return attempts === 0 && errorName !== undefined && !isMarked ? SUSPECT : undefined;
-    if (hasSlowSuspects && !isMarked) return PROBATION;
+    if ((hasSlowSuspects || suspect !== undefined) && !isMarked) return PROBATION;
+    if (suspect !== undefined) return SUSPECT;
     const isLastCall = left === 1 && job.deliveryCount > 3;
-    return isLastCall && this.isAtWork && error !== MADE_WAY.error ? MADE_WAY : undefined;
+    const next = isLastCall && this.isAtWork && MADE_WAY[MADE_WAY.indexOf(error ?? "") + 1];
+    return next ? { ...SUSPECT, error: next } : undefined;
   }
 
   /** **A job that kills its process takes no other job with it.** Each crash costs a delivery of all jobs that the member has acquired. */
   async #moveRedelivered(): Promise<void> {
-    const { core, failedJobs } = this.#context;
+    const context = this.#context;
+    const { core, failedJobs } = context;
     const { buffer } = core;
-    await this.#waitFor([...core.acquiring, ...this.#reruns.acquiring]);
+    await core.untilProgress(() => context.atWork <= 1, DRAIN_MS, context.ending);
+    await this.#waitFor(this.#acquired());
     for (const job of this.waiting.all) job.moveIfRedelivered();
     const others: [AcquiredChunk, ShareRecord][] = [];
     for (let job = buffer.take(); job !== undefined; job = buffer.take()) {
@@ -122,10 +139,10 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
     await failedJobs.written(SETTLE_MS);
   }
 
-  #waitFor(steps: readonly Promise<unknown>[]): Promise<unknown> {
+  #waitFor(step: Promise<unknown>): Promise<unknown> {
     const { core, ending: signal } = this.#context;
     const deadline = core.cluster.deadline({ timeoutMs: SETTLE_MS, signal });
-    return deadline.within(Promise.all(steps)).catch(() => undefined);
+    return deadline.within(step).catch(() => undefined);
   }
 
   /** **A long call does not stop its partition.** It gives up its lock once half a window of later jobs has finished. */
@@ -150,6 +167,13 @@ export class JobSource implements Source, RecordLoop<AcquiredChunk> {
     this.#ending.abort();
     this.#taker.interrupt();
     for (const job of this.waiting.all) job.cancelWait();
+    // Other instances need not wait for the running calls to get these jobs.
+    void this.#acquired().then(() => this.#context.core.buffer.releaseUntaken());
+  }
+
+  /** Resolves when the jobs that are on their way have arrived. */
+  #acquired(): Promise<unknown> {
+    return Promise.all([...this.#context.core.acquiring, ...this.#reruns.acquiring]);
   }
 
   close(): Promise<void> {

@@ -1,5 +1,4 @@
-import { groupLagOf, type GroupLag } from "../../admin/lag.ts";
-import { only } from "../../admin/outcome.ts";
+import { groupFactsOf, lagFrom, type GroupFacts, type PartitionFacts } from "../../admin/lag.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { listOffsets, OffsetSpec } from "../../consumer/positions/list-offsets.ts";
 import { isKafkaError, kafkaError } from "../../errors.ts";
@@ -18,6 +17,7 @@ import type { WorkerSettings } from "../worker-options.ts";
 import type { WorkerStatus } from "../worker-status.ts";
 import { OutageGuard } from "./job-failures.ts";
 import { JobSource, type JobParts } from "./job-source.ts";
+import { lostJobs } from "./lost-jobs.ts";
 
 /** If the brokers take longer to tell the lag, it is unknown. */
 const LAG_MS = 5_000;
@@ -30,6 +30,8 @@ export interface QueueParts {
   /** The program's function. */
   readonly work: unknown;
   readonly onLetter: LetterListener;
+  /** Ends the worker. */
+  readonly onFatal: (error: unknown) => void;
 }
 
 /** The membership of a worker with `order: "none"` in a share group, and in that of its reruns. */
@@ -40,6 +42,9 @@ export class QueueReading implements Reading {
   readonly #reruns: ShareReruns;
   readonly #parts: JobParts;
   readonly #codecs: CodecWatch;
+  readonly #acceptsLosses: boolean;
+  readonly #onFatal: QueueParts["onFatal"];
+  #known: readonly PartitionFacts[] = [];
   #source: JobSource | undefined;
 
   constructor(cluster: Cluster, topics: TopicsToRead, settings: WorkerSettings, parts: QueueParts) {
@@ -48,6 +53,8 @@ export class QueueReading implements Reading {
     registerWorker(core, parts.work, { sharesReruns: true });
     this.selection = core.selection;
     this.#core = core;
+    this.#acceptsLosses = settings.consume.onOutOfRange === "earliest";
+    this.#onFatal = parts.onFatal;
     const failedJobs = new FailedJobs(core, deadLetter);
     this.#reruns = new ShareReruns(core, deadLetter, failedJobs, { isNeeded: true });
     this.#parts = {
@@ -83,6 +90,8 @@ export class QueueReading implements Reading {
   async #join(): Promise<void> {
     const core = this.#core;
     if (core.membership !== undefined) return;
+    // The first fetch would pass the deleted jobs.
+    await this.#readFacts();
     try {
       await core.join();
     } catch (cause) {
@@ -103,7 +112,8 @@ export class QueueReading implements Reading {
   async refresh(): Promise<void> {
     if (this.#source === undefined) return;
     this.#codecs.check(this.#source.decodings);
-    const { lag, partitions = [] } = (await this.#readLag().catch(() => undefined)) ?? {};
+    const facts = await this.#readFacts().catch(this.#onFatal);
+    const { lag, partitions = [] } = facts ? lagFrom(facts) : {};
     const own = partitions.filter(({ hasReruns }) => !hasReruns);
     // The group has no partitions until its first member has got some.
     this.lag = own.length > 0 ? (lag ?? undefined) : undefined;
@@ -121,11 +131,21 @@ export class QueueReading implements Reading {
     waiting.makeWay(new Map(ends.map(({ partition, offset }) => [partition, offset])));
   }
 
-  async #readLag(): Promise<GroupLag> {
+  /** Resolves with `undefined` if the brokers do not answer. Throws if jobs were lost. */
+  async #readFacts(): Promise<GroupFacts | undefined> {
     const { cluster, options, closing: signal } = this.#core;
     const call = { timeoutMs: LAG_MS, signal, withMembers: false };
     const selector = { group: options.group, type: "Share" } as const;
-    return only(await groupLagOf(cluster, [selector], call));
+    const [found] = await groupFactsOf(cluster, [selector], call).catch(() => []);
+    if (found?.value === undefined) return undefined;
+    const own = found.value.partitions.filter(({ hasReruns }) => !hasReruns);
+    const loss = lostJobs(options.group, own, own);
+    if (loss !== undefined && !this.#acceptsLosses) throw loss;
+    // Members may have finished these since the last check.
+    const reason = lostJobs(options.group, this.#known, own)?.message;
+    if (reason) cluster.logger.error("jobs may be lost", { group: options.group, reason });
+    this.#known = own;
+    return found.value;
   }
 
   stop(): void {

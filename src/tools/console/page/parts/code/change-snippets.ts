@@ -39,7 +39,7 @@ export function topicNoteSnippets(topic: string, note: TopicNote): Snippets {
     typescript: program(
       `const notes = topic(${literal(NOTES_TOPIC)}, {
   partitions: 1,
-  configs: { "cleanup.policy": "compact" },
+  config: { "cleanup.policy": "compact" },
 });
 await kafka.admin.ensure(notes);
 await kafka.producer().send(notes, { key: ${literal(topic)}, value: ${literal(value)} });`,

@@ -22,3 +22,10 @@ test("a group with a small lag keeps up only if it has members and is not stuck"
   assert.equal(trendNote({ ...group, members: 0 }), "steady");
   assert.match(trendNote({ ...group, members: 0, lagTrend: 2 }), /falling behind/);
 });
+
+test("a group does not fall behind because some keys wait", () => {
+  assert.equal(
+    trendNote({ ...group, lagTrend: 40, waitingKeys: 3 }),
+    "from the oldest waiting key",
+  );
+});

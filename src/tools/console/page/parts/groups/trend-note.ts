@@ -7,9 +7,11 @@ const TREND_MIN = 0.05;
 const LAG_OF_NOTE = 100;
 
 /** Returns the words beside the lag of a group. */
-export function trendNote({ members, lag, lagTrend: trend, isStuck, failure }: GroupRow): string {
+export function trendNote(group: GroupRow): string {
+  const { members, lag, lagTrend: trend, isStuck, failure, waitingKeys } = group;
   if (lag === undefined) return "";
   if (lag === 0) return "at the end of the log";
+  if (waitingKeys !== undefined) return "from the oldest waiting key";
   if (trend === undefined) return "";
   const isWorking = members !== 0 && !isStuck && failure === undefined;
   if (isWorking && lag < LAG_OF_NOTE && Math.abs(trend) < LAG_OF_NOTE / 10) return "keeps up";
