@@ -2,6 +2,7 @@
 import { type BrokerConfig } from "./broker-config.ts";
 import { type BrokerSettingName, type BrokerValues } from "./settings/broker-settings.ts";
 import { type ConfigProblem } from "./config-error.ts";
+import { problemList, type Report } from "./problem-list.ts";
 import { consumerAssignorOf } from "./consumer-assignors.ts";
 import { replicaSelectorOf } from "./replica-selectors.ts";
 
@@ -80,11 +81,7 @@ export function settingProblems(
   config: BrokerConfig,
   originOf: (name: string) => string | undefined,
 ): ConfigProblem[] {
-  const problems: ConfigProblem[] = [];
-  const report: Report = (setting, reason, remedy) => {
-    const value = config.text(setting) ?? undefined;
-    problems.push({ setting, value, origin: originOf(setting), reason, remedy });
-  };
+  const [problems, report] = problemList(config, originOf);
   for (const order of ORDERS) checkOrder(config, order, report);
   checkNode(config, report);
   checkLogs(config, report);
@@ -92,8 +89,6 @@ export function settingProblems(
   checkGroups(config, report);
   return problems;
 }
-
-type Report = (setting: BrokerSettingName, reason: string, remedy: string) => void;
 
 function checkOrder(config: BrokerConfig, { lower, upper, strict }: Order, report: Report): void {
   const [low, high] = [config.get(lower), config.get(upper)];

@@ -5,6 +5,7 @@
 import { type BrokerConfig } from "./broker-config.ts";
 import { type BrokerSettingName } from "./settings/broker-settings.ts";
 import { type ConfigProblem } from "./config-error.ts";
+import { problemList, type Report } from "./problem-list.ts";
 
 export type SecurityProtocol = "PLAINTEXT" | "SSL" | "SASL_PLAINTEXT" | "SASL_SSL";
 /** In the order of their numbers in the protocol. */
@@ -116,11 +117,7 @@ export function listenerProblems(
   config: BrokerConfig,
   originOf: (name: string) => string | undefined,
 ): ConfigProblem[] {
-  const problems: ConfigProblem[] = [];
-  const report: Report = (setting, reason, remedy) => {
-    const value = config.text(setting) ?? undefined;
-    problems.push({ setting, value, origin: originOf(setting), reason, remedy });
-  };
+  const [problems, report] = problemList(config, originOf);
   const listeners = readListeners(config, report);
   // What follows would repeat a mistake in the texts themselves.
   if (problems.length > 0) return problems;
@@ -129,8 +126,6 @@ export function listenerProblems(
   if (config.get("process.roles").includes("broker")) checkAdvertised(config, listeners, report);
   return problems;
 }
-
-type Report = (setting: BrokerSettingName, reason: string, remedy: string) => void;
 
 function readListeners(config: BrokerConfig, report: Report): NodeListeners {
   const protocolOf = readProtocols(config, report);

@@ -1,7 +1,7 @@
 /** Checks that the node can take part in the quorum of controllers that its settings name. */
 import { type BrokerConfig } from "./broker-config.ts";
-import { type BrokerSettingName } from "./settings/broker-settings.ts";
 import { type ConfigProblem } from "./config-error.ts";
+import { problemList, type Report } from "./problem-list.ts";
 import {
   EVERY_INTERFACE,
   LOCAL_HOSTS,
@@ -11,8 +11,6 @@ import {
   type QuorumVoter,
 } from "./listeners.ts";
 
-type Report = (setting: BrokerSettingName, reason: string, remedy: string) => void;
-
 const VOTERS = "controller.quorum.voters";
 const SERVERS = "controller.quorum.bootstrap.servers";
 
@@ -21,11 +19,7 @@ export function quorumProblems(
   config: BrokerConfig,
   originOf: (name: string) => string | undefined,
 ): ConfigProblem[] {
-  const problems: ConfigProblem[] = [];
-  const report: Report = (setting, reason, remedy) => {
-    const value = config.text(setting) ?? undefined;
-    problems.push({ setting, value, origin: originOf(setting), reason, remedy });
-  };
+  const [problems, report] = problemList(config, originOf);
   const voters = quorumVotersOf(config);
   if (voters.length > 0) {
     checkMembership(config, voters, report);

@@ -1,14 +1,11 @@
 import { parseJsonAsWritten } from "../../common/core/exact-json.ts";
 import { isObject } from "../../common/schemas/json-text.ts";
 import { compareDecimals, decimalOf, nearestFloat } from "./decimal.ts";
+import { unlessThrown } from "../../common/core/errors.ts";
 
 /** Returns `undefined` if the text is not JSON. */
 export function jsonIn(text: string): unknown {
-  try {
-    return parseJsonAsWritten(text);
-  } catch {
-    return undefined;
-  }
+  return unlessThrown(() => parseJsonAsWritten(text));
 }
 
 /**

@@ -53,7 +53,7 @@ const initProducerIdCall = apiCall(initProducerIdRequest, initProducerIdResponse
 const DURATION_FILTER_VERSION = 1;
 const PATTERN_FILTER_VERSION = 2;
 
-const stateNames = [
+export const transactionStates = [
   "Empty",
   "Ongoing",
   "PrepareCommit",
@@ -65,7 +65,7 @@ const stateNames = [
 ] as const;
 
 /** Kafka's names of the states of a transaction. */
-export type TransactionState = (typeof stateNames)[number] | "Unknown";
+export type TransactionState = (typeof transactionStates)[number] | "Unknown";
 
 /** A transactional id and its state. */
 export interface TransactionListing {
@@ -78,7 +78,7 @@ export interface TransactionListing {
 
 export const listTransactionsOptions = declareOptions({
   ...callFields,
-  states: listOf(oneOf(...stateNames, "Unknown")),
+  states: listOf(oneOf(...transactionStates, "Unknown")),
   producerIds: listOf(whole()),
   /** Only transactions that have been open for longer (KIP-994). */
   runningLongerThanMs: duration(),
@@ -194,7 +194,7 @@ export async function listTransactions(
 }
 
 function stateOf(text: string): TransactionState {
-  return stateNames.find((state) => state === text) ?? "Unknown";
+  return transactionStates.find((state) => state === text) ?? "Unknown";
 }
 
 export async function describeTransactions(

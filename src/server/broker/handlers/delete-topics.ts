@@ -1,11 +1,10 @@
 import { deleteTopics as deleteTopicsApi } from "../../controller/decisions/delete-topics.ts";
-import { apiError } from "../../controller/rules/decision.ts";
 import type {
   DeleteTopicsRequest,
   DeleteTopicsResponse,
 } from "../../../common/protocol/messages/delete-topics.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { controllerRoute, type Uses } from "./route.ts";
+import { controllerRoute, forwardInTime, type Uses } from "./route.ts";
 
 /**
  * DeleteTopics, versions 1 to 6.
@@ -17,11 +16,7 @@ async function handle(
   context: RequestContext,
   broker: Uses<"controller" | "replicas">,
 ): Promise<DeleteTopicsResponse> {
-  // A timeout of 0 is over before the request has started: nothing is deleted.
-  if (request.timeoutMs <= 0) {
-    return deleteTopicsApi.refuse(request, apiError("REQUEST_TIMED_OUT", null));
-  }
-  const response = await broker.controller.forward(deleteTopicsApi, request, context);
+  const response = await forwardInTime(deleteTopicsApi)(request, context, broker);
   // The logs are gone when the response comes, even if the process is killed right after it.
   await broker.replicas.settled();
   return response;

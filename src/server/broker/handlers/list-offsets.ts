@@ -1,3 +1,4 @@
+import { ListOffsetsTimestamp as Special } from "../../../common/protocol/constants.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   listOffsetsRequest,
@@ -18,15 +19,7 @@ type TopicAnswer = NonNullable<ListOffsetsResponseInput["topics"]>[number];
 type PartitionAnswer = NonNullable<TopicAnswer["partitions"]>[number];
 type Wanted = ListOffsetsRequest["topics"][number]["partitions"][number];
 
-/** Timestamps with a meaning of their own, and the versions from which they are allowed. */
-const Special = {
-  LATEST: -1,
-  EARLIEST: -2,
-  MAX_TIMESTAMP: -3,
-  EARLIEST_LOCAL: -4,
-  LATEST_TIERED: -5,
-  EARLIEST_PENDING_UPLOAD: -6,
-} as const;
+/** The versions from which the timestamps with a meaning of their own are allowed. */
 const specialSince = new Map<number, number>([
   [Special.LATEST, 0],
   [Special.EARLIEST, 0],

@@ -2,6 +2,7 @@ import type { Logger } from "../../../common/logging/logger.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { BrokerWatches } from "../../controller/broker-watches.ts";
 import type { ControllerApi } from "../../controller/rules/controller-api.ts";
+import { apiError } from "../../controller/rules/decision.ts";
 import { assert } from "../../../common/core/assert.ts";
 import type { GroupCoordinator } from "../../coordinator/group/group-coordinator.ts";
 import type { ShareCoordinator } from "../../coordinator/share/share-coordinator.ts";
@@ -150,6 +151,16 @@ export function controllerRoute<Request, Response>(
   ): Answer<Response | "close"> => broker.controller.forward(api, request, context),
 ): Route {
   return { ...servedBy(api.call.request, api.call.response), handle };
+}
+
+/** A handler that forwards a request with a timeout. One of 0 is over before the request has started, so nothing changes. */
+export function forwardInTime<Request extends { readonly timeoutMs: number }, Response>(
+  api: ControllerApi<Request, Response>,
+): (request: Request, context: RequestContext, broker: Uses<"controller">) => Promise<Response> {
+  return async (request, context, broker) =>
+    request.timeoutMs <= 0
+      ? api.refuse(request, apiError("REQUEST_TIMED_OUT", null))
+      : broker.controller.forward(api, request, context);
 }
 
 function servedBy(request: AnyMessage, response: AnyMessage): Omit<Route, "handle"> {

@@ -3,6 +3,7 @@ import type { ListenOptions } from "../../host/console/console-options.ts";
 import type { ServerCertificate } from "../../../common/platform/http-server.ts";
 import { readText } from "../files/read-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
+import { unlessThrown } from "../../../common/core/errors.ts";
 
 interface CertificateFlags {
   readonly "https-cert"?: string | undefined;
@@ -19,9 +20,9 @@ export function httpsCertificate(flags: CertificateFlags): ListenOptions["tls"] 
   const keyFile = flags["https-key"] ?? certFile;
   const read = (): ServerCertificate => {
     const [cert, key] = [readText(certFile), readText(keyFile)];
-    const certificate = parsed(() => new X509Certificate(cert));
+    const certificate = unlessThrown(() => new X509Certificate(cert));
     if (certificate === undefined) throw usageProblem(`${certFile} has no certificate in PEM`);
-    const privateKey = parsed(() => createPrivateKey({ key, passphrase: "" }));
+    const privateKey = unlessThrown(() => createPrivateKey({ key, passphrase: "" }));
     if (privateKey === undefined) {
       throw usageProblem(
         `${keyFile} has no unencrypted private key in PEM`,
@@ -37,12 +38,4 @@ export function httpsCertificate(flags: CertificateFlags): ListenOptions["tls"] 
   };
   read();
   return () => Promise.resolve().then(read);
-}
-
-function parsed<Value>(parse: () => Value): Value | undefined {
-  try {
-    return parse();
-  } catch {
-    return undefined;
-  }
 }

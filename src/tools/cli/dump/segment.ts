@@ -1,5 +1,5 @@
 import { READ_LARGE_BATCHES } from "../../../libraries/client/options/topic-limits.ts";
-import { messageOf } from "../../../common/core/errors.ts";
+import { messageOf, unlessThrown } from "../../../common/core/errors.ts";
 import type { Disk, DiskFile } from "../../../common/platform/disk.ts";
 import { LegacyBatchView, type AnyBatchView } from "../../../common/records/legacy.ts";
 import {
@@ -77,12 +77,13 @@ function batchEntry(batch: AnyBatchView, position: number): BatchEntry {
     maxTimestamp: batch.maxTimestamp,
   };
   if (batch instanceof LegacyBatchView) {
-    const records = attempt(() => batch.records(READ_LARGE_BATCHES.decompressedMaxBytes)) ?? [];
+    const records =
+      unlessThrown(() => batch.records(READ_LARGE_BATCHES.decompressedMaxBytes)) ?? [];
     return {
       ...common,
-      baseOffset: attempt(() => batch.baseOffset()) ?? batch.lastOffset,
+      baseOffset: unlessThrown(() => batch.baseOffset()) ?? batch.lastOffset,
       count: records.length,
-      compression: attempt(() => batch.compression) ?? "unknown",
+      compression: unlessThrown(() => batch.compression) ?? "unknown",
       leaderEpoch: -1,
       producerId: -1,
       producerEpoch: -1,
@@ -95,7 +96,7 @@ function batchEntry(batch: AnyBatchView, position: number): BatchEntry {
     ...common,
     baseOffset: batch.baseOffset,
     count: batch.count,
-    compression: attempt(() => batch.compression) ?? "unknown",
+    compression: unlessThrown(() => batch.compression) ?? "unknown",
     leaderEpoch: batch.partitionLeaderEpoch,
     producerId: batch.producerId,
     producerEpoch: batch.producerEpoch,
@@ -103,15 +104,6 @@ function batchEntry(batch: AnyBatchView, position: number): BatchEntry {
     isTransactional: batch.isTransactional,
     isControl: batch.isControl,
   };
-}
-
-/** Undefined if damage prevents reading; the batch is shown as invalid anyway. */
-function attempt<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
 }
 
 function* recordEntries(batch: AnyBatchView, topic: string): Generator<Entry> {

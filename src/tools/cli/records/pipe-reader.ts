@@ -1,5 +1,6 @@
 import * as fs from "node:fs";
 import type { Terminal } from "../terminal/terminal.ts";
+import { unlessThrown } from "../../../common/core/errors.ts";
 
 /** How often to check whether the process that reads the output still runs. */
 const LOOK_EVERY_MS = 500;
@@ -63,11 +64,7 @@ function readerOf(pipe: string): PipeEnd | undefined {
 }
 
 function namesIn(folder: string): readonly string[] {
-  try {
-    return fs.readdirSync(folder);
-  } catch {
-    return [];
-  }
+  return unlessThrown(() => fs.readdirSync(folder)) ?? [];
 }
 
 /** The last octal digit of the flags is the access mode; 0 is read-only. */

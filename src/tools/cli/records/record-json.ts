@@ -1,4 +1,4 @@
-import { messageOf } from "../../../common/core/errors.ts";
+import { messageOf, unlessThrown } from "../../../common/core/errors.ts";
 import type { PrintableRecord } from "./printable.ts";
 import type { Decoder } from "./types.ts";
 import type { SchemaLabel } from "../../console/shared/schema-api.ts";
@@ -80,11 +80,7 @@ const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Decodes UTF-8; `undefined` if the bytes are not valid. */
 export function utf8Text(bytes: Uint8Array): string | undefined {
-  try {
-    return utf8.decode(bytes);
-  } catch {
-    return undefined;
-  }
+  return unlessThrown(() => utf8.decode(bytes));
 }
 
 /** Decoders for keys and values, from `--decode`. */

@@ -4,6 +4,7 @@ import { viewOf } from "../../../common/records/output.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { nearest } from "../../../common/core/nearest-name.ts";
 import type { SchemaLabel } from "../../console/shared/schema-api.ts";
+import { unlessThrown } from "../../../common/core/errors.ts";
 
 /** The result of decoding a key or a value. */
 export interface Decoded {
@@ -23,11 +24,7 @@ export function schemaOf(
   bytes: Buffer | null,
   decoder: Decoder | undefined,
 ): SchemaLabel | undefined {
-  try {
-    return bytes === null ? undefined : decoder?.(bytes).schema;
-  } catch {
-    return undefined;
-  }
+  return unlessThrown(() => (bytes === null ? undefined : decoder?.(bytes).schema));
 }
 
 /** Encodes text as bytes; throws an error that explains why it is invalid. */

@@ -1,5 +1,6 @@
 import * as fs from "node:fs";
 import { basename } from "node:path";
+import { unlessThrown } from "../../../common/core/errors.ts";
 
 /** A process that uses a port or a file. */
 export interface OwnerProcess {
@@ -59,17 +60,9 @@ function nameOf(pid: string): string {
 
 /** Empty if the folder cannot be read, such as that of a process that has ended: the owner is only a hint. */
 function names(path: string): string[] {
-  try {
-    return fs.readdirSync(path);
-  } catch {
-    return [];
-  }
+  return unlessThrown(() => fs.readdirSync(path)) ?? [];
 }
 
 function readLines(path: string): string[] {
-  try {
-    return fs.readFileSync(path, "latin1").split("\n");
-  } catch {
-    return [];
-  }
+  return unlessThrown(() => fs.readFileSync(path, "latin1").split("\n")) ?? [];
 }

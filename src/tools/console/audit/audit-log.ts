@@ -1,4 +1,4 @@
-import { messageOf } from "../../../common/core/errors.ts";
+import { messageOf, unlessThrown } from "../../../common/core/errors.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 import { parentOf, type Disk } from "../../../common/platform/disk.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
@@ -113,11 +113,7 @@ export class AuditLog {
 
 /** `undefined` for a line that a crash has cut. */
 function entryIn(line: string): AuditEntry | undefined {
-  try {
-    return JSON.parse(line) as AuditEntry;
-  } catch {
-    return undefined;
-  }
+  return unlessThrown(() => JSON.parse(line) as AuditEntry);
 }
 
 async function* linesBackwards(disk: Disk, path: string): AsyncGenerator<string> {

@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
 import type { Disk } from "../../../common/platform/disk.ts";
-import { DiskError } from "../../../common/platform/disk.ts";
+import { readFileIfExists } from "../../../common/platform/disk.ts";
 
 const types: Readonly<Record<string, string>> = {
   html: "text/html; charset=utf-8",
@@ -22,8 +22,8 @@ export function serveFiles(app: Hono, disk: Disk, folder: string): void {
       return context.notFound();
     }
     const takesGzip = /\bgzip\b/.test(context.req.header("accept-encoding") ?? "");
-    const compressed = takesGzip ? read(disk, `${folder}/${name}.gz`) : undefined;
-    const content = compressed ?? read(disk, `${folder}/${name}`);
+    const compressed = takesGzip ? readFileIfExists(disk, `${folder}/${name}.gz`) : undefined;
+    const content = compressed ?? readFileIfExists(disk, `${folder}/${name}`);
     if (content === undefined) return context.notFound();
     const type = types[name.slice(name.lastIndexOf(".") + 1)] ?? "application/octet-stream";
     return context.body(new Uint8Array(content), 200, {
@@ -33,14 +33,4 @@ export function serveFiles(app: Hono, disk: Disk, folder: string): void {
       ...(compressed === undefined ? {} : { "content-encoding": "gzip" }),
     });
   });
-}
-
-/** `undefined` if the file does not exist. */
-function read(disk: Disk, path: string): Buffer | undefined {
-  try {
-    return disk.readFile(path);
-  } catch (thrown) {
-    if (thrown instanceof DiskError && thrown.kind === "not-found") return undefined;
-    throw thrown;
-  }
 }

@@ -1,6 +1,6 @@
 import { decodeJwt, type JWTPayload } from "jose";
 import type { Configuration, TokenEndpointResponse } from "openid-client";
-import { MoldauError, messageOf } from "../../../common/core/errors.ts";
+import { MoldauError, messageOf, unlessThrown } from "../../../common/core/errors.ts";
 import type { oauthBearerOidc } from "../../../libraries/client/oauth-bearer-oidc.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 import type { HttpCaller } from "../../../common/platform/http.ts";
@@ -259,9 +259,5 @@ export class IdentityProvider {
 
 /** The claims of the access token, unless it is opaque. The brokers verify it before a session begins. */
 function claimsOf({ access_token: token }: TokenEndpointResponse): JWTPayload | undefined {
-  try {
-    return decodeJwt(token);
-  } catch {
-    return undefined;
-  }
+  return unlessThrown(() => decodeJwt(token));
 }

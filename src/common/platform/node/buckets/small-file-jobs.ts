@@ -10,6 +10,7 @@ import {
 } from "node:fs";
 import type { ByteRange } from "../../object-store.ts";
 import { FILE_MODE } from "./folder-files.ts";
+import { unlessThrown } from "../../../core/errors.ts";
 
 export const SMALL_FILE_BYTES = 64 * 1024;
 
@@ -34,7 +35,7 @@ export type SmallFileResult = Uint8Array | undefined;
 export function runSmallFileJob(job: SmallFileJob): SmallFileResult[] {
   if ("writes" in job) return writeFiles(job.writes);
   const buffer = new Uint8Array(SMALL_FILE_BYTES + 1);
-  return job.reads.map((read) => unlessFailed(() => readFile(read, buffer)));
+  return job.reads.map((read) => unlessThrown(() => readFile(read, buffer)));
 }
 
 function readFile({ path, position, length }: SmallRead, buffer: Uint8Array): SmallFileResult {
@@ -52,13 +53,13 @@ function readFile({ path, position, length }: SmallRead, buffer: Uint8Array): Sm
 
 /** Creating and renaming change the folder, which some file systems write with the next sync. So the syncs run together. */
 function writeFiles(writes: readonly SmallWrite[]): SmallFileResult[] {
-  const files = writes.map(({ upload }) => unlessFailed(() => openSync(upload, "wx", FILE_MODE)));
+  const files = writes.map(({ upload }) => unlessThrown(() => openSync(upload, "wx", FILE_MODE)));
   const synced = files.map(
     (file, index) => file !== undefined && succeeds(() => fill(file, writes[index]!.bytes)),
   );
   return writes.map(({ upload, path }, index) => {
     if (synced[index] === true && succeeds(() => renameSync(upload, path))) return new Uint8Array();
-    unlessFailed(() => unlinkSync(upload));
+    unlessThrown(() => unlinkSync(upload));
     return undefined;
   });
 }
@@ -78,13 +79,5 @@ function succeeds(step: () => void): boolean {
     return true;
   } catch {
     return false;
-  }
-}
-
-function unlessFailed<T>(step: () => T): T | undefined {
-  try {
-    return step();
-  } catch {
-    return undefined;
   }
 }

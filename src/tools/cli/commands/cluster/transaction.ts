@@ -6,7 +6,7 @@ import {
   describeProducers,
   describeTransactions,
   listTransactions,
-  type ListTransactionsOptions,
+  transactionStates,
   type TransactionDescription,
   type TransactionListing,
 } from "../../../../libraries/client/admin/transactions.ts";
@@ -35,17 +35,6 @@ import { queryCommand } from "../query-command.ts";
 
 /** Default of the broker's `transaction.max.timeout.ms`. */
 const TRANSACTION_TIMEOUT_MAX_MS = 900_000;
-
-const STATES: NonNullable<ListTransactionsOptions["states"]> = [
-  "Empty",
-  "Ongoing",
-  "PrepareCommit",
-  "PrepareAbort",
-  "CompleteCommit",
-  "CompleteAbort",
-  "Dead",
-  "PrepareEpochFence",
-];
 
 const transactionShape = shape("Transaction", "one transactional id", {
   transactionalId: field.text("transactional.id"),
@@ -82,7 +71,7 @@ export const txnList = queryCommand({
   ],
   shape: transactionShape,
   async run({ terminal, args: patterns, options, connect }): Promise<ExitCode> {
-    const states = wordsOf(options.state, STATES, "state");
+    const states = wordsOf(options.state, transactionStates, "state");
     const runningLongerThanMs = options["longer-than"];
     const cluster = await connect();
     const listed = await listTransactions(cluster, { states, runningLongerThanMs });

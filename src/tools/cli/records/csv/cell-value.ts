@@ -5,6 +5,7 @@ import { exactNumber } from "../../../../common/schemas/avro/avro-json.ts";
 import { parseDate, parseTimestamp } from "../../../../common/schemas/iso-times.ts";
 import { shortText } from "../../../../common/schemas/schema-problem.ts";
 import type { ValueKind } from "../../../../common/schemas/value-outline.ts";
+import { unlessThrown } from "../../../../common/core/errors.ts";
 
 /** With `unknown`, a point is a decimal point unless it could separate thousands. */
 export type DecimalMark = "point" | "comma" | "unknown";
@@ -93,9 +94,5 @@ function parseJsonNumber(text: string, mark: DecimalMark): unknown {
 }
 
 function parseNested(text: string): unknown {
-  try {
-    return parseExactJson(text);
-  } catch {
-    return undefined;
-  }
+  return unlessThrown(() => parseExactJson(text));
 }
