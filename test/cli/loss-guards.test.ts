@@ -23,6 +23,7 @@ test("a change of settings needs --yes exactly if it can delete records", async 
   await moldau.ok(words("topic create empty -p 1 -c cleanup.policy=compact"));
   for (const [line, asks] of [
     ["topic alter empty -p 2", false],
+    ["topic alter empty -c cleanup.policy=delete -c retention.ms=1000", false],
     [`topic alter ${topic} -c retention.ms=-1`, false],
     [`topic alter ${topic} --unset retention.ms`, true],
     [`topic alter ${topic} -c retention.ms=${DAY_MS} -p 2`, true],
@@ -157,14 +158,26 @@ test("setting a longer retention asks first if that deletes an import", async ()
   await moldau.ok(words(`topic alter ${imported} -c retention.ms=${100 * DAY_MS}`));
 });
 
-test("a suggested command reaches the cluster that the flags have chosen", async () => {
-  await using moldau = await Session.open([WEEK]);
-  const env = { MOLDAU_BOOTSTRAP: "127.0.0.1:1" };
-  const [topic, file] = [await moldau.topic(), join(scratch.path, "old.ndjson")];
-  writeFileSync(file, '{"value":"v","timestamp":1}\n');
-  const line = words(`produce ${topic} -f ndjson -l ${file} -b ${moldau.target.bootstrap}`);
-  const { stderr } = await moldau.run(line, { env });
-  const remedy = words(/: moldau (.*)\n$/.exec(stderr)![1]!);
-  assert.equal((await moldau.run(remedy, { env })).code, 0);
-  assert.equal((await moldau.run(line, { env })).code, 0);
+for (const flag of ["-b", "-X", "--command-config"])
+  test(`a suggested command reaches the cluster that ${flag} has chosen`, async () => {
+    await using moldau = await Session.open([WEEK]);
+    const env = { MOLDAU_BOOTSTRAP: flag === "--command-config" ? "" : "127.0.0.1:1" };
+    const [topic, file] = [await moldau.topic(), join(scratch.path, "old.ndjson")];
+    writeFileSync(file, '{"value":"v","timestamp":1}\n');
+    const { bootstrap } = moldau.target;
+    const [setting, config] = [`bootstrap.servers=${bootstrap}`, join(scratch.path, "client")];
+    writeFileSync(config, setting);
+    const chosen = `${flag} ${{ "-b": bootstrap, "-X": setting }[flag] ?? config}`;
+    const line = words(`produce ${topic} -f ndjson -l ${file} ${chosen}`);
+    const { stderr } = await moldau.run(line, { env });
+    const remedy = words(/: moldau (.*)\n$/.exec(stderr)![1]!);
+    assert.equal((await moldau.run(remedy, { env })).code, 0);
+    assert.equal((await moldau.run(line, { env })).code, 0);
+  });
+
+test("advice outside of errors and warnings names the chosen cluster too", async () => {
+  await using moldau = await Session.open();
+  const { bootstrap } = moldau.target;
+  const { stderr } = await moldau.run(words(`topic list -o table -b ${bootstrap}`));
+  assert.ok(stderr.includes(`moldau -b ${bootstrap} topic create`), stderr);
 });

@@ -44,6 +44,14 @@ for (const tier of [false, true]) {
     assert.deepEqual(await valuesAfter(scene.broker, 0.2), []);
   });
 
+  test(`by default an import ${where} does not expire with its first unexpired record`, async () => {
+    await using scene = await open({ tier });
+    for (const days of [10, 8, 6.9]) await scene.kafka.producer().send(topic, scene.aged(days));
+    await scene.kafka.close();
+    assert.deepEqual(await valuesAfter(scene.broker, 6.9), ["10", "8", "6.9"]);
+    assert.deepEqual(await valuesAfter(scene.broker, 0.2), []);
+  });
+
   test(`by default a record ${where} that was written in time expires by its timestamp`, async () => {
     await using scene = await open({ tier });
     await scene.kafka.producer().send(topic, scene.aged(5));

@@ -33,6 +33,7 @@ import type { EpochEndOffset, LeaderEpochCache, LeaderEpochEntry } from "./leade
 import { findMaxTimestamp, findTimestamp, type TimestampLookup } from "./reading/log-timestamps.ts";
 import { failedAppend, offlineAppend } from "./log-failures.ts";
 import { LogRetention } from "./log-retention.ts";
+import { endsImport } from "./retention.ts";
 import { LogPins } from "./tiered/log-pins.ts";
 import { LogTiering } from "./tiered/log-tiering.ts";
 import { indicatesDamage } from "./storage-error.ts";
@@ -266,6 +267,7 @@ export class Log implements TopicPartition {
     if (answer !== undefined) return answer;
     const firstOffset = this.logEndOffset;
     const facts = stampAll(prepared, firstOffset, leaderEpoch);
+    facts.isNew = true;
     const refusal = this.#write(prepared, facts, options.nowMs);
     unwritten?.note(prepared, refusal, clock);
     if (refusal !== undefined) return refusal;
@@ -549,7 +551,8 @@ export class Log implements TopicPartition {
 
   #prepareSegment(facts: AppendFacts, nowMs: number): void {
     this.#local.truncationSync.finishNow();
-    if (this.#local.segments.active.shouldRoll(facts, nowMs)) {
+    const { active } = this.#local.segments;
+    if (active.shouldRoll(facts, nowMs) || endsImport(this.config, active, facts, nowMs)) {
       this.checks.checkFiles([this.#local.segments.first, this.#local.segments.active]);
       // Recovery takes a gap between unsynced segments for lost records, so a gap of compaction goes into the new segment.
       const fits = facts.lastOffset - this.logEndOffset <= SEGMENT_OFFSETS_MAX;

@@ -1,4 +1,4 @@
-import type { LogSegment } from "./segments/log-segment.ts";
+import type { AppendFacts, LogSegment } from "./segments/log-segment.ts";
 import type { LogSegments } from "./segments/log-segments.ts";
 
 /** The settings of a topic that concern retention. */
@@ -74,4 +74,16 @@ export function hasExpired(
   if (nowMs - newestMs <= retentionMs) return false;
   const atMs = keepsOldRecords === true ? writtenMs() : newestMs;
   return atMs - newestMs <= retentionMs || nowMs - atMs > retentionMs;
+}
+
+/** Whether a leader rolls before the first unexpired batch of an import, which would take the expired ones with it when it expires. */
+export function endsImport(
+  { retentionMs, keepsOldRecords }: RetentionConfig,
+  active: LogSegment,
+  { isNew, maxTimestamp }: AppendFacts,
+  nowMs: number,
+): boolean {
+  if (!isNew || !keepsOldRecords || nowMs - maxTimestamp > retentionMs) return false;
+  const { timestamp } = active.maxTimestamp;
+  return timestamp >= 0 && nowMs - timestamp > retentionMs;
 }

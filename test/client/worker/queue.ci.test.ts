@@ -419,6 +419,29 @@ test("a queue does not start after its jobs were deleted, and its remedy works",
   assert.deepEqual(done, [...numbers(10), ...numbers(30).slice(20)]);
 });
 
+for (const last of ["committed", "aborted"])
+  test(`the deletion of a last ${last} transaction does not stop a queue that is done`, async () => {
+    await using queue = await openQueue(1);
+    const { scene, kafka } = queue;
+    const done: number[] = [];
+    const start = (): Worker => kafka.worker(jobs, QUEUE, ({ value }) => done.push(value));
+    const first = start();
+    await scene.untilDone(kafka, "jobs");
+    const sending = kafka.transaction("t", async (transaction) => {
+      for (const value of [1, 2]) await transaction.send(jobs, { value });
+      if (last === "aborted") throw new Error("abort");
+    });
+    await (last === "aborted" ? assert.rejects(sending, /abort/) : sending);
+    await scene.pause(2_000);
+    await first.stop();
+    await kafka.admin.deleteRecords([{ topic: "jobs", partition: 0, before: "end" }]);
+    await using second = start();
+    await Promise.race([second.done, scene.pause(5_000)]);
+    await queue.send([3]);
+    await scene.until("the new job has run", () => done.includes(3));
+    assert.deepEqual(done, last === "aborted" ? [0, 3] : [0, 1, 2, 3]);
+  });
+
 test("a running queue reports the jobs that were deleted", async () => {
   await using queue = await openQueue(100);
   const { scene } = queue;

@@ -61,15 +61,17 @@ test("a job that is moved keeps the delay of its retry", async () => {
   assert.ok(callsMs[1]! - callsMs[0]! >= 80_000, String(callsMs));
 });
 
-test("a stop does not wait for the retry of a call that has timed out", async () => {
+test("a stop does not wait for the retry of a call that has timed out, here or in a former instance", async () => {
   await using scene = await KitScene.open();
   const kafka = await withRecords(scene, 1);
   let calls = 0;
   const options = { group: "g", order: "key", timeoutMs: 20_000 } as const;
-  const worker = kafka.worker(work, options, (_, { signal }) => (calls++, hang(signal)));
-  await scene.until("the retry", () => calls === 2);
-  const beganMs = scene.clock.monotonicMs();
-  await worker.stop({ drainMs: 60_000 });
-  assert.ok(scene.clock.monotonicMs() - beganMs < 5_000);
+  for (const call of [2, 3]) {
+    const worker = kafka.worker(work, options, (_, { signal }) => (calls++, hang(signal)));
+    await scene.until("the retry", () => calls === call);
+    const beganMs = scene.clock.monotonicMs();
+    await worker.stop({ drainMs: 60_000 });
+    assert.ok(scene.clock.monotonicMs() - beganMs < 5_000, `call ${call}`);
+  }
   assert.equal((await kafka.admin.groupLag("g")).lag, 1);
 });

@@ -231,7 +231,7 @@ function hourly(options: StreamsOptions = {}): App {
 const BUSY = Array.from({ length: 256 }, () => 3);
 for (const [kind, others, config, expected] of [
   ["empty", [], {}, [6, 5, 4, 3, 2]],
-  ["emptied by hand", [], { "retention.ms": 500 * HOUR_MS }, []],
+  ["emptied by hand", [], { "retention.ms": 500 * HOUR_MS }, "doubtful"],
   ["quiet", [3], {}, "doubtful"],
   ["busy", BUSY, {}, "doubtful"],
   ["quiet beside one that retention has cut", [3], { "retention.ms": 6 * HOUR_MS }, [5, 4, 3, 2]],
@@ -263,7 +263,7 @@ for (const [kind, others, config, expected] of [
     const lines: unknown[] = [];
     const warn = (...line: unknown[]): void => void lines.push(line);
     const logger = { error: warn, warn, info() {}, debug() {} };
-    const published = expected === "doubtful" ? [2] : expected;
+    const published = expected === "doubtful" ? others.slice(0, 1).map(() => 2) : expected;
     if (expected === "doubtful")
       await assert.rejects(hourly().start(scene.kafka), /later than its retention.ms explains/);
     const options = expected === "doubtful" ? ({ startFrom: { n: "history" } } as const) : {};
@@ -328,22 +328,25 @@ test("a new table of a topic that has lost rows is refused until that is accepte
   assert.deepEqual(await valuesOf(scene), [1]);
 });
 
-test("a table that is added to a running program is refused if its topic has lost rows, and the program continues", async () => {
-  await using scene = await Scene.open(1, WEEK);
-  const rows = numbersIn("rows");
-  await scene.kafka.admin.ensure(rows);
-  await scene.kafka.producer().sendAll(
-    rows,
-    [1, 2].map((value) => ({ key: `k${value}`, value })),
-  );
-  await scene.kafka.admin.deleteRecords([{ topic: rows.name, partition: 0, before: 1 }]);
-  await scene.start("a", copying());
-  const app = copying();
-  app.table(rows);
-  await assert.rejects(scene.start("b", app), /rows is not compacted, and has lost records/);
-  await sendAged(scene, 1);
-  assert.deepEqual(await valuesOf(scene), [1]);
-});
+for (const kind of ["table", "globalTable"] as const)
+  test(`a ${kind} that is added to a running program is refused if its topic has lost rows, and the program continues`, async () => {
+    await using scene = await Scene.open(1, WEEK);
+    const rows = numbersIn("rows");
+    await scene.kafka.admin.ensure(rows);
+    await scene.kafka.producer().sendAll(
+      rows,
+      [1, 2].map((value) => ({ key: `k${value}`, value })),
+    );
+    await scene.kafka.admin.deleteRecords([{ topic: rows.name, partition: 0, before: 1 }]);
+    await scene.start("a", copying());
+    const app = copying();
+    app[kind](rows);
+    await assert.rejects(scene.start("b", app), /rows is not compacted, and has lost records/);
+    await sendAged(scene, 1);
+    assert.deepEqual(await valuesOf(scene), [1]);
+    await (await app.start(scene.kafka, { acceptOffsets: true })).close();
+    await (await app.start(scene.kafka)).close();
+  });
 
 test("a new table is refused if its stream skips the tombstones of a topic that is compacted in the cluster", async () => {
   await using scene = await Scene.open(1);

@@ -3,11 +3,7 @@ import {
   nameOfPartition,
   type TopicPartition,
 } from "../../../common/core/topic-partition.ts";
-import {
-  logDirsAndBucketRequest,
-  logDirsAndBucketResponse,
-  type BucketReport,
-} from "../../../common/protocol/bucket-report.ts";
+import { type BucketReport } from "../../../common/protocol/bucket-report.ts";
 import type { DamageReport } from "../../../common/protocol/damage-report.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
@@ -17,6 +13,7 @@ import {
 import type { DescribeLogDirsResponse } from "../../../common/protocol/messages/describe-log-dirs.ts";
 import type { ElementOf } from "../../../common/protocol/schema.ts";
 import type { BrokerConnection, RequestOptions } from "../../../common/wire/connection.ts";
+import { describeLogDirsCall } from "./requests/log-dirs-call.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, throwOnError, type KafkaError } from "../errors.ts";
@@ -34,7 +31,6 @@ import type { SettingsReport } from "../../../common/protocol/settings-report.ts
 import type { StallReport } from "../../../common/protocol/stall-report.ts";
 import { entriesByTopic, settlePartitions } from "./requests/by-topic.ts";
 
-export const describeLogDirsCall = apiCall(logDirsAndBucketRequest, logDirsAndBucketResponse);
 const alterReplicaLogDirsCall = apiCall(alterReplicaLogDirsRequest, alterReplicaLogDirsResponse);
 
 /** A replica of a partition in a log directory. */

@@ -150,7 +150,10 @@ export function lostRows(
   const topic = tables
     .flatMap(({ inputs }) => inputs)
     .find(({ topic, first }) => first > 0 && retentions.get(topic)?.isCompacted === false)?.topic;
-  if (topic === undefined) return undefined;
+  return topic === undefined ? undefined : lostRowsOf(topic);
+}
+
+export function lostRowsOf(topic: string): Error {
   return refusal(
     "TOPOLOGY_CHANGED",
     `the table "${topic}" may lack rows, because ${topic} is not compacted, and has lost records`,

@@ -82,8 +82,8 @@ export class MissedTimes {
     const mayBeFull = (end - first) * retention.batchBytes >= retention.bytes;
     if (mayBeFull || retention.ms > this.nowMs) return Infinity;
     const expired = this.nowMs - retention.ms;
-    if (first === end) return (await this.#wasWrittenAfter(input, expired)) ? Infinity : expired;
-    for (const other of all)
+    if (first === end && !(await this.#wasWrittenAfter(input, expired))) return expired;
+    for (const other of first === end ? [] : all)
       if (other.topic === topic && other.first > 0 && (await this.firstTime(other)) <= expired)
         return expired;
     this.doubtful.add(topic);

@@ -34,6 +34,7 @@ import {
 } from "./decide-new-state.ts";
 import { decideHistory, type History } from "./from-history.ts";
 import { MissedTimes } from "./missed-times.ts";
+import { checkNewGlobals } from "./new-globals.ts";
 import { findRetentions, readPlaces } from "./source-places.ts";
 import {
   findStartTimes,
@@ -61,6 +62,7 @@ export async function planStart(
   topics: ReadonlyMap<string, KnownTopic>,
 ): Promise<PlannedStart> {
   const previous = await withoutPassedOffsets(first, stored, topics);
+  await checkNewGlobals(first, previous);
   const placed = await placeWithState(first, previous, topics);
   const warnings = newInputWarnings(placed.plan, placed.kept, previous?.steps ?? []);
   if (placed.newSteps.length === 0) return { plan: placed.plan, states: [], warnings };

@@ -66,7 +66,6 @@ for (const [name, options, changes, acquired] of [
     {},
     ["0-1"],
   ],
-  ["nothing from a log of markers", { log: "0 commit 7, 1 abort 7" }, {}, []],
   [
     "what the leader before has not stored as done",
     { stored: "1-2 acknowledged, 4-4 archived, 6-6 available x2, 7-7 acquired" },
@@ -99,6 +98,12 @@ for (const [name, options, changes, acquired] of [
     assert.deepEqual(scene.writes, []);
   });
 }
+
+test("a member gets nothing from a log of markers, and the group is stored as past them", (t) => {
+  const scene = new Scene(t, { log: "0 commit 7, 1 abort 7" });
+  assert.deepEqual([scene.acquire("a"), scene.acquire("a")], ["", ""]);
+  assert.deepEqual(scene.writes, ["from 2, 0 done"]);
+});
 
 test("a response has the batches up to the last acquired record, and no others", (t) => {
   const { shared } = new Scene(t, { log: THREE });

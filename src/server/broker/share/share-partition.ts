@@ -188,6 +188,8 @@ export class SharePartition {
     const take = (read: ReadResult): AcquiredRecords | Promise<AcquiredRecords> => {
       const acquired = this.#lockRecords(wanted, read);
       if (acquired !== NOTHING || this.#records.nextOffset() <= fromOffset) return acquired;
+      // Otherwise the stored offset would stay before a last marker, whose deletion would look like a loss.
+      if (this.#records.startOffset >= upToOffset) void this.#store([]);
       // Only records that no member gets: what is behind them may be for this one.
       const skipped = skippedBytes + read.sizeBytes;
       if (skipped < SKIPPED_BYTES_PER_TURN) return this.acquire(wanted, skipped);

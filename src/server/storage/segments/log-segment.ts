@@ -51,6 +51,8 @@ export interface AppendFacts {
   /** −1 when no batch has a timestamp. */
   readonly maxTimestamp: number;
   readonly sizeBytes: number;
+  /** Set if a leader appends them. */
+  isNew?: true;
 }
 
 /** The result of a search for a batch. */

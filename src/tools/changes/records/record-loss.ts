@@ -4,6 +4,7 @@ import { countText } from "../../../common/core/quantity-text.ts";
 import { commandFor } from "../../../common/core/shell-word.ts";
 import { type TopicRanges, knownCount } from "./offset-ranges.ts";
 import { type Reader, type Readers, findReaders } from "./readers.ts";
+import { programNames } from "../groups/offset-warnings.ts";
 import { nameList } from "../risks/name-list.ts";
 import { readLogs, recordsBetween, type LogLookup } from "../groups/record-tally.ts";
 import { UNCOUNTED, type Count } from "../../../common/core/counts/record-counts.ts";
@@ -86,7 +87,7 @@ export async function countLosses(
   const byTopic = new Map(counted.map((loss) => [loss.topic, loss]));
   return {
     warnings,
-    stopWarnings: describeStops(counted),
+    stopWarnings: await describeStops(cluster, counted),
     recordsOf(topic) {
       const { isComplete = true, records = 0 } = byTopic.get(topic) ?? {};
       return isComplete ? records : undefined;
@@ -161,11 +162,10 @@ function describeLoss(loss: CountedLoss): string {
   return sentences.join(" ");
 }
 
-function describeStops(losses: readonly CountedLoss[]): string[] {
+async function describeStops(cluster: Cluster, losses: readonly CountedLoss[]): Promise<string[]> {
   const stopped = losses.flatMap(({ ranges, unprocessed }) =>
     unprocessed.filter(
-      ({ isShareGroup, ownsDeadLetters, offsets }) =>
-        isShareGroup !== true &&
+      ({ ownsDeadLetters, offsets }) =>
         !ownsDeadLetters &&
         ranges.some(
           ({ partition, first, end }) => Math.max(first, offsets.get(partition) ?? end) < end,
@@ -174,10 +174,17 @@ function describeStops(losses: readonly CountedLoss[]): string[] {
   );
   const groups = [...new Set(stopped.map(({ group }) => group))];
   if (groups.length === 0) return [];
-  const [subject, name] = groups.length === 1 ? ["group", groups[0]!] : ["groups", "GROUP"];
-  return [
-    `This stops the ${subject} ${nameList(groups)}, because Moldau's consumers do not skip lost records by default. To continue, run: ${commandFor("group reset", name, ["--shift 0"])}`,
-  ];
+  const programs = await programNames(cluster);
+  return Array.from(
+    Map.groupBy(groups, (group) => programs.has(group)),
+    ([isProgram, names]) => {
+      const [subject, name] = names.length === 1 ? ["group", names[0]!] : ["groups", "GROUP"];
+      const remedy = isProgram
+        ? "A stream program continues if you start it once with acceptOffsets: true."
+        : `To continue, run: ${commandFor("group reset", name, ["--shift 0"])}`;
+      return `This stops the ${subject} ${nameList(names)}, because Moldau's consumers do not skip lost records by default. ${remedy}`;
+    },
+  );
 }
 
 function groupsHave(groups: readonly Reader[]): string {

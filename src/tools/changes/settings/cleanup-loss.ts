@@ -34,9 +34,11 @@ interface Cleanup {
 
 type CleanedLog = TopicRanges & Cleanup;
 
+/** Also adds the topics without records to `empty`. */
 export async function cleanupWarnings(
   cluster: Cluster,
   valuesByTopic: ReadonlyMap<string, NewValues>,
+  empty?: Set<string>,
 ): Promise<string[]> {
   const changed = [...valuesByTopic].filter(([, values]) =>
     CLEANUP_SETTINGS.some((name) => values.has(name)),
@@ -65,6 +67,7 @@ export async function cleanupWarnings(
   );
   const logs = changed.flatMap(([topic, values], index): CleanedLog[] => {
     const log = ranges.get(topic) ?? { topic, ranges: [], isComplete: false };
+    if (knownCount(log) === 0) empty?.add(topic);
     if (knownCount(log) === 0 || described?.[index]?.error?.code === "UNKNOWN_TOPIC_OR_PARTITION")
       return [];
     const { before, after } = valuesOfTopic(settings[index] ?? new Map(), values);

@@ -101,16 +101,25 @@ export async function planObservedSettings(
     else if (type === "topic") changes.push(await assessTopic(cluster, change, effects));
     else changes.push(type === "broker" ? await assessBroker(cluster, change, effects) : change);
   }
+  const empty = new Set<string>();
+  const warnings = [
+    ...(await blockedWriteWarnings(cluster, effects.raises)),
+    ...(await cleanupWarnings(cluster, effects.cleanups, empty)),
+  ];
   return {
-    changes,
-    warnings: [
-      ...(await blockedWriteWarnings(cluster, effects.raises)),
-      ...(await cleanupWarnings(cluster, effects.cleanups)),
-    ],
+    changes: changes.map((change) => withoutLossIfEmpty(change, empty)),
+    warnings,
     isRoutine: true,
     subjectsOf: ({ subjects }) => subjects,
     apply: (open) => alter(open, false),
   };
+}
+
+/** A topic without records loses none, so only the harm to its owner needs a confirmation. */
+function withoutLossIfEmpty(change: SettingChange, empty: ReadonlySet<string>): SettingChange {
+  if (change.resource.type !== "topic" || !empty.has(change.name)) return change;
+  const loss = [change.loss ?? []].flat().filter((text) => !change.warnings?.includes(text));
+  return { ...change, loss };
 }
 
 /** Another cleanup policy lets the broker delete the state that an internal topic holds. */

@@ -189,6 +189,7 @@ const EVERYWHERE_WITH_VALUE = [
   "-X",
   "--override",
   "--profile",
+  "--command-config",
   "--timeout",
   "-o",
   "--output",

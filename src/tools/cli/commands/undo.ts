@@ -140,6 +140,6 @@ async function tellUndo(
       ? `only the intact records of ${name} back as they were`
       : `${name} back as it was`;
     const text = `${until} you can bring ${result} at ${new Date(timeMs).toISOString()}: ${command}`;
-    await write(terminal.stderr, `${escapeMessage(inChosenCluster(terminal, text))}\n`);
+    await write(terminal.stderr, `${escapeMessage(inChosenCluster(terminal.stderr, text))}\n`);
   }
 }

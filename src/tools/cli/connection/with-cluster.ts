@@ -131,7 +131,11 @@ export async function clusterOptions(
     ? await (await import("./secure.ts")).securityOptions(terminal, options, properties)
     : {};
   rememberUser(terminal, loginIn(security)?.user);
-  rememberCluster(terminal, options);
+  rememberCluster(terminal.stderr, {
+    "--profile": options.profile,
+    "--command-config": options["command-config"],
+    "-b": options.bootstrap ?? options.override?.get("bootstrap.servers"),
+  });
   const logger = loggerFor(terminal, options);
   logger.debug("connecting", {
     bootstrap: `${bootstrap.join()} (from ${sources.get("bootstrap.servers")})`,

@@ -5,6 +5,7 @@ import type { OUTPUT_FORMATS } from "../parsing/choices.ts";
 import { renderCsv, renderTable, type Column } from "./table.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { escapeMessage } from "../terminal/control-characters.ts";
+import { inChosenCluster } from "../terminal/chosen-cluster.ts";
 
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 
@@ -61,7 +62,8 @@ export async function printItems<T>(
   if (inWords === undefined || !isForPeople(format)) {
     return printListing(terminal, format, listing);
   }
-  return write(terminal.stdout, escapeMessage(inWords(format === "wide")));
+  const text = inChosenCluster(terminal.stderr, inWords(format === "wide"));
+  return write(terminal.stdout, escapeMessage(text));
 }
 
 /** Prints a listing in one format. */

@@ -1,23 +1,27 @@
 /** Remembers the flags with which a command has chosen its cluster, so that the commands that it suggests reach the same one. */
 import { shellWord } from "../../../common/core/shell-word.ts";
-import type { Terminal } from "./terminal.ts";
 
 const SUGGESTED =
   /\bmoldau (?=(?:topic|group|lag|record|streams|txn|cluster|node|config|acl|user|quota)\b)/g;
+const NAMES_CLUSTER = / (?:-b|--profile|--command-config|--bootstrap-controller) /;
 
-const flagsByTerminal = new WeakMap<Terminal, string>();
+/** Stands for a command's terminal. */
+type Stderr = object;
+type Flags = Record<string, string | readonly string[] | undefined>;
+const flagsByStderr = new WeakMap<Stderr, string>();
 
-export function rememberCluster(
-  terminal: Terminal,
-  { profile, bootstrap }: { readonly [Flag in "profile" | "bootstrap"]?: string | undefined },
-): void {
-  const flag = (name: string, value?: string): string =>
-    value === undefined ? "" : `${name} ${shellWord(value)} `;
-  flagsByTerminal.set(terminal, flag("--profile", profile) + flag("-b", bootstrap));
+export function rememberCluster(stderr: Stderr, flags: Flags): void {
+  const given = Object.entries(flags).flatMap(([flag, value]) =>
+    [value ?? []].flat().map((one) => `${flag} ${shellWord(one)} `),
+  );
+  if (given.length > 0) flagsByStderr.set(stderr, given.join(""));
 }
 
-/** Adds those flags to each command of `moldau` in the text, unless the text names a cluster itself. */
-export function inChosenCluster(terminal: Terminal, text: string): string {
-  if (/ (?:-b|--profile|--bootstrap-controller) /.test(text)) return text;
-  return text.replaceAll(SUGGESTED, (start) => start + (flagsByTerminal.get(terminal) ?? ""));
+/** Adds those flags to each command of `moldau` in the text, unless its line names a cluster itself. */
+export function inChosenCluster(stderr: Stderr, text: string): string {
+  const flags = flagsByStderr.get(stderr);
+  if (flags === undefined) return text;
+  return text.replaceAll(/.+/g, (line) =>
+    NAMES_CLUSTER.test(line) ? line : line.replaceAll(SUGGESTED, (start) => start + flags),
+  );
 }

@@ -340,7 +340,7 @@ export function printProblem(terminal: Terminal, problem: Problem, asJson: boole
   const { code } = problem;
   for (const { message, remedy: general } of [problem, ...problem.others]) {
     const remedy =
-      general && inChosenCluster(terminal, remedyForUser(general, loggedInUser(terminal)));
+      general && inChosenCluster(terminal.stderr, remedyForUser(general, loggedInUser(terminal)));
     if (asJson) {
       terminal.stderr.write(`${escapeMessage(JSON.stringify({ error: message, code, remedy }))}\n`);
       continue;

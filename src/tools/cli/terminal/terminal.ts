@@ -2,6 +2,7 @@ import { fstatSync } from "node:fs";
 import type { Readable, Writable } from "node:stream";
 import type { HostPlatform } from "../../../common/platform/host-platform.ts";
 import { escapeData, escapeMessage } from "./control-characters.ts";
+import { inChosenCluster } from "./chosen-cluster.ts";
 
 /** Everything that a command has of the outside world. */
 export interface Terminal extends Streams {
@@ -48,7 +49,8 @@ export function widthOf({ stdout }: Streams, otherwise: number): number {
  * Writes a message or bytes, and resolves when the stream can take more. A terminal gets control
  * characters in escaped form, so no command can pass on the escape sequences of other users.
  */
-export function write(stream: Streams["stderr"], text: string | Uint8Array): Promise<void> {
+export function write(stream: Streams["stderr"], given: string | Uint8Array): Promise<void> {
+  const text = typeof given === "string" ? inChosenCluster(stream, given) : given;
   if (stream.isTTY !== true) return writeUnescaped(stream, text);
   const escaped =
     typeof text === "string" ? escapeMessage(text) : escapeData(stream, Buffer.from(text));

@@ -76,7 +76,7 @@ export class Call {
     this.#controller.abort(clientError("CANCELLED", reason));
   }
 
-  /** For the retry of a call that has timed out. It probably hangs again, so a rebalance or a stop does not wait for it. */
+  /** For a retry that may hang again, so that a rebalance or a stop does not wait for it. */
   cancelWith(signal: AbortSignal): void {
     const cancel = (): void => this.cancel("the worker stops, or gives the partition up");
     signal.addEventListener("abort", cancel);

@@ -180,7 +180,7 @@ class Engine implements Running, TurnContext {
           const nowMs = this.#clock.monotonicMs();
           if (this.#state === "over" || delivery.isLost(nowMs) || !delivery.isWanted(nowMs)) break;
           call = this.#begin(turn, records, nowMs);
-          if (turn.hasTimedOut && !delivery.failures.isOfJob) call.cancelWith(delivery.waits);
+          if (turn.mayHang && !delivery.failures.isOfJob) call.cancelWith(delivery.waits);
           const working = this.#call(call, records);
           const rest = settleList(isThenable(working) ? await working : working);
           if (rest !== undefined) await rest;
@@ -258,7 +258,7 @@ class Engine implements Running, TurnContext {
   async #recover(turn: Turn, count: number, thrown: unknown, call?: Call): Promise<boolean> {
     const { delivery } = turn;
     turn.lastCallMs = call === undefined ? 0 : this.#clock.monotonicMs() - call.beganMs;
-    turn.hasTimedOut = call?.isTooSlow === true && count === 1;
+    turn.mayHang = call?.isTooSlow === true && count === 1;
     if (isKafkaError(thrown) && FENCED.has(thrown.code)) this.#fail(thrown);
     // The error may come from the abort of the call, so it uses up no attempt.
     if (this.#state === "over" || this.#failure !== undefined) return false;

@@ -23,7 +23,8 @@ export class Turn {
   successesBefore = 0;
   /** How long the last failed call has taken. */
   lastCallMs = 0;
-  hasTimedOut = false;
+  /** Whether the last call has timed out, or has failed in an earlier turn or instance. */
+  mayHang = false;
   readonly #context: TurnContext;
   #slot: "none" | "plain" | "retry" = "none";
   #isAlone = false;
@@ -33,7 +34,8 @@ export class Turn {
   constructor(context: TurnContext, delivery: Delivery, hasSlot: boolean) {
     this.#context = context;
     this.delivery = delivery;
-    if (delivery.hasFailed === true) this.errors = 1;
+    this.mayHang = delivery.hasFailed === true;
+    if (this.mayHang) this.errors = 1;
     if (!hasSlot) return;
     this.#slot = "plain";
     this.setAtWork(true);
@@ -118,7 +120,7 @@ export class Turn {
     const { delivery } = this;
     delivery.done(count, outcome);
     this.errors = 0;
-    this.hasTimedOut = false;
+    this.mayHang = false;
     while ((this.#halves?.at(-1) ?? -1) >= delivery.records.length) this.#halves!.pop();
     if (this.#slot !== "retry") return;
     this.#slot = "plain";

@@ -144,7 +144,7 @@ export class QueueReading implements Reading {
     // Members may have finished these since the last check.
     const reason = lostJobs(options.group, this.#known, own)?.message;
     if (reason) cluster.logger.error("jobs may be lost", { group: options.group, reason });
-    this.#known = own;
+    this.#known = loss === undefined ? own : [];
     return found.value;
   }
 
