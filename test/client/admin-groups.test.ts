@@ -92,7 +92,7 @@ test("group offsets are reset to a timestamp, an end of the log or an offset in 
   const topic = await scene.topic(t, 2);
   const other = await scene.topic(t);
   const group = uniqueName("reset");
-  const producer = kafka.producer();
+  const producer = kafka.producer({ checkRetention: false });
   for (const timestamp of [1_000, 2_000, 3_000]) {
     await producer.send(topic, { value: "v", partition: 0, timestamp });
   }

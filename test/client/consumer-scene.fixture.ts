@@ -50,7 +50,7 @@ export class ConsumerScene {
 
   /** Writes `v<from>`, `v<from + 1>` … to the partitions of a topic in turn. */
   async produce(topic: string, count: number, { partitions = 1, from = 0 } = {}): Promise<void> {
-    const producer = this.kafka.producer();
+    const producer = this.kafka.producer({ checkRetention: false });
     const records = Array.from({ length: count }, (_, i) => ({
       key: `k${(from + i) % 7}`,
       value: `v${from + i}`,

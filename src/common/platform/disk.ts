@@ -201,16 +201,23 @@ export async function writeFileAtomicallyAsync(
   content: Uint8Array,
 ): Promise<void> {
   const temporary = `${path}.tmp`;
-  const file = disk.open(temporary, "write");
+  await syncFile(disk, temporary, content);
+  disk.rename(temporary, path);
+  await disk.syncDirectoryAsync(parentOf(path));
+}
+
+/** Resolves when the file is on the disk. With `content`, it gets that first. */
+export async function syncFile(disk: Disk, path: string, content?: Uint8Array): Promise<void> {
+  const file = disk.open(path, "write");
   try {
-    file.truncate(0);
-    file.write(content, 0, content.length, 0);
+    if (content !== undefined) {
+      file.truncate(0);
+      file.write(content, 0, content.length, 0);
+    }
     await file.datasync();
   } finally {
     file.close();
   }
-  disk.rename(temporary, path);
-  await disk.syncDirectoryAsync(parentOf(path));
 }
 
 /** Reads from the device and leaves the page cache as it is, or else reads as usual. Fewer bytes mean that the file ends. */

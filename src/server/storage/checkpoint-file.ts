@@ -1,4 +1,4 @@
-import { parentOf, writeFileAtomically, type Disk } from "../../common/platform/disk.ts";
+import { parentOf, writeFileAtomically, type Disk, syncFile } from "../../common/platform/disk.ts";
 import { DamagedFileError } from "./storage-error.ts";
 
 /** A stored high watermark that stands for the end of the log, wherever that is. */
@@ -146,15 +146,7 @@ export class OffsetCheckpoint {
   async #replace(text: string): Promise<void> {
     const generation = this.#generation;
     const temporary = `${this.path}.next.tmp`;
-    const content = Buffer.from(text);
-    const file = this.#disk.open(temporary, "write");
-    try {
-      file.truncate(0);
-      file.write(content, 0, content.length, 0);
-      await file.datasync();
-    } finally {
-      file.close();
-    }
+    await syncFile(this.#disk, temporary, Buffer.from(text));
     if (generation !== this.#generation) {
       this.#disk.remove(temporary);
       return;

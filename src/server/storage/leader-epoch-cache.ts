@@ -6,6 +6,7 @@ import {
   readFileIfExists,
   writeFileAtomicallyAsync,
   type Disk,
+  syncFile,
 } from "../../common/platform/disk.ts";
 import { isTemporaryDiskError } from "../../common/platform/disk-problem.ts";
 import { UNDEFINED_EPOCH } from "../../common/protocol/constants.ts";
@@ -246,7 +247,7 @@ export class LeaderEpochCache {
     const startOffset = this.#entries[0]?.startOffset ?? Infinity;
     try {
       if (this.#isOnlyUnsynced) {
-        await this.#syncFile();
+        await syncFile(this.#disk, this.#path);
       } else {
         await writeFileAtomicallyAsync(this.#disk, this.#path, Buffer.from(text));
         this.#fileHasEntries = text !== "";
@@ -257,15 +258,6 @@ export class LeaderEpochCache {
       throw error;
     } finally {
       this.#writingFrom = Infinity;
-    }
-  }
-
-  async #syncFile(): Promise<void> {
-    const file = this.#disk.open(this.#path, "write");
-    try {
-      await file.datasync();
-    } finally {
-      file.close();
     }
   }
 

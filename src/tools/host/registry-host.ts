@@ -10,7 +10,7 @@ import { SchemaThreads } from "../registry/work/schema-threads.ts";
 import type { Logger } from "../../common/logging/logger.ts";
 import { handshakeLog, renewRegularly } from "./certificate-renewal.ts";
 import type { ConsoleAccess } from "./console/console-access.ts";
-import { addressText } from "./console/node-addresses.ts";
+import { addressText } from "../../common/wire/address.ts";
 import type { OwnRegistry } from "./console/own-registry.ts";
 
 const ID_FILE = "schema-registry-ids.json";
@@ -81,7 +81,7 @@ export async function hostRegistry(options: RegistryHostOptions): Promise<Regist
   // The variable is renewed too, because the first connection may come after a renewal.
   const renewal = tls && renewRegularly(clock, listener, async () => (certificate = await tls()));
   return {
-    url: `${certificate === undefined ? "http" : "https"}://${addressText(host, listener.port)}`,
+    url: `${certificate === undefined ? "http" : "https"}://${addressText({ host, port: listener.port })}`,
     needsLogin,
     servedWith: registry.servedWith,
     async close() {

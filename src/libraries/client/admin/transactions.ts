@@ -1,5 +1,6 @@
 import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from "../../../common/protocol/constants.ts";
+import { transactionStates } from "../../../common/core/transaction-states.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   type DescribeProducersResponse,
@@ -52,17 +53,6 @@ const initProducerIdCall = apiCall(initProducerIdRequest, initProducerIdResponse
 /** Since these versions a listing can filter by duration (KIP-994) and pattern (KIP-1152). */
 const DURATION_FILTER_VERSION = 1;
 const PATTERN_FILTER_VERSION = 2;
-
-export const transactionStates = [
-  "Empty",
-  "Ongoing",
-  "PrepareCommit",
-  "PrepareAbort",
-  "CompleteCommit",
-  "CompleteAbort",
-  "Dead",
-  "PrepareEpochFence",
-] as const;
 
 /** Kafka's names of the states of a transaction. */
 export type TransactionState = (typeof transactionStates)[number] | "Unknown";

@@ -73,7 +73,7 @@ export function validateToWrite(validate: Validate, value: unknown): Written | P
   });
 }
 
-/** Waits only if the schema is asynchronous. */
+/** Waits only if the result is a promise, as that of an asynchronous schema. */
 export function afterward<T, U>(
   result: T | Promise<T>,
   use: (value: T) => U | Promise<U>,

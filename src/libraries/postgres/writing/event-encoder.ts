@@ -27,6 +27,7 @@ import { BATCH_HEADER_BYTES } from "../../../common/records/record-batch.ts";
 import type { NewHeader } from "../../../common/records/build.ts";
 import { encodeHeaderList } from "../../../common/records/encoded-headers.ts";
 import { ID_HEADER, TOPIC_HEADER } from "./event-id.ts";
+import { nameOf } from "../../client/producer/engine/shared-engine.ts";
 
 /** Kafka's default for `max.message.bytes`. */
 const DEFAULT_MESSAGE_BYTES_MAX = 1_048_588;
@@ -121,10 +122,6 @@ export class EventEncoder {
     if (bytes > bytesMax) throw tooLarge(name, { bytes, bytesMax });
     return { id, topic: name, partition, timestamp, key, value, headers: headerBytes };
   }
-}
-
-function nameOf(topic: TopicLike): string {
-  return typeof topic === "string" ? topic : topic.name;
 }
 
 /** The program or its codec may reuse a buffer before the statement runs. */

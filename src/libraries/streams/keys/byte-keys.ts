@@ -1,16 +1,10 @@
 import type { AnyCodec } from "../operators/row-codec.ts";
 import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
 import { keyText } from "./key-text.ts";
+import { afterward } from "../../client/topics/json-validation.ts";
 
 /** A codec returns a promise only if it has to wait, for example for a schema registry. */
 export type Awaitable<T> = T | Promise<T>;
-
-export function andThen<T, R>(
-  value: Awaitable<T>,
-  convert: (value: T) => Awaitable<R>,
-): Awaitable<R> {
-  return value instanceof Promise ? value.then(convert) : convert(value);
-}
 
 /**
  * Describes how a key is encoded. Two writers encode equal keys differently if their keys have the same shape
@@ -42,7 +36,7 @@ export class ByteKeys {
 
   /** Encodes a key in order to look it up. No method of a key form registers a schema. */
   encode(key: unknown): Awaitable<ByteString> {
-    return andThen(this.codec.encode(key), byteString);
+    return afterward(this.codec.encode(key), byteString);
   }
 
   /** The bytes by which the producers of the codec's topic choose the partition of a key. */
@@ -52,7 +46,7 @@ export class ByteKeys {
 
   /** Encodes equal keys with equal bytes, which `decode` can read. */
   encodeCanonical(key: unknown): Awaitable<ByteString> {
-    return andThen(this.encode(key), (bytes) => this.identity(bytes));
+    return afterward(this.encode(key), (bytes) => this.identity(bytes));
   }
 
   /** The canonical encoding of a key. Two keys are equal if and only if their identities are. */

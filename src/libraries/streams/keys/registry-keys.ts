@@ -7,10 +7,11 @@ import { isMissing } from "../operators/item.ts";
 import { decodePlainData, encodePlainData } from "../operators/plain-data.ts";
 import type { AnyCodec } from "../operators/row-codec.ts";
 import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
-import { andThen, ByteKeys, type Awaitable, type KeyStyle } from "./byte-keys.ts";
+import { ByteKeys, type Awaitable, type KeyStyle } from "./byte-keys.ts";
 import { withoutValues } from "./json-keys.ts";
 import { KeyFields } from "./key-fields.ts";
 import { Memo } from "./memo.ts";
+import { afterward } from "../../client/topics/json-validation.ts";
 
 /** The prefix of a key that is plain data without a schema. The registry's wire format starts with 0 or 1. */
 const SCHEMALESS = "\xfe\x00";
@@ -40,12 +41,12 @@ export class RegistryKeys extends ByteKeys {
   }
 
   override decode(bytes: ByteString): unknown {
-    return andThen(this.#fields(bytes), (fields) => this.#registry.keyOf(fields));
+    return afterward(this.#fields(bytes), (fields) => this.#registry.keyOf(fields));
   }
 
   override encode(key: unknown): Awaitable<ByteString> {
     if (this.#keysUntilRequest-- > 0) return this.encodeCanonical(key);
-    return andThen(this.#registry.encodeWithoutRegistering(key), (bytes) => {
+    return afterward(this.#registry.encodeWithoutRegistering(key), (bytes) => {
       if (bytes !== undefined) return byteString(bytes);
       this.#keysUntilRequest = KEYS_BETWEEN_REQUESTS;
       return this.encodeCanonical(key);
@@ -53,7 +54,7 @@ export class RegistryKeys extends ByteKeys {
   }
 
   override encodeAsProducer(key: unknown): Awaitable<ByteString> {
-    return andThen(this.#registry.encodeWithoutRegistering(key), (bytes) => {
+    return afterward(this.#registry.encodeWithoutRegistering(key), (bytes) => {
       if (bytes !== undefined) return byteString(bytes);
       // This error code makes the task wait and retry.
       throw new SchemaProblem(
@@ -64,11 +65,11 @@ export class RegistryKeys extends ByteKeys {
   }
 
   override encodeCanonical(key: unknown): Awaitable<ByteString> {
-    return andThen(this.#registry.normalize(key), encodeFields);
+    return afterward(this.#registry.normalize(key), encodeFields);
   }
 
   override asProducer(bytes: ByteString): Awaitable<ByteString> {
-    return andThen(this.#fields(bytes), (fields) => this.encodeAsProducer(fields));
+    return afterward(this.#fields(bytes), (fields) => this.encodeAsProducer(fields));
   }
 
   override identity(bytes: ByteString): Awaitable<ByteString> {
@@ -80,11 +81,11 @@ export class RegistryKeys extends ByteKeys {
     }
     const [encoded, header] = [bytesOf(bytes), this.#header(bytes)];
     if (schemaNameOf(encoded, header) === undefined) return bytes;
-    return andThen(this.#registry.decodeAnySchema(encoded, header), (fields) => {
+    return afterward(this.#registry.decodeAnySchema(encoded, header), (fields) => {
       this.#keyFields.observe(fields);
       const identity = encodeFields(fields);
       if (!identity.includes('["date",')) return this.#identities.set(bytes, identity);
-      return andThen(this.#registry.decodeAnySchema(encoded, header, false), (exact) =>
+      return afterward(this.#registry.decodeAnySchema(encoded, header, false), (exact) =>
         this.#identities.set(
           bytes,
           hasRoundedDate(fields, exact) ? `${identity}\n${encodeFields(exact)}` : identity,

@@ -1,6 +1,5 @@
 /** The two ends of a repartition that a program has not declared. */
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
-import { andThen } from "../keys/byte-keys.ts";
 import { RegistryKeys } from "../keys/registry-keys.ts";
 import { byteString, bytesOf } from "../state/byte-string.ts";
 import type { Output } from "../task/contract.ts";
@@ -17,6 +16,7 @@ import { Sender, type Route } from "./repartition.ts";
 import { plainCodec, rawCodec, type AnyCodec, type RowCodec } from "./row-codec.ts";
 import { SCHEMA_HEADERS } from "./sink.ts";
 import { Receiver } from "./source.ts";
+import { afterward } from "../../client/topics/json-validation.ts";
 
 /** Ends the source header of a record that the branches without state have not read directly. */
 const MARK = " all";
@@ -155,9 +155,9 @@ export class MovedReceiver extends Receiver {
   override decode(record: ConsumerRecord): Item | Promise<Item> {
     const decoded = super.decode(record);
     if (record.isTombstone) return decoded;
-    return andThen(decoded, (item) =>
+    return afterward(decoded, (item) =>
       movedCodecOf(this.#source) === rawCodec || item.value === undefined
-        ? andThen(decodeSourceValue(this.task, this.#source, item), (value) => item.with(value))
+        ? afterward(decodeSourceValue(this.task, this.#source, item), (value) => item.with(value))
         : item,
     );
   }

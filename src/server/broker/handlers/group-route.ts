@@ -38,6 +38,7 @@ export function groupRoute<Q extends AnyMessage, R extends AnyMessage>(
   response: R,
   call: GroupCall<Q, R>,
   joined?: GroupJoined<Q>,
+  { takesTurns = false } = {},
 ): Route {
   return route(request, response, (body, context, broker) => {
     const group = joined?.(body);
@@ -45,7 +46,9 @@ export function groupRoute<Q extends AnyMessage, R extends AnyMessage>(
     const pending = new PendingResponse<InputOf<R>>();
     call(broker.groups, groupContext(context), body, (answer) => {
       noteRefusal(broker, context, body, answer);
-      pending.complete(answer);
+      if (!takesTurns) return pending.complete(answer);
+      broker.responses.add(pending, () => pending.complete(answer));
+      broker.responses.run();
     });
     return pending;
   });
@@ -58,16 +61,5 @@ export function rebalanceRoute<Q extends AnyMessage, R extends AnyMessage>(
   call: GroupCall<Q, R>,
   joined?: GroupJoined<Q>,
 ): Route {
-  return route(request, response, (body, context, broker) => {
-    const { groups, responses, observer } = broker;
-    const group = joined?.(body);
-    if (group !== undefined) observer?.joined(context, group);
-    const pending = new PendingResponse<InputOf<R>>();
-    call(groups, groupContext(context), body, (answer) => {
-      noteRefusal(broker, context, body, answer);
-      responses.add(pending, () => pending.complete(answer));
-      responses.run();
-    });
-    return pending;
-  });
+  return groupRoute(request, response, call, joined, { takesTurns: true });
 }

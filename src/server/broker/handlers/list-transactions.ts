@@ -1,4 +1,4 @@
-import { transactionStates } from "../../coordinator/transaction/transaction-metadata.ts";
+import { transactionStates } from "../../../common/core/transaction-states.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   listTransactionsRequest,

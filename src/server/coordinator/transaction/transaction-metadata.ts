@@ -9,18 +9,8 @@
  */
 
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from "../../../common/records/record-batch.ts";
+import { type transactionStates } from "../../../common/core/transaction-states.ts";
 
-/** Numbers of the states in the log. */
-export const transactionStates = [
-  "Empty",
-  "Ongoing",
-  "PrepareCommit",
-  "PrepareAbort",
-  "CompleteCommit",
-  "CompleteAbort",
-  "Dead",
-  "PrepareEpochFence",
-] as const;
 export type TransactionState = (typeof transactionStates)[number];
 
 export const NO_START_TIME = -1;

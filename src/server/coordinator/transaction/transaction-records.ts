@@ -8,11 +8,8 @@ import {
 } from "../../../common/protocol/records/transaction-coordinator/transaction-log.ts";
 import { NO_PRODUCER_EPOCH } from "../../../common/records/record-batch.ts";
 import type { StoredRecord } from "../runtime/coordinator-machine.ts";
-import {
-  transactionStates,
-  type TransactionMetadata,
-  type TransactionPartition,
-} from "./transaction-metadata.ts";
+import { type TransactionMetadata, type TransactionPartition } from "./transaction-metadata.ts";
+import { transactionStates } from "../../../common/core/transaction-states.ts";
 
 export interface TransactionRecord {
   readonly transactionalId: string;

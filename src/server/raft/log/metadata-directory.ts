@@ -7,6 +7,7 @@ import {
   writeFileAtomicallyAsync,
   type Disk,
   type DiskFile,
+  syncFile,
 } from "../../../common/platform/disk.ts";
 import type { Random } from "../../../common/platform/random.ts";
 import { yieldToEventLoop } from "../../../common/platform/waiting.ts";
@@ -291,12 +292,7 @@ export class MetadataDirectory {
       if (!isOutOfFiles(error)) this.#disk.remove(temporary);
       throw error;
     }
-    const file = this.#disk.open(temporary, "write");
-    try {
-      await file.datasync();
-    } finally {
-      file.close();
-    }
+    await syncFile(this.#disk, temporary);
     this.#disk.setPermissions(temporary, READ_ONLY);
     this.#disk.rename(temporary, target);
     await this.#disk.syncDirectoryAsync(this.path);

@@ -1,4 +1,4 @@
-import type { Disk } from "../../../common/platform/disk.ts";
+import { type Disk, syncFile } from "../../../common/platform/disk.ts";
 import { isTemporaryDiskError } from "../../../common/platform/disk-problem.ts";
 import { GroupCommit } from "./group-commit.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
@@ -360,12 +360,7 @@ export class LogFlusher {
     const { folder } = this.#parts;
     const path = `${folder}/${PARTITION_METADATA_FILE}`;
     if (this.#namesUnsynced && this.#disk.status(path) !== undefined) {
-      const file = this.#disk.open(path, "write");
-      try {
-        await file.datasync();
-      } finally {
-        file.close();
-      }
+      await syncFile(this.#disk, path);
     }
     await this.#disk.syncDirectoryAsync(folder);
     if (this.#namesUnsynced) await this.#syncDirectory(this.#directory);

@@ -1,6 +1,6 @@
 import { assert } from "../../../common/core/assert.ts";
 import { putInt32, int32At } from "../../../common/core/bytes.ts";
-import type { Disk, DiskFile } from "../../../common/platform/disk.ts";
+import { type Disk, type DiskFile, syncFile } from "../../../common/platform/disk.ts";
 import { fileAt, readNow, type FileReads } from "../reading/file-reads.ts";
 import { DamagedFileError } from "../storage-error.ts";
 import { crc32c } from "../../../common/core/crc32c.ts";
@@ -266,12 +266,7 @@ export class IndexFile {
 
   /** Resolves when the written entries are on the disk. */
   async datasync(): Promise<void> {
-    const file = this.#disk.open(this.#path, "write");
-    try {
-      await file.datasync();
-    } finally {
-      file.close();
-    }
+    await syncFile(this.#disk, this.#path);
   }
 
   rename(to: string): void {

@@ -5,7 +5,7 @@ import {
   putInt64,
   UnsafeIntegerError,
 } from "../../../common/core/bytes.ts";
-import type { Disk, DiskFile } from "../../../common/platform/disk.ts";
+import { type Disk, type DiskFile, syncFile } from "../../../common/platform/disk.ts";
 import { isTemporaryDiskError } from "../../../common/platform/disk-problem.ts";
 import { DamagedFileError, indicatesDamage } from "../storage-error.ts";
 import { fileAt, readNow, type FileReads } from "../reading/file-reads.ts";
@@ -202,12 +202,7 @@ export class TransactionIndex {
   /** Resolves when the written entries are on the disk. */
   async datasync(): Promise<void> {
     if (this.writtenCount === 0) return;
-    const file = this.#disk.open(this.#path, "write");
-    try {
-      await file.datasync();
-    } finally {
-      file.close();
-    }
+    await syncFile(this.#disk, this.#path);
   }
 
   rename(to: string): void {

@@ -16,7 +16,6 @@ import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
 import { carryOut, type CommandPlan } from "./change-plan.ts";
 import { applyPlan, openChanges, type Plan, type Result, type Change } from "../../changes/plan.ts";
 import { Problem } from "../terminal/problem.ts";
-import { inChosenCluster } from "../terminal/chosen-cluster.ts";
 
 const CENTURY_MS = 100 * 365 * 86_400_000;
 
@@ -140,6 +139,6 @@ async function tellUndo(
       ? `only the intact records of ${name} back as they were`
       : `${name} back as it was`;
     const text = `${until} you can bring ${result} at ${new Date(timeMs).toISOString()}: ${command}`;
-    await write(terminal.stderr, `${escapeMessage(inChosenCluster(terminal.stderr, text))}\n`);
+    await write(terminal.stderr, `${escapeMessage(text)}\n`);
   }
 }

@@ -1,4 +1,4 @@
-import { addressText } from "../../host/console/node-addresses.ts";
+import { addressText } from "../../../common/wire/address.ts";
 import type { Address } from "../../host/hosted-node.ts";
 import type { MonitorHost, MonitorOptions } from "../../host/monitor/monitor-host.ts";
 import { NetworkError } from "../../../common/platform/network.ts";
@@ -30,7 +30,7 @@ export function monitorAddress(
 export function monitorFlagOfNode(first: Address | undefined, index: number): string {
   if (first === undefined) return "off";
   const port = first.port === 0 ? 0 : first.port + index;
-  if (port <= PORT_MAX) return addressText(first.host, port);
+  if (port <= PORT_MAX) return addressText({ host: first.host, port });
   throw usageProblem(`each broker needs a monitoring port, and there is none after ${PORT_MAX}`);
 }
 
@@ -43,7 +43,7 @@ export async function startMonitor(options: MonitorOptions): Promise<MonitorHost
     return host;
   } catch (thrown) {
     if (!(thrown instanceof NetworkError)) throw thrown;
-    const where = addressText(options.host, options.port);
+    const where = addressText(options);
     throw new Problem("MLD1003", `cannot open the monitoring port ${where}: ${thrown.message}`, {
       remedy: "choose another address with --monitor",
       cause: thrown,

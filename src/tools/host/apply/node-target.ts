@@ -9,7 +9,7 @@ import type { Network, TlsOptions } from "../../../common/platform/network.ts";
 import { RegistryClient } from "../../../common/schemas/registry-client.ts";
 import type { RunningNode } from "../../../server/node/node.ts";
 import { brokerCredentialsOf } from "../../../server/node/security/node-security.ts";
-import { addressText } from "../console/node-addresses.ts";
+import { addressText } from "../../../common/wire/address.ts";
 import type { Address } from "../hosted-node.ts";
 import type { OpenTarget } from "./create-missing.ts";
 
@@ -44,7 +44,7 @@ export async function openNodeTarget(options: NodeTargetOptions): Promise<OpenTa
   const kafka = await Kafka.connect({
     ...(await brokerCredentialsOf(platform, config)),
     platform: { ...platform, network },
-    bootstrap: [addressText(advertised.host, advertised.port)],
+    bootstrap: [addressText(advertised)],
     clientId: CLIENT_ID,
     logger: "silent",
   });

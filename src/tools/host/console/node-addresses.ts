@@ -2,6 +2,7 @@ import type { BrokerConfig } from "../../../server/config/broker-config.ts";
 import { usesTls } from "../../../server/config/security/listener-security.ts";
 import { nodeListeners } from "../../../server/config/listeners.ts";
 import type { RunningNode } from "../../../server/node/node.ts";
+import { addressText } from "../../../common/wire/address.ts";
 
 const LOOPBACK = "127.0.0.1";
 
@@ -15,11 +16,6 @@ export function addressesOfNode(node: RunningNode, config: BrokerConfig): (name:
     const host = (isNamed ? advertised.host : open?.host) ?? "";
     const port = (isNamed && advertised.port !== 0 ? advertised.port : open?.port) ?? 0;
     const isAnyHost = ["0.0.0.0", "::", ""].includes(host);
-    return addressText(isAnyHost ? (isNamed ? "localhost" : LOOPBACK) : host, port);
+    return addressText({ host: isAnyHost ? (isNamed ? "localhost" : LOOPBACK) : host, port });
   };
-}
-
-/** `host:port`, with brackets around an IPv6 address. */
-export function addressText(host: string, port: number): string {
-  return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }

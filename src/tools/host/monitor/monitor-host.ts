@@ -1,6 +1,6 @@
 import type { Logger } from "../../../common/logging/logger.ts";
 import type { HostPlatform } from "../../../common/platform/host-platform.ts";
-import { addressText } from "../console/node-addresses.ts";
+import { addressText } from "../../../common/wire/address.ts";
 import type { Address } from "../hosted-node.ts";
 import { NodeMonitor } from "./node-monitor.ts";
 import { ScrapeBodies } from "./scrape-bodies.ts";
@@ -37,7 +37,7 @@ export async function hostMonitor(options: MonitorOptions): Promise<MonitorHost>
   const open = () => Promise.resolve({ handle });
   const listener = await platform.httpServer.listen({ host, port, open, onFailed });
   return {
-    url: `http://${addressText(host, listener.port)}`,
+    url: `http://${addressText({ host, port: listener.port })}`,
     monitor,
     close() {
       monitor.close();

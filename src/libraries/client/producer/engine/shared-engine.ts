@@ -157,6 +157,6 @@ class EngineShare implements EngineLike {
   }
 }
 
-function nameOf(topic: TopicLike): string {
+export function nameOf(topic: TopicLike): string {
   return typeof topic === "string" ? topic : topic.name;
 }

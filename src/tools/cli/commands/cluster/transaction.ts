@@ -6,7 +6,6 @@ import {
   describeProducers,
   describeTransactions,
   listTransactions,
-  transactionStates,
   type TransactionDescription,
   type TransactionListing,
 } from "../../../../libraries/client/admin/transactions.ts";
@@ -32,6 +31,7 @@ import { paintFor, write, type Paint, type Terminal } from "../../terminal/termi
 import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
 import { queryCommand } from "../query-command.ts";
+import { transactionStates } from "../../../../common/core/transaction-states.ts";
 
 /** Default of the broker's `transaction.max.timeout.ms`. */
 const TRANSACTION_TIMEOUT_MAX_MS = 900_000;

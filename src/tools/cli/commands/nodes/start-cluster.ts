@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import type { Readable } from "node:stream";
 import type { BrokerConfig } from "../../../../server/config/broker-config.ts";
 import type { BrokerSettingName } from "../../../../server/config/settings/broker-settings.ts";
-import { addressText } from "../../../host/console/node-addresses.ts";
+import { addressText } from "../../../../common/wire/address.ts";
 import type { Logger } from "../../../../common/logging/logger.ts";
 import type { ConsoleNodes } from "../../console/process/console-plan.ts";
 import { announce } from "../../start/announcement.ts";
@@ -84,7 +84,7 @@ export async function startCluster(
     return ExitCode.ok;
   }
   const bootstrap = nodes.flatMap((node) => node.bootstrap);
-  const clients = bootstrap.map(({ host, port }) => addressText(host, port)).join(",");
+  const clients = bootstrap.map(({ host, port }) => addressText({ host, port })).join(",");
   const source = { platform, config: loaded.config, addressesOf: listeners.addressesOf };
   const served = { source, logger, bootstrap: clients, nodes: figures, folder: start.folder };
   // The nodes are other processes, so this one does not know their topics.

@@ -1,7 +1,7 @@
 import type { Partition } from "../../../../server/broker/partition/partition.ts";
 import type { Steps } from "../../../../server/broker/turns/turns.ts";
 import type { MetadataImage } from "../../../../server/metadata/image.ts";
-import { addressText } from "../../console/node-addresses.ts";
+import { addressText } from "../../../../common/wire/address.ts";
 import { counter, gauge, type Exposition } from "./exposition.ts";
 import type { WatchedNode } from "./watched-node.ts";
 
@@ -71,8 +71,7 @@ export const replicaFamilies = {
 export function* addReplicas(out: Exposition, { broker, events }: WatchedNode): Steps<void> {
   const { nodeId, image } = broker;
   const [own] = image.brokers.get(nodeId)?.endpoints ?? [];
-  if (own !== undefined)
-    out.add(replicaFamilies.info, 1, [nodeId, addressText(own.host, own.port)]);
+  if (own !== undefined) out.add(replicaFamilies.info, 1, [nodeId, addressText(own)]);
   const counts = { leaders: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 };
   const lags = new Map<number, number>();
   // A copy, because a partition that is deleted and created between two turns would come twice.
