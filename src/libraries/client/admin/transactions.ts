@@ -1,6 +1,6 @@
 import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from "../../../common/protocol/constants.ts";
-import { transactionStates } from "../../../common/core/transaction-states.ts";
+import { transactionStates } from "../../../common/records/transaction-states.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   type DescribeProducersResponse,

@@ -1,4 +1,4 @@
-import { transactionStates } from "../../../common/core/transaction-states.ts";
+import { transactionStates } from "../../../common/records/transaction-states.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   listTransactionsRequest,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ID, idIn, LoadedMachine } from "./transaction-machine.fixture.ts";
-import { transactionStates } from "../../../common/core/transaction-states.ts";
+import { transactionStates } from "../../../common/records/transaction-states.ts";
 
 test("a new coordinator sends the markers of the decided transactions, and of no others", () => {
   const known = transactionStates.map((state) => idIn(state, { transactionalId: state }));

@@ -9,7 +9,7 @@
  */
 
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from "../../../common/records/record-batch.ts";
-import { type transactionStates } from "../../../common/core/transaction-states.ts";
+import { type transactionStates } from "../../../common/records/transaction-states.ts";
 
 export type TransactionState = (typeof transactionStates)[number];
 

@@ -9,7 +9,7 @@ import {
 import { NO_PRODUCER_EPOCH } from "../../../common/records/record-batch.ts";
 import type { StoredRecord } from "../runtime/coordinator-machine.ts";
 import { type TransactionMetadata, type TransactionPartition } from "./transaction-metadata.ts";
-import { transactionStates } from "../../../common/core/transaction-states.ts";
+import { transactionStates } from "../../../common/records/transaction-states.ts";
 
 export interface TransactionRecord {
   readonly transactionalId: string;

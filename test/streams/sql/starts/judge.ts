@@ -30,6 +30,7 @@ const WAITING_AT_SOURCE =
   /records for the step "(\w+)\.moved[\w-]*" may still wait in "[\w.-]+-gate-order-/;
 const LACKING_TABLE = /the new table "\w+" would lack the records/;
 const STOPS_AFTER_MOVE = "that fails after its automatic repartition will stop the program";
+const UNSURE_OF_LOSS = "may lack a part of its input";
 const LATE = "counted as late";
 
 /** A reason for the program to warn about a step. */
@@ -233,7 +234,7 @@ function countEarly(step: Step, { remaining }: Expectations, condition = "TRUE")
 
 function judgeRefusal(
   story: Story,
-  { refusal, choice, consumed, maybeConsumed }: Observations,
+  { refusal, choice, consumed, maybeConsumed, deleted }: Observations,
 ): string[] {
   const added = newSteps(story).filter((step) => !isStateless(step));
   const undecided = added.find(
@@ -241,6 +242,10 @@ function judgeRefusal(
   );
   if (choice === undefined && undecided !== undefined)
     return [`a refusal is missing: ${undecided.name} begins in the middle of its input`];
+  if (story.oldOutputs.length === 0 && refusal?.includes(UNSURE_OF_LOSS) === true)
+    return added.some((step) => step.operation?.span && reaching(step, deleted).length > 0)
+      ? []
+      : [`a refusal has no cause: ${refusal}`];
   const hasCause = added.some(
     (step) =>
       (step.operation?.span ||

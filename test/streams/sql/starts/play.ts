@@ -138,7 +138,9 @@ class Play {
       return { choice: chosen && choice, refusal: undefined };
     const attempt = this.#launchNew();
     await attempt.started;
-    const startFrom = printedChoice(attempt.error, choice);
+    // A first start that is unsure of a loss offers only one choice, because both mean the same there.
+    const isFirst = this.#story.oldOutputs.length === 0;
+    const startFrom = printedChoice(attempt.error, isFirst ? "history" : choice);
     if (startFrom === undefined) return { choice: undefined, refusal: undefined };
     this.#new.pop();
     this.#options = { ...this.#options, startFrom: { ...startFrom, [chosen.name]: choice } };

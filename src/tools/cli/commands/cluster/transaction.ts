@@ -31,7 +31,7 @@ import { paintFor, write, type Paint, type Terminal } from "../../terminal/termi
 import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
 import { queryCommand } from "../query-command.ts";
-import { transactionStates } from "../../../../common/core/transaction-states.ts";
+import { transactionStates } from "../../../../common/records/transaction-states.ts";
 
 /** Default of the broker's `transaction.max.timeout.ms`. */
 const TRANSACTION_TIMEOUT_MAX_MS = 900_000;
