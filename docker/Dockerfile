@@ -1,5 +1,5 @@
 # Build from the root of the project: docker build -f docker/Dockerfile -t moldau .
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /build
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
@@ -10,9 +10,10 @@ RUN node scripts/build/build.ts && npm prune --omit=dev --ignore-scripts --no-au
 COPY docker docker
 RUN mkdir -p /image && bash docker/install.sh /image
 
-# Debian's slim image has bash, which the entry scripts and those of Testcontainers need. Compose files check with nc.
+# Debian's slim image has bash, which the entry scripts and those of Testcontainers need. Compose files check with nc,
+# and Node needs libatomic.
 FROM debian:bookworm-slim
-RUN apt-get update && apt-get install --yes --no-install-recommends netcat-openbsd \
+RUN apt-get update && apt-get install --yes --no-install-recommends libatomic1 netcat-openbsd \
     && rm -rf /var/lib/apt/lists/*
 COPY --from=build /usr/local/bin/node /usr/local/bin/node
 COPY --from=build /build/package.json /opt/moldau/package.json

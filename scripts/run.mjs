@@ -104,9 +104,6 @@ const source = join(root, command.file);
 if (!existsSync(source)) fail(`"${name}" has nothing to run: ${command.file} is missing.`);
 await setUp(command.bundled ? "running" : "developing");
 const node = chooseNode();
-if (name === "test" && node === process.execPath && parseInt(process.versions.node, 10) < 24) {
-  fail("the tests need Node 24, and the pinned one does not run here; install Node 24.");
-}
 const args = [...(command.before ?? []), ...rest];
 let bundle;
 if (command.bundled || command.startsBundle) {

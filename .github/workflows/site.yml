@@ -23,7 +23,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/configure-pages@v5
         id: pages
       - run: npm run site -- --base "$BASE_PATH/"

@@ -67,7 +67,9 @@ async function startAll(cleanup: AsyncDisposableStack): Promise<Record<Name, Con
     "",
   ];
   const valkey = start(program, settings, join(path, "valkey.log"), { cwd: path });
-  cleanup.defer(async () => void (await valkey.stop()));
+  cleanup.defer(async () => {
+    await valkey.stop();
+  });
   await eventually(nodeClock, "Valkey listens", () => valkey.output().includes("Ready to accept"));
   const broker = await startMoldau({
     dataDir: join(path, "data"),

@@ -109,11 +109,12 @@ async function openPgBoss(name: Name, kafka: Client.Kafka, pool: pg.Pool): Promi
   });
   await boss.start();
   await boss.createQueue(TOPIC);
-  const produce = async (jobs: Jobs): Promise<void> =>
-    void (await kafka.producer().sendAll(
+  const produce = async (jobs: Jobs): Promise<void> => {
+    await kafka.producer().sendAll(
       TOPIC,
       jobs.map(({ id, data }) => ({ ...data, headers: { id } })),
-    ));
+    );
+  };
   const loop = async (signal: AbortSignal): Promise<void> => {
     while (!signal.aborted) {
       const jobs = await boss.fetch(TOPIC, { batchSize: BATCH });
@@ -144,6 +145,8 @@ async function openPgBoss(name: Name, kafka: Client.Kafka, pool: pg.Pool): Promi
         on(tx),
       ),
     relay: name === "pg-boss, 100 ms" ? loop : work,
-    close: async () => void (await Promise.all([boss.stop(), kafka.close()])),
+    close: async () => {
+      await Promise.all([boss.stop(), kafka.close()]);
+    },
   };
 }

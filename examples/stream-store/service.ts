@@ -51,7 +51,7 @@ export async function runService(
   } finally {
     await kafka.close();
   }
-  if (process.connected) process.disconnect();
+  if (process.connected) process.disconnect!();
 }
 
 /** Runs a stream program as a service. */

@@ -38,12 +38,10 @@ const threadPrograms = [
 ];
 const scriptLoader = join(cli, "script-loader.ts");
 /** The oldest Node that runs the package. */
-export const TARGET = "node22.15";
+export const TARGET = "node26";
 
-/** Whether an import names a package, and not a file. It refuses the bundler's own helpers, which users do not have. */
-export function isDependency(id: string, importer?: string): boolean {
-  if (id.startsWith("@oxc-project/runtime"))
-    throw new Error(`${importer} needs ${id}; avoid syntax that ${TARGET} lacks, such as "using"`);
+/** Whether an import names a package, and not a file. */
+export function isDependency(id: string): boolean {
   return !id.startsWith(".") && !isAbsolute(id);
 }
 

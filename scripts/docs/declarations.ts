@@ -1,5 +1,5 @@
 /** Shows declarations as the API reference does: with their doc comments, and without bodies and private members. */
-import * as ts from "typescript/unstable/ast";
+import * as ts from "typescript/ast";
 
 export interface Description {
   readonly kind: "class" | "function" | "constant" | "interface" | "type";

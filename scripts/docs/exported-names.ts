@@ -1,8 +1,8 @@
 /** Reads the exports of the package with TypeScript's type checker, for the API reference. */
 import * as fs from "node:fs";
 import { join, posix } from "node:path";
-import type { Node } from "typescript/unstable/ast";
-import { API, SymbolFlags, type Checker, type Symbol, type Type } from "typescript/unstable/sync";
+import { isExpressionWithTypeArguments, type Node } from "typescript/ast";
+import { API, SymbolFlags, type Checker, type Symbol, type Type } from "typescript/sync";
 import { pathInClone, root, sourcePath } from "../lib.ts";
 import { baseClause, describeDeclarations, docComment, type Description } from "./declarations.ts";
 
@@ -63,7 +63,7 @@ export function readExports(tsconfig: string, modules: ReadonlyMap<string, strin
   const api = new API({ cwd: root });
   try {
     const config = join(root, tsconfig);
-    const project = api.updateSnapshot({ openProjects: [config] }).getProject(config);
+    const project = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config);
     if (project === undefined) throw new Error(`cannot open ${config}`);
     const { checker, program } = project;
     const symbols = Array.from(modules, ([key, file]) => {
@@ -122,7 +122,7 @@ class SymbolReader {
 
   /** The base classes up to the first one that is exported or is not ours, the nearest first. */
   #hiddenBases(node: Node): Node[] {
-    const extended = baseClause(node)?.types[0]?.expression;
+    const extended = baseClause(node)?.types.find(isExpressionWithTypeArguments)?.expression;
     const named = extended && this.#checker.getSymbolAtLocation(extended);
     const symbol = named && this.#declared(named);
     if (symbol === undefined || this.#exported.has(symbol) || !isOurs(symbol)) return [];

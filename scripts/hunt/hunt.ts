@@ -84,8 +84,9 @@ async function runBatch(commit: string, generator: string): Promise<Batch> {
   if (child.pid !== undefined) lowerPriority(child.pid);
   const ended = AbortSignal.any([stop.signal, AbortSignal.timeout(BATCH_MS_MAX)]);
   // The signal goes to the whole process group, so that no node of a real cluster stays behind.
-  const end = (): void =>
-    void (child.pid !== undefined && process.kill(hasSessions ? -child.pid : child.pid));
+  const end = (): void => {
+    if (child.pid !== undefined) process.kill(hasSessions ? -child.pid : child.pid);
+  };
   ended.addEventListener("abort", end);
   await once(child, "exit");
   ended.removeEventListener("abort", end);

@@ -61,7 +61,7 @@ function instrument(
       content: lines.join("\n"),
       mutate: placesIn(name),
     })),
-    { plugins: null, excludedMutations: ["CallExpression"], ignorers: [] },
+    { plugins: null, excludedMutations: ["CallExpression"], ignorers: [], legacyDecorators: false },
   );
 }
 

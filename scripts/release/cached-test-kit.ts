@@ -5,8 +5,6 @@ import { join } from "node:path";
 import { binary, environmentOf, run } from "../lib.ts";
 import { succeeded } from "./projects.ts";
 
-/** Node 22 prints this for the state of a stream program. */
-const SQLITE_WARNING = /^.*ExperimentalWarning: SQLite.*\n.*--trace-warnings.*\n/m;
 const TEST_KIT_PROGRAMS = join(import.meta.dirname, "fixtures", "test-kit");
 
 /** Node's arguments, and its whole output. */
@@ -33,10 +31,7 @@ export async function runCachedTestKit(cwd: string, node: string): Promise<strin
   const env = { ...environmentOf(node), TMPDIR, NODE_COMPILE_CACHE: undefined };
   /** Resolves with the inodes of the cache's files, which change if a file is written again. */
   async function runOnce(args: readonly string[], expected: RegExp): Promise<number[]> {
-    assert.match(
-      (await run(node, args, { cwd, env })).output.replace(SQLITE_WARNING, ""),
-      expected,
-    );
+    assert.match((await run(node, args, { cwd, env })).output, expected);
     const files = fs.globSync("moldau-code-*/*", { cwd: TMPDIR });
     return files.map((name) => fs.statSync(join(TMPDIR, name)).ino);
   }

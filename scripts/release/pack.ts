@@ -1,4 +1,4 @@
-/** Packs the three packages. Users run this to install Moldau, so it must work on Node 22 too. */
+/** Packs the three packages. Users run this to install Moldau. */
 import * as fs from "node:fs";
 import { basename, join } from "node:path";
 import {

@@ -1,6 +1,6 @@
 /**
  * The checks of `npm run package`. They install the packed files into empty folders and try them there, on the oldest
- * supported Node, the pinned one and the newest. They try the client under Bun and Deno and as a bundle too, and the
+ * supported Node and the pinned one. They try the client under Bun and Deno and as a bundle too, and the
  * replacement of kafkajs with each package manager.
  */
 import * as fs from "node:fs";
@@ -30,8 +30,8 @@ import { checkImportTime, checkInstallation, SMALL_PACKAGES } from "./small-pack
 const installation = join(packageFolder, "installation");
 const programs = join(packageFolder, "programs");
 /** Exact versions, so that results can be repeated. */
-const nodeVersions = ["22.15.1", "24.21.0", "26.15.1"];
-const oldNodeVersion = "20.20.2";
+const nodeVersions = ["26.0.0", "26.15.1"];
+const oldNodeVersion = "24.21.0";
 const zod = programPackages.filter((name) => name.startsWith("zod@"));
 
 /** Installs the package into an empty folder with this version of Node, and compiles a program there. */
@@ -157,7 +157,7 @@ async function tooOld(folder: string): Promise<string> {
   const node = await fetchNode(oldNodeVersion);
   const bin = join(folder, "node_modules", "moldau", "dist", "cli", "bin.js");
   const outcome = await run(node, [bin, "start"], { cwd: folder });
-  const wanted = /^moldau needs Node 22\.15 or newer, but this is 20\..* npx .*@24 moldau start\n$/;
+  const wanted = /^moldau needs Node 26 or newer, but this is 24\..* npx .*@26 moldau start\n$/;
   if (outcome.code !== 1 || !wanted.test(outcome.output)) return outcome.output;
   for (const program of [
     'import("moldau")',
@@ -166,7 +166,7 @@ async function tooOld(folder: string): Promise<string> {
     ...smallPackages.map(({ name }) => `require("../${name}")`),
   ]) {
     const { output } = await run(node, ["-e", program], { cwd: folder });
-    if (!/^Error: moldau needs Node 22\.15 or newer, but this is 20\./m.test(output)) return output;
+    if (!/^Error: moldau needs Node 26 or newer, but this is 24\./m.test(output)) return output;
   }
   return "";
 }

@@ -16,7 +16,6 @@ const { positionals, values } = readArguments(USAGE, {
   only: { type: "string" },
   "pack-only": { type: "boolean" },
 });
-// The checks need the syntax of Node 24, which a user who only packs may not have.
 const checks =
   values["pack-only"] === true
     ? []

@@ -18,9 +18,6 @@ export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const runtimeDir = join(root, "scripts", "runtime");
 export const setUpLock = join(root, ".cache", "setup.lock");
 
-/** From these versions on, Node runs TypeScript without a flag: the minor version for each major one. */
-const TYPESCRIPT_SINCE = { 22: 18, 23: 6 };
-
 const PACKAGE_SETS = {
   running: "the packages that Moldau runs with",
   developing: "the packages for development and tests",
@@ -45,11 +42,10 @@ export function pinnedNode() {
 export function chooseNode() {
   const pinned = pinnedNode();
   if (pinned !== undefined) return pinned;
-  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-  if (major >= 24 || minor >= (TYPESCRIPT_SINCE[major] ?? Infinity)) return process.execPath;
+  if (Number.parseInt(process.versions.node, 10) >= 26) return process.execPath;
   return fail(
     `this machine runs Node ${process.versions.node}, and there is no pinned Node that works on ` +
-      `${process.platform}-${process.arch}; install Node 24 and run the command again.`,
+      `${process.platform}-${process.arch}; install Node 26 and run the command again.`,
   );
 }
 

@@ -1,7 +1,7 @@
 import { after, run, type EventData } from "node:test";
 import { pathToFileURL } from "node:url";
 import { inspect, isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Failure, FileOrder, FileResult } from "./file-result.ts";
 import { programCpuMs } from "./program-cpu.ts";
 

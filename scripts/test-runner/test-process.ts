@@ -13,8 +13,8 @@ const NODE_OPTIONS = [
   "--initial-old-space-size=256",
   "--single-threaded-gc",
   "--invocation-count-for-turbofan=20000",
-  // Otherwise each 64 MB of new buffers causes a full collection. Other versions may lack the flag.
-  ...(process.version.startsWith("v24.") ? ["--external-memory-accounted-in-global-limit"] : []),
+  // Otherwise each 64 MB of new buffers causes a full collection.
+  "--external-memory-accounted-in-global-limit",
 ];
 /** With these settings glibc uses huge pages and keeps freed memory, which avoids many page faults. */
 const GLIBC_TUNABLES = [

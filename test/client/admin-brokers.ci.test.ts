@@ -369,7 +369,9 @@ clusterTest(
     await producer.send(name, { value: "both have it" });
     const consumer = kafka.consume(name, { onOutOfRange: "fail" });
     let read = 0;
-    const reading = consumer.forEach(() => void read++);
+    const reading = consumer.forEach(() => {
+      read++;
+    });
     // It is awaited below, unless the test fails earlier.
     reading.catch(() => undefined);
     third.freeze();

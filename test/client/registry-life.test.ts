@@ -85,7 +85,9 @@ for (const refusals of [1, 20]) {
     await kafka.admin.createTopic({ name: group, configs: { "retention.ms": "-1" } });
     const reader = await new Gateway(refusals).connect();
     let count = 0;
-    await reader.worker(orders, { ...TO_END, group, deadLetter: group }, () => void count++).done;
+    await reader.worker(orders, { ...TO_END, group, deadLetter: group }, () => {
+      count++;
+    }).done;
     assert.deepEqual([count, (await scene.broker.topic(group).records()).length], [20, refusals]);
   });
 }
@@ -122,7 +124,9 @@ for (const [delayMs, requestsMax] of [
     const reader = await gateway.connect();
     let count = 0;
     const read = () =>
-      reader.consume(orders, { ...TO_END, onDecodeError: "skip" }).forEach(() => void count++);
+      reader.consume(orders, { ...TO_END, onDecodeError: "skip" }).forEach(() => {
+        count++;
+      });
     await read();
     assert.ok(gateway.requests <= requestsMax, `${gateway.requests} requests`);
     gateway.refusals = 0;

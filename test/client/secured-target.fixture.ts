@@ -1,4 +1,4 @@
-import type { JsonWebKey } from "node:crypto";
+import type { webcrypto } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Credential } from "../../src/common/platform/node/certificates.fixture.ts";
 import { machinePlatform } from "../real-time/client/machine.fixture.ts";
@@ -50,7 +50,7 @@ export interface SecuredTarget {
   /** `host:port` of each listener. */
   readonly bootstrap: Readonly<Record<SecuredListener, string>>;
   /** Signs tokens; without it the broker takes unsigned ones. */
-  readonly tokenKey?: JsonWebKey;
+  readonly tokenKey?: webcrypto.JsonWebKey;
   /** The certificate authority of the broker's certificates. */
   readonly ca: string;
   /** Client certificates by their properties. */

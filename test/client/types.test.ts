@@ -27,9 +27,9 @@ async function consumed(kafka: Kafka): Promise<void> {
     same<typeof order.header.trace, string | undefined>(true);
     same<typeof order.offset, number>(true);
     // @ts-expect-error there is no such field
-    void order.value.sum;
+    String(order.value.sum);
     // @ts-expect-error no header of this name is declared
-    void order.header.tracing;
+    String(order.header.tracing);
     // @ts-expect-error what was read does not change
     order.offset = 3;
   }

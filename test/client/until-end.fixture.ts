@@ -168,8 +168,9 @@ class JobGroup {
     const way = role === "job" || this.plan.way === "deadLetter" ? this.plan.way : "loop";
     // A static member that has ended keeps its partitions like a killed one.
     const isHealthy = kill === "never" && !isStatic && role === "job";
-    const warn = (message: string): void =>
-      void (isHealthy && this.faults.push(`${name} warns: ${message}`));
+    const warn = (message: string): void => {
+      if (isHealthy) this.faults.push(`${name} warns: ${message}`);
+    };
     const kafka = await this.#target.connect({ logger: { ...silentLogger, warn } });
     const topics = isPattern ? new RegExp(`^${this.#group}\\.in`) : this.#topics;
     const consumer = kafka.consume(topics, this.#options(name, way));
@@ -219,10 +220,9 @@ class JobGroup {
         kafka.cluster.close();
       },
       done: read()
-        .catch(
-          (thrown: unknown) =>
-            void (this.#live.has(member) && this.faults.push(`${name}: ${String(thrown)}`)),
-        )
+        .catch((thrown: unknown) => {
+          if (this.#live.has(member)) this.faults.push(`${name}: ${String(thrown)}`);
+        })
         .finally(() => this.#live.delete(member)),
     };
     this.#live.add(member);

@@ -1,7 +1,7 @@
 /** Sends random invalid requests: the console must refuse each with a reason and keep working. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ConsoleClient } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
 
@@ -206,7 +206,7 @@ const bodies: Readonly<
 for (const [what, [method, path, body]] of Object.entries(bodies)) {
   test(`${what}: any request body gets a valid response`, async () => {
     await fc.assert(
-      fc.asyncProperty(name, body, (word, text) =>
+      fc.property(name, body, (word, text) =>
         checkResponse({ method, path: path(word), body: text }),
       ),
       { numRuns: RUNS },
@@ -271,7 +271,7 @@ test("any path and query get a valid response", async () => {
     )
     .map(([path, word, query]) => `${path(word)}?${new URLSearchParams(query).toString()}`);
   await fc.assert(
-    fc.asyncProperty(paths, (path) => checkResponse({ method: "GET", path })),
+    fc.property(paths, (path) => checkResponse({ method: "GET", path })),
     { numRuns: 4 * RUNS },
   );
 });
@@ -296,7 +296,7 @@ test("requests from other sites are refused with any headers", async () => {
   );
   const before_ = await cluster.kafka.admin.listTopics();
   await fc.assert(
-    fc.asyncProperty(headers, async (given) => {
+    fc.property(headers, async (given) => {
       const asked = { method: "POST", path: "/api/topics", body: "{}", headers: given };
       const { status } = await ask(asked);
       assert.ok(status >= 400 && status < 500, JSON.stringify(given));

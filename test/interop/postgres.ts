@@ -85,8 +85,9 @@ export async function startPostgres(
 
   let port = await reservePort();
   let server: Running | undefined;
-  const stop = async (signal: NodeJS.Signals): Promise<void> =>
-    void (await server?.stop(signal, STOP_MS));
+  const stop = async (signal: NodeJS.Signals): Promise<void> => {
+    await server?.stop(signal, STOP_MS);
+  };
   const restart = async (newPort = port): Promise<void> => {
     await stop("SIGINT");
     port = newPort;
@@ -162,7 +163,9 @@ export async function startPgBouncer(
   ];
   writeFileSync(join(cwd, "pgbouncer.ini"), lines.join("\n"));
   const running = start(...unprivileged(program, ["pgbouncer.ini"]), logPath, { cwd });
-  cleanup.defer(async () => void (await running.stop("SIGKILL")));
+  cleanup.defer(async () => {
+    await running.stop("SIGKILL");
+  });
   await untilStarted(running, () => running.output().includes("process up"));
   const started = cleanup.move();
   return { url: urlOf(port), [Symbol.asyncDispose]: () => started.disposeAsync() };

@@ -1,6 +1,6 @@
 /** Generates histories of a dead letter topic on three nodes. After each step, the metrics must agree with `admin.deadLetters`. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeCommitNote } from "../../src/libraries/client/failures/commit-note.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import type { RawRecord } from "../../src/libraries/client/producer/records/producer-record.ts";
@@ -164,10 +164,9 @@ export function checkHistory(seed: number, length: number): Promise<void> {
     for (const name of ["orders", "refunds"]) await kafka.admin.createTopic({ name });
     await createTopic(kafka);
     const history: string[] = [];
-    for (const { run, isScraped, ...facts } of fc.sample(choice, {
+    for (const { run, isScraped, ...facts } of await fc.sample(fc.noBias(choice), {
       seed,
       numRuns: length,
-      unbiased: true,
     })) {
       history.push(`${run.name}(${Object.values(facts).join()})`);
       await run({ cluster, kafka, ...facts });

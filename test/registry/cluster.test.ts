@@ -101,8 +101,9 @@ test("two registries on three brokers agree on every id, also when the leader of
     ),
   );
   await using _closing = {
-    [Symbol.asyncDispose]: async () =>
-      void (await Promise.all(registries.map((one) => one.close()))),
+    [Symbol.asyncDispose]: async () => {
+      await Promise.all(registries.map((one) => one.close()));
+    },
   };
   const register = async (at: number): Promise<readonly [id: number, schema: string]> => {
     const schema = schemaOf(`R${at}`);

@@ -1,5 +1,5 @@
 /** The broker of the refused logins: its settings, which Apache Kafka and Moldau take as they are, and its users. */
-import { createPrivateKey, generateKeyPairSync, type JsonWebKey } from "node:crypto";
+import { createPrivateKey, generateKeyPairSync, type webcrypto } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -23,8 +23,8 @@ const modules = "org.apache.kafka.common.security";
 export interface LoginTarget {
   readonly ports: Readonly<Record<ListenerName, number>>;
   /** The private key of the identity provider, and one that it does not have. */
-  readonly issuerKey: JsonWebKey;
-  readonly strangeKey: JsonWebKey;
+  readonly issuerKey: webcrypto.JsonWebKey;
+  readonly strangeKey: webcrypto.JsonWebKey;
 }
 
 export function loginTarget(ports: LoginTarget["ports"]): LoginTarget {
@@ -46,18 +46,18 @@ export function loginSettings(
 }
 
 /** The public key as its issuer publishes it. */
-export function publishedKeys({ n, e, kty }: JsonWebKey): string {
+export function publishedKeys({ n, e, kty }: webcrypto.JsonWebKey): string {
   return JSON.stringify({ keys: [{ n, e, kty, kid: "1", alg: "RS256", use: "sig" }] });
 }
 
 /** Writes the public key as its issuer publishes it, and returns the URL of the file. */
-export function writeKeys(folder: string, key: JsonWebKey): string {
+export function writeKeys(folder: string, key: webcrypto.JsonWebKey): string {
   const file = join(folder, "keys.json");
   writeFileSync(file, publishedKeys(key));
   return `file://${file}`;
 }
 
-export function keyPair(): JsonWebKey {
+export function keyPair(): webcrypto.JsonWebKey {
   const { privateKey } = generateKeyPairSync("rsa", {
     modulusLength: 2048,
     privateKeyEncoding: { type: "pkcs8", format: "pem" },

@@ -1,7 +1,7 @@
 /** Sends random numbers through everything that parses the JSON of records. The oracle works on their digits alone. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { stringifyJson } from "../../src/tools/cli/output/listing.ts";
 import { cellValue } from "../../src/tools/cli/records/csv/cell-value.ts";
 import { parseRecordJson } from "../../src/tools/cli/records/parse-record-json.ts";
@@ -61,8 +61,8 @@ const writing = {
   text: { schemaType: "JSON", schema: "{}", references: [] },
 } as const;
 
-test("a number is written, imported and shown with all its digits", () => {
-  fc.assert(
+test("a number is written, imported and shown with all its digits", async () => {
+  await fc.assert(
     fc.property(number, padding, (text, pad) => {
       const json = `{"pad":"${pad}","n":${text}}`;
       const cell = cellValue(text, ["number"], "point");
@@ -90,8 +90,8 @@ test("a number is written, imported and shown with all its digits", () => {
   );
 });
 
-test("a number is told from one that differs in its last digit", () => {
-  fc.assert(
+test("a number is told from one that differs in its last digit", async () => {
+  await fc.assert(
     fc.property(number, padding, fc.nat(9), fc.boolean(), (text, pad, digit, isString) => {
       const other = text.replace(/\d(?=e|$)/i, String(digit));
       const record = recordOf(`{"pad":"${pad}","n":${isString ? `"${text}"` : text}}`);
@@ -106,9 +106,9 @@ test("a number is told from one that differs in its last digit", () => {
   );
 });
 
-test("a binary integer is printed with all its digits", () => {
+test("a binary integer is printed with all its digits", async () => {
   const rounded = fc.tuple(fc.bigInt(-999n, 999n), fc.bigInt(0n, 53n)).map(([n, by]) => n << by);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(rounded, fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n)), (integer) => {
       const { json } = decoderOf("int64")(encoderOf("int64")(String(integer)));
       assert.equal(stringifyJson(json).replaceAll('"', ""), String(integer));

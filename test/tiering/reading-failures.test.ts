@@ -155,10 +155,8 @@ test("a broker stops while readers wait for its bucket, and serves them after it
     await tiered.writeSegments(2);
     await tiered.offloaded();
     const heal = tiered.bucket.plan({ kind: "timeout", operation: "get", times: Infinity });
-    const waiting = Promise.allSettled([
-      (await Reader.of(tiered)).fetch(0, LONG),
-      (await Reader.of(tiered)).listOffset(0),
-    ]);
+    const [fetcher, lister] = [await Reader.of(tiered), await Reader.of(tiered)];
+    const waiting = Promise.allSettled([fetcher.fetch(0, LONG), lister.listOffset(0)]);
     await tiered.cluster.pause(100);
     const { clock } = tiered.cluster.world;
     const startMs = clock.monotonicMs();

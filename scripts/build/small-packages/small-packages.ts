@@ -113,7 +113,7 @@ function manifestOf({ name, version, description, subpaths, optionalPeers }: Sma
 function readmeOf({ name, description, usage }: SmallPackage): string {
   return `# ${name}
 
-${description}. It needs Node 22.15 or newer.
+${description}. It needs Node 26 or newer.
 
 ${usage}
 

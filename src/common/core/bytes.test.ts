@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   bigInt64At,
   int16At,
@@ -14,10 +14,10 @@ import {
   UnsafeIntegerError,
 } from "./bytes.ts";
 
-test("integers are read and written as by Buffer", () => {
+test("integers are read and written as by Buffer", async () => {
   const mine = Buffer.alloc(12);
   const theirs = Buffer.alloc(12);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.maxSafeInteger(), fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), (value, big) => {
       putInt16(mine, 1, value % 2 ** 15);
       theirs.writeInt16BE(value % 2 ** 15, 1);

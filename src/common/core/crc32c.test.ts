@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { loadFold } from "./crc32c-fold.ts";
 import { crc32c, crc32cTable } from "./crc32c.ts";
 
@@ -21,10 +21,10 @@ for (const [name, bytes, expected] of vectors) {
   });
 }
 
-test("all implementations give the same checksum for any range, whole or in parts", () => {
+test("all implementations give the same checksum for any range, whole or in parts", async () => {
   const bytes = Buffer.from(Array.from({ length: 70_000 }, (_, i) => (i * 31 + (i >> 7)) & 0xff));
   const place = fc.nat(bytes.length);
-  fc.assert(
+  await fc.assert(
     fc.property(place, place, place, (a, b, c) => {
       const [start, middle, end] = [a, b, c].sort((x, y) => x - y) as [number, number, number];
       const whole = crc32c(bytes, start, end);
@@ -36,8 +36,8 @@ test("all implementations give the same checksum for any range, whole or in part
   );
 });
 
-test("the tables match a bit-by-bit division", () => {
-  fc.assert(
+test("the tables match a bit-by-bit division", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(0xffffffff), (bytes, seed) => {
       let crc = ~seed;
       for (const byte of bytes) {
@@ -57,7 +57,7 @@ test("implementations agree on short ranges around the sizes where another is ch
   }
 });
 
-test("folding keeps the checksum for any range and seed, in private and in shared memory", () => {
+test("folding keeps the checksum for any range and seed, in private and in shared memory", async () => {
   const fold = loadFold()!;
   const size = 200_000;
   const content = Uint8Array.from({ length: size }, (_, i) => Math.imul(i, i + 0x9e3779b1) >>> 13);
@@ -70,7 +70,7 @@ test("folding keeps the checksum for any range and seed, in private and in share
     .map(([edge, by]) => edge + by);
   const lengths = fc.oneof(nearEdge, fc.integer({ min: 3456, max: size - 100 }));
   const memories = fc.constantFrom(content, shared, new Uint8Array(shared.buffer, 5));
-  fc.assert(
+  await fc.assert(
     fc.property(
       memories,
       fc.nat(100),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PersistentMap } from "./persistent-map.ts";
 
 const change = fc.record({
@@ -11,8 +11,8 @@ const change = fc.record({
   value: fc.option(fc.nat(), { nil: undefined }),
 });
 
-test("a persistent map has the entries of a Map, and older versions do not change", () => {
-  fc.assert(
+test("a persistent map has the entries of a Map, and older versions do not change", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(change, { maxLength: 40 }), { maxLength: 12 }), (rounds) => {
       let map = PersistentMap.empty<number>();
       const model = new Map<string, number>();

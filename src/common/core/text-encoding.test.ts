@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeText, detectEncoding, utf8Chunks } from "./text-encoding.ts";
 
 const NAME = { name: "it.txt" };
@@ -24,7 +24,7 @@ async function streamed(bytes: Buffer, size: number): Promise<string> {
 
 test("a text decodes the same from every encoding, whole or in pieces", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.string({ unit: "grapheme" }).map((text) => text.replaceAll(/[\0\ufeff]/g, "")),
       fc.constantFrom("utf-8", "utf-16le", "utf-16be"),
       fc.integer({ min: 1, max: 9 }),

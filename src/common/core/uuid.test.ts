@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { writeUuid } from "./uuid.ts";
 
-test("a uuid is written or refused as by Node, and no byte around it changes", () => {
+test("a uuid is written or refused as by Node, and no byte around it changes", async () => {
   const texts = fc.oneof(fc.stringMatching(/^[\w-]{22}$/), fc.stringMatching(/^[\w+/=ä!-]{22}$/));
   const property = fc.property(texts, (text) => {
     const [ours, nodes] = [Buffer.alloc(20, 7), Buffer.alloc(20, 7)];
@@ -11,5 +11,5 @@ test("a uuid is written or refused as by Node, and no byte around it changes", (
     assert.equal(writeUuid(text, ours, 2), isValid);
     if (isValid) assert.deepEqual(ours, nodes);
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });

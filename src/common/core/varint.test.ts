@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   readUnsignedVarint,
   readVarint,
@@ -20,9 +20,9 @@ function cursorOver(bytes: Uint8Array, at = 0, end = bytes.length) {
   return { bytes, at, end };
 }
 
-test("a varint reads back, and has the predicted size", () => {
+test("a varint reads back, and has the predicted size", async () => {
   const bytes = Buffer.alloc(16, 0xff);
-  fc.assert(
+  await fc.assert(
     fc.property(int32, fc.nat(0xffffffff), fc.maxSafeInteger(), (signed, unsigned, long) => {
       for (const [write, read, size, value] of [
         [writeVarint, readVarint, varintBytes, signed],
@@ -40,8 +40,8 @@ test("a varint reads back, and has the predicted size", () => {
   );
 });
 
-test("a long varint has the bytes of its zigzag encoding", () => {
-  fc.assert(
+test("a long varint has the bytes of its zigzag encoding", async () => {
+  await fc.assert(
     fc.property(fc.maxSafeInteger(), (value) => {
       const bytes = Buffer.alloc(10);
       const end = writeVarlong(bytes, 0, value);

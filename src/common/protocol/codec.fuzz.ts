@@ -9,7 +9,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import { gunzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { heapFactorOf, interpretedCodecOf, specialCodecOf } from "./codec.ts";
 import type { Codec } from "./codec.ts";
 import { allSchemas, isGoldenLine, messageNamed } from "./golden.fixture.ts";
@@ -304,19 +304,19 @@ export interface FuzzOptions {
 }
 
 /** Runs at least that many cases. Throws at the first failure, with its seed. */
-export function fuzzCodecs(options: FuzzOptions): number {
+export async function fuzzCodecs(options: FuzzOptions): Promise<number> {
   const all = allSubjects();
   const samples = goldenSamples();
   const damagedCases = Math.ceil((options.cases * DAMAGED_PERCENT) / 100);
   const valuesEach = Math.ceil((options.cases - damagedCases) / all.length);
   for (const subject of all) {
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryOf(subject.layout), (value) => checkValue(subject, value)),
       { numRuns: valuesEach, seed: options.seed },
     );
   }
   const damages = fc.array(damage, { minLength: 1, maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(samples.length - 1), damages, (index, list) => {
       const { subject, bytes } = samples[index]!;
       checkBytes(subject, damaged(bytes, list));
@@ -333,6 +333,6 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
       seed: { type: "string", default: "1" },
     },
   });
-  const ran = fuzzCodecs({ cases: Number(values.cases), seed: Number(values.seed) });
+  const ran = await fuzzCodecs({ cases: Number(values.cases), seed: Number(values.seed) });
   console.log(`${ran} passed, 0 failed`);
 }

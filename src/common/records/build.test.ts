@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   BatchBuilder,
   buildBatch,
@@ -14,8 +14,8 @@ import { RecordBatchView, stampProducer } from "./record-batch.ts";
 
 const NOW_MS = 1_700_000_000_000;
 
-test("any records can be built and read back with every codec", () => {
-  fc.assert(
+test("any records can be built and read back with every codec", async () => {
+  await fc.assert(
     fc.property(
       fc.array(anyRecord, { maxLength: 40 }),
       fc.constantFrom(...compressionCodecs),
@@ -111,7 +111,7 @@ test("records must be added in the order of their offsets", () => {
   assert.throws(() => builder.appendAt(2, NOW_MS, null, null), { name: "AssertionError" });
 });
 
-test("any text is written as UTF-8", () => {
+test("any text is written as UTF-8", async () => {
   const anyText = fc.oneof(
     fc.string({ unit: "grapheme", maxLength: 40 }),
     fc.string({ unit: "binary-ascii", maxLength: 200 }),
@@ -121,7 +121,7 @@ test("any text is written as UTF-8", () => {
   const anyField = fc.oneof(anyText, fc.uint8Array({ maxLength: 30 }), fc.constant(null));
   const bytesOf = (field: string | Uint8Array | null) =>
     typeof field === "string" ? Buffer.from(field) : field;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(anyField, anyField), { maxLength: 30 }), (fields) => {
       const builder = new BatchBuilder({ initialBytes: 61 });
       fields.forEach(([key, value], i) => builder.appendAt(i, NOW_MS, key, value));

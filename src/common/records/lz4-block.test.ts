@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { CompressionError } from "./errors.ts";
 import { appendLz4Block } from "./lz4-block.ts";
 import { lz4Frame, lz4Sequence } from "./lz4-frame.fixture.ts";
@@ -44,8 +44,8 @@ const validBlocks = fc
     return Buffer.concat([...parts, lz4Sequence(last)]);
   });
 
-test("WebAssembly decompresses each valid block as TypeScript does, and only within its limit", () => {
-  fc.assert(
+test("WebAssembly decompresses each valid block as TypeScript does, and only within its limit", async () => {
+  await fc.assert(
     fc.property(validBlocks, (block) => {
       const expected = expectedOf(block);
       assert.ok(expected !== undefined);
@@ -56,9 +56,9 @@ test("WebAssembly decompresses each valid block as TypeScript does, and only wit
   );
 });
 
-test("WebAssembly and TypeScript agree on blocks that are changed or cut", () => {
+test("WebAssembly and TypeScript agree on blocks that are changed or cut", async () => {
   const bytes = fc.oneof(fc.nat(255), fc.constantFrom(0, 15, 240, 255));
-  fc.assert(
+  await fc.assert(
     fc.property(validBlocks, fc.nat(), bytes, (block, place, byte) => {
       const at = place % block.length;
       const cut = block.subarray(0, at + 1);
@@ -101,9 +101,9 @@ test("blocks of the largest size stay within the memory", () => {
 
 const REUSED = Buffer.alloc(64);
 
-test("blocks at any alignment follow each other in the decoder's memory, up to the limit", () => {
+test("blocks at any alignment follow each other in the decoder's memory, up to the limit", async () => {
   const blocks = fc.array(fc.tuple(validBlocks, fc.boolean()), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(blocks, (all) => {
       const frame = lz4Frame(0x60, SMALLEST.descriptor, all);
       const expected = Buffer.concat(

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SimRandom } from "../platform/simulated/random.ts";
 import { decompress } from "./compression.ts";
 import { portableLz4Frame, portableSnappyBlock } from "./portable-compression.ts";
@@ -25,8 +25,8 @@ const part = fc.oneof(
 );
 const input = fc.array(part, { maxLength: 4 }).map((parts) => Buffer.concat(parts));
 
-test("our readers and the native ones read what the writers in JavaScript have written", () => {
-  fc.assert(
+test("our readers and the native ones read what the writers in JavaScript have written", async () => {
+  await fc.assert(
     fc.property(input, (bytes) => {
       const frame = portableLz4Frame(bytes);
       assert.ok(decompress("lz4", frame).equals(bytes));

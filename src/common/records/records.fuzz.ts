@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { gunzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { MoldauError } from "../core/errors.ts";
 import { buildBatch, recompressBatch, type NewRecord } from "./build.ts";
 import { compressionCodecs, decompress } from "./compression.ts";
@@ -141,9 +141,9 @@ function readEveryWay(bytes: Buffer): void {
 }
 
 /** Mutated golden batches, half of them with a correct checksum, to reach the code behind it. */
-export function fuzzMutations(numRuns: number, seed: number): void {
+export async function fuzzMutations(numRuns: number, seed: number): Promise<void> {
   const golden = goldenBatches();
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(golden.length - 1),
       fc.array(mutation, { minLength: 1, maxLength: 4 }),
@@ -165,8 +165,8 @@ export function fuzzMutations(numRuns: number, seed: number): void {
 }
 
 /** Random records that are built, validated, read and recompressed, and must stay equal. */
-export function fuzzRoundTrips(numRuns: number, seed: number): void {
-  fc.assert(
+export async function fuzzRoundTrips(numRuns: number, seed: number): Promise<void> {
+  await fc.assert(
     fc.property(
       fc.array(anyRecord, { minLength: 1, maxLength: 30 }),
       fc.constantFrom(...compressionCodecs),
@@ -189,9 +189,9 @@ export function fuzzRoundTrips(numRuns: number, seed: number): void {
 }
 
 /** Random compressed data, some with a valid beginning. */
-export function fuzzDecompression(numRuns: number, seed: number): void {
+export async function fuzzDecompression(numRuns: number, seed: number): Promise<void> {
   const sound = compressedSamples();
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...compressionCodecs),
       fc.nat(sound.length - 1),
@@ -215,8 +215,8 @@ export function fuzzDecompression(numRuns: number, seed: number): void {
 }
 
 /** Records, some damaged: checking them in parts must give the same result as checking them at once. */
-export function fuzzStreams(numRuns: number, seed: number): void {
-  fc.assert(
+export async function fuzzStreams(numRuns: number, seed: number): Promise<void> {
+  await fc.assert(
     fc.property(
       fc.array(anyRecord, { minLength: 1, maxLength: 30 }),
       fc.array(mutation, { maxLength: 2 }),
@@ -267,9 +267,9 @@ if (import.meta.main) {
   const cases = Number(values.cases);
   const seed = Number(values.seed ?? Date.now() % 2 ** 31);
   console.log(`seed ${seed}`);
-  fuzzMutations(cases, seed);
-  fuzzRoundTrips(Math.ceil(cases / 10), seed);
-  fuzzDecompression(cases, seed);
-  fuzzStreams(cases, seed);
+  await fuzzMutations(cases, seed);
+  await fuzzRoundTrips(Math.ceil(cases / 10), seed);
+  await fuzzDecompression(cases, seed);
+  await fuzzStreams(cases, seed);
   console.log(`${cases * 3 + Math.ceil(cases / 10)} passed, 0 failed`);
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { compress, decompress } from "./compression.ts";
 import { CompressionError } from "./errors.ts";
 import { lz4Memory } from "./lz4-block.ts";
@@ -20,8 +20,8 @@ for (const codec of ["lz4", "snappy", "zstd"] as const) {
     }
   };
 
-  test(`${codec}: earlier batches, whole or damaged, have no effect on the next one`, () => {
-    fc.assert(
+  test(`${codec}: earlier batches, whole or damaged, have no effect on the next one`, async () => {
+    await fc.assert(
       fc.property(texts, fc.nat(), fc.nat(255), (text, at, byte) => {
         const bytes = compress(codec, text);
         const output = decompress(codec, bytes, memory.length, memory);

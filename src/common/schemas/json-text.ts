@@ -35,7 +35,7 @@ export function orderedText(value: unknown): string {
 /** Replaces comments outside of strings by spaces, so that errors still name the right line and column. */
 export function withoutComments(text: string): string {
   const next = /"|\/\/|\/\*/g;
-  // Joined, not added up: in optimized code, Node 24 can take milliseconds for each `charCodeAt` of such a sum.
+  // Joined, not added up: in optimized code, V8 can take milliseconds for each `charCodeAt` of such a sum.
   const parts: string[] = [];
   let copied = 0;
   for (let match = next.exec(text); match !== null; match = next.exec(text)) {

@@ -324,7 +324,6 @@ test("an instance without fields is empty, unless a getter returns private state
 });
 
 test("a DOMException is written with its message, also where it is no native error", async () => {
-  // This is how Node 22.15 makes one.
   const prototype = Object.create(Error.prototype, {
     message: { get: () => "late" },
     [Symbol.toStringTag]: { value: "DOMException" },

@@ -240,7 +240,7 @@ function classOf(value: object): ClassFacts {
       }
     }
     const tag = Object.prototype.toString.call(value);
-    // In Node 22.15 a `DOMException`, such as the reason of a signal, is no native error.
+    // Outside of Node a `DOMException`, such as the reason of a signal, may be no native error.
     const isError = isNativeError(value) || tag === "[object DOMException]";
     facts = { isTagged: tag !== "[object Object]", isError, getters };
     factsByPrototype.set(prototype, facts);

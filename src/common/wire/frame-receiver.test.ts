@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FrameReceiver } from "./frame-receiver.ts";
 
 function frameOf(body: Buffer): Buffer {
@@ -21,14 +21,14 @@ function feed(receiver: FrameReceiver, bytes: Buffer, sizes: readonly number[]):
   }
 }
 
-test("frames are received whole, however their bytes arrive, and do not change while views are in use", () => {
+test("frames are received whole, however their bytes arrive, and do not change while views are in use", async () => {
   const bodySize = fc.oneof(
     fc.integer({ min: 4, max: 50 }),
     fc.integer({ min: 1_000, max: 20_000 }),
     fc.integer({ min: 60_000, max: 70_000 }),
     fc.integer({ min: 100_000, max: 300_000 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(bodySize, { minLength: 1, maxLength: 12 }),
       fc.array(fc.integer({ min: 1, max: 90_000 }), { minLength: 1, maxLength: 5 }),
@@ -136,10 +136,12 @@ function receiveAndRelease(
   return buffers.size;
 }
 
-test("frames do not change until they are released", () => {
+test("frames do not change until they are released", async () => {
   const frames = fc.array(fc.tuple(fc.integer({ min: 4, max: 150_000 }), fc.boolean()));
   const pieceBytes = fc.integer({ min: 1000, max: 90_000 });
-  fc.assert(fc.property(frames, pieceBytes, (all, bytes) => void receiveAndRelease(all, bytes)));
+  await fc.assert(
+    fc.property(frames, pieceBytes, (all, bytes) => void receiveAndRelease(all, bytes)),
+  );
 });
 
 test("frames that are released one by one need no new memory after the first ones", () => {

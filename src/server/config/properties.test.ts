@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 import { formatProperties, parseProperties } from "./properties.ts";
 
@@ -37,9 +37,9 @@ test("properties are parsed as in Java", () => {
   }
 });
 
-test("any names and values survive writing and parsing", () => {
+test("any names and values survive writing and parsing", async () => {
   const entries = fc.dictionary(fc.string({ unit: "binary" }), fc.string({ unit: "binary" }));
-  fc.assert(
+  await fc.assert(
     fc.property(entries, fc.string(), (record, comment) => {
       const expected = new Map(Object.entries(record));
       assert.deepEqual(parseProperties(formatProperties(expected, comment)), expected);
@@ -47,8 +47,8 @@ test("any names and values survive writing and parsing", () => {
   );
 });
 
-test("any text can be parsed", () => {
-  fc.assert(fc.property(fc.string({ unit: "binary" }), (text) => void parseProperties(text)));
+test("any text can be parsed", async () => {
+  await fc.assert(fc.property(fc.string({ unit: "binary" }), (text) => void parseProperties(text)));
 });
 
 test("colons and equals signs in values are not escaped", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ClusterRecord } from "./cluster-record.ts";
 import { featureLevelRecord } from "./image-writer.ts";
 import { MetadataState } from "./metadata-state.ts";
@@ -166,9 +166,9 @@ test("a new image shares its unchanged parts with the old one", () => {
   assert.equal(before.topic("topic-1000"), undefined);
 });
 
-test("replaying at once and batch by batch gives the same image", () => {
+test("replaying at once and batch by batch gives the same image", async () => {
   const action = fc.constantFrom("topic", "begin", "end", "abort", "cut" as const);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 40 }), fc.nat(40), (actions, replayedAt) => {
       const whole = new Log();
       const stepwise = new Log();
@@ -221,12 +221,12 @@ test("records that do not fit the image are refused", () => {
   assert.throws(() => running().append(newer), /knows 7 to 33/);
 });
 
-test("unknown and damaged records are refused", () => {
+test("unknown and damaged records are refused", async () => {
   assert.throws(() => decodeClusterRecord(Buffer.from([2, 12, 0])), /frame version 2/);
   assert.throws(() => decodeClusterRecord(Buffer.from([1, 99, 0])), /unknown type 99/);
   assert.throws(() => decodeClusterRecord(Buffer.from([1, 12, 9])), /unknown version 9/);
   assert.throws(() => decodeClusterRecord(Buffer.from([1, 12, 0])), { code: "METADATA_REPLAY" });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {
         const record = decodeClusterRecord(Buffer.from(bytes));

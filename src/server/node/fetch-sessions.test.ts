@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PendingResponse } from "../broker/request/answer.ts";
 import { fetch as fetchRoute } from "../broker/handlers/fetch.ts";
 import { ANONYMOUS, type RequestContext } from "../broker/request/request-context.ts";
@@ -248,7 +248,7 @@ let run = 0;
 for (const version of [NAMES_VERSION, IDS_VERSION]) {
   node.test(`what a session tells in version ${version} is what full fetches tell`, async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 40 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 5, maxLength: 40 }), async (steps) => {
         run++;
         const topics: Topic[] = [];
         for (const name of [`a${run}`, `b${run}`])

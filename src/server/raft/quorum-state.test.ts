@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ZERO_UUID } from "../../common/core/uuid.ts";
 import { election, key, onNewDisk } from "./node.fixture.ts";
 import {
@@ -12,9 +12,9 @@ import {
 
 const id = fc.option(fc.nat(0x7fffffff), { nil: undefined });
 
-test("quorum-state is read as it was written, in both versions", () => {
+test("quorum-state is read as it was written, in both versions", async () => {
   const directoryId = "q2fmqyrqXhVZzTXQHipTGQ";
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(0x7fffffff),
       id,

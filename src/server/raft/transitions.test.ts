@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { AssertionError } from "../../common/core/assert.ts";
 import type { RaftRequest, RaftResponse } from "./messages.ts";
 import {
@@ -189,7 +189,7 @@ for (const name of names) {
   });
 }
 
-test("no sequence of messages, timeouts, changes of the voters and restarts is refused", () => {
+test("no sequence of messages, timeouts, changes of the voters and restarts is refused", async () => {
   const step = fc.oneof(
     { weight: 6, arbitrary: fc.nat(messages.length - 1).map((index) => messages[index]!) },
     { weight: 3, arbitrary: fc.constantFrom(...ownEvents) },
@@ -197,7 +197,7 @@ test("no sequence of messages, timeouts, changes of the voters and restarts is r
     { weight: 1, arbitrary: fc.constant("restart" as const) },
   );
   const steps = fc.array(step, { minLength: 30, maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...names), steps, (name, events) => {
       let raft = nodes[name]();
       for (const [index, event] of events.entries()) {

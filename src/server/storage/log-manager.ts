@@ -670,11 +670,10 @@ export class LogManager {
 
   #syncDirectory(directory: LogDirectory): Promise<void> {
     const { clock, disk } = this.#environment;
-    let syncs = this.#directorySyncs.get(directory);
-    if (syncs === undefined) {
-      syncs = new GroupCommit(clock, () => disk.syncDirectoryAsync(directory.path));
-      this.#directorySyncs.set(directory, syncs);
-    }
+    const syncs = this.#directorySyncs.getOrInsertComputed(
+      directory,
+      () => new GroupCommit(clock, () => disk.syncDirectoryAsync(directory.path)),
+    );
     return syncs.request();
   }
 

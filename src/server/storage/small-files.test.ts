@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { nodeDisk } from "../../common/platform/node/disk.ts";
 import { SimWorld } from "../../common/platform/simulated/platform.ts";
 import { silentLogger } from "../../common/logging/logger.ts";
@@ -26,8 +26,8 @@ function newDisk(): { world: SimWorld; disk: ReturnType<SimWorld["host"]>["disk"
   return { world, disk };
 }
 
-test("a checkpoint is read as it was written, and any other text is damage", () => {
-  fc.assert(
+test("a checkpoint is read as it was written, and any other text is damage", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.stringMatching(/^[a-z]{1,9} \d \d{1,9}$/)), (entries) => {
       const text = formatCheckpoint(entries);
       assert.deepEqual(parseCheckpoint(text, "f"), entries);

@@ -99,11 +99,13 @@ export function countReplicas(
   }
   const counts = new Map<number, Counts>();
   const countsOf = (id: number): Counts => {
-    let found = counts.get(id);
-    if (found === undefined) {
-      found = { leaders: 0, preferredLeaders: 0, replicas: 0, outOfSync: 0, behindBytes: 0 };
-      counts.set(id, found);
-    }
+    const found = counts.getOrInsertComputed(id, () => ({
+      leaders: 0,
+      preferredLeaders: 0,
+      replicas: 0,
+      outOfSync: 0,
+      behindBytes: 0,
+    }));
     return found;
   };
   let awayFromPreferred = 0;

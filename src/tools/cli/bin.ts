@@ -1,12 +1,12 @@
 #!/usr/bin/env node
 // This file uses only syntax that old versions of Node can run, so that they get as far as this message.
-const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-if (major < 22 || (major === 22 && minor < 15)) {
+const { node, bun, deno } = process.versions;
+if (Number.parseInt(node, 10) < 26 && bun === undefined && deno === undefined) {
   const system = process.platform === "win32" ? "win" : process.platform;
   const prefix = system === "darwin" && process.arch === "arm64" ? "node-bin" : "node";
   console.error(
-    `moldau needs Node 22.15 or newer, but this is ${process.versions.node}; run it with: ` +
-      `npx -y -p ${prefix}-${system}-${process.arch}@24 moldau ${process.argv.slice(2).join(" ")}`,
+    `moldau needs Node 26 or newer, but this is ${node}; run it with: ` +
+      `npx -y -p ${prefix}-${system}-${process.arch}@26 moldau ${process.argv.slice(2).join(" ")}`,
   );
   process.exit(1);
 }

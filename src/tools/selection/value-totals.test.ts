@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ValueTotals } from "./value-totals.ts";
 
 const entries = fc.array(
@@ -8,8 +8,8 @@ const entries = fc.array(
   { maxLength: 400, size: "max" },
 );
 
-test("a total is exact or within its bound, and no large one is dropped", () => {
-  fc.assert(
+test("a total is exact or within its bound, and no large one is dropped", async () => {
+  await fc.assert(
     fc.property(entries, fc.boolean(), fc.nat(30_000), (all, isBySum, bytesMax) => {
       const totals = new ValueTotals({ isBySum, bytesMax });
       const truth = new Map<string | null, number>();

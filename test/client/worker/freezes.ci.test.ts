@@ -109,7 +109,10 @@ for (const freezeMs of [10_000, 60_000]) {
     let reruns = 0;
     const options = { group, timeoutMs: 600_000 };
     kafka.worker(orders, options, async ({ offset, isRerun }) => {
-      if (isRerun) return void reruns++;
+      if (isRerun) {
+        reruns++;
+        return;
+      }
       if (offset === 0) throw new Unprocessable("no");
       await isQueued.promise;
       // This call ends in the first moment after the freeze.

@@ -59,11 +59,9 @@ test("a successor does not wait for its predecessor's open transaction", async (
   await using shop = await openMachines();
   const options = { group, transactional: true } as const;
   const killed = await shop.spawn("here");
-  killed.kafka.worker(
-    orders,
-    options,
-    async (_, { send }) => void (await send(invoices, { value: 1 })),
-  );
+  killed.kafka.worker(orders, options, async (_, { send }) => {
+    await send(invoices, { value: 1 });
+  });
   await shop.scene.pause(4_000);
   // The offsets are pending too, so the coordinator withholds them from the next owner.
   shop.broker.faults.answer("EndTxn", "CONCURRENT_TRANSACTIONS", { times: Infinity });
@@ -72,7 +70,9 @@ test("a successor does not wait for its predecessor's open transaction", async (
   killed.network.kill();
   shop.broker.faults.heal();
   const { kafka } = await shop.spawn("here");
-  kafka.worker(orders, options, async (_, { send }) => void (await send(invoices, { value: 2 })));
+  kafka.worker(orders, options, async (_, { send }) => {
+    await send(invoices, { value: 2 });
+  });
   await shop.scene.pause(PAUSE_MS_MAX);
   assert.deepEqual(await shop.invoiced(), [2]);
 });

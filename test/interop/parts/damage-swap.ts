@@ -107,7 +107,9 @@ async function removeInBetween(directory: Directory, end: End): Promise<void> {
   const read = (kafka: Kafka): Promise<unknown> =>
     Promise.all([expired, compacted, recreated].map((topic) => readAll(kafka, topic)));
   await directory.create([expired, compacted, deleted, recreated]);
-  await directory.useWithoutAlarm(end, async (kafka) => void (await fill(kafka, expired)));
+  await directory.useWithoutAlarm(end, async (kafka) => {
+    await fill(kafka, expired);
+  });
   const served = await directory.use(directory.other, end, async (kafka) => {
     const { admin } = kafka;
     assert.equal((await readAll(kafka, expired)).length, 2 * RECORDS);

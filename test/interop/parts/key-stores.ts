@@ -36,7 +36,7 @@ export const keyStoresPart: PartWithOwnBrokers = {
   about: "keystores, names in certificates and cipher suites, compared with Kafka's classes",
   ownBrokers: true,
   async run(context) {
-    const subjects = generatedSubjects(SUBJECTS);
+    const subjects = await generatedSubjects(SUBJECTS);
     const [suites = "", ...answers] = await askJava([
       ["suites"],
       ...[...storeCases.values()].map((settings) => ["store", ...Object.entries(settings).flat()]),

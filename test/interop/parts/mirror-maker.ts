@@ -43,10 +43,9 @@ async function writeOrders(kafka: Kafka, round: string): Promise<void> {
       value: index % 11 === 0 ? null : `${round} ${kind} ${index}`,
       headers: { id: `${round} ${kind} ${index}` },
     }));
-  await kafka.transaction(
-    "shop",
-    async (writer) => void (await writer.sendAll(TOPIC, orders("committed"))),
-  );
+  await kafka.transaction("shop", async (writer) => {
+    await writer.sendAll(TOPIC, orders("committed"));
+  });
   const aborted = kafka.transaction("shop", async (writer) => {
     await writer.sendAll(TOPIC, orders("aborted"));
     throw new Error("cancelled by the customer");
@@ -225,7 +224,9 @@ export async function testMirrorMaker(context: Context): Promise<void> {
     "localhost:9092": broker.bootstrap,
   });
   const mirror = startConnectProgram("mirror.MirrorMaker", [settings], { classPath, cwd: scratch });
-  cleanup.defer(async () => void (await mirror.stop("SIGKILL")));
+  cleanup.defer(async () => {
+    await mirror.stop("SIGKILL");
+  });
   const test = (name: string, body: (move: Move) => Promise<void>) =>
     report.test("connect", `MirrorMaker: ${name}`, () => body(move));
   if (!(await test("the steps of the manual complete the move", () => switchOver(move, mirror))))

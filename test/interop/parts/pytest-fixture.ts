@@ -76,7 +76,9 @@ async function killPytest(project: Project, args: readonly string[]): Promise<vo
   const log = join(project.cwd, "killed.log");
   const pytest = start("pytest", [CASES, "-k", "killed", ...args], log, project);
   await using cleanup = new AsyncDisposableStack();
-  cleanup.defer(async () => void (await pytest.stop("SIGKILL")));
+  cleanup.defer(async () => {
+    await pytest.stop("SIGKILL");
+  });
   await untilStarted(pytest, () => fs.existsSync(file));
   const { pid, dataDirectories, child } = JSON.parse(fs.readFileSync(file, "utf8")) as Waiting;
   cleanup.defer(() => {

@@ -24,7 +24,13 @@ async function checkReruns(
   const reruns: string[] = [];
   let letters = 0;
   for (const own of topics) {
-    const options = { group, groupProtocol, onDeadLetter: () => void letters++ };
+    const options = {
+      group,
+      groupProtocol,
+      onDeadLetter: () => {
+        letters++;
+      },
+    };
     (await open()).worker(own, options, (record) => {
       if (!record.isRerun) throw new Unprocessable("a bug");
       reruns.push(`${own} ran ${record.topic} ${String(record.value)}`);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Consumer } from "../../../src/libraries/kafkajs/index.ts";
 import { DEAD, programOf, startRetryScene, STYLES, type Work } from "./retries.fixture.ts";
 import { GROUP, TOPIC } from "./scene.fixture.ts";
@@ -37,7 +37,7 @@ type Plan = typeof plan extends fc.Arbitrary<infer T> ? T : never;
 
 /** Runs generated programs with the option `failures` through poison records, outages, rebalances, pauses and reruns. */
 export async function checkRetries(numRuns: number): Promise<void> {
-  await fc.assert(fc.asyncProperty(plan, runPlan), { numRuns, endOnFailure: true });
+  await fc.assert(fc.property(plan, runPlan), { numRuns, endOnFailure: true });
 }
 
 /** What the handlers have done, and the faults that they meet. */

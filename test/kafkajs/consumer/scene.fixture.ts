@@ -95,5 +95,7 @@ export function watchEvents(consumer: Consumer, ...names: (keyof Consumer["event
 export function handler<Payload>(
   work: (payload: Payload) => unknown,
 ): (payload: Payload) => Promise<void> {
-  return async (payload) => void (await work(payload));
+  return async (payload) => {
+    await work(payload);
+  };
 }

@@ -65,11 +65,15 @@ export function simulatedSockets(network: Network): ISocketFactory {
         opened.start({
           receiveBuffer: () => buffer,
           received: (length) => void socket.emit("data", Buffer.from(buffer.subarray(0, length))),
-          closed: () => void (isEnded || socket.emit("end")),
+          closed: () => {
+            if (!isEnded) socket.emit("end");
+          },
         });
         onConnect();
       },
-      (error: unknown) => void (isEnded || socket.emit("error", error)),
+      (error: unknown) => {
+        if (!isEnded) socket.emit("error", error);
+      },
     );
     return socket as unknown as ReturnType<ISocketFactory>;
   };

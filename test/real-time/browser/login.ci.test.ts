@@ -11,7 +11,9 @@ useBrowser();
 useConsole({
   settings: WITH_LOGINS,
   shop: AS_ADA,
-  prepare: async () => void (await cluster.kafka.admin.createTopic({ name: "orders" })),
+  prepare: async () => {
+    await cluster.kafka.admin.createTopic({ name: "orders" });
+  },
   start: () => cluster.startConsole(loginAccessOf(cluster)),
 });
 

@@ -15,8 +15,9 @@ const CONNECTIONS_MAX = 6;
 
 useBrowser();
 useConsole({
-  prepare: async () =>
-    void (await cluster.kafka.admin.createTopic({ name: "orders", partitions: 2 })),
+  prepare: async () => {
+    await cluster.kafka.admin.createTopic({ name: "orders", partitions: 2 });
+  },
   // Like in `moldau console`: the console keeps running without the broker.
   start: () => cluster.startConsole({ insight: undefined }),
 });

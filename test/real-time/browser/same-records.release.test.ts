@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { kcat } from "../../interop/cache.ts";
 import { cluster, console_, load, useConsole } from "./cluster.fixture.ts";
 import { runIn } from "./programs.fixture.ts";
@@ -40,15 +40,15 @@ const record = fc.record({
 async function prepare(): Promise<void> {
   const { kafka } = cluster;
   await kafka.admin.createTopics(TOPICS.map((name) => ({ name, partitions: 3 })));
-  const records = fc
-    .sample(record, { seed: SEED, numRuns: RECORDS, unbiased: true })
-    .map(({ partition, key, value, source, indent, lateMs }, index) => ({
+  const records = (await fc.sample(fc.noBias(record), { seed: SEED, numRuns: RECORDS })).map(
+    ({ partition, key, value, source, indent, lateMs }, index) => ({
       partition,
       key,
       value: JSON.stringify(value, null, indent).replace("ü", String.raw`\u00fc`),
       headers: { source },
       timestamp: BEGAN_MS + index * 1000 - lateMs,
-    }));
+    }),
+  );
   await kafka.producer().sendAll("orders", records);
   await kafka.admin.deleteRecords([{ topic: "orders", partition: 0, before: 12 }]);
   const producer = kafka.transactionalProducer("pay");
@@ -171,10 +171,9 @@ test("the page, its download, its command and its program find the records that 
   await loadWithKcat(database);
   const inLines = /"partition":(?<partition>\d+),"offset":(?<offset>\d+)/g;
   let filled = 0;
-  for (const { topic, parts } of fc.sample(selection, {
+  for (const { topic, parts } of await fc.sample(fc.noBias(selection), {
     seed: SEED,
     numRuns: SELECTIONS,
-    unbiased: true,
   })) {
     const query = new URLSearchParams(
       Object.entries(parts).map(([name, [text]]): [string, string] => [name, text]),

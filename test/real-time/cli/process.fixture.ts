@@ -129,6 +129,8 @@ export async function startBroker(
     ended,
     kill: (signal) => child.kill(signal),
     stop,
-    [Symbol.asyncDispose]: async () => void (await stop()),
+    [Symbol.asyncDispose]: async () => {
+      await stop();
+    },
   };
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { openPath } from "./paths.fixture.ts";
 import { checkRequests, endsDuringPauses, requestCases } from "./requests.fixture.ts";
 import { checkWrites, writeCases } from "./writes.fixture.ts";
@@ -19,11 +19,11 @@ export function testContract({ hasThread, caseCount }: ContractOptions): void {
       const path = await openPath(t, { isTls, hasThread });
       // Cases are not shrunk, because the kernel does not repeat its timing. Writes come first, because they wait for the thread.
       await fc.assert(
-        fc.asyncProperty(writeCases, (given) => checkWrites(path, given)),
+        fc.property(writeCases, (given) => checkWrites(path, given)),
         { numRuns: caseCount, endOnFailure: true },
       );
       await fc.assert(
-        fc.asyncProperty(requestCases, (given) => checkRequests(path, given)),
+        fc.property(requestCases, (given) => checkRequests(path, given)),
         {
           examples: endsDuringPauses.map((given): [typeof given] => [given]),
           numRuns: endsDuringPauses.length + caseCount,

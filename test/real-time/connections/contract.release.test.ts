@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { run } from "../../../scripts/lib.ts";
 import { fetchNode } from "../../../scripts/release/nodes.ts";
 
 const PROGRAM = join(import.meta.dirname, "program.fixture.ts");
 const CASE_COUNTS = { on: 150, off: 50 };
 
-for (const major of [22, 24, 26]) {
-  test(`connections keep their promises on the newest Node ${major}, with and without sendfile`, async () => {
-    const node = await fetchNode(`${major}`);
+for (const [index, release] of ["26.0.0", "26"].entries()) {
+  test(`connections keep their promises on Node ${release}, with and without sendfile`, async () => {
+    const node = await fetchNode(release);
     const version = (await run(node, ["--version"])).output.trim();
-    const seed = (fc.readConfigureGlobal().seed ?? 0) + major;
+    const seed = (fc.readConfigureGlobal().seed ?? 0) + index;
     for (const [setting, count] of Object.entries(CASE_COUNTS)) {
       const env = { ...process.env, MOLDAU_SENDFILE: setting };
       const { code, output } = await run(node, [PROGRAM, `${seed}`, `${count}`], { env });

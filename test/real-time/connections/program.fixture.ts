@@ -1,5 +1,5 @@
 /** Runs the whole contract on any Node. The arguments are the seed and the number of cases. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testContract } from "./contract.fixture.ts";
 
 fc.configureGlobal({ seed: Number(process.argv[2]) });

@@ -8,7 +8,7 @@
  * - The connection closes once, and releases all memory and each response.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import {
   ClientConnection,

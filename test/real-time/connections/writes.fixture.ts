@@ -8,7 +8,7 @@
  * - Each write is done once, and never within its call. Its memory may change from then on.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isRegion, type Chunk } from "../../../src/common/platform/file-region.ts";
 import type { FrameReceiver } from "../../../src/common/platform/network-threads.ts";
 import type { Connection } from "../../../src/common/platform/network.ts";

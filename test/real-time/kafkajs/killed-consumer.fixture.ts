@@ -29,10 +29,9 @@ async function work(partition: number, { offset, value }: KafkaMessage): Promise
   if (++count === stallAt) {
     // Timed commits and heartbeats continue while this handler hangs. The test kills the process after ten heartbeats.
     let heartbeats = 0;
-    consumer.on(
-      consumer.events.HEARTBEAT,
-      () => void (++heartbeats === 10 && process.send!("stalled")),
-    );
+    consumer.on(consumer.events.HEARTBEAT, () => {
+      if (++heartbeats === 10) process.send!("stalled");
+    });
     await new Promise(() => undefined);
   }
   await setImmediate();

@@ -79,7 +79,9 @@ function custom(
     sasl: {
       mechanism,
       authenticationProvider: (args) => ({
-        authenticate: async () => void (await authenticate(args)),
+        authenticate: async () => {
+          await authenticate(args);
+        },
       }),
     },
   };
@@ -223,7 +225,11 @@ test("a socketFactory gets the address and ssl, and may return any stream", asyn
   const socketFactory: KafkaConfig["socketFactory"] = ({ host, port, ssl, onConnect }) => {
     seen.add(JSON.stringify([`${host}:${port}`, ssl]));
     const socket = net.connect({ host, port }, onConnect);
-    const tunnel = Duplex.from({ readable: socket.pipe(new PassThrough()), writable: socket });
+    // Node's types lack this pair of streams.
+    const tunnel = Duplex.from({
+      readable: socket.pipe(new PassThrough()),
+      writable: socket,
+    } as never);
     return Object.assign(tunnel, { unref: () => socket.unref() }) as net.Socket;
   };
   await expectOfBoth("works", "plaintext", () => ({ socketFactory }));

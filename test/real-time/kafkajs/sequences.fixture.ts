@@ -245,13 +245,16 @@ class Run implements AsyncDisposable {
     };
     for (const name of GROUP_EVENTS) consumer.on(consumer.events[name], note);
     for (const name of BATCH_EVENTS) {
-      consumer.on(
-        consumer.events[name],
-        (event) => void (this.#batchEvents.includes(name) && note(event)),
-      );
+      consumer.on(consumer.events[name], (event) => {
+        if (this.#batchEvents.includes(name)) note(event);
+      });
     }
-    consumer.on(consumer.events.GROUP_JOIN, () => void this.#counts.joins[member]++);
-    consumer.on(consumer.events.CRASH, () => void this.#counts.crashes[member]++);
+    consumer.on(consumer.events.GROUP_JOIN, () => {
+      this.#counts.joins[member]++;
+    });
+    consumer.on(consumer.events.CRASH, () => {
+      this.#counts.crashes[member]++;
+    });
     consumer.on(consumer.events.COMMIT_OFFSETS, ({ payload }) => {
       for (const { partition, offset } of payload.topics.flatMap(({ partitions }) => partitions)) {
         this.#trace.commits.set(Number(partition), Number(offset));

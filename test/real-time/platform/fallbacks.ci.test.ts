@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { syncBuiltinESMExports } from "node:module";
 import net from "node:net";
 import { test, type TestContext } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { nativeModule } from "../../../src/common/core/native-module.ts";
 import type { Chunk, FileRegion } from "../../../src/common/platform/file-region.ts";
 import {
@@ -89,7 +89,7 @@ test("a connection keeps its promises if Node's sockets ignore or refuse private
     };
     syncBuiltinESMExports();
     for (const given of endsDuringPauses) await checkRequests(path, given);
-    for (const given of fc.sample(writeCases, 3)) await checkWrites(path, given);
+    for (const given of await fc.sample(writeCases, { numRuns: 3 })) await checkWrites(path, given);
   }
   assert.match(warnings.join("\n"), /^received bytes are copied.*$/);
 });
@@ -111,7 +111,8 @@ test("writes keep their promises if the pages of their regions are evicted while
     },
   );
   for (const path of await Promise.all(paths)) {
-    for (const given of fc.sample(writeCases, 15)) await checkWrites(path, given);
+    for (const given of await fc.sample(writeCases, { numRuns: 15 }))
+      await checkWrites(path, given);
   }
   assert.ok(isCached.mock.calls.some(({ result }) => result === false));
 });

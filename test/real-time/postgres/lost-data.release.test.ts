@@ -34,7 +34,9 @@ class Shop implements AsyncDisposable {
 
   async open(): Promise<void> {
     this.#port = await reservePort();
-    this.#cleanup.defer(async () => void (await this.#broker?.stop()));
+    this.#cleanup.defer(async () => {
+      await this.#broker?.stop();
+    });
     await this.#startBroker();
     this.postgres = this.#cleanup.use(await startPostgres(join(this.folder, "postgres.log")));
     const logger = createLogger({ level: "warn", sink: (line) => void (this.log += line) });

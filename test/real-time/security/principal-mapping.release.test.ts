@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { principalMapping } from "../../../src/server/config/security/principal-mapping.ts";
 import { here, javaToolsClassPath } from "../../interop/cache.ts";
 import { run } from "../../interop/processes.ts";
@@ -72,11 +72,13 @@ function usersOf(text: string, subjects: readonly string[]): string[] | undefine
 }
 
 test("generated rules are refused, or give the users that Kafka's SslPrincipalMapper gives", async (t) => {
-  const accepted = fc.sample(fc.tuple(rules, names), RULES).flatMap(([text, all]) => {
-    const subjects = [...new Set(all)];
-    const users = usersOf(text, subjects);
-    return users === undefined ? [] : [{ text, subjects, users }];
-  });
+  const accepted = (await fc.sample(fc.tuple(rules, names), { numRuns: RULES })).flatMap(
+    ([text, all]) => {
+      const subjects = [...new Set(all)];
+      const users = usersOf(text, subjects);
+      return users === undefined ? [] : [{ text, subjects, users }];
+    },
+  );
   const input = accepted
     .map(({ text, subjects }) => `${[text, ...subjects].map(encodeURIComponent).join(" ")}\n`)
     .join("");

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { der } from "../../../src/common/platform/node/certificates.fixture.ts";
 
 /** Subjects in hexadecimal DER, each with the name that Java gives it in JSON. */
@@ -49,7 +49,7 @@ const part = fc
   .map((items) => der(0x31, ...items));
 
 /** Always the same subjects, in DER. */
-export function generatedSubjects(count: number): Buffer[] {
+export function generatedSubjects(count: number): Promise<Buffer[]> {
   const subject = fc.array(part, { maxLength: 4 }).map((parts) => der(0x30, ...parts));
   return fc.sample(subject, { seed: 1, numRuns: count });
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { UNREAD_RESPONSE_BYTES_MAX } from "../../../src/server/node/connections/connection.ts";
 import { frameOf } from "../../../src/server/node/raw-client.fixture.ts";
 import { connect, echo, listen, readBytes } from "./server.fixture.ts";
@@ -10,7 +10,7 @@ test("frames of any size, in any pieces, are handled whole and answered in order
   const { port } = await listen(t, { onFrame: echo });
   const sizes = fc.oneof(fc.integer({ min: 0, max: 300 }), fc.integer({ min: 0, max: 900_000 }));
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(sizes, { minLength: 1, maxLength: 12 }),
       fc.array(fc.integer({ min: 1, max: 400_000 }), { minLength: 1, maxLength: 20 }),
       async (frameSizes, cuts) => {

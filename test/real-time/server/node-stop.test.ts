@@ -158,7 +158,8 @@ test("a client that reads no responses does not delay the stop", async (t) => {
   const client = await connectTo(node);
   const topicId = await createTopic(client, {});
   const fetching = fetchFrom(client, topicId, 0);
-  await Promise.all([fetching, produceTo(await connectTo(node), 1)]);
+  const producer = await connectTo(node);
+  await Promise.all([fetching, produceTo(producer, 1)]);
   // The responses are larger than socket buffers, and the client never reads them.
   const request = encodeRequest(apiVersionsRequest, 0, { correlationId: 1, clientId: "deaf" }, {});
   deaf.write(Array.from({ length: 30_000 }, () => request).flat());

@@ -107,7 +107,9 @@ export async function fuzzNode(options: NodeFuzzOptions): Promise<NodeFuzzReport
     config,
     logger: {
       ...silentLogger,
-      warn: () => void warnings++,
+      warn: () => {
+        warnings++;
+      },
       error: (message: string, fields?: LogFields) => {
         const { error } = fields ?? {};
         errors.push(error instanceof Error ? `${message}\n${error.stack}` : message);

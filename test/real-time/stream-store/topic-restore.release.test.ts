@@ -21,7 +21,9 @@ test("deleted orders return from SeaweedFS after 30 points, and their replay has
   const args = [...oneBroker, "--broker-port", "0", "--data", path, "--tier", "s3://moldau/shop"];
   const shop = opened.adopt(
     await open([...args, "--orders-per-second", "20"], store.env),
-    async (started) => void (await interrupt(started)),
+    async (started) => {
+      await interrupt(started);
+    },
   );
   const run = async (line: string): Promise<string> => {
     const { code, stdout, stderr } = await moldauOnMachine([

@@ -21,7 +21,7 @@ async function pinBrokenNode(runtime: string): Promise<void> {
   fs.writeFileSync(join(runtime, "broken/bin/node"), "#!/no/such/loader\n", { mode: 0o755 });
   fs.writeFileSync(
     join(runtime, "broken/package.json"),
-    JSON.stringify({ name: NODE, version: "24.0.0" }),
+    JSON.stringify({ name: NODE, version: "26.0.0" }),
   );
   fs.writeFileSync(join(runtime, "package.json"), "{}");
   await outputOf("npm", ["install", "--package-lock-only", "--no-audit", "./broken"], {
@@ -29,7 +29,7 @@ async function pinBrokenNode(runtime: string): Promise<void> {
   });
 }
 
-test("where the pinned Node does not run, a new clone starts and installs with Node 22.18, and refuses an older one", async (t) => {
+test("where the pinned Node does not run, a new clone starts and installs with Node 26, and refuses an older one", async (t) => {
   const scratch = scratchFolder();
   t.after(() => scratch.remove());
   const folder = join(scratch.path, "clone");
@@ -39,12 +39,11 @@ test("where the pinned Node does not run, a new clone starts and installs with N
   await pinBrokenNode(join(folder, "scripts/runtime"));
   const script = join(folder, "scripts/run.mjs");
 
-  const tooOld = await run(await fetchNode("22.15.0"), [script, "moldau", "--version"]);
-  assert.match(tooOld.output, /runs Node 22\.15\.0, and there is no pinned Node that works/);
+  const tooOld = await run(await fetchNode("24.21.0"), [script, "moldau", "--version"]);
+  assert.match(tooOld.output, /runs Node 24\.21\.0, and there is no pinned Node that works/);
   assert.ok(!fs.readdirSync(join(folder, "node_modules/.bin")).includes("node"));
 
-  const node = await fetchNode("22.18.0");
-  assert.match((await run(node, [script, "test"])).output, /the tests need Node 24/);
+  const node = await fetchNode("26.0.0");
   await outputOf(node, [script, "moldau", "--version"]);
   await tryBroker({ command: [node, script, "moldau"], folder });
 

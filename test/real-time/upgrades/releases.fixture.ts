@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { root, run, runNpm, type Outcome, sourcePath } from "../../../scripts/lib.ts";
 import type * as client from "../../../src/index.ts";
 import type * as kafkajs from "../../../src/libraries/kafkajs/index.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { changesBetween, withChange } from "./changes.fixture.ts";
 import { compareRuns } from "./compare.fixture.ts";
 import { knownLines, lineOf } from "./known-differences.fixture.ts";
@@ -15,8 +15,8 @@ const { plain } = fc.letrec<{ plain: Plain }>((tie) => ({
   ),
 }));
 
-test("the changes between two answers turn the one into the other", () => {
-  fc.assert(
+test("the changes between two answers turn the one into the other", async () => {
+  await fc.assert(
     fc.property(plain, plain, (from, to) => {
       assert.deepEqual(changesBetween(from, to).reduce(withChange, from), to);
     }),

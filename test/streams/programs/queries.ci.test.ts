@@ -170,7 +170,11 @@ test("a watch gives rows, changes and deletions, also of filtered and global tab
   const stop = new AbortController();
   let loaded = 0;
   const watches = [
-    running.watch(shop.tables.prices, { onLoaded: () => void loaded++ }),
+    running.watch(shop.tables.prices, {
+      onLoaded: () => {
+        loaded++;
+      },
+    }),
     running.watch(shop.tables.dear, { signal: stop.signal }),
     running.watch(shop.tables.rates),
   ] as const;

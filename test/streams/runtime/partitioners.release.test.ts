@@ -1,5 +1,5 @@
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { checkJoin, JOINS } from "./partitioners.fixture.ts";
 
 const count = fc.constantFrom(3, 1, 2, 3, 4);
@@ -12,7 +12,7 @@ const side = fc.oneof(
 for (const join of JOINS) {
   test(`the results of "${join}" do not depend on partitioners and partition counts`, () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.record({
           left: side,
           right: side,
@@ -20,7 +20,9 @@ for (const join of JOINS) {
           instances: fc.constantFrom(1, 2),
           hasJsonKeys: fc.boolean(),
         }),
-        async (given) => void (await checkJoin({ join, ...given })),
+        async (given) => {
+          await checkJoin({ join, ...given });
+        },
       ),
       { numRuns: 16, endOnFailure: true },
     ));

@@ -25,8 +25,8 @@ export const readThreads = new Semaphore(reads);
 export const syncThreads = new Semaphore(syncs);
 
 /**
- * Starts the pool with more threads for syncs, in a process that runs only a node. The size of a running pool is fixed, and Node 22
- * has used it to load the program. So the syncs get only threads that were counted, which needs Linux.
+ * Starts the pool with more threads for syncs, in a process that runs only a node. The size of a running pool is fixed, and a preloaded
+ * module may have started it. So the syncs get only threads that were counted, which needs Linux.
  */
 export function widenPool(): void {
   const tasks = "/proc/self/task";

@@ -317,7 +317,7 @@ function refuseOtherRuntimes(): void {
   const runtime = ["Bun", "Deno"].find((name) => name.toLowerCase() in process.versions);
   if (runtime === undefined) return;
   throw new MoldauError(
-    `a broker cannot lock its data under ${runtime}, so run it with Node 22.15 or newer`,
+    `a broker cannot lock its data under ${runtime}, so run it with Node 26 or newer`,
     {
       code: "RUNTIME_UNSUPPORTED",
     },

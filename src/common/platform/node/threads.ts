@@ -18,8 +18,6 @@ export const nodeThreads: Threads = {
   start({ entry, heapMbMax, onMessage, onEnd }) {
     // Loaded here, because most processes start no thread.
     const threads = process.getBuiltinModule("node:worker_threads");
-    // Node 22.15 cannot look at the heap of a thread, so there V8's limit is the only one.
-    const canWatch = "getHeapStatistics" in threads.Worker.prototype;
     const worker = new threads.Worker(entry, {
       // Options such as --inspect and --import are meant for the main thread.
       execArgv: [],
@@ -48,7 +46,7 @@ export const nodeThreads: Threads = {
     return {
       post(message) {
         watch?.cancel();
-        if (canWatch) watch = watchHeap(worker, heapMbMax * MB, () => end("out-of-memory"));
+        watch = watchHeap(worker, heapMbMax * MB, () => end("out-of-memory"));
         worker.postMessage(message, []);
       },
       stop,

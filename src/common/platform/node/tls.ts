@@ -57,7 +57,7 @@ function certificatesIn(pem: Pem): string[] {
   const text = typeof pem === "string" ? pem : Buffer.from(pem).toString("latin1");
   const blocks = text.match(certificateBlock) ?? [];
   if (blocks.length === 0) throw new Error("PEM: tls.ca holds no certificate");
-  for (const block of blocks) void new X509Certificate(block);
+  for (const block of blocks) new X509Certificate(block);
   return blocks;
 }
 

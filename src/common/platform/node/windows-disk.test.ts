@@ -19,7 +19,11 @@ function setUp(t: TestContext, onPause: (ms: number) => void = () => undefined) 
       const file = nodeDisk.open(path, mode);
       const close = file.close.bind(file);
       open.add(file);
-      return Object.assign(file, { close: () => void (open.delete(file) && close()) });
+      return Object.assign(file, {
+        close: () => {
+          if (open.delete(file)) close();
+        },
+      });
     },
     rename(from, to) {
       const isInUse = [...open].some(({ path }) => path === to || path.startsWith(from + sep));
@@ -79,7 +83,9 @@ test("a file that is open and read-only is replaced", (t) => {
 
 test("a rename waits for another program that has a file open, but not for ever", (t) => {
   let closesSoon = false;
-  const { disk, strict, at } = setUp(t, () => void (closesSoon && foreign.close()));
+  const { disk, strict, at } = setUp(t, () => {
+    if (closesSoon) foreign.close();
+  });
   const foreign: DiskFile = strict.open(at("orders-1/log"), "create");
   assert.throws(() => disk.rename(at("orders-1"), at("aside")), { kind: "denied" });
   closesSoon = true;
@@ -89,10 +95,9 @@ test("a rename waits for another program that has a file open, but not for ever"
 
 test("a rename outlasts a long scan, unless its caller repeats it after a transient error", (t) => {
   let waitedMs = 0;
-  const { disk, strict, at } = setUp(
-    t,
-    (ms) => void ((waitedMs += ms) > 25_000 && foreign.close()),
-  );
+  const { disk, strict, at } = setUp(t, (ms) => {
+    if ((waitedMs += ms) > 25_000) foreign.close();
+  });
   const foreign: DiskFile = strict.open(at("checkpoint"), "create");
   fs.writeFileSync(at("next"), "new");
   assert.throws(

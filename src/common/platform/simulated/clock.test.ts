@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SimClock, SimProcessClock } from "./clock.ts";
 import { SimProcessLife } from "./process-life.ts";
 import { SimTrace } from "./trace.ts";
 
 test("events run in the order of their times, then of scheduling", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(20), { maxLength: 60 }), async (delays) => {
+    fc.property(fc.array(fc.nat(20), { maxLength: 60 }), async (delays) => {
       const clock = new SimClock();
       const seen: (readonly [number, number])[] = [];
       delays.forEach((delay, index) => {

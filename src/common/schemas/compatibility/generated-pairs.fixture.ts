@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import avsc from "avsc";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { comparableSchema } from "../compare-schemas.ts";
 import { isObject } from "../json-text.ts";
 import { parseSchema } from "../parse-schema.ts";
@@ -47,7 +47,7 @@ interface Format {
 export async function checkGeneratedPairs(type: SchemaType, numRuns: number): Promise<void> {
   const { schema, check } = FORMATS[type];
   const seen = { refused: 0, withValues: 0 };
-  const property = fc.asyncProperty(fc.noBias(fc.noShrink(fc.nat())), async (seed) => {
+  const property = fc.property(fc.noBias(fc.noShrink(fc.nat())), async (seed) => {
     const texts = [schema(new Dice(`${seed}`)), schema(new Dice(`${seed}`, `change ${seed}`))];
     const parsed = await Promise.all(texts.map((text) => comparableSchema(type, text, [])));
     const again = await comparableSchema(type, parsed[0]!.text, []);

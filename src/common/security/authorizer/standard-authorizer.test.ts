@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   AclOperation,
   AclPermissionType,
@@ -80,14 +80,14 @@ function isAllowedByModel(acls: Iterable<Acl>, user: string, action: Action): bo
   return matching.some((one) => one.permissionType === ALLOW && (isAbout(one) || isImplied(one)));
 }
 
-test("CVE-2024-27309: removing an ACL changes no other, and a DENY always counts", () => {
+test("CVE-2024-27309: removing an ACL changes no other, and a DENY always counts", async () => {
   const change = fc.record({ id: fc.integer({ min: 0, max: 9 }), acl: fc.option(anyAcl) });
   const questions = ["ada", "bob"].flatMap((user) =>
     ["a", "ab", "abcd", "b", "c", "*"].flatMap((name) =>
       [READ, WRITE, DESCRIBE, DESCRIBE_CONFIGS].map((operation) => ({ user, name, operation })),
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 40 }), (changes) => {
       const tested = authorizer();
       const model = new Map<string, Acl>();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   authMessage,
   clientFinalWithoutProof,
@@ -88,10 +88,10 @@ for (const vector of vectors) {
   });
 }
 
-test("commas and equals signs in a name are escaped", () => {
+test("commas and equals signs in a name are escaped", async () => {
   assert.equal(saslName("a,b=c"), "a=2Cb=3Dc");
   assert.equal(saslName("=2C"), "=3D2C");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), (name) => {
       const spelled = saslName(name);
       assert.ok(!spelled.includes(","));
@@ -152,7 +152,7 @@ test("signatures of different lengths are not equal", () => {
   assert.ok(!isSameSecret(Buffer.from("abc"), Buffer.alloc(0)));
 });
 
-test("any message of a server is parsed or refused with a SaslError", () => {
+test("any message of a server is parsed or refused with a SaslError", async () => {
   const pieces = fc.constantFrom(
     "r=",
     "client",
@@ -168,7 +168,7 @@ test("any message of a server is parsed or refused with a SaslError", () => {
     "\0",
     "é",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(pieces, fc.string()), { maxLength: 12 }), (parts) => {
       const text = parts.join("");
       for (const parse of [() => parseServerFirst(text, "client"), () => parseServerFinal(text)]) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import type { MetadataResponse } from "../../../common/protocol/messages/metadata.ts";
 import { MetadataCache, type PartitionMetadata, type TopicMetadata } from "./metadata-cache.ts";
@@ -61,14 +61,14 @@ interface Update {
   readonly leaderEpoch: number;
 }
 
-test("the leader with the highest epoch wins, in whatever order responses arrive", () => {
+test("the leader with the highest epoch wins, in whatever order responses arrive", async () => {
   const update = fc.record<Update>({
     kind: fc.constantFrom("answer", "hint", "stale"),
     partition: fc.integer({ min: 0, max: 2 }),
     leaderId: fc.integer({ min: -1, max: 4 }),
     leaderEpoch: fc.integer({ min: 0, max: 12 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(update, { maxLength: 40 }), (history) => {
       const cache = new MetadataCache();
       cache.learn(

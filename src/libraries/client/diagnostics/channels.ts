@@ -157,11 +157,11 @@ export interface EventChannel<T> {
 export class TraceChannel<T extends { durationMs?: number; error?: unknown }> {
   /** The name for `tracingChannel`. */
   readonly name: string;
-  readonly #channels: TracingChannel<unknown, T>;
+  readonly #channels: TracingChannel<T>;
 
   constructor(name: string) {
     this.name = name;
-    this.#channels = tracingChannel<unknown, T>(name);
+    this.#channels = tracingChannel<T>(name);
   }
 
   /** Check this before creating a payload. */

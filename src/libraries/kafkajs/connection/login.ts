@@ -58,8 +58,9 @@ export function loginOf(sasl: KafkaConfig["sasl"], logger: Logger): Login {
   };
   const mechanism = need("mechanism").toUpperCase();
   const ofFields = (fields: readonly (string | undefined)[]): Login => {
-    const run: SaslDialogue["run"] = async (send) =>
-      void (await send(Buffer.from(fields.join("\0"))));
+    const run: SaslDialogue["run"] = async (send) => {
+      await send(Buffer.from(fields.join("\0")));
+    };
     return { dialogue: { mechanism, run } };
   };
   if (given.authenticationProvider) {

@@ -51,7 +51,9 @@ export function createConsumer(
     return false;
   };
   return {
-    connect: async () => void (await owner.connect()),
+    connect: async () => {
+      await owner.connect();
+    },
     disconnect: () => life.disconnect(),
     subscribe: (subscription) => life.subscribe(subscription),
     stop: () => life.stop(),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import kafkajs from "kafkajs";
 import { Partitioners } from "./partitioners.ts";
 import type { PartitionMetadata } from "../partition-metadata.ts";
@@ -24,7 +24,7 @@ for (const name of [
   "LegacyPartitioner",
 ] as const) {
   describe(name, () => {
-    test("gives each key the partition that kafkajs gives it", () => {
+    test("gives each key the partition that kafkajs gives it", async () => {
       const [ours, theirs] = [Partitioners[name](), kafkajs.Partitioners[name]()];
       // Only the length is read for a key. The greatest count compares all bits of the hash.
       const counts = fc.oneof(fc.integer({ min: 1, max: 100 }), fc.constant(2 ** 31));
@@ -33,7 +33,7 @@ for (const name of [
         const args = { topic: "orders", partitionMetadata, message: { key, value: null } };
         assert.equal(ours(args), theirs(args));
       });
-      fc.assert(property, { numRuns: 600 });
+      await fc.assert(property, { numRuns: 600 });
     });
 
     test("prefers the partition of the message, even 0", () => {

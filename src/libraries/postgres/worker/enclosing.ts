@@ -11,7 +11,7 @@ interface Enclosing {
   readonly isRunning: boolean;
 }
 
-/** By the outbox's name. All outboxes share one storage, because each slows every promise of Node 22. */
+/** By the outbox's name. */
 const enclosing = sharedByCopies(
   "enclosing-transactions",
   new AsyncLocalStorage<ReadonlyMap<string, Enclosing>>(),

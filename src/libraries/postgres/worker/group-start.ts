@@ -132,7 +132,9 @@ export class GroupStart {
     if (problems.some(({ waits }) => waits)) return problems.filter(({ waits }) => waits);
     // Outside a real transaction, a claim would commit without the record's rows.
     await connections.hold(signal, () =>
-      transact(async (open) => void (await open.complete(() => open.id()))),
+      transact(async (open) => {
+        await open.complete(() => open.id());
+      }),
     );
     const blocked = plans.find(({ rival }) => rival !== undefined);
     if (blocked?.rival !== undefined) {

@@ -13,7 +13,12 @@ function start() {
       timeoutMs: 100,
     })
     .to(out);
-  const host = { wakes: 0, wake: () => void host.wakes++ };
+  const host = {
+    wakes: 0,
+    wake: () => {
+      host.wakes++;
+    },
+  };
   return { calls, host, task: new Task(app, host) };
 }
 

@@ -22,7 +22,10 @@ export class MissCounts {
     const first = firstSlotOf(hash);
     let smallest = first;
     for (let slot = first; slot < first + BUCKET_SLOTS; slot++) {
-      if (this.#hashes[slot] === hash) return void counts[slot]!++;
+      if (this.#hashes[slot] === hash) {
+        counts[slot]!++;
+        return;
+      }
       if (counts[slot]! < counts[smallest]!) smallest = slot;
     }
     this.#random = (Math.imul(this.#random, GOLDEN) + 1) | 0;

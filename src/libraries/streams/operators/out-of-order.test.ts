@@ -176,7 +176,14 @@ for (const [name, build, values, warnings] of rows) {
     const app = streams("app");
     build(app);
     let count = 0;
-    const task = new Task(app, { warn: () => void count++, dropped: () => void count++ });
+    const task = new Task(app, {
+      warn: () => {
+        count++;
+      },
+      dropped: () => {
+        count++;
+      },
+    });
     for (const { value, timestamp } of records("w@0 x@1 p@5 y@5 q@8"))
       task.send("pq".includes(value) ? "b" : "a", "k", value, timestamp);
     task.reach(100);
@@ -226,7 +233,14 @@ for (const [deletedAt, warnings] of [
     const app = streams("app");
     closed(app).lookup(app.table(b)).map(show).to(out);
     let count = 0;
-    const task = new Task(app, { warn: () => void count++, dropped: () => void count++ });
+    const task = new Task(app, {
+      warn: () => {
+        count++;
+      },
+      dropped: () => {
+        count++;
+      },
+    });
     const resume = (committed?: TimeMetadata): TaskTime => {
       const time = new InputTime("source", committed);
       const input = {
@@ -257,7 +271,14 @@ test("a lookup without a repartition warns of a delayed record, unless its table
     const app = streams("app");
     app.stream(a).lookup(app.table(b, options)).map(String).to(out);
     let count = 0;
-    const task = new Task(app, { warn: () => void count++, dropped: () => void count++ });
+    const task = new Task(app, {
+      warn: () => {
+        count++;
+      },
+      dropped: () => {
+        count++;
+      },
+    });
     task.send("b", "k", "p", 1);
     task.send("b", "k", "q", 8);
     task.send("a", "k", "x", 7);
@@ -280,7 +301,11 @@ for (const [deletedAt, marksRows, expected] of [
       .updates()
       .to(out);
     let warnings = 0;
-    const task = new Task(app, { dropped: () => void warnings++ });
+    const task = new Task(app, {
+      dropped: () => {
+        warnings++;
+      },
+    });
     task.send("a", "k", "x", 5);
     task.send("a", "k", "gone", deletedAt);
     task.send("b", "k", "partner", deletedAt);

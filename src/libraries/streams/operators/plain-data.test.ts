@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { byteString, bytesOf } from "../state/byte-string.ts";
 import { decodePlainData, encodePlainData } from "./plain-data.ts";
 
-test("plain data comes back as it was", () => {
+test("plain data comes back as it was", async () => {
   const leaf = fc.oneof(
     fc.anything({
       withBigInt: true,
@@ -25,7 +25,7 @@ test("plain data comes back as it was", () => {
       JSON.parse('{"__proto__":1}'),
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(leaf, fc.array(leaf)), (value) => {
       assert.deepEqual(decodePlainData(byteString(bytesOf(encodePlainData(value)))), value);
     }),

@@ -152,7 +152,11 @@ test("branches and windows warn once of a shared instance, unless it is frozen",
       if (windows === undefined) for (const sink of [output, output]) stream.to(sink);
       else stream.window(windows).aggregate("w", { start: () => 0, add: () => 1 });
       let count = 0;
-      const task = new Task(app, { warn: () => void count++ });
+      const task = new Task(app, {
+        warn: () => {
+          count++;
+        },
+      });
       for (const time of [20, 21]) task.send("a", "1", "1", time);
       return count;
     });

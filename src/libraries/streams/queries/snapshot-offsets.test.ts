@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SnapshotOffsets } from "./snapshot-offsets.ts";
 
-test("a change is new from the offset of its row's page on, in whatever order the offsets of pages are", () => {
+test("a change is new from the offset of its row's page on, in whatever order the offsets of pages are", async () => {
   const address = (row: number) => ({ key: String(Math.floor(row / 3)), slot: String(row % 3) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(3), { minLength: 1, maxLength: 12 }), (offsets) => {
       const snapshot = new SnapshotOffsets();
       for (const [page, offset] of offsets.entries()) {

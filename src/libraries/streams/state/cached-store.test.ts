@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodePlainData, encodePlainData } from "../operators/plain-data.ts";
 import { memoryTaskState } from "./memory-task-state.ts";
 import { changelog, commit, sales } from "./state.fixture.ts";
@@ -37,7 +37,7 @@ test("a row that its changelog would refuse fails its record, and changes nothin
   assert.equal(store.get("k", "")?.value, largest);
 });
 
-test("a lookup gives a new value of the current row, whatever happened to the row and to earlier values", () => {
+test("a lookup gives a new value of the current row, whatever happened to the row and to earlier values", async () => {
   const values = [
     { a: 1 },
     { a: "ü" },
@@ -48,7 +48,7 @@ test("a lookup gives a new value of the current row, whatever happened to the ro
     JSON.parse('{"__proto__":1}'),
   ];
   const action = fc.constantFrom("put", "delete", "undo", "commit", "abort");
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(action, fc.constantFrom(...values.map(encodePlainData)))),
       (steps) => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test, type TestContext } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SimRandom } from "../../../common/platform/simulated/random.ts";
 import { int64 } from "./byte-string.ts";
 import { DUE_PAGE_ENTRIES } from "./due-index.ts";
@@ -48,13 +48,13 @@ for (const [name, machineOf] of Object.entries(machines)) {
   suite(`state in ${name}`, () => {
     test("equals a model through undos, commits, aborts, evictions and crashes between slices", async (t) => {
       const run = (seed: number) => new ModelRun(machineOf(t), new SimRandom(seed)).run(1_500);
-      await fc.assert(fc.asyncProperty(fc.noShrink(fc.nat()), run), { numRuns: 4 });
+      await fc.assert(fc.property(fc.noShrink(fc.nat()), run), { numRuns: 4 });
     });
 
     test("equals the model with more keys than the cache and the index of due times hold", async (t) => {
       const run = (seed: number) =>
         new ModelRun(machineOf(t), new SimRandom(seed), "many keys").run(500);
-      await fc.assert(fc.asyncProperty(fc.noShrink(fc.nat()), run), { numRuns: 2 });
+      await fc.assert(fc.property(fc.noShrink(fc.nat()), run), { numRuns: 2 });
     });
 
     for (const [shape, addressOf] of Object.entries({

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { KeyTable, NOWHERE } from "./key-table.ts";
 
-test("a table finds exactly its keys, also if their hashes collide at the end of the table", () => {
+test("a table finds exactly its keys, also if their hashes collide at the end of the table", async () => {
   const hashOf = (key: number) => 2 ** 31 - 1 - 4 * (key % 7);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 60 }), { size: "medium" }), (toggled) => {
       const table = new KeyTable((address, key) => `${address}` === key);
       const present = new Set<number>();

@@ -173,9 +173,9 @@ class SqliteRows implements StoredRows {
       database.prepare(text),
     ]);
     this.#sql = Object.fromEntries(prepared);
-    // Arrays make a read a fifth cheaper than objects. Node 22.15 does not have them yet.
+    // Arrays make a read a fifth cheaper than objects.
     for (const name of ["up", "down", "upTo", "downFrom"] as const)
-      this.#sql[name].setReturnArrays?.(true);
+      this.#sql[name].setReturnArrays(true);
   }
 
   checkpoint(): Checkpoint | undefined {

@@ -57,7 +57,7 @@ async function loadSqlite(): Promise<typeof DatabaseSync> {
       {
         code: "STATE_UNAVAILABLE",
         cause,
-        remedy: "Run the program with Node 22.15 or newer.",
+        remedy: "Run the program with Node 26 or newer.",
       },
     );
   });

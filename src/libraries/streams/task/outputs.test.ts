@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SteppedClock } from "../state/state.fixture.ts";
 import { Outputs } from "./outputs.ts";
 
@@ -9,13 +9,13 @@ function bytesOf(field: string | Buffer | null): Uint8Array | null {
   return field === null ? null : new Uint8Array(Buffer.from(field));
 }
 
-test("a commit has the last update of each row and all other outputs, in their order", () => {
+test("a commit has the last update of each row and all other outputs, in their order", async () => {
   const part = fc.constantFrom("", "a", "aa");
   const anyRow = fc.option(
     fc.record({ sink: part, key: fc.option(part), slot: part }, { noNullPrototype: true }),
     { nil: undefined },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyRow, { size: "medium" }), (rows) => {
       const outputs = new Outputs({ clock: new SteppedClock(), wake() {} });
       rows.forEach((row, timestamp) =>
@@ -33,7 +33,7 @@ test("a commit has the last update of each row and all other outputs, in their o
   );
 });
 
-test("outputs of any size come back with their bytes, without those that were undone", () => {
+test("outputs of any size come back with their bytes, without those that were undone", async () => {
   const bytes = fc.option(
     fc
       .tuple(fc.constantFrom(0, 1, 20, 500, 1_008, 70_000), fc.nat(255))
@@ -43,7 +43,7 @@ test("outputs of any size come back with their bytes, without those that were un
           : String.fromCharCode(fill ** (fill % 3)).repeat(size),
       ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(bytes, bytes, fc.maxSafeNat(), fc.boolean())), (records) => {
       const outputs = new Outputs({ clock: new SteppedClock(), wake() {} });
       const expected = [];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { json } from "../../client/topics/codec.ts";
 import { topic } from "../../client/topics/topic.ts";
 import { streams } from "../app.ts";
@@ -58,7 +58,7 @@ function labeller(unit: string, timeZone: string): (time: number) => string {
 
 test("windows group records by their local dates, also across a restart", () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom(...DAYS),
       fc.constantFrom("day", "week", "month"),
       fc.array(fc.integer({ min: -100, max: 100 }), { minLength: 4 }),

@@ -160,7 +160,9 @@ export class StreamHandle extends Handle {
 
   forEach(act: MapAsyncSettings["change"], options?: object): void {
     checkCallback(act, "forEach");
-    this.mapAsync(async (value, meta) => void (await act(value, meta)), options);
+    this.mapAsync(async (value, meta) => {
+      await act(value, meta);
+    }, options);
   }
 
   merge(other: unknown): StreamHandle {

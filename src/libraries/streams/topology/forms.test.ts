@@ -1,7 +1,7 @@
 /** The forms that programs may use besides the basic ones, compared with plain loops over generated orders. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { json } from "../../client/topics/codec.ts";
 import { topic } from "../../client/topics/topic.ts";
 import { streams } from "../app.ts";
@@ -138,7 +138,7 @@ const inputs = fc.record({
 for (const [name, [declare, model]] of Object.entries(forms)) {
   test(`${name} gives the rows of a plain loop`, () =>
     fc.assert(
-      fc.asyncProperty(inputs, async ({ events, isBacklog, ...options }) => {
+      fc.property(inputs, async ({ events, isBacklog, ...options }) => {
         const app = streams("app");
         app.stream(customers);
         const table = declare(app);
@@ -226,8 +226,8 @@ test("a topic is read twice with equal time functions, unless their results diff
   await assert.rejects(testStreams(shifted).send(orders, order(7)), /the times 7 and 8/);
 });
 
-test("each way to write a time gives the same milliseconds", () => {
-  fc.assert(
+test("each way to write a time gives the same milliseconds", async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 0, max: 2 ** 42 }),
       fc.integer({ min: -12, max: 14 }),

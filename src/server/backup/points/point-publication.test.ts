@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ObjectStoreError, type ObjectStore } from "../../../common/platform/object-store.ts";
 import { sleepInTask } from "../../tiering/tasks/sleep.ts";
 import { encodeObject } from "../format/framing.ts";
@@ -23,7 +23,7 @@ async function publishedAttempts(scene: BucketScene): Promise<string[]> {
 
 test("attempts that overlap, or whose uploads fail and arrive late, agree on one point", () => {
   const upload = fc.record({ delayMs: fc.nat(300), isLate: fc.nat(5).map((draw) => draw === 0) });
-  const property = fc.asyncProperty(fc.array(upload, { minLength: 12, maxLength: 12 }), (uploads) =>
+  const property = fc.property(fc.array(upload, { minLength: 12, maxLength: 12 }), (uploads) =>
     BucketScene.run(async (scene, context) => {
       const arrivals = new Map<string, Promise<unknown>>();
       const put: ObjectStore["put"] = async (key, bytes) => {

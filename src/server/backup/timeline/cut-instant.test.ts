@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { endAt, lastSafeInstant, type Growth } from "./cut-instant.ts";
 import { decodeRuns, encodeRuns, runsBetween } from "./runs.ts";
 import { RUNS_MAX, WatermarkRecorder } from "./watermark-recorder.ts";
@@ -47,7 +47,7 @@ function cut(
   return { timeMs, ends: partitions.map((growth) => endAt(interval, growth, timeMs)) };
 }
 
-test("a cut is the state of one instant, and has all markers of a transaction or none", () => {
+test("a cut is the state of one instant, and has all markers of a transaction or none", async () => {
   const event = fc.tuple(fc.nat(2), fc.nat(20), fc.option(fc.nat(15), { freq: 2 }));
   const property = fc.property(
     fc.array(event, { maxLength: 60, size: "max" }),
@@ -79,7 +79,7 @@ test("a cut is the state of one instant, and has all markers of a transaction or
       );
     },
   );
-  fc.assert(property, { seed: 1, numRuns: 50 });
+  await fc.assert(property, { seed: 1, numRuns: 50 });
 });
 
 test("busy partitions keep few runs, and are cut within about a second", () => {

@@ -85,7 +85,9 @@ test("lost objects are reported, and the leaders avoid them and the packs of an 
     await maker.removeOld(signal);
     assert.match(bucket.warnings.join(), /has lost \S+\.pack \(and 1 more\), so the next/);
     const avoided: string[] = [];
-    scene.answer = (id, { missingKeys }) => void (id === 1 && avoided.push(...missingKeys));
+    scene.answer = (id, { missingKeys }) => {
+      if (id === 1) avoided.push(...missingKeys);
+    };
     await maker.makeComplete({ signal, avoidedPacks: ["erased"] });
     assert.deepEqual(avoided, [...packs, "erased"]);
   }));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { deleteOnAllReplicas } from "../partition/replicated-deletion.ts";
 import {
   append,
@@ -18,7 +18,7 @@ test("a session answers, and counts for its follower, as if each fetch read all 
     { arbitrary: fc.constantFrom(...Object.keys(unusual)), weight: 1 },
   );
   const histories = fc.array(fc.tuple(names, fc.nat(2), fc.nat(2)), { maxLength: 50, size: "max" });
-  const property = fc.asyncProperty(histories, async (history) => {
+  const property = fc.property(histories, async (history) => {
     const scenes = [await sceneOf(3), await sceneOf(3, { namesAll: true })] as const;
     for (const [name, client, partition] of history) {
       for (const scene of scenes) {

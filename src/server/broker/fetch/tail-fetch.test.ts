@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { basisAt } from "../../storage/cleaner/compaction-basis.ts";
 import { Log } from "../../storage/log.ts";
 import { batchOf, marker } from "../../storage/storage.fixture.ts";
@@ -149,7 +149,7 @@ test("the short path and the general path give the same responses at the same ti
       ]),
     ]),
   );
-  const property = fc.asyncProperty(fc.array(step, { maxLength: 30, size: "max" }), comparePaths);
+  const property = fc.property(fc.array(step, { maxLength: 30, size: "max" }), comparePaths);
   await fc.assert(property, { examples, numRuns: examples.length + 40 });
 });
 

@@ -357,11 +357,7 @@ export class ReplicaManager {
       partition.sealToken = sealOf(image, partition.topicId)?.token;
       partition.isRestoring = restoreOrderOf(image, topic.name) !== undefined;
       if (partition.isLeader) partition.startLeading();
-      let partitions = this.#topics.get(topic.name);
-      if (partitions === undefined) {
-        partitions = [];
-        this.#topics.set(topic.name, partitions);
-      }
+      const partitions = this.#topics.getOrInsertComputed(topic.name, () => []);
       partitions[index] = partition;
       replication.update(partition);
       directories.update(partition);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ARRAY_ITEMS_MAX, SmallSet } from "./small-set.ts";
 
-test("a small set has the items and the order of a Set while it grows and shrinks", () => {
+test("a small set has the items and the order of a Set while it grows and shrinks", async () => {
   const items = Array.from({ length: 2 * ARRAY_ITEMS_MAX }, (_, id) => ({ id }));
   const steps = fc.array(
     fc.tuple(fc.constantFrom("add", "delete", "clear"), fc.shuffledSubarray(items)),
@@ -19,5 +19,5 @@ test("a small set has the items and the order of a Set while it grows and shrink
       assert.deepEqual([small.list().splice(0), small.size], [[...model], model.size]);
     }
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

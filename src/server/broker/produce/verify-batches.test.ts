@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { crc32c } from "../../../common/core/crc32c.ts";
 import {
   decodeRequestBody,
@@ -67,8 +67,8 @@ const rules: fc.Arbitrary<BatchRules> = fc.record({
   decompressedBytesMax: fc.constantFrom(30, 1 << 20),
 });
 
-test("a batch gets the same verdict with the findings of a network thread as without them", () => {
-  fc.assert(
+test("a batch gets the same verdict with the findings of a network thread as without them", async () => {
+  await fc.assert(
     fc.property(fc.array(batch, { minLength: 1, maxLength: 4 }), rules, (batches, topicRules) => {
       const { frame, received } = requestWith(batches);
       const verified = new VerifiedBatches(frame, verifyBatches(frame) ?? new Float64Array());

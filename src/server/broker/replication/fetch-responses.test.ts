@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   listOffsetsRequest,
@@ -91,7 +91,7 @@ async function traceOf(
 
 test("a follower sends the same fetches and has the same logs whether or not it appends in the socket's callback", async () => {
   const step = fc.tuple(fc.constantFrom(...Object.keys(events)), fc.nat(1));
-  const property = fc.asyncProperty(fc.array(step, { minLength: 4 }), async (history) => {
+  const property = fc.property(fc.array(step, { minLength: 4 }), async (history) => {
     assert.deepEqual(await traceOf(history, []), await traceOf(history, [IGNORED]));
   });
   await fc.assert(property, { numRuns: 40 });

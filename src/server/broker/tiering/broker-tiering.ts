@@ -67,7 +67,9 @@ export class BrokerTiering implements TieredSegments {
   readonly refills: PartitionFills | undefined;
   /** Decides what may change in the bucket. To replace it, set it before the first metadata arrive. */
   policy: BucketPolicy = {
-    checkWritable: async () => void (await this.ownership?.claim.check()),
+    checkWritable: async () => {
+      await this.ownership?.claim.check();
+    },
     keeps: (segment) => this.#pointGuard.keeps(segment),
   };
   /** Listeners that are called when a catalogue has loaded, and whenever it changes. */

@@ -74,7 +74,10 @@ export class BucketOwnership {
     let refusal: MoldauError | undefined;
     await runBestEffort(context, "checking who owns the bucket", START_MS_MAX, async (signal) => {
       // A failure is ignored here, because the first heartbeat reports it.
-      if (!isNew()) return void (await Promise.allSettled([this.claim.find()]));
+      if (!isNew()) {
+        await Promise.allSettled([this.claim.find()]);
+        return;
+      }
       const found = await refusalOfNewCluster(context.store, { signal });
       // Another broker of this cluster may have claimed the bucket a moment ago.
       if (found !== undefined) await context.confirmMetadata(signal);

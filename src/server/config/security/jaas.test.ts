@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { jaasText, parseJaas } from "./jaas.ts";
 
 test("an entry of a Java client is parsed", () => {
@@ -35,8 +35,8 @@ test("an entry without an end or a module is refused", () => {
   }
 });
 
-test("any user and password can be formatted and parsed again", () => {
-  fc.assert(
+test("any user and password can be formatted and parsed again", async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.string(), (username, password) => {
       const entry = parseJaas(jaasText("SCRAM-SHA-512", username, password));
       assert.equal(entry?.options.get("username"), username);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ZERO_UUID } from "../../../common/core/uuid.ts";
 import { errorName } from "../../../common/protocol/error-code.ts";
 import { decideAllocateProducerIds } from "./allocate-producer-ids.ts";
@@ -153,8 +153,8 @@ function take(machine: Machine, model: Model, given: Step): void {
   }
 }
 
-test("replicas, in-sync replicas and leaders stay consistent under random decisions", () => {
-  fc.assert(
+test("replicas, in-sync replicas and leaders stay consistent under random decisions", async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.array(step, { maxLength: 40 }), (seed, steps) => {
       const machine = new Machine({ seed });
       const model: Model = new Map();

@@ -119,11 +119,7 @@ export function newPartitions(
   const known = new Map<string, PartitionImage>();
   return assignments.map((replicas) => {
     const key = replicas.join();
-    let partition = known.get(key);
-    if (partition === undefined) {
-      partition = newPartition(image, replicas);
-      known.set(key, partition);
-    }
+    const partition = known.getOrInsertComputed(key, () => newPartition(image, replicas));
     return partition;
   });
 }

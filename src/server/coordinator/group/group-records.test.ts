@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { MoldauError } from "../../../common/core/errors.ts";
 import type { GroupMetadataValue } from "../../../common/protocol/records/group-coordinator/group-metadata.ts";
 import type { OffsetCommitValue } from "../../../common/protocol/records/group-coordinator/offset-commit.ts";
@@ -11,7 +11,7 @@ import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from "./group-
 
 const bytes = fc.uint8Array({ maxLength: 64 }).map((array) => Buffer.from(array));
 
-test("arbitrary bytes decode to a record, to nothing, or to a typed error", () => {
+test("arbitrary bytes decode to a record, to nothing, or to a typed error", async () => {
   const key = fc
     .tuple(fc.integer({ min: -1, max: 30 }), bytes)
     .map(([type, body]) => Buffer.concat([Buffer.from([type >> 8, type & 0xff]), body]));
@@ -20,7 +20,7 @@ test("arbitrary bytes decode to a record, to nothing, or to a typed error", () =
       .tuple(fc.integer({ min: 0, max: 5 }), bytes)
       .map(([version, body]) => Buffer.concat([Buffer.from([0, version]), body])),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(key, bytes), fc.oneof(value, bytes), (someKey, someValue) => {
       try {
         decodeGroupRecord(someKey, someValue);
@@ -86,8 +86,8 @@ const groupMetadata: fc.Arbitrary<GroupRecord> = plain({
   ),
 });
 
-test("an encoded record decodes to itself", () => {
-  fc.assert(
+test("an encoded record decodes to itself", async () => {
+  await fc.assert(
     fc.property(fc.oneof(offsetCommit, groupMetadata), (record) => {
       const { key, value } = encodeGroupRecord(record);
       assert.deepEqual(decodeGroupRecord(key, value), record);
@@ -113,9 +113,9 @@ function variantsOf(original: Buffer): Buffer[] {
   return [...changed, Buffer.concat([original, Buffer.alloc(1)])];
 }
 
-test("a record decodes in a batch as it does alone, however little it differs from the one before it", () => {
+test("a record decodes in a batch as it does alone, however little it differs from the one before it", async () => {
   const compression = fc.constantFrom("none" as const, "gzip" as const);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof({ arbitrary: offsetCommit, weight: 5 }, groupMetadata),
       compression,

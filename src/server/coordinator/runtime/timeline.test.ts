@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Timeline, TimelineCell, TimelineMap } from "./timeline.ts";
 
 type Step =
@@ -31,8 +31,8 @@ interface Snapshot {
   readonly cell: number;
 }
 
-test("newest and committed state equal those of a model that copies everything", () => {
-  fc.assert(
+test("newest and committed state equal those of a model that copies everything", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const timeline = new Timeline();
       const map = new TimelineMap<number, number>(timeline);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { batchesOf, textOfBatches } from "./state-batches.fixture.ts";
 import { batchesWithin, mergeBatches, type StateBatch } from "./state-batches.ts";
 
@@ -51,7 +51,7 @@ for (const [name, older, newer, startOffset, merged] of [
   });
 }
 
-test("merged batches have the latest delivery of every offset once, in order", () => {
+test("merged batches have the latest delivery of every offset once, in order", async () => {
   const below = (max: number) => fc.nat(max - 1);
   const anyBatch = fc
     .tuple(below(30), below(6), below(5), below(3))
@@ -68,7 +68,7 @@ test("merged batches have the latest delivery of every offset once, in order", (
         (_, index) => [firstOffset + index, 10 * deliveryCount + deliveryState] as const,
       ),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyBatch), fc.array(anyBatch), below(20), (older, newer, start) => {
       const all = spread([...older, ...newer]).filter(([offset]) => offset >= start);
       const latest = new Map(all.sort((a, b) => a[0] - b[0] || a[1] - b[1]));

@@ -53,11 +53,10 @@ export class ConnectionRates {
     const ofListener = config.getFor(listener, "max.connection.creation.rate");
     let throttleMs = ofNode < INT_MAX ? this.#record(this.#ofNode, ofNode, nowMs) : 0;
     if (ofListener === ofNode) return throttleMs;
-    let rate = this.#ofListeners.get(listener);
-    if (rate === undefined) {
-      rate = new QuotaRate(this.#windows);
-      this.#ofListeners.set(listener, rate);
-    }
+    const rate = this.#ofListeners.getOrInsertComputed(
+      listener,
+      () => new QuotaRate(this.#windows),
+    );
     throttleMs = Math.max(throttleMs, this.#record(rate, ofListener, nowMs));
     return throttleMs;
   }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SimClock } from "../../../common/platform/simulated/clock.ts";
 import { IncomingFrames } from "./incoming-frames.ts";
 import { frameOf } from "../raw-client.fixture.ts";
@@ -28,7 +28,7 @@ function receive(frames: IncomingFrames, bytes: Uint8Array, isPaused = false): n
   return count;
 }
 
-test("frames in any pieces come out whole and in order", () => {
+test("frames in any pieces come out whole and in order", async () => {
   const buffers = makeBuffers();
   const sizes = fc.oneof(
     { weight: 3, arbitrary: fc.nat(60) },
@@ -40,7 +40,7 @@ test("frames in any pieces come out whole and in order", () => {
     /** Frames that are taken before the connection pauses. */
     taken: fc.oneof(fc.constant(Infinity), fc.nat(3)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(sizes, { minLength: 1, maxLength: 20 }),
       fc.array(step, { minLength: 1, maxLength: 40 }),

@@ -105,7 +105,9 @@ export class MetadataLog {
     release(): (() => void) | undefined {
       if (this.isUsedUp) return undefined;
       this.releases++;
-      return () => void this.holds++;
+      return () => {
+        this.holds++;
+      };
     },
   };
   platform!: Platform;

@@ -107,11 +107,10 @@ export class SnapshotCleaner {
   }
 
   #timestampOf(id: OffsetAndEpoch): number {
-    let timestamp = this.#timestamps.get(id.offset);
-    if (timestamp === undefined) {
-      timestamp = this.#directory.read(id).lastContainedLogTimestampMs;
-      this.#timestamps.set(id.offset, timestamp);
-    }
+    const timestamp = this.#timestamps.getOrInsertComputed(
+      id.offset,
+      () => this.#directory.read(id).lastContainedLogTimestampMs,
+    );
     return timestamp;
   }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { batchesIn } from "../../../common/records/record-batch.ts";
 import { batchAt, controlAt } from "./metadata-log.fixture.ts";
 import {
@@ -50,12 +50,12 @@ function build(
   return Buffer.concat(batches);
 }
 
-test("a snapshot is read as it was written, in batches within their bound", () => {
+test("a snapshot is read as it was written, in batches within their bound", async () => {
   const values = fc.array(
     fc.uint8Array({ maxLength: 200 }).map((bytes) => Buffer.from(bytes)),
     { maxLength: 60 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(values, fc.constantFrom(0, 1), (records, kraft) => {
       const bytes = build(records, { kraft, batchBytesMax: 600 });
       const snapshot = readSnapshot(bytes, id, "f");

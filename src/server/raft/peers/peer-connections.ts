@@ -74,11 +74,12 @@ export class PeerConnections {
 
   #peerAt(address: BrokerAddress): Peer {
     const name = addressText(address);
-    let peer = this.#peers.get(name);
-    if (peer === undefined) {
-      peer = { opening: undefined, connection: undefined, failures: 0, retryAtMs: 0 };
-      this.#peers.set(name, peer);
-    }
+    const peer = this.#peers.getOrInsertComputed(name, () => ({
+      opening: undefined,
+      connection: undefined,
+      failures: 0,
+      retryAtMs: 0,
+    }));
     return peer;
   }
 

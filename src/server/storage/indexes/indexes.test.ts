@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { nodeDisk } from "../../../common/platform/node/disk.ts";
 import { OffsetIndex } from "./offset-index.ts";
 import { temporaryFolder } from "../storage.fixture.ts";
@@ -12,13 +12,13 @@ import { readNow } from "../reading/file-reads.ts";
 
 const BASE = 1000;
 
-test("an offset index finds the last entry up to an offset, in memory and on disk", (t) => {
+test("an offset index finds the last entry up to an offset, in memory and on disk", async (t) => {
   const folder = temporaryFolder(t);
   let runs = 0;
   const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 50 }), fc.boolean()), {
     maxLength: 1500,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.array(fc.nat(60_000), { maxLength: 20 }), (gaps, targets) => {
       const index = new OffsetIndex(nodeDisk, path.join(folder, `${runs++}.index`), BASE, 64_000);
       index.file.create();

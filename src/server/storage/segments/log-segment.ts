@@ -284,9 +284,8 @@ export class LogSegment {
   /** Reads what {@link appended} needs, so that it cannot fail after the records are written. */
   prepareAppend(): void {
     if (!this.offsetIndex.file.isVerified) readNow(this.offsetIndex.file.verify());
-    void this.maxTimestamp;
-    void this.offsetIndex.lastEntry;
-    void this.timeIndex.lastEntry;
+    // These getters read from the disk at their first use.
+    void Array.of<unknown>(this.maxTimestamp, this.offsetIndex.lastEntry, this.timeIndex.lastEntry);
   }
 
   /**

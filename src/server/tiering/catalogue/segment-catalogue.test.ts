@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { LogHistory } from "./log-history.ts";
 import type { RemoteSegment, SegmentState } from "./remote-segment.ts";
 import { SegmentCatalogue } from "./segment-catalogue.ts";
@@ -18,9 +18,9 @@ function catalogueOf(segments: readonly RemoteSegment[]): SegmentCatalogue {
   return catalogue;
 }
 
-test("a segment takes only the allowed steps, and is read only when its copy is finished", () => {
+test("a segment takes only the allowed steps, and is read only when its copy is finished", async () => {
   const allowed = new Set(["undefined 0", "0 1", "0 2", "1 2", "2 3"]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom<SegmentState>(0, 1, 2, 3), { minLength: 8 }), (states) => {
       const catalogue = new SegmentCatalogue(ORDERS);
       const segment = segmentOf(0, [0, 0]);
@@ -36,7 +36,7 @@ test("a segment takes only the allowed steps, and is read only when its copy is 
   );
 });
 
-test("after any elections the ranges have exactly those records of the log that are in the bucket", () => {
+test("after any elections the ranges have exactly those records of the log that are in the bucket", async () => {
   const election = fc.record({
     from: fc.nat(),
     lost: fc.nat(4),
@@ -48,7 +48,7 @@ test("after any elections the ranges have exactly those records of the log that 
     length: fc.integer({ min: 1, max: 9 }),
     fate: fc.nat(4),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(election, { minLength: 1 }),
       fc.array(upload, { minLength: 4 }),

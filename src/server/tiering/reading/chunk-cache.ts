@@ -140,7 +140,10 @@ export class ChunkCache {
         pending.wakeup.hasWaiting || clock.monotonicMs() - first.askedAtMs < holdMs;
       const reservation = await this.memory.reserve(capacityFor(range.length), isWanted);
       try {
-        if (reservation === undefined) return void first.misses++;
+        if (reservation === undefined) {
+          first.misses++;
+          return;
+        }
         const buffer = this.#buffers.take(range.length);
         const bytes = await downloads.get(layout.segment, "log", range, buffer.bytes);
         const checked = await this.#check(layout, spans, bytes);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { BATCH_PEEK_BYTES, batchesIn } from "../../../common/records/record-batch.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 import { tenRecords } from "../tasks/retained-log.fixture.ts";
@@ -66,13 +66,13 @@ function find({ layout, bytes }: ReturnType<typeof segmentOf>, offset: number): 
   return undefined;
 }
 
-test("reads in any order find the first batch from their offset on, with any valid index and with gaps", () => {
+test("reads in any order find the first batch from their offset on, with any valid index and with gaps", async () => {
   const batch = fc.record({
     gap: fc.constantFrom(0, 0, 7),
     count: fc.integer({ min: 1, max: 9 }),
     entry: fc.constantFrom("none", "first", "last", "later"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(batch, { maxLength: 30, size: "max" }),
       fc.array(fc.nat(200)),

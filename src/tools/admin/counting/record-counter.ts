@@ -103,11 +103,12 @@ export class RecordCounter {
   }
 
   #counterFor(log: LogToCount): PartitionCounter {
-    let topic = this.#topics.get(log.topicId);
-    if (topic === undefined) {
-      topic = { name: log.topic, partitions: new Map(), traits: undefined, traitsMs: -Infinity };
-      this.#topics.set(log.topicId, topic);
-    }
+    const topic = this.#topics.getOrInsertComputed(log.topicId, () => ({
+      name: log.topic,
+      partitions: new Map(),
+      traits: undefined,
+      traitsMs: -Infinity,
+    }));
     let counter = topic.partitions.get(log.partition);
     // A new leader may have truncated the log and written other batches at the same offsets.
     if (counter === undefined || log.leaderEpoch > counter.log.leaderEpoch) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { METADATA_PREFIX } from "../../../libraries/client/admin/stream-programs/rebuild-offsets.ts";
 import { encodeCommitNote } from "../../../libraries/client/failures/commit-note.ts";
 import { ONLY_RECORDS } from "../../../common/core/counts/record-counts.ts";
@@ -54,9 +54,9 @@ const anyPartition = fc.record({
 });
 const anyKind = fc.constantFrom("group", "saved share group", "running share group");
 
-test("the numbers of a plan equal a count of the single records, or say that they are upper bounds", () => {
+test("the numbers of a plan equal a count of the single records, or say that they are upper bounds", async () => {
   const anyPartitions = fc.array(anyPartition, { minLength: 1, maxLength: 2 });
-  fc.assert(
+  await fc.assert(
     fc.property(anyKind, anyPartitions, (kind, drawn) => {
       const truth = { lost: 0, unprocessed: 0, passed: 0, isKnown: kind !== "running share group" };
       const progress = drawn.map(({ first, shared, offset, markers, ...rest }, partition) => {

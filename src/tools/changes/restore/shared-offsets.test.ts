@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { epochAt, sharedWithSaved, type TopicVersion } from "./shared-offsets.ts";
 
 /** A partition whose records have these leader epochs. */
@@ -11,10 +11,10 @@ function versionOf(epochOfOffset: readonly number[]): TopicVersion {
   return { topicId: "a", sources: [], logs: [{ first: 0, end: epochOfOffset.length, epochs }] };
 }
 
-test("two versions of a partition share the offsets before one of them has continued in another epoch", () => {
+test("two versions of a partition share the offsets before one of them has continued in another epoch", async () => {
   const length = fc.nat(3);
   const steps = fc.array(fc.nat(1), { maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, length, length, (rises, continued, rewritten) => {
       let epoch = 0;
       const common = rises.map((rise) => (epoch += rise));

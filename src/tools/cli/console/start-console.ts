@@ -128,7 +128,7 @@ export async function startConsole({
   }
   const lagLimits = options["console-lag-limit"];
   try {
-    void new LagLimits(lagLimits);
+    new LagLimits(lagLimits);
   } catch (error) {
     logger.warn("starting without a console: --console-lag-limit is not valid", { error });
     return undefined;

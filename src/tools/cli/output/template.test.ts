@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { PrintableRecord } from "../records/printable.ts";
 import { compileTemplate } from "../records/record-template.ts";
 import { decoderOf } from "../records/types.ts";
@@ -63,14 +63,14 @@ test("templates print tombstones and decoded values", () => {
   assert.equal(broken.toString(), "(int64 has 8 bytes, not 4)\n");
 });
 
-test("plain text is printed with a new line", () => {
-  fc.assert(
+test("plain text is printed with a new line", async () => {
+  await fc.assert(
     fc.property(fc.string(), (text) => {
       fc.pre(!/[%\\]/.test(text));
       assert.equal(compileTemplate(text)(record).toString(), `${text}\n`);
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), (text) => {
       const escaped = text.replaceAll("\\", "\\\\").replaceAll("%", "%%");
       const bytes = compileTemplate(`${escaped}\\c`)(record);

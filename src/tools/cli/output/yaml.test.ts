@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse } from "yaml";
 import { stringifyYaml } from "./yaml.ts";
 
@@ -122,7 +122,7 @@ const { data } = fc.letrec((tie) => ({
   ),
 }));
 
-test("readers of YAML 1.1 and 1.2 get back what JSON would give them", () => {
+test("readers of YAML 1.1 and 1.2 get back what JSON would give them", async () => {
   const property = fc.property(data, (value) => {
     const printed = stringifyYaml([value]);
     // The printable characters of YAML 1.1, without those that it takes for line breaks.
@@ -131,5 +131,5 @@ test("readers of YAML 1.1 and 1.2 get back what JSON would give them", () => {
       assert.deepEqual(parse(printed, { version }), JSON.parse(JSON.stringify([value])), printed);
     }
   });
-  fc.assert(property, { numRuns: 150 });
+  await fc.assert(property, { numRuns: 150 });
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { LogPosition } from "../../../libraries/client/admin/log-positions.ts";
 import { parsePosition, parseTime } from "./log-position.ts";
 import { parsePastTime } from "./past-time.ts";
@@ -49,8 +49,8 @@ test("text that is not a position is refused", () => {
   }
 });
 
-test("offsets, counts and times are read as they are written", () => {
-  fc.assert(
+test("offsets, counts and times are read as they are written", async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (number) => {
       assert.deepEqual(position(String(number)), { kind: "offset", offset: number });
       assert.deepEqual(position(`-${number}`), { kind: "last", count: number });
@@ -58,15 +58,15 @@ test("offsets, counts and times are read as they are written", () => {
     }),
   );
   const date = fc.date({ min: new Date(0), max: new Date("2999-12-31"), noInvalidDate: true });
-  fc.assert(
+  await fc.assert(
     fc.property(date, (time) => {
       assert.equal(parseTime(time.toISOString()), time.getTime());
     }),
   );
 });
 
-test("any other text gives a usage problem", () => {
-  fc.assert(
+test("any other text gives a usage problem", async () => {
+  await fc.assert(
     fc.property(fc.string(), (text) => {
       try {
         assert.ok(["earliest", "latest", "offset", "last", "time"].includes(position(text).kind));

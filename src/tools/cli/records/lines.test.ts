@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LineSplitter } from "./lines.ts";
 import { promisesSettled } from "../../../common/platform/simulated/clock.ts";
 
@@ -15,8 +15,8 @@ function split(text: string, size: number, delimiter?: string): string[] {
   return [...lines, ...splitter.end().map((line) => line.toString())];
 }
 
-test("lines are complete wherever the input is split and however they end", () => {
-  fc.assert(
+test("lines are complete wherever the input is split and however they end", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.stringMatching(/^[^\n\r;\0]*$/), { maxLength: 8 }),
       fc.integer({ min: 1, max: 7 }),

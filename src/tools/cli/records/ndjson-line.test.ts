@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { NdjsonLine } from "./ndjson-line.ts";
 import type { PrintableRecord } from "./printable.ts";
 import { recordToJson } from "./record-json.ts";
@@ -38,9 +38,9 @@ const record: fc.Arbitrary<PrintableRecord> = fc.record({
 
 const expected = (one: PrintableRecord): string => `${JSON.stringify(recordToJson(one))}\n`;
 
-test("the lines have the bytes that JSON.stringify gives", () => {
+test("the lines have the bytes that JSON.stringify gives", async () => {
   const out = Buffer.alloc(100_000);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(record, { maxLength: 6 }), (records) => {
       const line = new NdjsonLine();
       const end = records.reduce((at, one) => line.write(one, out, at) ?? assert.fail(), 0);
@@ -50,8 +50,8 @@ test("the lines have the bytes that JSON.stringify gives", () => {
   );
 });
 
-test("a line is written whole or is refused, however little room there is", () => {
-  fc.assert(
+test("a line is written whole or is refused, however little room there is", async () => {
+  await fc.assert(
     fc.property(record, fc.oneof(fc.constant(-1), fc.nat(1500)), (one, spareBytes) => {
       const wanted = Buffer.from(expected(one));
       const out = Buffer.alloc(3 + wanted.length + spareBytes);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { stringifyYaml } from "../output/yaml.ts";
 import { decoderOf, encoderOf, TYPE_NAMES, typesOf } from "./types.ts";
 
-test("whole numbers of all sizes are encoded and decoded, in both byte orders", () => {
+test("whole numbers of all sizes are encoded and decoded, in both byte orders", async () => {
   for (const [bits, signed] of [8, 16, 32, 64].flatMap((size) => [
     [size, true] as const,
     [size, false] as const,
@@ -13,7 +13,7 @@ test("whole numbers of all sizes are encoded and decoded, in both byte orders", 
     const min = signed ? -(2n ** BigInt(bits - 1)) : 0n;
     const max = signed ? 2n ** BigInt(bits - 1) - 1n : 2n ** BigInt(bits) - 1n;
     for (const type of [name, `${name}le`]) {
-      fc.assert(
+      await fc.assert(
         fc.property(fc.bigInt({ min, max }), (number) => {
           const bytes = encoderOf(type)(String(number));
           assert.equal(bytes.length, bits / 8);
@@ -27,8 +27,8 @@ test("whole numbers of all sizes are encoded and decoded, in both byte orders", 
   }
 });
 
-test("hex, base64 and uuid are decoded and encoded", () => {
-  fc.assert(
+test("hex, base64 and uuid are decoded and encoded", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), (array) => {
       const bytes = Buffer.from(array);
       for (const type of ["hex", "base64"]) {
@@ -36,7 +36,7 @@ test("hex, base64 and uuid are decoded and encoded", () => {
       }
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uuid(), (uuid) => {
       assert.equal(decoderOf("uuid")(encoderOf("uuid")(uuid)).text, uuid);
     }),

@@ -65,7 +65,7 @@ export async function runClusterNode(
     tell({ kind: "ready", facts: { ...factsOf(hosted, false), ...facts } });
     await hosted.serveUntil(ending.signal);
   }
-  if (process.connected) process.disconnect();
+  if (process.connected) process.disconnect!();
   endSoon();
   return started === undefined && !ending.abort.aborted ? ExitCode.failed : ExitCode.ok;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { payloadOf } from "./payload.ts";
 
 test("bytes are taken for what they most likely are", () => {
@@ -18,8 +18,8 @@ test("bytes are taken for what they most likely are", () => {
   assert.equal(kindOf(Buffer.from([0xff, 0xfe])), "binary");
 });
 
-test("a cut goes between characters and says so", () => {
-  fc.assert(
+test("a cut goes between characters and says so", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: "grapheme", minLength: 1 }), fc.nat(40), (text, max) => {
       fc.pre(Array.from(text).every((character) => character >= " "));
       const bytes = Buffer.from(text);

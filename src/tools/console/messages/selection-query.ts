@@ -54,7 +54,7 @@ export function queryOf(
 /** The conditions among the parameters of a request. */
 export function conditionsOf({ req }: Context): Condition[] {
   return conditionsIn(
-    Object.entries(req.queries()).flatMap(([name, values]) =>
+    Object.entries(req.queries()).flatMap(([name, values = []]) =>
       values.map((value) => [name, value] as const),
     ),
   );

@@ -272,11 +272,7 @@ function isSame(known: GroupSample["committed"], found: readonly GroupPosition[]
 function byTopic(offsets: readonly GroupPosition[]): GroupSample["committed"] {
   const topics = new Map<string, Map<number, number>>();
   for (const { topic, partition, offset } of offsets) {
-    let of = topics.get(topic);
-    if (of === undefined) {
-      of = new Map();
-      topics.set(topic, of);
-    }
+    const of = topics.getOrInsertComputed(topic, () => new Map());
     of.set(partition, offset);
   }
   return topics;

@@ -540,11 +540,7 @@ function withChangedOffsets(
   const topics: GroupState["offsets"] = before?.offsets ?? new Map();
   for (const topic of topics.keys()) if (!committed.has(topic)) topics.delete(topic);
   for (const [topic, offsets] of committed) {
-    let partitions = topics.get(topic);
-    if (partitions === undefined) {
-      partitions = new Map();
-      topics.set(topic, partitions);
-    }
+    const partitions = topics.getOrInsertComputed(topic, () => new Map());
     for (const [partition, offset] of offsets) {
       const was = before?.sample.shareLags?.get(topic)?.get(partition);
       const lag = shareLags?.get(topic)?.get(partition) ?? 0;

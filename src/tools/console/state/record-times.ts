@@ -134,16 +134,8 @@ export class RecordTimes {
   readonly #topics = new Map<string, Map<number, PartitionTimes>>();
 
   of(topicId: string, partition: number): PartitionTimes {
-    let partitions = this.#topics.get(topicId);
-    if (partitions === undefined) {
-      partitions = new Map();
-      this.#topics.set(topicId, partitions);
-    }
-    let times = partitions.get(partition);
-    if (times === undefined) {
-      times = new PartitionTimes();
-      partitions.set(partition, times);
-    }
+    const partitions = this.#topics.getOrInsertComputed(topicId, () => new Map());
+    const times = partitions.getOrInsertComputed(partition, () => new PartitionTimes());
     return times;
   }
 

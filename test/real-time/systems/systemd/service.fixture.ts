@@ -108,5 +108,9 @@ export async function serveNames(
   await container.shell(
     `systemd-run --unit dns -p Type=forking dnsmasq --no-resolv --no-hosts --local=/#/ ${records.join(" ")}`,
   );
-  return { [Symbol.asyncDispose]: async () => void (await container.shell("systemctl stop dns")) };
+  return {
+    [Symbol.asyncDispose]: async () => {
+      await container.shell("systemctl stop dns");
+    },
+  };
 }

@@ -22,7 +22,7 @@ import { installPackage } from "./service.fixture.ts";
 import { secureAsRoot, secureOneNode, secureOtherFolder, useMachineFolder } from "./tls.fixture.ts";
 
 /** Network threads make other system calls on the oldest supported Node. */
-const NODES = { bookworm: "22.15.1", trixie: process.versions.node };
+const NODES = { bookworm: "26.0.0", trixie: process.versions.node };
 
 async function pathOfNode(version: string): Promise<string> {
   if (version === process.versions.node) return process.execPath;

@@ -96,7 +96,10 @@ export class HistoryCommands {
       const before = new Set(objects.values());
       const response = await unlessNotFound(this.#request({ action, ...choice }));
       // The remedy of that error is `--unused`.
-      if (response === undefined) return void (await this.#request({ action }));
+      if (response === undefined) {
+        await this.#request({ action });
+        return;
+      }
       // Uploads that were under way may land later. The search at the end of the run covers them.
       // An erasure does not reach the copy that a broker may have as its wrong bucket.
       const unchanged = [...objects].filter(

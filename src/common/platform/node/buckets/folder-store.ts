@@ -98,7 +98,9 @@ export class FolderStore implements ObjectStore {
   async get(key: string, options: GetOptions = {}): Promise<Buffer> {
     const path = this.#pathOf(key);
     return this.#calls.run(`read ${path}`, options, async (call) => {
-      const checkMount = async (): Promise<void> => void (await this.#mount.check(call.what));
+      const checkMount = async (): Promise<void> => {
+        await this.#mount.check(call.what);
+      };
       const small = await this.#readSmall(call, path, options);
       if (small !== undefined) return this.#reads.share(call, MARKER, checkMount).then(() => small);
       const reading = this.#reads.run(call, async () => {

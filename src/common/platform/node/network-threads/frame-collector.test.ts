@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { handOn } from "../receiving.ts";
 import { FRAME_BYTES_MIN, FrameCollector } from "./frame-collector.ts";
 import { bytesOfSpan, PAGE_BYTES, SharedPages, type Span } from "./shared-pages.ts";
@@ -55,11 +55,11 @@ function collecting(missingBytes = 0) {
   };
 }
 
-test("the bytes of a connection come out unchanged, however its reads split them", () => {
+test("the bytes of a connection come out unchanged, however its reads split them", async () => {
   const length = fc.oneof(fc.nat(8), fc.integer({ min: FRAME_BYTES_MIN - 1, max: 120_000 }));
   // The cuts lie near the lengths, where the state changes.
   const frame = fc.record({ length, cuts: fc.array(fc.nat(6), { maxLength: 3 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(10), fc.array(frame, { maxLength: 8 }), (missingBytes, frames) => {
       const scene = collecting(missingBytes);
       const sent = Buffer.concat([

@@ -91,7 +91,7 @@ export class NetworkThread implements OwningThread {
       else becomeReady();
     });
     this.#worker.on("messageerror", fail);
-    this.#worker.on("error", (error) => void (failure = error));
+    this.#worker.on("error", (error: Error) => void (failure = error));
     // Until the exit the thread may still read the files and the memory of writes.
     this.#worker.on("exit", (code) => {
       const error = failure ?? new Error(`the network thread exited with the code ${code}`);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isRegion, type Chunk } from "../../file-region.ts";
 import type { Piece } from "./messages.ts";
 import { OutgoingPieces, PIECE_BYTES_MAX } from "./outgoing-pieces.ts";
@@ -30,14 +30,14 @@ function bytesOfPiece({ bytes, parts }: Piece, pages: SharedPages): Buffer {
   );
 }
 
-test("writes reach the thread whole and in order, and each is done when its last byte is sent", () => {
+test("writes reach the thread whole and in order, and each is done when its last byte is sent", async () => {
   const chunk = fc
     .tuple(fc.boolean(), fc.nat(1000), fc.oneof(fc.nat(100), fc.nat(700_000)))
     .map(([isFile, position, length]): Chunk =>
       isFile ? { descriptor: 3, position, length } : content.subarray(position, position + length),
     );
   const writes = fc.array(fc.array(chunk, { maxLength: 4 }), { maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(writes, fc.constantFrom(1, 32), (all, pageCount) => {
       const { pages, posted, outgoing, isAllFree } = sending(pageCount);
       const received: Buffer[] = [];

@@ -25,7 +25,7 @@ const transfersHandles = Object.getOwnPropertySymbols(Socket.prototype).some(
 export function whySocketsCannotMove(): string | undefined {
   if (process.platform === "win32") return "Windows is not supported";
   if (transfersHandles || loadFcntl() !== undefined) return undefined;
-  return `Node ${process.versions.node} cannot move sockets between threads; use the latest release of Node 24 or 26, or on Linux install the optional dependencies of moldau`;
+  return `Node ${process.versions.node} cannot move sockets between threads; use the latest release of Node 26, or on Linux install the optional dependencies of moldau`;
 }
 
 let fcntl: ((descriptor: number, command: number, argument: number) => number) | undefined;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Timer } from "../../clock.ts";
 import { SimClock } from "../../simulated/clock.ts";
 import { Deadlines } from "./deadlines.ts";
@@ -12,7 +12,7 @@ const steps = fc.array(
 
 test("deadlines pass when timers with the same delays fire, unless they are cancelled", () =>
   fc.assert(
-    fc.asyncProperty(steps, async (given) => {
+    fc.property(steps, async (given) => {
       const clock = new SimClock();
       const deadlines = new Deadlines(clock);
       const [actual, expected] = [new Set<string>(), new Set<string>()];

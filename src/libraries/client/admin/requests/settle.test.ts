@@ -45,7 +45,10 @@ test("only items with retriable errors are sent again", async () => {
         else by.done(item, rounds.length);
       }
     },
-    onRetry: () => Promise.resolve(void retries++),
+    onRetry: () => {
+      retries++;
+      return Promise.resolve();
+    },
   });
   assert.deepEqual(rounds, [["a", "b", "c"], ["b"], ["b"]]);
   assert.equal(retries, 2);

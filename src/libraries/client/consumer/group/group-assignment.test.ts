@@ -255,7 +255,11 @@ test("a committed offset beyond the log is reset, and the new position is commit
   const { model, clock, consumer, stored, end } = await start({ until: "end" }, 1, [beyond]);
   for (let i = 0; i < 5; i++) model.log("t", 0).append([`a${i}`]);
   let count = 0;
-  await clock.wait(consumer.forEach(() => void count++));
+  await clock.wait(
+    consumer.forEach(() => {
+      count++;
+    }),
+  );
   assert.equal(count, 5);
   await end();
   assert.deepEqual(stored(), [5]);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   topicPartitionName,
   type TopicPartition,
@@ -189,8 +189,8 @@ function assertWhole(
 }
 
 for (const name of ["range", "roundrobin", "sticky", "cooperative-sticky"] as const) {
-  test(`${name}: every partition of a subscribed topic has exactly one member, which subscribes to it`, () => {
-    fc.assert(
+  test(`${name}: every partition of a subscribed topic has exactly one member, which subscribes to it`, async () => {
+    await fc.assert(
       fc.property(anyGroup, (group) => {
         const { topics, members } = groupOf(group);
         assertWhole(assignors[name].assign(members, topics), members, topics);
@@ -229,8 +229,8 @@ function countOf(assignment: Assignment): number {
   return [...assignment.values()].reduce((sum, { length }) => sum + length, 0);
 }
 
-test("sticky: members differ by two partitions only if subscriptions require it", () => {
-  fc.assert(
+test("sticky: members differ by two partitions only if subscriptions require it", async () => {
+  await fc.assert(
     fc.property(anyGroup, (group) => {
       const { topics, members } = groupOf(group);
       const assignment = assignors.sticky.assign(members, topics);
@@ -245,9 +245,9 @@ test("sticky: members differ by two partitions only if subscriptions require it"
   );
 });
 
-test("sticky: nothing moves without a change; a leaving member moves only its own partitions", () => {
+test("sticky: nothing moves without a change; a leaving member moves only its own partitions", async () => {
   for (const name of ["sticky", "cooperative-sticky"] as const) {
-    fc.assert(
+    await fc.assert(
       fc.property(anyGroup, (group) => {
         const { topics, members } = groupOf({ ...group, isAlike: true });
         const first = assignors[name].assign(members, topics);
@@ -262,8 +262,8 @@ test("sticky: nothing moves without a change; a leaving member moves only its ow
   }
 });
 
-test("sticky: a new member gets its share, and nothing else moves", () => {
-  fc.assert(
+test("sticky: a new member gets its share, and nothing else moves", async () => {
+  await fc.assert(
     fc.property(anyGroup, (group) => {
       const { topics, members } = groupOf({ ...group, isAlike: true });
       const first = assignors.sticky.assign(members, topics);
@@ -304,8 +304,8 @@ test("the claim of the later generation wins; with equal generations neither doe
   assert.equal(countOf(both), 2);
 });
 
-test("cooperative: a partition is revoked before it is assigned, and the result is balanced", () => {
-  fc.assert(
+test("cooperative: a partition is revoked before it is assigned, and the result is balanced", async () => {
+  await fc.assert(
     fc.property(anyGroup, fc.array(fc.nat(7), { maxLength: 4 }), (group, leavers) => {
       const name = "cooperative-sticky";
       const { topics, members } = groupOf(group);

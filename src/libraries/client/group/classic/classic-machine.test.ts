@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   topicPartitionName,
   type TopicPartition,
@@ -472,8 +472,8 @@ function answerOf(step: Step, member: MemberUnderTest, watcher: Watcher): Classi
 
 for (const rebalancing of ["eager", "cooperative"] as const) {
   for (const instanceId of [null, "i"]) {
-    test(`${rebalancing}${instanceId === null ? "" : ", static"}: after random events calls and ownership are in order, and leaving ends`, () => {
-      fc.assert(
+    test(`${rebalancing}${instanceId === null ? "" : ", static"}: after random events calls and ownership are in order, and leaving ends`, async () => {
+      await fc.assert(
         fc.property(fc.array(anyStep, { maxLength: 60 }), fc.array(anyStep), (steps, ends) => {
           const member = new MemberUnderTest({ rebalancing, instanceId });
           const watcher = new Watcher();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   decodeAssignment,
   decodeSubscription,
@@ -75,14 +75,14 @@ test("a member without partitions may have no bytes at all", () => {
   assert.deepEqual(decodeAssignment(Buffer.alloc(0)), []);
 });
 
-test("encoded subscriptions and assignments are decoded", () => {
+test("encoded subscriptions and assignments are decoded", async () => {
   const partitions = fc.uniqueArray(
     fc.record({ topic: fc.constantFrom("a", "b", "c"), partition: fc.nat(9) }),
     { selector: ({ topic, partition }) => `${topic}-${partition}` },
   );
   const sorted = (of: readonly { topic: string; partition: number }[]) =>
     of.map(({ topic, partition }) => `${topic}-${partition}`).sort();
-  fc.assert(
+  await fc.assert(
     fc.property(partitions, fc.integer({ min: -1, max: 99 }), (owned, generation) => {
       assert.deepEqual(sorted(decodeAssignment(encodeAssignment(owned))), sorted(owned));
       const subscription = { topics: ["b", "a"], userData: null, owned, generation, rack: null };

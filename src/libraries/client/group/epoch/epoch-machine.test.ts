@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { SimRandom } from "../../../../common/platform/simulated/random.ts";
 import { clientError } from "../../errors.ts";
@@ -361,8 +361,8 @@ function eventOf(step: Step, member: MemberUnderTest, watcher: Watcher): EpochEv
 }
 
 for (const instanceId of [null, "i"]) {
-  test(`${instanceId === null ? "" : "static: "}after random events calls and ownership are in order, and leaving ends`, () => {
-    fc.assert(
+  test(`${instanceId === null ? "" : "static: "}after random events calls and ownership are in order, and leaving ends`, async () => {
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 60 }), fc.array(anyStep), (steps, ends) => {
         const member = new MemberUnderTest({ instanceId });
         const watcher = new Watcher();

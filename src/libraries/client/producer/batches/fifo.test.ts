@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Fifo } from "./fifo.ts";
 
-test("items leave in the order in which they were added", () => {
-  fc.assert(
+test("items leave in the order in which they were added", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.option(fc.nat()), { maxLength: 200 }), (steps) => {
       const fifo = new Fifo<number>();
       const model: number[] = [];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { murmur2, murmur2OfText } from "../../../../common/core/murmur2.ts";
 import { partitionOfKey } from "./partitioner.ts";
 
@@ -32,13 +32,13 @@ test("keys hash as in Kafka's own producer, and go to the same partitions", () =
   assert.equal(murmur2(everyByte), -1948347274);
 });
 
-test("the hash of a string equals the hash of its UTF-8 bytes", () => {
+test("the hash of a string equals the hash of its UTF-8 bytes", async () => {
   const anyText = fc.oneof(
     fc.string({ unit: "binary-ascii" }),
     fc.string({ unit: "grapheme" }),
     fc.array(fc.nat(0xffff), { maxLength: 9 }).map((units) => String.fromCharCode(...units)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(anyText, (text) => {
       assert.equal(murmur2OfText(text), murmur2(Buffer.from(text)));
     }),

@@ -17,7 +17,7 @@ function transactionTest(
   test(name, async () => {
     const world = new SimWorld({ seed: 1 });
     const { cluster } = await startFakeLogs(world, 1, (logs) => {
-      void new FakeTransactions(logs, world.clock, 2);
+      new FakeTransactions(logs, world.clock, 2);
     });
     const run = async (): Promise<void> => {
       await using producer = new TransactionalProducer(cluster, "id");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { TaskSpec } from "../layout.ts";
 import { tasksOf } from "../task-specs.fixture.ts";
@@ -87,7 +87,7 @@ function settle(tasks: readonly TaskSpec[], members: readonly Member[], standbys
 
 const spread = (counts: readonly number[]): number => Math.max(...counts) - Math.min(...counts);
 
-test("after any joins and leaves each task has one owner and its standbys, evenly, and stays there", () => {
+test("after any joins and leaves each task has one owner and its standbys, evenly, and stays there", async () => {
   const stages = fc.array(
     fc.record({ count: fc.integer({ min: 1, max: 7 }), hasState: fc.boolean() }),
     { minLength: 1, maxLength: 4 },
@@ -121,10 +121,10 @@ test("after any joins and leaves each task has one owner and its standbys, evenl
       assert.equal(rebalance(tasks, members, standbys), false);
     }
   });
-  fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
 });
 
-test("with spare copies on a new instance, no task goes to an instance without its state", () => {
+test("with spare copies on a new instance, no task goes to an instance without its state", async () => {
   const counts = fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 4 });
   const names = fc.shuffledSubarray(["a", "c", "e", "g"], { minLength: 1 });
   const property = fc.property(counts, names, fc.nat(3), (stages, old, rebalances) => {
@@ -141,7 +141,7 @@ test("with spare copies on a new instance, no task goes to an instance without i
       settle(tasks, members);
     }
   });
-  fc.assert(property, { numRuns: 40, seed: 1 });
+  await fc.assert(property, { numRuns: 40, seed: 1 });
 });
 
 const two = tasksOf(["in"], { count: 2, hasState: true });

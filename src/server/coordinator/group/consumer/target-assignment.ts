@@ -93,16 +93,10 @@ function membersToAssign(group: ConsumerGroup, image: MetadataImage): MemberToAs
   const known = new Map<readonly string[], Map<string, readonly TopicToAssign[]>>();
   for (const [memberId, member] of group.members()) {
     const regex = member.subscribedTopicRegex ?? "";
-    let ofNames = known.get(member.subscribedTopicNames);
-    if (ofNames === undefined) {
-      ofNames = new Map();
-      known.set(member.subscribedTopicNames, ofNames);
-    }
-    let topics = ofNames.get(regex);
-    if (topics === undefined) {
-      topics = existingTopics(group.topicsOf(member), image);
-      ofNames.set(regex, topics);
-    }
+    const ofNames = known.getOrInsertComputed(member.subscribedTopicNames, () => new Map());
+    const topics = ofNames.getOrInsertComputed(regex, () =>
+      existingTopics(group.topicsOf(member), image),
+    );
     const assigned = group.target(memberId);
     members.push({ memberId, instanceId: member.instanceId, topics, assigned });
   }

@@ -131,11 +131,11 @@ function allOffsets(
     { name: string; topicId: string; partitions: FetchedPartition[] }
   >();
   for (const offset of offsets) {
-    let topic = byTopic.get(offset.topic);
-    if (topic === undefined) {
-      topic = { name: offset.topic, topicId: ZERO_UUID, partitions: [] };
-      byTopic.set(offset.topic, topic);
-    }
+    const topic = byTopic.getOrInsertComputed(offset.topic, () => ({
+      name: offset.topic,
+      topicId: ZERO_UUID,
+      partitions: [],
+    }));
     topic.partitions.push(partitionOf(offset));
   }
   return { error: ErrorCode.NONE, topics: [...byTopic.values()] };

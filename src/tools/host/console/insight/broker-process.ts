@@ -17,11 +17,7 @@ export function processOf(node: RunningNode, meter: ProcessMeter): BrokerProcess
     now(who) {
       // A page continues the intervals of the recording, so that it has the CPU usage at once.
       const name = who === "recording" ? "page" : who;
-      let reader = readers.get(name);
-      if (reader === undefined) {
-        reader = meter.newReader();
-        readers.set(name, reader);
-      }
+      const reader = readers.getOrInsertComputed(name, () => meter.newReader());
       return {
         startedMs,
         connections: node.connectionCount,

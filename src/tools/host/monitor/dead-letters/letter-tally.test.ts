@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { PageEntry } from "./letter-page.ts";
 import { LetterTally } from "./letter-tally.ts";
 
@@ -19,8 +19,8 @@ const round = fc.record({
   behind: fc.nat(8),
 });
 
-test("a tally keeps to its room, is never wrong, and is known again once its letters fit", () => {
-  fc.assert(
+test("a tally keeps to its room, is never wrong, and is known again once its letters fit", async () => {
+  await fc.assert(
     fc.property(fc.array(round), (rounds) => {
       const room = { max: ROOM, used: 0 };
       const tally = new LetterTally("billing", room);
