@@ -1,16 +1,13 @@
-import process from "node:process";
 import type { Timer, VirtualActivity } from "../common/platform/clock.ts";
 import { nodeClock } from "../common/platform/node/clock.ts";
 import { promisesSettled, SimClock, TIMER } from "../common/platform/simulated/clock.ts";
 import { sleep } from "../common/platform/waiting.ts";
+import { MachineCalls } from "./machine-calls.ts";
 import { TestActivity } from "./test-activity.ts";
 import type { TestTime } from "./test-time.ts";
 
-/** Node's names of pending calls to files and name servers. */
-const MACHINE_CALL = /Req|Connect/;
-/** Pause between two checks whether they have ended, and how long time waits for them. */
+/** The pause between two steps of time while a loop works. */
 const LOOK_MS = 1;
-const MACHINE_WAIT_MS_MAX = 500;
 /** Turns of the event loop without new work after which everything is settled. */
 const QUIET_TURNS = 2;
 
@@ -42,6 +39,7 @@ export class VirtualTime implements TestTime {
   readonly virtual: VirtualActivity = new TestActivity(this);
   readonly #clock: SimClock;
   readonly #waiters = new Set<Waiter>();
+  readonly #machineCalls = new MachineCalls();
   readonly #flows: boolean;
   readonly #isAtWork: () => boolean;
   /** Number of callers that wait and need time to pass. */
@@ -131,6 +129,7 @@ export class VirtualTime implements TestTime {
 
   close(): void {
     this.#isClosed = true;
+    this.#machineCalls.close();
     this.#wakeUp();
     for (const { resolve } of this.#waiters) resolve();
     this.#waiters.clear();
@@ -167,7 +166,7 @@ export class VirtualTime implements TestTime {
       if (this.#serveWaiters(nextMs)) quiet = 0;
       else if (!this.#mayPass(nextMs)) await this.#somethingNew();
       else {
-        await machineIsIdle(() => this.#isClosed);
+        await this.#machineCalls.ended();
         // Calls of the machine that have ended may have scheduled events that are due now.
         if (this.#scheduled === before && !this.#isClosed) {
           if (this.#isHurried(nextMs) || !this.#isAtWork()) this.#pass(nextMs);
@@ -253,12 +252,4 @@ function throwAlone(thrown: unknown): void {
   nodeClock.defer(() => {
     throw thrown;
   });
-}
-
-/** Resolves when no call to a file or a name server is pending, or after a limit. */
-async function machineIsIdle(isClosed: () => boolean): Promise<void> {
-  for (let waitedMs = 0; waitedMs < MACHINE_WAIT_MS_MAX && !isClosed(); waitedMs += LOOK_MS) {
-    if (!process.getActiveResourcesInfo().some((name) => MACHINE_CALL.test(name))) return;
-    await sleep(nodeClock, LOOK_MS);
-  }
 }

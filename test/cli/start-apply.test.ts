@@ -61,5 +61,5 @@ test("Ctrl-C at the question of a command prints no error", async (t) => {
   const streams = { stdin, stdout: new PassThrough(), stderr, env: { XDG_CONFIG_HOME: folder } };
   stdin.write("\u0003");
   assert.equal(await main(streams, ["topic", "list", "--user", "ada"], offlinePlatform), 130);
-  assert.equal(String(stderr.read()), "Password of ada: \n");
+  assert.equal(String(stderr.read(stderr.readableLength)), "Password of ada: \n");
 });

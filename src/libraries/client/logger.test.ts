@@ -19,7 +19,7 @@ function writeAll(given: LoggerLike): void {
 test("console gets each level, and trace prints no stack", () => {
   const stream = new PassThrough();
   writeAll(new Console(stream));
-  const text = String(stream.read());
+  const text = String(stream.read(stream.readableLength));
   assert.match(text, /^failed \{\n {2}group: 'billing',\n {2}error: Error: no disk/);
   assert.match(
     text,

@@ -20,7 +20,7 @@ function typist(isTTY = true) {
     env: {},
     platform: offlinePlatform,
   };
-  return { terminal, stdin, raw, shown: () => String(stderr.read() ?? "") };
+  return { terminal, stdin, raw, shown: () => String(stderr.read(stderr.readableLength) ?? "") };
 }
 
 test("y and yes confirm a question, anything else does not", async () => {
