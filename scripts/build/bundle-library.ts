@@ -3,11 +3,12 @@
  * bundlers need CommonJS. The entry points share their common modules.
  */
 import * as fs from "node:fs";
-import { dirname, join, posix } from "node:path";
+import { dirname, isAbsolute, join, posix } from "node:path";
 import { rolldown, type Plugin } from "rolldown";
 import { asciiOnly, isDependency, TARGET } from "./bundle.ts";
 import { testKitScripts } from "./cached-scripts.ts";
 import { loadedWith, reachableFrom, readGraphInto, type Graph } from "./import-graph.ts";
+import { noticesFor } from "./small-packages/notices.ts";
 import { root, sourcePath, withoutGroup, pathInClone } from "../lib.ts";
 
 const dist = join(root, "dist");
@@ -23,6 +24,8 @@ const entries = [
   "kafkajs/index",
 ];
 const SCRIPT_RUNNER = "modules/library-script";
+/** Jest cannot load these libraries of the test kit, so they are bundled. */
+const WITHOUT_COMMON_JS = /^(?:hono|jose)(?:\/|$)/;
 
 /**
  * An older Node refuses to link a module that imports a missing name, before the module can say which Node it
@@ -97,7 +100,7 @@ export async function bundleLibrary(): Promise<void> {
     input,
     platform: "node",
     preserveEntrySignatures: "allow-extension",
-    external: isDependency,
+    external: (id) => isDependency(id) && !WITHOUT_COMMON_JS.test(id),
     transform: { target: TARGET },
     checks: { ineffectiveDynamicImport: false },
     plugins: [
@@ -131,6 +134,8 @@ export async function bundleLibrary(): Promise<void> {
       dir: join(dist, "cjs"),
       plugins: [importOptionalPeers],
     });
+    const sources = [...graph.keys()].filter(isAbsolute).map(pathInClone);
+    fs.writeFileSync(join(dist, "THIRD-PARTY-NOTICES"), noticesFor(sources));
   } finally {
     await bundle.close();
   }

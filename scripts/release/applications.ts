@@ -15,7 +15,7 @@ import { tarballOf } from "./pack.ts";
 import { SMALL_PACKAGES } from "./small-packages.ts";
 
 const FIXTURES = join(import.meta.dirname, "fixtures", "applications");
-const BUNDLERS = ["webpack@5.114.4", "esbuild@0.28.2", "vite@8.3.4", "zod@4.6.7"];
+const BUNDLERS = ["webpack@5.114.6", "esbuild@0.28.2", "vite@8.4.6", "zod@4.7.4"];
 const NEXT = ["next@16.5.3", "react@19.3.1", "react-dom@19.3.1"];
 const PGLITE = "@electric-sql/pglite@0.6.4";
 const env = { ...environmentOf(process.execPath), NEXT_TELEMETRY_DISABLED: "1" };

@@ -5,7 +5,7 @@ import { run } from "../lib.ts";
 import { markedBlock } from "../docs/marked-blocks.ts";
 
 /** What the programs import besides the package, and the runners of their tests. */
-export const programPackages = ["zod@4.6.7", "vitest@4.1.12", "jest@30.5.2"];
+export const programPackages = ["zod@4.7.4", "vitest@5.1.2", "jest@30.5.2"];
 
 interface Program {
   /** Of the mark `<!-- run: NAME -->`. */

@@ -9,7 +9,7 @@ import { markedBlock } from "../docs/marked-blocks.ts";
 import { withPackagedBroker } from "./packaged-broker.ts";
 
 /** The packages of their makers. */
-export const runtimePackages = ["bun@1.5.0", "deno@2.9.6", "esbuild@0.28.2"];
+export const runtimePackages = ["bun@1.5.0", "deno@2.9.10", "esbuild@0.28.2"];
 
 const BUN = "@oven/*/bin/bun";
 const DENO = "@deno/*/deno";
