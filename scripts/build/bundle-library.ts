@@ -25,7 +25,7 @@ const entries = [
 ];
 const SCRIPT_RUNNER = "modules/library-script";
 /** Jest cannot load these libraries of the test kit, so they are bundled. */
-const WITHOUT_COMMON_JS = /^(?:hono|jose)(?:\/|$)/;
+const WITHOUT_COMMON_JS = /^(?:@hono|hono|jose)(?:\/|$)/;
 
 /**
  * An older Node refuses to link a module that imports a missing name, before the module can say which Node it
