@@ -152,7 +152,7 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       condaForge: { duckdb: "duckdb-cli" },
     },
     package: {
-      about: "the packed packages on three versions of Node, under Bun and Deno, and with bundlers",
+      about: "the packed packages on two versions of Node, under Bun and Deno, and with bundlers",
       preparation: PACK,
       commands: [["package", "--only", `^(?!pack$|${INSTALLER_STEPS})`]],
       debian: { kcat: "kcat" },

@@ -218,9 +218,7 @@ function checkPorts(addresses: readonly Address[], report: Report): void {
   const byPort = new Map<number, Address[]>();
   for (const address of addresses) {
     if (address.port === 0) continue;
-    const others = byPort.get(address.port);
-    if (others === undefined) byPort.set(address.port, [address]);
-    else others.push(address);
+    byPort.getOrInsert(address.port, []).push(address);
   }
   for (const [port, sharing] of byPort) {
     if (sharing.length === 1) continue;

@@ -23,9 +23,8 @@ export class InheritedSettings {
         (isDefault ? value : synonyms.find((synonym) => synonym.source === "default")?.value);
       if (typeof usual === "string" && isSameValue(entry, usual)) continue;
       const setting = `${name}=${value} from the brokers, while Kafka's default is ${usual ?? "unknown"}`;
-      const topics = this.#topics.get(setting) ?? [];
+      const topics = this.#topics.getOrInsert(setting, []);
       topics.push(topic);
-      this.#topics.set(setting, topics);
     }
   }
 

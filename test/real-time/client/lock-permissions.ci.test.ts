@@ -15,7 +15,7 @@ const PROGRAM = `
   console.log(JSON.stringify({ remedies, isHeld: locks.every((lock) => lock.isHeld) }));`;
 
 function runWith(flags: readonly string[]): { remedies: string[]; isHeld: boolean } {
-  const all = ["--permission", `--allow-fs-read=${fileURLToPath(root)}`, ...flags];
+  const all = ["--permission", "--allow-net", `--allow-fs-read=${fileURLToPath(root)}`, ...flags];
   const output = execFileSync(process.execPath, [...all, "--input-type=module", "-e", PROGRAM]);
   return JSON.parse(String(output)) as { remedies: string[]; isHeld: boolean };
 }

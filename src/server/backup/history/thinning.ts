@@ -99,9 +99,8 @@ function lastBeforeEvents(entries: readonly EarlierPoint[]): Set<EarlierPoint> {
   const series = new Map<string, EarlierPoint[]>();
   for (const entry of entries) {
     for (const name of entry.events.flatMap((event) => seriesNames(event, entry))) {
-      const members = series.get(name) ?? [];
+      const members = series.getOrInsert(name, []);
       members.push(entry);
-      series.set(name, members);
     }
   }
   return new Set(

@@ -234,10 +234,8 @@ function directoriesOf(
 ): AssignReplicasToDirsRequest["directories"] {
   const directories = new Map<Uuid, Map<Uuid, { partitionIndex: number }[]>>();
   for (const [{ topicId, partition }, id] of replicas) {
-    const topics = directories.get(id) ?? new Map<Uuid, { partitionIndex: number }[]>();
-    directories.set(id, topics);
-    const partitions = topics.get(topicId) ?? [];
-    topics.set(topicId, partitions);
+    const topics = directories.getOrInsert(id, new Map<Uuid, { partitionIndex: number }[]>());
+    const partitions = topics.getOrInsert(topicId, []);
     partitions.push({ partitionIndex: partition });
   }
   return Array.from(directories, ([id, topics]) => ({

@@ -48,8 +48,7 @@ function handle(
   const topics = new Map<string, Map<number, PartitionAnswer>>();
   const searches: Promise<void>[] = [];
   for (const { name, partitions } of request.topics) {
-    const answers = topics.get(name) ?? new Map<number, PartitionAnswer>();
-    topics.set(name, answers);
+    const answers = topics.getOrInsert(name, new Map<number, PartitionAnswer>());
     for (const wanted of partitions) {
       const { partitionIndex } = wanted;
       const find = () => listOffset(broker, context, request, name, wanted);

@@ -109,9 +109,7 @@ export class TransactionPeers {
     marker: TransactionMarker,
   ): Promise<ErrorCode> {
     const batch = this.#batchFor(leader);
-    const partitions = batch.markers.get(marker);
-    if (partitions === undefined) batch.markers.set(marker, [partition]);
-    else partitions.push(partition);
+    batch.markers.getOrInsert(marker, []).push(partition);
     const errorOf = await (await batch.answers)(marker);
     return errorOf(marker, partition);
   }
@@ -224,9 +222,7 @@ function keyOf(producerId: number | bigint, topic: string, partition: number): s
 function byTopic(partitions: readonly TransactionPartition[]): [string, number[]][] {
   const topics = new Map<string, number[]>();
   for (const { topic, partition } of partitions) {
-    const indexes = topics.get(topic);
-    if (indexes === undefined) topics.set(topic, [partition]);
-    else indexes.push(partition);
+    topics.getOrInsert(topic, []).push(partition);
   }
   return [...topics];
 }

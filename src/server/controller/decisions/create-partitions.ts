@@ -50,9 +50,7 @@ export function decideCreatePartitions(
   const excess = tooManyPartitions(state, request);
   const byName = new Map<string, PartitionsOfTopic[]>();
   for (const topic of request.topics) {
-    const known = byName.get(topic.name);
-    if (known === undefined) byName.set(topic.name, [topic]);
-    else known.push(topic);
+    byName.getOrInsert(topic.name, []).push(topic);
   }
   const records: ClusterRecord[] = [];
   const results: CreatePartitionsResponse["results"][number][] = [];

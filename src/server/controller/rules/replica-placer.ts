@@ -88,9 +88,7 @@ class RackRound {
     for (const broker of brokers) {
       // Brokers without a rack form one together. No real rack has a name with a zero byte.
       const name = broker.rack ?? "\u0000";
-      const members = byRack.get(name);
-      if (members === undefined) byRack.set(name, [broker]);
-      else members.push(broker);
+      byRack.getOrInsert(name, []).push(broker);
     }
     this.#racks = [...byRack.keys()].sort().map((name) => {
       const members = byRack.get(name) ?? [];

@@ -153,8 +153,7 @@ function add(
   { topic, partition }: TopicPartition,
   brokers: readonly number[],
 ): void {
-  const names = lists.get(topic) ?? [];
-  lists.set(topic, names);
+  const names = lists.getOrInsert(topic, []);
   for (const id of brokers) names.push(`${partition}:${id}`);
 }
 

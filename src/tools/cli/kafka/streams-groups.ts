@@ -218,9 +218,7 @@ function tasksText({ active, standby, warmup }: StreamsTasks, prefix: string): s
   const of = (role: string, tasks: readonly StreamsTask[]): string => {
     const partitions = new Map<string, number[]>();
     for (const { subtopologyId, partition } of tasks) {
-      const known = partitions.get(subtopologyId);
-      if (known === undefined) partitions.set(subtopologyId, [partition]);
-      else known.push(partition);
+      partitions.getOrInsert(subtopologyId, []).push(partition);
     }
     if (partitions.size === 0) return "";
     const parts = [...partitions].map(([id, numbers]) => `${id}:[${numbers.join(",")}]; `);

@@ -231,9 +231,7 @@ export class MessageReader {
     const take = (record: RawRecord): boolean => {
       const row = rows.add(rowOf(record, this.#masks, bytesMax), record);
       budget.heldBytes += shownBytes(row);
-      const list = found.get(record.partition);
-      if (list === undefined) found.set(record.partition, [row]);
-      else list.push(row);
+      found.getOrInsert(record.partition, []).push(row);
       return (found.get(record.partition)?.length ?? 0) < perPartition;
     };
     const needed = hasConditions(request) ? Infinity : perPartition;

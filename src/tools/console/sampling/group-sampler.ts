@@ -202,9 +202,7 @@ function membersOf({ members }: AnyGroupDescription): Membership {
   for (const { memberId, assignment } of members) {
     const assigned: string[] = [];
     for (const { topic, partition } of assignment) {
-      const partitions = reads.get(topic);
-      if (partitions === undefined) reads.set(topic, [partition]);
-      else partitions.push(partition);
+      reads.getOrInsert(topic, []).push(partition);
       assigned.push(`${topic}-${partition}`);
     }
     assignments.push(`${memberId} ${assigned.sort().join(" ")}`);

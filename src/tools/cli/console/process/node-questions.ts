@@ -29,8 +29,7 @@ export class NodeQuestions {
   ): Promise<FigureAnswers[T] | undefined> => {
     const { promise, resolve } = Promise.withResolvers<FigureAnswers[T] | undefined>();
     const message: Question = { kind: "ask", nodeId, about, question };
-    const pending = this.#pending.get(nodeId) ?? [];
-    this.#pending.set(nodeId, pending);
+    const pending = this.#pending.getOrInsert(nodeId, []);
     pending.push({ message, resolve: resolve as Pending["resolve"] });
     if (pending.length === 1) this.#send(message);
     return promise;

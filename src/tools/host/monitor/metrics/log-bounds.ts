@@ -38,8 +38,7 @@ export class LogBounds {
     if (isInSync) this.#starts.set(name, own.log.logStartOffset);
     const leader = image.partition(topic, partition)?.leader ?? -1;
     if (isInSync || leader < 0) return;
-    const wanted = this.#byLeader.get(leader) ?? [];
-    this.#byLeader.set(leader, wanted);
+    const wanted = this.#byLeader.getOrInsert(leader, []);
     wanted.push({ topic, partition });
   }
 

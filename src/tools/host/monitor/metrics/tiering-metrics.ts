@@ -148,9 +148,8 @@ export function* addTiering(out: Exposition, { broker: { tiering } }: WatchedNod
     yield;
     if (figures.remote === undefined) loading++;
     if (!figures.isLeader) continue;
-    const led = ledByTopic.get(figures.topic) ?? [];
+    const led = ledByTopic.getOrInsert(figures.topic, []);
     led.push(figures);
-    ledByTopic.set(figures.topic, led);
   }
   out.add(tieringFamilies.loading, loading);
   for (const [topic, led] of ledByTopic) {

@@ -15,9 +15,10 @@ export function NameLink({ href, name }: { href: string; name: string }): JSX.El
     );
   }
   return (
-    <a class="cell-name name-cut" href={href} title={name} aria-label={name}>
-      <span>{name.slice(0, -END_LENGTH)}</span>
-      <span>{name.slice(-END_LENGTH)}</span>
+    <a class="cell-name name-cut" href={href} title={name}>
+      <span aria-hidden data-text={name.slice(0, -END_LENGTH)} />
+      <b class="visually-hidden">{name}</b>
+      <span aria-hidden data-text={name.slice(-END_LENGTH)} />
     </a>
   );
 }
