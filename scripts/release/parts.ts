@@ -247,10 +247,9 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       reads: /^src\/common\/core\/.*\.ts$|^scripts\/release\/package\.ts$/,
       debian: {
         mmdebstrap: "mmdebstrap",
-        wine: "wine",
-        "/usr/lib/wine/wine64": "wine64",
         "qemu-aarch64-static": "qemu-user-static",
         "/usr/aarch64-linux-gnu/lib/libstdc++.so.6": "libstdc++6-arm64-cross",
+        "/usr/aarch64-linux-gnu/lib/libatomic.so.1": "libatomic1-arm64-cross",
       },
       condaForge: { actionlint: "actionlint" },
     },

@@ -73,6 +73,9 @@ async function makeDebian(): Promise<void> {
 async function makeNode(name: string): Promise<void> {
   const container = await buildah("from", "--pull=never", DEBIAN);
   await buildah("copy", container, process.execPath, "/usr/local/bin/node");
+  // Node's own image has this library, and Debian's does not.
+  const [atomic] = /\/\S+libatomic\.so\.1/.exec(await outputOf(["ldd", process.execPath]))!;
+  await buildah("copy", container, fs.realpathSync(atomic), "/usr/lib/libatomic.so.1");
   await buildah("copy", container, dirname(dirname(fs.realpathSync(need("npm")))), "/opt/npm");
   const npm = join(cache, "npm");
   fs.writeFileSync(npm, '#!/bin/sh\nexec node /opt/npm/bin/npm-cli.js "$@"\n', { mode: 0o755 });

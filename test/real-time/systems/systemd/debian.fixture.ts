@@ -2,7 +2,8 @@ import { join } from "node:path";
 import { cached } from "../../../interop/cache.ts";
 import { outputOf } from "../installation.fixture.ts";
 
-const PACKAGES = "systemd-sysv,dbus,passwd,procps,libstdc++6,dnsmasq-base,openssl,curl,kcat,strace";
+const PACKAGES =
+  "systemd-sysv,dbus,passwd,procps,libstdc++6,libatomic1,dnsmasq-base,openssl,curl,kcat,strace";
 
 /** Returns a root directory with this release of Debian. It is shared, so do not change it. */
 export async function debianRoot(release: string): Promise<string> {
