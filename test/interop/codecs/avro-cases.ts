@@ -115,7 +115,7 @@ function logicalTypes(): Shape<unknown>[] {
     ),
     shape(
       { type: "fixed", name: "Id", size: 16, logicalType: "uuid" },
-      arrives(UUID, Buffer.from(UUID.replaceAll("-", ""), "hex")),
+      arrives(UUID, Buffer.from(UUID.replaceAll("-", ""), "hex"), native("uuid", UUID)),
     ),
     shape(
       { type: "fixed", name: "Span", size: 12, logicalType: "duration" },
