@@ -1,4 +1,5 @@
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.functions.RichMapFunction;
@@ -14,6 +15,9 @@ import org.apache.flink.connector.kafka.sink.TransactionNamingStrategy;
 import org.apache.flink.connector.kafka.source.KafkaSource;
 import org.apache.flink.connector.kafka.source.enumerator.initializer.OffsetsInitializer;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * Copies the records that a topic has with Flink, exactly once: BOOTSTRAP INPUT OUTPUT CHECKPOINTS. Each way of Flink to name
@@ -25,13 +29,30 @@ public class FlinkCopy {
     /** Slow until it has failed, so that a checkpoint comes first. */
     static class FailOnce extends RichMapFunction<String, String> implements CheckpointListener {
         private static final long serialVersionUID = 1;
+        private final String bootstrap;
+        private final String output;
         private int sinceCheckpoint = -1;
+        private long endAtCheckpoint;
+
+        FailOnce(String bootstrap, String output) {
+            this.bootstrap = bootstrap;
+            this.output = output;
+        }
+
+        long endOfOutput() throws Exception {
+            try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+                var partition = new TopicPartition(output, 0);
+                return admin.listOffsets(Map.of(partition, OffsetSpec.latest())).partitionResult(partition).get().offset();
+            }
+        }
 
         @Override
         public String map(String value) throws Exception {
             if (failed.get()) return value;
             Thread.sleep(1);
             if (sinceCheckpoint >= 0 && ++sinceCheckpoint > 10) {
+                // One new offset may be the marker of the checkpoint's transaction.
+                while (endOfOutput() <= endAtCheckpoint + 1) Thread.onSpinWait();
                 failed.set(true);
                 throw new IllegalStateException("the first try of " + value);
             }
@@ -39,7 +60,9 @@ public class FlinkCopy {
         }
 
         @Override
-        public void notifyCheckpointComplete(long checkpointId) {
+        public void notifyCheckpointComplete(long checkpointId) throws Exception {
+            if (failed.get()) return;
+            endAtCheckpoint = endOfOutput();
             sinceCheckpoint = 0;
         }
     }
@@ -76,7 +99,7 @@ public class FlinkCopy {
             .setRecordSerializer(KafkaRecordSerializationSchema.builder()
                 .setTopic(output).setValueSerializationSchema(new SimpleStringSchema()).build())
             .build();
-        job.fromSource(source, WatermarkStrategy.noWatermarks(), "input").map(new FailOnce()).sinkTo(sink);
+        job.fromSource(source, WatermarkStrategy.noWatermarks(), "input").map(new FailOnce(bootstrap, output)).sinkTo(sink);
         job.execute("copy");
     }
 }
