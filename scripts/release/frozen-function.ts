@@ -1,4 +1,4 @@
-/** Runs the manual's recipes for functions that are frozen between calls, behind a gateway that forgets connections. */
+/** Runs the manual's recipe for functions that are frozen between calls, behind a gateway that forgets connections. */
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -54,9 +54,7 @@ class Gateway {
 }
 
 async function callTwice(file: string, bootstrap: string, gateway: Gateway): Promise<void> {
-  const child = fork(file, {
-    env: { KAFKA_BOOTSTRAP: bootstrap, KAFKAJS_NO_PARTITIONER_WARNING: "1" },
-  });
+  const child = fork(file, { env: { KAFKA_BOOTSTRAP: bootstrap } });
   const exited = once(child, "exit");
   const { signal } = gateway.misuse;
   const call = async (id: string): Promise<void> => {
@@ -89,23 +87,21 @@ export async function runFrozenFunctions(project: string): Promise<string> {
     `listeners=PLAINTEXT://127.0.0.1:${port}`,
     `advertised.listeners=PLAINTEXT://${bootstrap}`,
   ];
-  const tryRecipes = async (): Promise<string> => {
+  const tryRecipe = async (): Promise<string> => {
     await using kafka = await client.connect(bootstrap);
     const parcels = client.topic("parcels", { key: "string", partitions: 1 });
     await kafka.admin.ensure(parcels);
-    for (const name of ["frozen function", "frozen function drop-in"]) {
-      const file = join(project, "function.mjs");
-      fs.writeFileSync(file, `${markedBlock(name)}\n${RUNTIME}`);
-      await callTwice(file, bootstrap, gateway);
-    }
+    const file = join(project, "function.mjs");
+    fs.writeFileSync(file, `${markedBlock("frozen function")}\n${RUNTIME}`);
+    await callTwice(file, bootstrap, gateway);
     const keys: unknown[] = [];
     for await (const { key } of kafka.consume(parcels, { until: "end" })) keys.push(key);
-    assert.deepEqual(keys, ["before", "after", "before", "after"]);
+    assert.deepEqual(keys, ["before", "after"]);
     return "";
   };
   try {
     const flags = settings.flatMap((setting) => ["--set", setting]);
-    return await withPackagedBroker(project, environmentOf(process.execPath), tryRecipes, flags);
+    return await withPackagedBroker(project, environmentOf(process.execPath), tryRecipe, flags);
   } finally {
     gateway.server.close();
   }

@@ -48,7 +48,7 @@ const SOFTWARE = { clientSoftwareName: "moldau", clientSoftwareVersion: moldauVe
 /** Requests of one connection that wait for their responses at a time; more are refused. */
 export const IN_FLIGHT_REQUESTS_MAX = 1000;
 /** Until an unused connection is closed, as Kafka's `connections.max.idle.ms`. */
-export const CONNECTION_IDLE_MAX_MS = 9 * 60 * 1000;
+const CONNECTION_IDLE_MAX_MS = 9 * 60 * 1000;
 /** A timer that fires later than this shows that the event loop was blocked. */
 const BLOCKED_MS = 10;
 const PROBE_MS = 5_000;
@@ -331,6 +331,15 @@ export class BrokerConnection {
     });
   }
 
+  /**
+   * Closes the connection if it is past its idle limit. A caller that takes it for a request does this first, because after a
+   * freeze of the process the request can come before the timer. A gateway may have dropped the connection meanwhile.
+   */
+  closeIfIdle(): void {
+    const dueMs = Math.max(this.#usedMs + this.#idleMaxMs, this.#waiting.first?.deadlineMs ?? 0);
+    if (this.#clock.monotonicMs() - dueMs > BLOCKED_MS) this.#endUnused();
+  }
+
   /** If the connection has been unused for {@link PROBE_MS}, sends a request. Without a response in that time the connection ends. */
   probeIfIdle(): void {
     if (this.#waiting.size > 0 || this.#clock.monotonicMs() - this.#usedMs < PROBE_MS) return;
@@ -609,7 +618,8 @@ export class BrokerConnection {
       return false;
     }
     const nowMs = this.#clock.monotonicMs();
-    this.#usedMs = nowMs;
+    // A response that is read after its deadline has waited in the socket, so it says nothing about the connection's present state.
+    this.#usedMs = Math.max(this.#usedMs, Math.min(nowMs, exchange.deadlineMs));
     let keepsViews = false;
     if (!exchange.isSettled) {
       this.#reader.reset(bytes, start, end, TRUSTED_HEAP_FACTOR_MAX);

@@ -77,6 +77,7 @@ export class Endpoint {
   /** The connection of a channel, if it is open. */
   open(channel: string): BrokerConnection | undefined {
     const connection = this.channels.get(channel)?.connection;
+    connection?.closeIfIdle();
     return connection?.isOpen === true ? connection : undefined;
   }
 }

@@ -192,6 +192,7 @@ export class Sender {
       this.#wakeAt(link.notBeforeMs);
       return false;
     }
+    link.connection?.closeIfIdle();
     const { open } = link;
     if (open === undefined) {
       this.#connect(link);
