@@ -47,3 +47,14 @@ test("changes beyond the limits, of a read-only console, or over those of others
   assert.equal((await put(console_, "clicks", note))[0], 409);
   assert.deepEqual((await noteOf(console_, "clicks")).labels, []);
 });
+
+test("the first request after a start has the note", async () => {
+  await using cluster = await ConsoleCluster.start();
+  await cluster.kafka.admin.createTopic({ name: "clicks", partitions: 1 });
+  const note = { description: "From the web.", labels: ["web"], noteOffset: -1 };
+  await put(await cluster.startConsole(), "clicks", note);
+  assert.deepEqual(await noteOf(await cluster.startConsole(), "clicks"), {
+    ...note,
+    noteOffset: 0,
+  });
+});

@@ -42,7 +42,7 @@ export class FieldCondition {
   readonly #keyword: string | undefined;
   /** A binary key also equals the constants that find it as an exact key, such as 1.5 for a `float`. */
   readonly #key: KeyPattern | undefined;
-  readonly #times = new Map<string, Decimal | undefined>();
+  readonly #times = new Map<string, Record<"time" | "start", Decimal | undefined>>();
   /** The records in which the field cannot be compared with the constant, by what the field is there. */
   readonly #misfits = new Map<string, number>();
   /** A field of strings may hold numbers and words side by side, so these matter only if no value fits the constant. */
@@ -178,9 +178,13 @@ export class FieldCondition {
     if (number === undefined) return this.#misfit("a number with too many digits");
     if (this.#number === undefined) {
       const { name = "" } = this.#typeIn(record) ?? {};
-      if (!this.#times.has(name)) this.#times.set(name, timeOf(text, name));
-      const time = this.#times.get(name);
+      const { time, start } = this.#times.getOrInsertComputed(name, () => ({
+        time: timeOf(text, name),
+        start: this.#isEquality ? undefined : startOf(text, name),
+      }));
       if (time !== undefined) return this.#fit(compareDecimals(number, time));
+      // As in a string, the beginning of a time is smaller than the whole time.
+      if (start !== undefined) return this.#fit(compareDecimals(number, start) || 1);
       return this.#misfit(TIME_FORMS[name.replace(/-[a-z]+s$/, "")] ?? "a number");
     }
     if (value === this.#float) {
@@ -288,4 +292,10 @@ function timeOf(text: string, type: string): Decimal | undefined {
   const [nanos, digits] = [parseTimestamp(withZone, NANO_DIGITS), UNIT_DIGITS[unit]];
   if (nanos === undefined || digits === undefined) return undefined;
   return { units: BigInt(nanos), scale: NANO_DIGITS - digits };
+}
+
+/** The first moment of the beginning of a time, such as 2026-01-31, as a timestamp of Avro. It counts as UTC. */
+function startOf(beginning: string, type: string): Decimal | undefined {
+  const whole = beginning + "0000-01-01T00:00:00".slice(beginning.length);
+  return timeOf(type.startsWith("timestamp") ? `${whole}Z` : whole, type);
 }

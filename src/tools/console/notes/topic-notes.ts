@@ -40,6 +40,8 @@ export class TopicNotes {
   /** The end of the topic when it was last read. */
   #readTo = 0;
   #reading: Promise<void> | undefined;
+  /** The read that the last sample with new notes has started. */
+  #following: Promise<void> | undefined;
 
   constructor(kafka: Kafka, reader: MessageReader, onChange: (notes: ListedNotes) => void) {
     this.#kafka = kafka;
@@ -56,13 +58,15 @@ export class TopicNotes {
     const end = topic?.partitions[0]?.endOffset ?? 0;
     if (end <= this.#readTo) return;
     this.#readTo = end;
-    this.#refresh().catch((thrown: unknown) => {
+    this.#following = this.#refresh().catch((thrown: unknown) => {
       // Users without the right to read the topic see no notes. After another error the next sample tries again.
       if (!isForbidden(thrown)) this.#readTo = 0;
     });
   }
 
+  /** The note as of the last sample, or a newer one. */
   async get(topic: string): Promise<TopicNoteChange> {
+    await this.#following;
     const known = this.#notes.get(topic);
     if (known === undefined) return { ...NOTE, noteOffset: -1 };
     const record = await this.#reader.record(NOTES_TOPIC, 0, known.noteOffset);

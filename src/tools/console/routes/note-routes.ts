@@ -8,11 +8,13 @@ import { respondToAction } from "../http/respond.ts";
 const CALL_MAX_MS = 10_000;
 
 /** Descriptions and labels of topics, for users who may describe the topic. */
-export function noteRoutes(app: Hono, { kafka, notes }: ConsoleState): void {
+export function noteRoutes(app: Hono, state: ConsoleState): void {
+  const { kafka, notes } = state;
   const bounds = { timeoutMs: CALL_MAX_MS };
 
   app.get("/api/topics/:name/note", async (context) => {
     const { name } = await kafka.admin.describeTopic(context.req.param("name"), bounds);
+    await state.firstSample();
     return context.json(await notes.get(name));
   });
 
