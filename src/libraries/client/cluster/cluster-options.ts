@@ -105,7 +105,7 @@ export const clusterOptions = declareOptions({
   sasl: saslOptions,
   /** The rack of this client (`client.rack`), so that it can read from a replica nearby. */
   rack: text(),
-  /** How long an unused connection stays open (`connections.max.idle.ms`). Default 180,000, because common gateways drop one after four minutes. */
+  /** How long an unused connection stays open (`connections.max.idle.ms`). Common gateways drop one after four minutes. Default 180,000. */
   connectionIdleMaxMs: duration().or(180_000),
   /** How old metadata may become before it is refreshed (`metadata.max.age.ms`). Default 300,000. */
   metadataMaxAgeMs: duration().or(300_000),
