@@ -40,7 +40,7 @@ import {
   TARGETED_VERSION,
   versionBelow,
 } from "./versions-response.ts";
-import { refused, WireError } from "./wire-error.ts";
+import { notKafka, refused, WireError } from "./wire-error.ts";
 
 const apiVersionsCall = apiCall(apiVersionsRequest, apiVersionsResponse);
 const SOFTWARE = { clientSoftwareName: "moldau", clientSoftwareVersion: moldauVersion };
@@ -331,10 +331,7 @@ export class BrokerConnection {
     });
   }
 
-  /**
-   * Closes the connection if it is past its idle limit. A caller that takes it for a request does this first, because after a
-   * freeze of the process the request can come before the timer. A gateway may have dropped the connection meanwhile.
-   */
+  /** Applies the idle limit before a request takes the connection. After a freeze of the process, the request can come before the timer. */
   closeIfIdle(): void {
     const dueMs = Math.max(this.#usedMs + this.#idleMaxMs, this.#waiting.first?.deadlineMs ?? 0);
     if (this.#clock.monotonicMs() - dueMs > BLOCKED_MS) this.#endUnused();
@@ -800,9 +797,4 @@ async function connect(address: BrokerAddress, options: ConnectOptions): Promise
     const details = { context, retriable, remedy, cause: explained };
     throw new WireError("CONNECTION_FAILED", message, details);
   }
-}
-
-function notKafka(where: string, what: string, cause?: unknown): WireError {
-  const message = `${where} does not speak Kafka's protocol: ${what}`;
-  return new WireError("NOT_KAFKA", message, { cause });
 }

@@ -99,3 +99,8 @@ export function refused(
   const retriable = isRetriable(errorCode);
   return new WireError("REFUSED", message, { context, errorCode, retriable, ...explanation });
 }
+
+export function notKafka(where: string, what: string, cause?: unknown): WireError {
+  const message = `${where} does not speak Kafka's protocol: ${what}`;
+  return new WireError("NOT_KAFKA", message, { cause });
+}
