@@ -14,6 +14,7 @@ import { problem, refuseChanges, refuseProxies, sameSite, withPolicy } from "./h
 import type { Sharing } from "./http/sharing.ts";
 import { healthResponse, whyDown } from "./metrics/health-route.ts";
 import { metricLines } from "./metrics/metrics.ts";
+import { pollResponses } from "./http/polled-responses.ts";
 import { problemOf } from "./http/problem.ts";
 import { auditChanges } from "./audit/audit-changes.ts";
 import { auditRoutes } from "./routes/audit-routes.ts";
@@ -110,6 +111,7 @@ export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: strin
   const app = new Hono(below(cluster));
   if (state.audit !== undefined) app.use("/api/*", auditChanges(state));
   app.use("/api/*", readDryRun);
+  app.use("/api/*", pollResponses(state.kafka.cluster.platform.clock));
   clusterRoutes(app, state);
   nodeRoutes(app, state);
   topicRoutes(app, state);

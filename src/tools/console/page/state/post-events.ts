@@ -1,4 +1,5 @@
 import { refusal } from "./api.ts";
+import { poll } from "./polling.ts";
 
 type TakeEvent = (kind: string, data: unknown) => void;
 
@@ -18,29 +19,28 @@ export async function postForEvents(
     body: JSON.stringify(body),
     signal,
   });
-  await readEvents(response, take);
+  if (!response.ok || response.body === null) throw await refusal(response);
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  const add = eventReader(take);
+  for (let read = await reader.read(); !read.done; read = await reader.read()) add(read.value);
 }
 
 /** Like {@link postForEvents}, for a long request that changes nothing. */
 export async function getEvents(path: string, signal: AbortSignal, take: TakeEvent): Promise<void> {
-  await readEvents(await fetch(path, { headers: { accept: "text/event-stream" }, signal }), take);
+  const add = eventReader(take);
+  for await (const text of poll(path, "text/event-stream", signal)) add(text);
 }
 
-async function readEvents(response: Response, take: TakeEvent): Promise<void> {
-  if (!response.ok || response.body === null) {
-    throw await refusal(response);
-  }
+/** Returns a function that takes the text of events piece by piece. */
+function eventReader(take: TakeEvent): (text: string) => void {
   let kind = "";
   let rest = "";
-  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  for (;;) {
-    const { value, done } = await reader.read();
-    if (done) return;
-    const lines = `${rest}${value}`.split("\n");
+  return (text) => {
+    const lines = `${rest}${text}`.split("\n");
     rest = lines.pop() ?? "";
     for (const line of lines) {
       if (line.startsWith("event:")) kind = line.slice(6).trim();
       else if (line.startsWith("data:")) take(kind, JSON.parse(line.slice(5)));
     }
-  }
+  };
 }

@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { apiPath } from "../../state/api.ts";
+import { poll } from "../../state/polling.ts";
 import * as format from "../../state/format.ts";
 import {
   readMatches,
@@ -115,10 +116,11 @@ function downloadPath(
 
 /** The browser saves the file without the page, so the search runs once more for its notes. */
 async function fetchNotes(topic: string, wanted: Wanted): Promise<readonly string[]> {
-  const { notes, error, message } = (await (
-    await fetch(downloadPath(topic, wanted, "ndjson", { notes: "only" }))
-  ).json()) as { notes?: string[]; error?: string; message?: string };
-  return notes ?? [error ?? message ?? ""];
+  let text = "";
+  const path = downloadPath(topic, wanted, "ndjson", { notes: "only" });
+  for await (const part of poll(path, types.ndjson)) text += part;
+  const { notes, error = "" } = JSON.parse(text) as { notes?: string[]; error?: string };
+  return notes ?? [error];
 }
 
 function showNotes(notes: readonly string[]): void {
