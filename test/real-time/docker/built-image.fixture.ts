@@ -19,7 +19,7 @@ const cache = join(root, ".cache", "containers");
 export const imageStore = join(cache, "images");
 
 export const DEBIAN = "docker.io/library/debian:bookworm-slim";
-const NODE = "docker.io/library/node:26-bookworm-slim";
+export const NODE = "docker.io/library/node:26-bookworm-slim";
 
 /** The standard output of a program that must succeed. */
 export function checked(command: readonly string[], { code, output, stdout }: Outcome): string {

@@ -1,7 +1,7 @@
 /** The images of a test cluster. They reach containerd through a folder, because the cluster has no registry. */
 import * as fs from "node:fs";
 import { run } from "../../../scripts/lib.ts";
-import { build, buildah, checked, DEBIAN } from "../docker/built-image.fixture.ts";
+import { build, buildah, checked, DEBIAN, NODE } from "../docker/built-image.fixture.ts";
 import type { IsolatedHost } from "./isolated-host.fixture.ts";
 
 /** The first container of each pod runs this image, and only holds the pod's namespaces. */
@@ -19,7 +19,10 @@ export async function buildCommit(host: IsolatedHost, commit: string): Promise<s
   fs.mkdirSync(folder);
   const unpack = ["-o", "pipefail", "-c", 'git archive "$0" | tar -x -C "$1"', commit, folder];
   checked(unpack, await run("bash", unpack));
-  if (!(await isBuilt(image))) await build(folder, `--tag=${image}`);
+  // The commit names an older Node, of which there is no image here. Today's Node needs one more library.
+  const library = "COPY --from=build /usr/lib/libatomic.so.1 /usr/lib/\n";
+  fs.appendFileSync(`${folder}/docker/Dockerfile`, library);
+  if (!(await isBuilt(image))) await build(folder, `--from=${NODE}`, `--tag=${image}`);
   return image;
 }
 
