@@ -108,6 +108,8 @@ export interface Connection {
   readonly sendsRegions?: boolean;
   /** Whether a network thread reads the regions to encrypt them, instead of using `sendfile`. */
   readonly encryptsRegions?: boolean;
+  /** Whether `write` accepts regions although `sendsRegions` is false, and copies them piece by piece. Reading it may load native code. */
+  readonly copiesRegions?: boolean;
   /** Whether this thread encrypts for the connection, which therefore cannot move to a network thread. */
   readonly encryptsHere?: boolean;
   /** Why `sendsRegions` is false, as a clause for the log. */
@@ -126,6 +128,8 @@ export interface Connection {
   tryWrite?(bytes: Uint8Array): number;
   /** Bytes of `write` that were not handed to the system yet. */
   readonly pendingWriteBytes: number;
+  /** Changes when the system takes a part of a write, also if `pendingWriteBytes` does not show that. The value has no meaning. */
+  readonly writeProgress?: number;
   /** Stops receiving until `resume`, which slows the peer down. */
   pause(): void;
   resume(): void;

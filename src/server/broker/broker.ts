@@ -22,6 +22,7 @@ import { HiddenSettingLines } from "./controller/hidden-setting-lines.ts";
 import { SettingsWithoutEffect } from "./controller/settings-without-effect.ts";
 import { ProducerIds, type ProducerIdBlock } from "./controller/producer-ids.ts";
 import { TopicCreator } from "./controller/topic-creator.ts";
+import { BacklogTurns } from "./fetch/backlog-turns.ts";
 import { FetchMemory } from "./fetch/memory.ts";
 import { FetchRegions } from "./fetch/regions.ts";
 import { FetchSessions } from "./fetch/session.ts";
@@ -144,6 +145,7 @@ export class Broker implements BrokerParts {
   readonly largeBatches = new TaskLimit(LARGE_BATCHES_MAX);
   readonly scanThreads: ScanThreads;
   readonly fetchSessions: FetchSessions;
+  readonly backlogTurns: BacklogTurns;
   readonly fetchMemory: FetchMemory;
   readonly fetchRegions: FetchRegions;
   readonly leaderQuota: ReplicationQuota;
@@ -208,6 +210,7 @@ export class Broker implements BrokerParts {
     this.leaderQuota = new ReplicationQuota({ ...options, role: "leader" });
     this.quotas = new ClientQuotas({ config, clock, metadata: this.metadata });
     this.clientTelemetry = new ClientTelemetry(this, options.random);
+    this.backlogTurns = new BacklogTurns(clock);
     this.fetchMemory = new FetchMemory({ clock });
     this.fetchRegions = new FetchRegions(options);
     this.readyFetches = new ReadyFetches((run) => clock.defer(run));

@@ -26,6 +26,9 @@ import { Reader } from "../../common/protocol/reader.ts";
 import { Writer } from "../../common/protocol/writer.ts";
 import { buildBatch } from "../../common/records/build.ts";
 import { eventually } from "../../common/platform/simulated/eventually.fixture.ts";
+import { CONNECTION_BYTES_MIN } from "../broker/fetch/memory.ts";
+import { RECENT_MS } from "../storage/reading/recent-records.ts";
+import { batchOf } from "../storage/storage.fixture.ts";
 import { SimulatedNode } from "./simulated-node.fixture.ts";
 
 /** Incremental fetches must give the same state as full ones (KIP-227). */
@@ -334,31 +337,34 @@ node.test("with a small byte limit every partition of a fetch session gets its t
   assert.deepEqual(seen, [0, 1, 2, 0, 1, 2]);
 });
 
-node.test("fetches wait for memory, or return no records if they may not wait", async () => {
-  const topic = { name: "short", id: await createTopic("short") };
-  await append(topic.name, 0, 3);
-  const { fetchMemory } = node.broker;
-  const ask = (maxWaitMs: number): Promise<FetchResponse> =>
-    node.send(fetchRequest, fetchResponse, IDS_VERSION, {
-      maxWaitMs,
-      minBytes: 1,
-      topics: [
-        {
-          topicId: topic.id,
-          partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }],
-        },
-      ],
-    });
-  const taken = 1e9;
-  fetchMemory.hold(taken);
-  const [nothing] = (await ask(0)).responses[0]!.partitions;
-  assert.equal(errorName(nothing!.errorCode), "NONE");
-  assert.equal(nothing!.records?.length ?? 0, 0);
-  const waiting = ask(60_000);
-  const partition = node.broker.replicas.partitionOf(topic.name, 0)!;
-  await eventually(node.world.clock, "the fetch waits", () => partition.hasWaiting);
-  fetchMemory.release(taken);
-  const [something] = (await waiting).responses[0]!.partitions;
-  assert.ok(something!.records!.length > 0);
-  await eventually(node.world.clock, "the memory is released", () => fetchMemory.heldBytes === 0);
-});
+node.test(
+  "fetches of a large old batch wait for memory, or return no records if they may not wait",
+  async () => {
+    const topic = { name: "short", id: await createTopic("short") };
+    await node.produce(topic.name, batchOf(1, { valueBytes: CONNECTION_BYTES_MIN }));
+    await node.pause(2 * RECENT_MS);
+    const { fetchMemory } = node.broker;
+    const ask = (maxWaitMs: number): Promise<FetchResponse> =>
+      node.send(fetchRequest, fetchResponse, IDS_VERSION, {
+        maxWaitMs,
+        minBytes: 1,
+        topics: [
+          {
+            topicId: topic.id,
+            partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }],
+          },
+        ],
+      });
+    const release = fetchMemory.hold(1e9);
+    const [nothing] = (await ask(0)).responses[0]!.partitions;
+    assert.equal(errorName(nothing!.errorCode), "NONE");
+    assert.equal(nothing!.records?.length ?? 0, 0);
+    const waiting = ask(60_000);
+    const partition = node.broker.replicas.partitionOf(topic.name, 0)!;
+    await eventually(node.world.clock, "the fetch waits", () => partition.hasWaiting);
+    release();
+    const [something] = (await waiting).responses[0]!.partitions;
+    assert.ok(something!.records!.length > 0);
+    await eventually(node.world.clock, "the memory is released", () => fetchMemory.heldBytes === 0);
+  },
+);

@@ -312,7 +312,7 @@ class Node implements RunningNode {
       await this.#protection.restoreRegistration(roles);
       throw error;
     }
-    broker.fetchMemory.whenShort(() => this.#listeners.closeUnread(UNREAD_RECORDS_MS_MAX));
+    broker.fetchMemory.whenFull(() => this.#listeners.closeUnread(UNREAD_RECORDS_MS_MAX));
     broker.applyBrokerConfigs(quorum.head);
     this.#phase = "loading";
     if (broker.tiering === undefined) this.#checkWithoutBucket(roles);

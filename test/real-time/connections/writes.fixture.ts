@@ -72,7 +72,7 @@ function bytesOf({ position, length }: Part): Buffer {
 }
 
 /** Starts the connection, and moves it to the thread if the path has one. */
-async function start(
+export async function start(
   path: Path,
   connection: Connection,
   closed: FrameReceiver["closed"],

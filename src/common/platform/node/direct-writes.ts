@@ -8,7 +8,7 @@ import { READS_IN_PLACE } from "./receiving.ts";
 export interface WrittenSocket extends Socket {
   readonly encrypted?: boolean;
   /** Missing in Node's types. */
-  readonly _handle?: { readonly fd?: number } | null;
+  readonly _handle?: { readonly fd?: number; readonly writeQueueSize?: number } | null;
 }
 
 let isUsable = READS_IN_PLACE && process.platform === "linux" ? undefined : false;

@@ -48,6 +48,11 @@ export class SocketWriter {
     return this.#socket.writableLength + queuedBytes;
   }
 
+  /** Node counts a write as pending until its last byte has left. Only libuv knows how much of it the kernel has taken. */
+  get progress(): number {
+    return this.#socket["_handle"]?.writeQueueSize ?? 0;
+  }
+
   /**
    * Calls `done` once and never synchronously, when the kernel has all chunks or the socket is closed. No thread uses the
    * descriptors of the regions after that. A write after the end sends nothing.

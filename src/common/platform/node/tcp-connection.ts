@@ -106,6 +106,10 @@ export class TcpConnection implements Connection {
     return this.#writer.pendingBytes;
   }
 
+  get writeProgress(): number {
+    return this.#writer.progress;
+  }
+
   pause(): void {
     this.#socket.pause();
   }

@@ -14,6 +14,7 @@ import { plainAddress } from "./ip-address.ts";
 import { networkError } from "./network-error.ts";
 import { handOn, noteCopiedRead, passPeerEnd, READS_IN_PLACE } from "./receiving.ts";
 import { setSocketOptions } from "./socket-options.ts";
+import { sendfile } from "./sendfile.ts";
 import { SocketWriter } from "./socket-writer.ts";
 import { tlsErrorOf, tlsInterrupted, tlsOptionsError } from "./tls-error.ts";
 
@@ -109,6 +110,11 @@ export class TlsConnection implements Connection {
     passPeerEnd(socket, this, receiver);
     this.#inbox.open(receiver);
     socket.resume();
+  }
+
+  /** Only the package for `sendfile` can tell whether the pages of a region are cached. */
+  get copiesRegions(): boolean {
+    return typeof sendfile() !== "string";
   }
 
   write(chunks: readonly Chunk[], done?: () => void): void {

@@ -9,6 +9,7 @@ import { appendRecords, NODE } from "../partition/replica-host.fixture.ts";
 import { topicRecords } from "../partition/replica-manager.fixture.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { inTurns, type Steps } from "../turns/turns.ts";
+import { CONNECTION_BYTES_MIN, FETCH_MEMORY_BYTES } from "./memory.ts";
 import { planFetch, type FetchPlan } from "./plan.ts";
 import { readAll, type PartitionAnswer, type Reading } from "./read.ts";
 import { respond } from "./respond.ts";
@@ -67,6 +68,12 @@ export class FetchScene extends SessionLeader {
     await this.clock.advance(2 * RECENT_MS);
   }
 
+  /** Uses up all memory, also the part that the connection of these fetches always has. */
+  useUpMemory(): void {
+    this.parts.fetchMemory.hold(FETCH_MEMORY_BYTES);
+    this.parts.fetchMemory.holdFor({ connection }, CONNECTION_BYTES_MIN, false);
+  }
+
   async plan(fetch: Fetch = {}): Promise<FetchPlan> {
     const plan = await this.tryPlan(fetch);
     assert.ok(typeof plan !== "number", "the session must be valid");
@@ -118,9 +125,12 @@ export function batchCounts({ answers }: Reading): number[] {
   );
 }
 
+/** All fetches come from one connection. */
+const connection: RequestContext["connection"] = { whenClosed: () => undefined };
+
 function contextFor({ apiVersion = 17, access }: Fetch): RequestContext {
   const client = { clientId: "client", clientAddress: "host", listenerName: "PLAINTEXT" };
-  return { ...client, apiVersion, access } as RequestContext;
+  return { ...client, apiVersion, access, connection } as RequestContext;
 }
 
 function requestFor(fetch: Fetch): FetchRequest {

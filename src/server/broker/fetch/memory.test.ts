@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimClock } from "../../../common/platform/simulated/clock.ts";
-import { FetchMemory } from "./memory.ts";
+import { FETCH_MEMORY_BYTES, FetchMemory, PLENTY_BYTES, type Reader } from "./memory.ts";
 import { PendingFetch, ReadyFetches } from "./wait.ts";
 
-const MEBIBYTE = 1024 * 1024;
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const SMALL_ONLY = { bytes: 64 * KIB, allowsLargerBatch: false };
 
 interface Setting {
   readonly clock: SimClock;
@@ -15,7 +17,7 @@ interface Setting {
 
 function start(): Setting {
   const clock = new SimClock();
-  const memory = new FetchMemory({ clock, maxBytes: 64 * MEBIBYTE });
+  const memory = new FetchMemory({ clock });
   const queue = new ReadyFetches((run) => clock.defer(run));
   const finished: string[] = [];
   return {
@@ -35,41 +37,107 @@ function start(): Setting {
   };
 }
 
-test("the memory bound holds, however many fetches there are and however much they read", () => {
-  const { memory } = start();
-  let fetches = 0;
-  for (; memory.allowanceBytes > 0; fetches++) {
-    assert.ok(memory.allowanceBytes >= MEBIBYTE, "one that may read gets something worth it");
-    memory.hold(memory.allowanceBytes);
-    assert.ok(memory.heldBytes <= 64 * MEBIBYTE);
-  }
-  assert.ok(fetches > 5, "the first do not take everything");
-});
+function newReader(followerId?: number): Reader {
+  return { connection: {}, followerId };
+}
 
-test("a fetch that waits for memory is woken when enough is free", async () => {
-  const { clock, memory, finished, park } = start();
-  memory.hold(64 * MEBIBYTE);
-  assert.equal(memory.allowanceBytes, 0);
-  park("a");
-  park("b");
-  memory.release(2 * MEBIBYTE);
-  await clock.advance(0);
-  assert.deepEqual(finished, []);
-  memory.release(10 * MEBIBYTE);
-  await clock.advance(0);
-  assert.deepEqual(finished, ["a", "b"]);
-  memory.release(52 * MEBIBYTE);
+/** New connections take a batch of 1 MiB each for as long as they may. Returns the functions that release them. */
+function stall(memory: FetchMemory, isRecent: boolean, followerId?: number): (() => void)[] {
+  const releases: (() => void)[] = [];
+  while (memory.allowanceOf(newReader(followerId), isRecent).allowsLargerBatch)
+    releases.push(memory.holdFor(newReader(followerId), MIB, isRecent));
+  return releases;
+}
+
+test("stalled readers of a backlog, of recent records and of each follower use up only their own memory", () => {
+  const { memory } = start();
+  const stalled = [
+    stall(memory, false),
+    stall(memory, true),
+    stall(memory, false, 2),
+    stall(memory, true, 3),
+  ];
+  assert.deepEqual(
+    stalled.map(({ length }) => length),
+    [256, 64, 16, 16],
+  );
+  assert.deepEqual(memory.allowanceOf(newReader(), true), SMALL_ONLY);
+  assert.deepEqual(memory.allowanceOf(newReader(2), true), SMALL_ONLY);
+  assert.equal(memory.allowanceOf(newReader(4), false).bytes, Infinity);
+  for (const release of stalled.flat()) release();
   assert.equal(memory.heldBytes, 0);
 });
 
-test("slow connections are closed periodically while fetches wait for memory, and not afterwards", async () => {
+test("recent records that were read while memory was free leave the reserve whole", () => {
+  assert.equal(stall(start().memory, true).length, 256 + 64);
+});
+
+test("while memory is short, a connection gets twice what it has taken promptly, up to a share of the rest", () => {
+  const { memory } = start();
+  const reader = newReader();
+  memory.hold(PLENTY_BYTES - 1);
+  assert.equal(memory.allowanceOf(reader, false).bytes, Infinity);
+  memory.hold(1);
+  const sizes = Array.from({ length: 8 }, () => {
+    const { bytes } = memory.allowanceOf(reader, false);
+    memory.holdFor(reader, bytes, false)();
+    return bytes / KIB;
+  });
+  assert.deepEqual(sizes, [64, 128, 256, 512, 1024, 2048, 3072, 3072]);
+  memory.holdFor(reader, 1, false)();
+  assert.equal(memory.allowanceOf(reader, false).bytes, 3 * MIB);
+});
+
+test("a slow connection gets what it takes in a second, and no reserve until it is prompt again", async () => {
+  const { clock, memory } = start();
+  const reader = newReader();
+  memory.hold(PLENTY_BYTES);
+  const sent = memory.holdFor(reader, MIB, true);
+  await clock.advance(4000);
+  sent();
+  assert.equal(memory.allowanceOf(reader, true).bytes, 256 * KIB);
+  memory.hold(FETCH_MEMORY_BYTES);
+  assert.deepEqual(memory.allowanceOf(reader, true), SMALL_ONLY);
+  memory.holdFor(reader, KIB, true)();
+  assert.equal(memory.allowanceOf(reader, true).allowsLargerBatch, true);
+});
+
+test("a connection gains nothing by asking again before it has read", () => {
+  const { memory } = start();
+  const reader = newReader();
+  memory.hold(PLENTY_BYTES);
+  memory.holdFor(reader, 60 * KIB, true);
+  assert.deepEqual(memory.allowanceOf(reader, true), { bytes: 4 * KIB, allowsLargerBatch: true });
+  memory.holdFor(reader, MIB, true);
+  assert.deepEqual(memory.allowanceOf(reader, true), { bytes: 0, allowsLargerBatch: false });
+});
+
+test("waiting fetches are woken when a sixteenth of the memory is free, or a reserve has room again", async () => {
+  const { clock, memory, finished, park } = start();
+  const [backlog, recent] = [stall(memory, false), stall(memory, true)];
+  const finishedAfter = async (releases: (() => void)[]): Promise<string> => {
+    for (const release of releases) release();
+    await clock.advance(0);
+    return finished.join();
+  };
+  park("a");
+  assert.equal(await finishedAfter(recent.splice(0)), "a");
+  park("b");
+  assert.equal(await finishedAfter(backlog.splice(0, 15)), "a");
+  assert.equal(await finishedAfter(backlog.splice(0, 1)), "a,b");
+});
+
+test("connections that read nothing are closed only while fetches wait and the memory is used up", async () => {
   const { clock, memory, park } = start();
   let looked = 0;
-  memory.whenShort(() => looked++);
+  memory.whenFull(() => looked++);
+  const release = memory.hold(FETCH_MEMORY_BYTES);
+  await clock.advance(10_000);
+  release();
+  const fetch = park("a");
   await clock.advance(10_000);
   assert.equal(looked, 0);
-  memory.hold(64 * MEBIBYTE);
-  const fetch = park("a");
+  memory.hold(FETCH_MEMORY_BYTES);
   await clock.advance(5500);
   assert.equal(looked, 5);
   fetch.cancel();
@@ -80,28 +148,11 @@ test("slow connections are closed periodically while fetches wait for memory, an
 
 test("closing answers all waiting fetches and leaves no timer", async () => {
   const { clock, memory, finished, park } = start();
-  memory.hold(64 * MEBIBYTE);
+  memory.hold(FETCH_MEMORY_BYTES);
   park("a");
   memory.close();
   await clock.advance(0);
   assert.deepEqual(finished, ["a"]);
   assert.equal(memory.isClosed, true);
   assert.equal(await clock.run(), "idle");
-});
-
-test("fetches stop below a sixteenth of free memory, and continue from an eighth", async () => {
-  const { clock, memory, finished, park } = start();
-  memory.hold(60 * MEBIBYTE);
-  assert.equal(memory.allowanceBytes, MEBIBYTE);
-  memory.hold(1);
-  assert.deepEqual([memory.allowanceBytes, memory.isClosed], [0, false]);
-  park("waiting");
-  memory.release(4 * MEBIBYTE);
-  await clock.advance(2000);
-  assert.deepEqual(finished, []);
-  memory.release(1);
-  await clock.advance(0);
-  assert.deepEqual(finished, ["waiting"]);
-  memory.close();
-  assert.equal(memory.isClosed, true);
 });

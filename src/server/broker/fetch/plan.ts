@@ -10,6 +10,7 @@ import type { RequestContext } from "../request/request-context.ts";
 import type { Steps } from "../turns/turns.ts";
 import type { SessionRequest } from "./active-partitions.ts";
 import type { FetchPartition } from "./fetch-partition.ts";
+import type { FetchMemory, Reader } from "./memory.ts";
 import type { FetchRegions } from "./regions.ts";
 import {
   FINAL_EPOCH,
@@ -37,7 +38,8 @@ export interface FetchPlan {
   readonly partitions: Map<string, FetchPartition>;
   readonly usesTopicIds: boolean;
   readonly maxBytes: number;
-  /** Whether the connection sends regions of files. */
+  readonly reader: Reader;
+  /** Whether the response may have regions of files. */
   readonly acceptsRegion: () => boolean;
   readonly isolationLevel: number;
   /** The broker that fetches; `undefined` for a client. */
@@ -62,6 +64,7 @@ interface Parts {
   readonly config: BrokerConfig;
   readonly metadata: MetadataView;
   readonly fetchSessions: FetchSessions;
+  readonly fetchMemory: FetchMemory;
   readonly fetchRegions: FetchRegions;
 }
 
@@ -104,7 +107,7 @@ function planFor(
   wanted: Map<string, FetchPartition>,
   request: FetchRequest,
   context: RequestContext,
-  { clock, config, metadata, fetchSessions, fetchRegions }: Parts,
+  { clock, config, metadata, fetchSessions, fetchMemory, fetchRegions }: Parts,
 ): FetchPlan | ErrorCode {
   const { apiVersion, access } = context;
   const usesTopicIds = apiVersion >= TOPIC_ID_VERSION;
@@ -152,7 +155,11 @@ function planFor(
     partitions,
     usesTopicIds,
     maxBytes: Math.min(request.maxBytes, config.get("fetch.max.bytes")),
-    acceptsRegion: () => fetchRegions.areAccepted(context),
+    reader: { connection: context.connection, followerId: follower?.brokerId },
+    // Whole copies are quicker than copies in pieces, but they stay in memory until the client has read them.
+    acceptsRegion: () =>
+      fetchRegions.areAccepted(context) ||
+      (fetchMemory.isShort && context.connection.copiesRegions === true),
     isolationLevel: request.isolationLevel,
     follower,
     readsFromFollowers,

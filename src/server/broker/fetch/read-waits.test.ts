@@ -20,7 +20,8 @@ const changes: readonly (readonly [
 ])[] = [
   ["the high watermark rises", ({ first }) => first!.log.advanceHighWatermark(4), "NONE", 3],
   ["the log is truncated", ({ first }) => first!.log.truncateTo(1), "NONE", 1],
-  ["memory runs out", ({ parts }) => parts.fetchMemory.hold(FETCH_MEMORY_BYTES), "NONE", 0],
+  ["memory runs out", (scene) => scene.useUpMemory(), "NONE", 0],
+  ["others take the memory", ({ parts }) => parts.fetchMemory.hold(FETCH_MEMORY_BYTES), "NONE", 3],
   ["the leader epoch rises", (scene) => scene.change({ leaderEpoch: 6 }), "FENCED_LEADER_EPOCH", 0],
   ["the broker stops leading", (scene) => scene.change({ leader: 2 }), "NOT_LEADER_OR_FOLLOWER", 0],
   [

@@ -12,7 +12,7 @@ import {
   FOLLOWER,
   type Fetch,
 } from "./fetch-scene.fixture.ts";
-import { FETCH_MEMORY_BYTES } from "./memory.ts";
+import { FETCH_MEMORY_BYTES, PLENTY_BYTES } from "./memory.ts";
 import { grownBytes } from "./read.ts";
 
 const BOTH = { partitions: [{}, {}] } as const;
@@ -289,7 +289,7 @@ test("the replication quota holds back only throttled followers that are out of 
 test("without free memory a fetch reads nothing, and waits for memory if there are records", async () => {
   const scene = await FetchScene.open();
   const { fetchMemory } = scene.parts;
-  fetchMemory.hold(FETCH_MEMORY_BYTES);
+  scene.useUpMemory();
   for (const [fetchOffset, waits] of [
     [2, true],
     [3, false],
@@ -298,6 +298,23 @@ test("without free memory a fetch reads nothing, and waits for memory if there a
     assert.deepEqual([...answers.values()], [WITHOUT_RECORDS]);
     assert.deepEqual([lacksMemory, waitFor.includes(fetchMemory)], [waits, waits]);
   }
+});
+
+test("while memory is short, the limit of a new connection holds for all its partitions together", async () => {
+  const scene = await FetchScene.open();
+  scene.parts.fetchMemory.hold(PLENTY_BYTES);
+  const batch = batchOf(1, { valueBytes: 20_000 });
+  for (const { log } of scene.partitions) {
+    for (let count = 0; count < 2; count++)
+      log.appendAsLeader(Buffer.from(batch), 5, { origin: "client", nowMs: NOW_MS });
+    log.advanceHighWatermark(log.logEndOffset);
+  }
+  const partition = { fetchOffset: 4, partitionMaxBytes: 1e6 };
+  const reading = await scene.read({ maxBytes: 1e6, partitions: [partition, partition] });
+  assert.deepEqual(
+    [reading.bytes, reading.isFull, reading.lacksMemory],
+    [3 * batch.length, true, false],
+  );
 });
 
 test("only consumers get their next records prefetched", async () => {

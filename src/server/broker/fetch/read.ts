@@ -15,12 +15,13 @@ import { Partition } from "../partition/partition.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
 import type { ReplicationQuota } from "../partition/replication-quota.ts";
 import { awaited, type Steps } from "../turns/turns.ts";
+import { BACKLOG_BYTES_MIN, type BacklogTurns } from "./backlog-turns.ts";
 import { BucketReads } from "./bucket-reads.ts";
 import { refusesForDamage } from "./damaged-leader.ts";
-import type { FetchMemory } from "./memory.ts";
+import type { Allowance, FetchMemory } from "./memory.ts";
 import { STEP_PARTITIONS, type FetchPlan, type Follower } from "./plan.ts";
 import type { FetchPartition } from "./fetch-partition.ts";
-import { bytesLeft } from "./response-size.ts";
+import { bytesLeft, copiedBytes } from "./response-size.ts";
 import type { FetchSource } from "./wait.ts";
 
 export type TopicAnswer = NonNullable<FetchResponseInput["responses"]>[number];
@@ -58,16 +59,18 @@ export interface Reading {
   readonly releases: (() => void)[];
   /** To call when the response is sent. */
   readonly prefetches: (() => void)[];
-  /** What memory allows for records, 0 when none is left. A larger first batch may exceed it. */
-  memoryBytes: number;
   diskWaitMs: number;
   bytes: number;
   /** The part of `bytes` that is in regions of files. */
   regionBytes: number;
+  /** Some of the records are from the end of their log. */
+  hasRecent: boolean;
+  /** A partition has more records than the response takes. */
+  isBehind: boolean;
   /** There is no use in waiting: the response can take no more, or sends the client to another broker. */
   isFull: boolean;
   failed: boolean;
-  /** There are records, but no memory to read them. */
+  /** The response has no records, because there is no memory for the next batch. */
   lacksMemory: boolean;
   /** Set if a partition waits for the bucket. */
   bucket: BucketReads<FetchPartition> | undefined;
@@ -80,6 +83,7 @@ export interface Reading {
 /** The records of a partition that are on their way from the disk. */
 interface DiskRead extends SeenPartition {
   readonly fetchOffset: number;
+  readonly allowance: Allowance;
   readonly result: Promise<ReadResult>;
   readonly answerWith: (result: ReadResult) => PartitionAnswer;
 }
@@ -88,6 +92,7 @@ export interface ReadParts {
   readonly clock: Clock;
   readonly metadata: MetadataView;
   readonly replicas: ReplicaManager;
+  readonly backlogTurns: BacklogTurns;
   readonly fetchMemory: FetchMemory;
   readonly leaderQuota: ReplicationQuota;
   readonly tiering?: { readonly reader: TieredReader } | undefined;
@@ -106,10 +111,11 @@ export function* readAll(
     seen: [],
     releases: [],
     prefetches: [],
-    memoryBytes: broker.fetchMemory.allowanceBytes,
     diskWaitMs: 0,
     bytes: 0,
     regionBytes: 0,
+    hasRecent: false,
+    isBehind: false,
     isFull: false,
     failed: false,
     lacksMemory: false,
@@ -122,6 +128,7 @@ export function* readAll(
     active?.checkIdle(plan.sessionRequest);
   }
   if (active?.hasIdle === true) reading.waitFor.push(active);
+  let needsTurn = plan.follower === undefined;
   try {
     for (const wanted of active?.list() ?? plan.partitions.values()) {
       let read = readPartition(plan, apiVersion, wanted, reading, broker);
@@ -136,6 +143,10 @@ export function* readAll(
       const failed = errorCode !== ErrorCode.NONE && !isWithoutPartition(errorCode);
       if (failed || answer.divergingEpoch !== undefined) reading.failed = true;
       reading.answers.set(wanted.key, answer);
+      if (needsTurn && reading.isBehind && reading.bytes >= BACKLOG_BYTES_MIN) {
+        needsTurn = false;
+        yield* waitForTurn(reading, broker);
+      }
       if (reading.answers.size % STEP_PARTITIONS === 0) yield;
     }
   } catch (error) {
@@ -145,6 +156,11 @@ export function* readAll(
   if (reading.lacksMemory) reading.waitFor.push(broker.fetchMemory);
   if (reading.bucket !== undefined) addBucketReads(reading, reading.bucket, apiVersion);
   return reading;
+}
+
+function* waitForTurn(reading: Reading, { backlogTurns, fetchMemory }: ReadParts): Steps<void> {
+  const turn = backlogTurns.take();
+  if (turn !== undefined) yield turn.then(fetchMemory.hold(copiedBytes(reading)));
 }
 
 function addBucketReads(
@@ -168,10 +184,13 @@ function* waitForDisk(
   const { partition } = read;
   const { log, isLeader } = partition;
   const startMs = clock.monotonicMs();
-  fetchMemory.hold(reading.bytes);
-  const result = yield* awaited(read.result.finally(() => fetchMemory.release(reading.bytes)));
+  const result = yield* awaited(read.result.finally(fetchMemory.hold(copiedBytes(reading))));
   reading.diskWaitMs += clock.monotonicMs() - startMs;
-  reading.memoryBytes = Math.min(reading.memoryBytes, fetchMemory.allowanceBytes);
+  const allowance = fetchMemory.allowanceOf(plan.reader, log.isRecent(read.fetchOffset));
+  const isAllowed =
+    result.region !== undefined ||
+    copiedBytes(reading) + result.sizeBytes <= allowance.bytes ||
+    (allowance.allowsLargerBatch && allowance.bytes >= read.allowance.bytes);
   const isSame =
     replicas.partitionOf(partition.topic, partition.partition) === partition &&
     partition.log === log &&
@@ -179,7 +198,7 @@ function* waitForDisk(
     partition.isLeader === isLeader &&
     partition.leaderEpoch === read.leaderEpoch &&
     endFor(plan, partition) >= read.endOffset;
-  if (isSame && reading.memoryBytes > 0) return read.answerWith(result);
+  if (isSame && (isAllowed || result.sizeBytes === 0)) return read.answerWith(result);
   result.release?.();
   return undefined;
 }
@@ -336,7 +355,7 @@ function readRecords(
   partition: Partition,
   wanted: FetchPartition,
   reading: Reading,
-  { leaderQuota: quota, tiering }: ReadParts,
+  { fetchMemory, leaderQuota: quota, tiering }: ReadParts,
 ): PartitionAnswer | DiskRead {
   const { log } = partition;
   const { follower } = plan;
@@ -351,24 +370,26 @@ function readRecords(
   if (isThrottled && quota.isExceeded && !partition.state.isr.includes(follower.brokerId)) {
     return answer;
   }
-  const isLate =
-    reading.diskWaitMs >= DISK_WAIT_MS_MAX &&
-    reading.bytes > 0 &&
-    !log.isRecent(wanted.fetchOffset);
-  const left = isLate ? 0 : bytesLeft(reading, Math.min(plan.maxBytes, reading.memoryBytes));
-  const isAtEnd = wanted.fetchOffset >= upToOffset;
-  const minOneBatch = reading.bytes === 0 && reading.memoryBytes > 0;
-  if (!isAtEnd && reading.memoryBytes === 0) reading.lacksMemory = true;
-  if (!isAtEnd && left <= 0) reading.isFull = true;
-  if (isAtEnd || (left <= 0 && !minOneBatch)) {
-    if (committed) answer.abortedTransactions = [];
+  if (committed) answer.abortedTransactions = [];
+  const { fetchOffset, partitionMaxBytes } = wanted;
+  if (fetchOffset >= upToOffset) return answer;
+  const isRecent = log.isRecent(fetchOffset);
+  const isFirst = reading.bytes === 0;
+  const isLate = reading.diskWaitMs >= DISK_WAIT_MS_MAX && !isFirst && !isRecent;
+  const left = isLate ? 0 : bytesLeft(reading, plan.maxBytes);
+  if (left <= 0) reading.isFull = true;
+  if (left <= 0 && !isFirst) return answer;
+  const allowance = fetchMemory.allowanceOf(plan.reader, isRecent);
+  const copiesLeft = Math.min(left, allowance.bytes - copiedBytes(reading));
+  if (copiesLeft <= 0 && !isFirst && !plan.acceptsRegion()) {
+    reading.isFull = true;
     return answer;
   }
-  const { fetchOffset } = wanted;
   const options = {
-    maxBytes: Math.max(0, Math.min(left, wanted.partitionMaxBytes)),
+    maxBytes: Math.max(0, Math.min(left, partitionMaxBytes)),
+    copiedBytesMax: Math.max(0, copiesLeft),
     upToOffset,
-    minOneBatch,
+    minOneBatch: isFirst && allowance.allowsLargerBatch,
     withAborted: committed,
     acceptsRegion: plan.acceptsRegion,
     verifies: follower !== undefined && !partition.state.isr.includes(follower.brokerId),
@@ -381,14 +402,21 @@ function readRecords(
     if (result.errorCode !== ErrorCode.NONE) return refuse(wanted, result.errorCode);
     const chunks = takeRecords(plan, reading, result);
     if (isThrottled) quota.record(result.sizeBytes);
-    if (result.nextOffset < upToOffset && left <= wanted.partitionMaxBytes) reading.isFull = true;
-    if (result.sizeBytes > 0) answer.records = chunks;
+    const isCut = result.nextOffset < upToOffset;
+    const roomBytes = result.region === undefined ? copiesLeft : left;
+    if (isCut && roomBytes <= partitionMaxBytes) reading.isFull = true;
+    if (result.sizeBytes > 0) {
+      answer.records = chunks;
+      reading.hasRecent ||= isRecent;
+      reading.isBehind ||= isCut;
+      reading.lacksMemory = false;
+    } else if (isCut && isFirst && !allowance.allowsLargerBatch) reading.lacksMemory = true;
     if (follower !== undefined) reportBasis(reading, partition, fetchOffset);
     if (committed) answer.abortedTransactions = result.aborted ?? [];
     return answer;
   };
   return read instanceof Promise
-    ? { ...seen, fetchOffset, result: read, answerWith }
+    ? { ...seen, fetchOffset, allowance, result: read, answerWith }
     : answerWith(read);
 }
 

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { silentLogger } from "../../../common/logging/logger.ts";
 import { SimWorld } from "../../../common/platform/simulated/platform.ts";
+import { WRITE_WATCH_MS } from "../../../common/platform/write-watch.ts";
 import { fetchRequest, fetchResponse } from "../../../common/protocol/messages/fetch.ts";
 import { SimulatedNode } from "../../node/simulated-node.fixture.ts";
 import { batchOf, marker } from "../../storage/storage.fixture.ts";
@@ -55,7 +56,7 @@ test("responses with regions equal those with copies, also with aborted transact
   assert.deepEqual([copied.regionBytes, sent.regionBytes], [0, sent.recordBytes]);
 });
 
-test("a reader that stalls is closed, so that its memory and a deleted file are freed", async () => {
+test("a reader that stalls is closed, so that a deleted file is freed", async () => {
   await SimulatedNode.run(async (node) => {
     await node.createTopic("orders", { partitions: 2 });
     await node.produce("orders", batchOf(10, { valueBytes: 90_000 }));
@@ -69,10 +70,9 @@ test("a reader that stalls is closed, so that its memory and a deleted file are 
     await node.pause(1000);
     broker.logManager.deleteLog({ topic: "orders", partition: 0 });
     await node.pause(REGIONS_UNSENT_MS_MAX - 2000);
-    assert.ok(broker.fetchMemory.heldBytes > 900_000);
+    assert.equal(broker.fetchMemory.heldBytes, 0, "regions must take no memory");
     const { usedBytes } = host.disk;
-    await node.pause(2000);
-    assert.equal(broker.fetchMemory.heldBytes, 0);
+    await node.pause(2000 + WRITE_WATCH_MS);
     assert.ok(host.disk.usedBytes < usedBytes - 800_000);
     assert.equal(
       node.warnings.filter((line) => line.includes("keeps segment files open")).length,
@@ -81,6 +81,18 @@ test("a reader that stalls is closed, so that its memory and a deleted file are 
     resume();
     await fetched;
     assert.equal(quick.isClosed, false);
+  }, WITH_REGIONS);
+});
+
+test("a reader that needs very long for a response is neither closed nor taken for idle", async () => {
+  await SimulatedNode.run(async (node) => {
+    await node.createTopic("orders", { partitions: 2 });
+    await node.produce("orders", batchOf(10, { valueBytes: 90_000 }));
+    const client = await node.connect();
+    const { clock, network } = node.world;
+    network.conditions = { ...network.conditions, windowBytes: 1000, delayMs: [1000, 1000] };
+    const [first] = await fetch(client, 12);
+    assert.ok(first!.records!.length > 900_000 && clock.monotonicMs() > 2 * REGIONS_UNSENT_MS_MAX);
   }, WITH_REGIONS);
 });
 

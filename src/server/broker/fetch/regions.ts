@@ -2,14 +2,14 @@ import type { Logger } from "../../../common/logging/logger.ts";
 import type { Clock, Timer } from "../../../common/platform/clock.ts";
 import type { ClientLink, RequestContext } from "../request/request-context.ts";
 
-/** A response with regions keeps its files open, also deleted ones. If it is not sent in this time, its connection is closed. */
+/** A response with regions keeps its files open, also deleted ones. If its client reads nothing for this time, the connection is closed. */
 export const REGIONS_UNSENT_MS_MAX = 5 * 60_000;
 
 type Client = Pick<RequestContext, "connection" | "listenerName" | "clientAddress">;
 
 interface UnsentResponse {
   readonly client: Client;
-  readonly untilMs: number;
+  readonly sinceMs: number;
 }
 
 /** Decides whether fetches get regions of files instead of copies, and limits how long responses hold them. */
@@ -19,7 +19,6 @@ export class FetchRegions {
   /** The listeners for which the log has named each path. A listener with TLS uses both if only some connections are on threads. */
   readonly #reportedRegions = new Set<string>();
   readonly #reportedCopies = new Set<string>();
-  /** The oldest comes first. */
   readonly #unsent = new Set<UnsentResponse>();
   #timer: Timer | undefined;
   #sentBytes = 0;
@@ -47,8 +46,9 @@ export class FetchRegions {
 
   /** A response has regions of this size. Call the result when it is sent or dropped. */
   hold(client: Client, bytes: number): () => void {
-    const response = { client, untilMs: this.#clock.monotonicMs() + REGIONS_UNSENT_MS_MAX };
-    if (client.connection.encryptsRegions !== true) this.#sentBytes += bytes;
+    const response = { client, sinceMs: this.#clock.monotonicMs() };
+    const { encryptsRegions, copiesRegions } = client.connection;
+    if (encryptsRegions !== true && copiesRegions !== true) this.#sentBytes += bytes;
     this.#unsent.add(response);
     if (!this.#isClosed) this.#timer ??= this.#checkAfter(REGIONS_UNSENT_MS_MAX);
     return () => void this.#unsent.delete(response);
@@ -62,22 +62,25 @@ export class FetchRegions {
   #checkAfter(delayMs: number): Timer {
     return this.#clock.setTimer(delayMs, () => {
       const nowMs = this.#clock.monotonicMs();
+      let nextMs = Infinity;
       for (const response of this.#unsent) {
-        if (response.untilMs > nowMs) {
-          this.#timer = this.#checkAfter(response.untilMs - nowMs);
-          return;
+        const { client, sinceMs } = response;
+        const readAtMs = Math.max(sinceMs, client.connection.unsentSinceMs ?? sinceMs);
+        if (readAtMs + REGIONS_UNSENT_MS_MAX > nowMs) {
+          nextMs = Math.min(nextMs, readAtMs + REGIONS_UNSENT_MS_MAX);
+          continue;
         }
         this.#unsent.delete(response);
-        this.#closeConnection(response.client);
+        this.#closeConnection(client);
       }
-      this.#timer = undefined;
+      this.#timer = nextMs === Infinity ? undefined : this.#checkAfter(nextMs - nowMs);
     });
   }
 
   #closeConnection({ connection, clientAddress }: Client): void {
     if (connection.isClosed !== true) {
       this.#logger.warn(
-        `closing a connection of ${clientAddress}: it has not read a fetch response for ` +
+        `closing a connection of ${clientAddress}: it has read nothing of a fetch response for ` +
           `${REGIONS_UNSENT_MS_MAX / 1000} s, which keeps segment files open`,
       );
     }

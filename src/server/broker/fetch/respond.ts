@@ -16,6 +16,7 @@ import type { FetchMemory } from "./memory.ts";
 import { STEP_PARTITIONS, type FetchPlan } from "./plan.ts";
 import { releaseRecords, type PartitionAnswer, type Reading, type TopicAnswer } from "./read.ts";
 import type { FetchRegions } from "./regions.ts";
+import { copiedBytes } from "./response-size.ts";
 import { NO_SESSION, type FetchSessions } from "./session.ts";
 import { topicResource } from "../stalls/stall.ts";
 import type { BlockedClients } from "../stalls/blocked-clients.ts";
@@ -36,7 +37,7 @@ interface Parts {
   readonly replicas: ReplicaManager;
 }
 
-/** The response of a fetch. Its records count as memory in use until they are sent. */
+/** The response of a fetch. Its copied records count as memory in use until they are sent. */
 export function* respond(
   plan: FetchPlan,
   reading: Reading,
@@ -57,12 +58,12 @@ export function* respond(
     return { errorCode: ErrorCode.NONE, throttleTimeMs, sessionId, responses: [] };
   }
   if (reading.releases.length > 0) {
-    fetchMemory.hold(reading.bytes);
     const { regionBytes } = reading;
+    const copiesSent = fetchMemory.holdFor(plan.reader, copiedBytes(reading), reading.hasRecent);
     const regionsSent = regionBytes > 0 ? fetchRegions.hold(context, regionBytes) : undefined;
     context.onSent = shortLived(() => {
       regionsSent?.();
-      fetchMemory.release(reading.bytes);
+      copiesSent();
       releaseRecords(reading);
       for (const prefetch of reading.prefetches) prefetch();
     });

@@ -14,7 +14,12 @@ interface ResponseSize {
   readonly regionBytes: number;
 }
 
-/** The most that the next partition may add to a response, which the client, its quota or the memory limit to `maxBytes`. */
+/** The bytes of a response that take memory. */
+export function copiedBytes({ bytes, regionBytes }: ResponseSize): number {
+  return bytes - regionBytes;
+}
+
+/** The most that the next partition may add to a response, which the client or its quota limit to `maxBytes`. */
 export function bytesLeft({ bytes, regionBytes }: ResponseSize, maxBytes: number): number {
   const stepBytes = bytes - regionBytes + Math.ceil(regionBytes * REGION_WEIGHT);
   const left = Math.min(STEP_BYTES_MAX - stepBytes, maxBytes - bytes);

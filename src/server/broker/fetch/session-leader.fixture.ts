@@ -20,6 +20,7 @@ import { ReplicationQuota } from "../partition/replication-quota.ts";
 import { ClientQuotas } from "../quotas/client-quotas.ts";
 import { settled } from "../request/answer.ts";
 import { ANONYMOUS, type RequestContext } from "../request/request-context.ts";
+import { BacklogTurns } from "./backlog-turns.ts";
 import { FetchMemory } from "./memory.ts";
 import { FetchRegions } from "./regions.ts";
 import { FetchSessions, FINAL_EPOCH } from "./session.ts";
@@ -70,6 +71,7 @@ export class SessionLeader extends ManagedReplicas {
       metadata,
       observer: this.observer,
       fetchSessions: this.sessions,
+      backlogTurns: new BacklogTurns(clock),
       fetchMemory: new FetchMemory({ clock }),
       fetchRegions: new FetchRegions({ clock, logger: silentLogger }),
       leaderQuota: new ReplicationQuota({ nodeId: NODE, config, clock, role: "leader" }),
@@ -98,6 +100,7 @@ export class SessionLeader extends ManagedReplicas {
       clientId: "client",
       clientAddress: "host",
       principal: ANONYMOUS,
+      connection: {},
       access,
     } as RequestContext;
     const answer = this.usesShortPath

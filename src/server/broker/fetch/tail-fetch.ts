@@ -84,16 +84,17 @@ export function respondFromTails(
   if (sessionRequest !== undefined) session?.active.checkIdle(sessionRequest);
   const tails = findTails(plan, context.apiVersion, broker);
   if (tails === undefined) return undefined;
-  const maxBytes = Math.min(plan.maxBytes, fetchMemory.allowanceBytes, STEP_BYTES_MAX);
+  const allowance = fetchMemory.allowanceOf(plan.reader, true);
+  const maxBytes = Math.min(plan.maxBytes, allowance.bytes, STEP_BYTES_MAX);
   const bytes = readTails(plan, tails, maxBytes);
   if (bytes === undefined || bytes < minBytes) {
     releaseTails(tails);
     return undefined;
   }
   if (bytes > 0) {
-    fetchMemory.hold(bytes);
+    const sent = fetchMemory.holdFor(plan.reader, bytes, true);
     context.onSent = shortLived(() => {
-      fetchMemory.release(bytes);
+      sent();
       releaseTails(tails);
     });
   }

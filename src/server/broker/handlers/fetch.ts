@@ -20,6 +20,7 @@ import { allowedWaitMs } from "../fetch/wait-limit.ts";
 import { route, type Uses } from "./route.ts";
 
 type Parts = Uses<
+  | "backlogTurns"
   | "blockedClients"
   | "clock"
   | "config"
@@ -42,8 +43,8 @@ type Parts = Uses<
  * replica state. v16 leaders' addresses (KIP-951).
  *
  * A fetch that finds less than `MinBytes` waits up to `MaxWaitMs`, woken by appends. The first partition
- * with records gives at least one batch, however large. While memory for responses is short, fetches get
- * fewer records than they ask for, and wait when there is none.
+ * with records gives at least one batch, however large. While memory for responses is short, slow readers get
+ * fewer records than they ask for, and may have to wait (`fetch/memory.ts`).
  */
 function handle(
   request: FetchRequest,

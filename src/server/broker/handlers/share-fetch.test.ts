@@ -7,7 +7,9 @@ import {
   type ShareFetchRequestInput,
 } from "../../../common/protocol/messages/share-fetch.ts";
 import { SimulatedNode } from "../../node/simulated-node.fixture.ts";
+import { RECENT_MS } from "../../storage/reading/recent-records.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
+import { CONNECTION_BYTES_MIN, FETCH_MEMORY_BYTES } from "../fetch/memory.ts";
 import {
   createJobs,
   initialize,
@@ -56,6 +58,31 @@ node.test(
     assert.deepEqual([await fetch({}), await fetch({}), await fetch({}, 2)], ["0", "2", "2"]);
   },
 );
+
+node.test("without free memory a member waits only for a large batch of a backlog", async () => {
+  const fetch = await memberOf("short");
+  const { fetchMemory } = node.broker;
+  const append = (): Promise<number> =>
+    node.produce("short", batchOf(1, { valueBytes: CONNECTION_BYTES_MIN }));
+  await append();
+  await node.pause(2 * RECENT_MS);
+  const release = fetchMemory.hold(FETCH_MEMORY_BYTES);
+  assert.deepEqual(
+    [await fetch({ maxRecords: 9 }), await fetch({ maxWaitMs: 100 })],
+    ["0,1,2", "NONE"],
+  );
+  const startMs = node.world.clock.monotonicMs();
+  const waiting = fetch({ maxWaitMs: 20_000 });
+  await node.pause(1000);
+  release();
+  assert.equal(await waiting, "3");
+  assert.ok(node.world.clock.monotonicMs() - startMs < 2000);
+  const releaseAgain = fetchMemory.hold(FETCH_MEMORY_BYTES);
+  await append();
+  assert.equal(await fetch({ maxWaitMs: 1000 }), "4");
+  releaseAgain();
+  assert.equal(fetchMemory.heldBytes, 0);
+});
 
 node.test("a fetch waits for its least number of bytes, but no longer than its limit", async () => {
   const fetch = await memberOf("waiting");

@@ -12,6 +12,7 @@ import {
 import type { ElementOf } from "../../../common/protocol/schema.ts";
 import { PendingRead } from "../../tiering/reading/pending-read.ts";
 import { bucketDeadlineMs, BucketReads } from "../fetch/bucket-reads.ts";
+import type { Allowance, FetchMemory } from "../fetch/memory.ts";
 import { PendingFetch, type FetchSource } from "../fetch/wait.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { PartitionFinder } from "../share/partition-finder.ts";
@@ -36,7 +37,14 @@ import { withRemedy } from "../../../common/protocol/damage-advice.ts";
 import { adviceForRead } from "../repair/repair-details.ts";
 
 type Parts = Uses<
-  "blockedClients" | "clock" | "config" | "metadata" | "observer" | "readyFetches" | "shareGroups"
+  | "blockedClients"
+  | "clock"
+  | "config"
+  | "fetchMemory"
+  | "metadata"
+  | "observer"
+  | "readyFetches"
+  | "shareGroups"
 >;
 type TopicAnswer = ElementOf<ShareFetchResponseInput["responses"]>;
 type PartitionAnswer = ElementOf<TopicAnswer["partitions"]>;
@@ -68,7 +76,7 @@ async function handle(
     return refuse(session);
   }
   const aclVersion = context.access?.aclVersion;
-  const answers = new Answers();
+  const answers = new Answers(context, broker.fetchMemory);
   const acknowledged = acknowledge(request, member, broker, answers);
   if (request.shareSessionEpoch === FINAL_EPOCH) {
     await acknowledged;
@@ -98,7 +106,7 @@ async function handle(
   while (context.access?.aclVersion === aclVersion) {
     if (pass === undefined || mayDiffer(pass, session))
       pass = await fetchAll(request, session, finder, broker, answers);
-    const { shared, idle, bucket } = pass;
+    const { shared, idle, bucket, lacksMemory } = pass;
     const deadlineMs =
       bucket.waitFor.size > 0 ? bucketDeadlineMs({ startMs, untilMs }, broker.config) : untilMs;
     if (answers.size > 0 || !broker.shareGroups.sessions.isOpen(session)) break;
@@ -107,6 +115,8 @@ async function handle(
       break;
     }
     const sources = [...sourcesOf(shared), ...bucket.waitFor];
+    if (lacksMemory && broker.fetchMemory.isClosed) break;
+    if (lacksMemory) sources.push(broker.fetchMemory);
     // Records may have come to one partition while the state of another was read.
     if (idle.some(({ hasRecords }) => hasRecords)) {
       await yieldToEventLoop(broker.clock);
@@ -173,9 +183,10 @@ async function acknowledge(
 /** What a fetch can wait for after a pass through its partitions. */
 interface Pass {
   readonly shared: readonly SharePartition[];
-  /** The partitions in `shared` that do not wait for the bucket. */
+  /** The partitions in `shared` that wait neither for the bucket nor for memory. */
   readonly idle: readonly SharePartition[];
   readonly bucket: BucketReads<SessionPartition>;
+  readonly lacksMemory: boolean;
   /** The epoch of the session when the pass began. */
   readonly epoch: number;
 }
@@ -205,6 +216,7 @@ async function fetchAll(
   const { epoch } = session;
   let recordsLeft = request.maxRecords;
   let bytesLeft = request.maxBytes;
+  let lacksMemory = false;
   // All states are loaded before the first lock. If the client timed out while its locked records
   // waited for the state of another partition, it would use up their deliveries without seeing them.
   const found = [];
@@ -229,34 +241,39 @@ async function fetchAll(
     const isStillWanted = (): boolean =>
       broker.shareGroups.sessions.isOpen(session) && session.partitions.has(key);
     if (recordsLeft <= 0 || bytesLeft <= 0) continue;
+    const { isAtRecent } = partition;
+    const allowance = answers.allowance(isAtRecent);
     const acquiring = partition.acquire({
       isStillWanted,
+      hasMemoryFor: (bytes) => allows(answers.allowance(isAtRecent), bytes),
       memberId: session.memberId,
-      maxBytes: Math.min(bytesLeft, PARTITION_BYTES_MAX),
+      maxBytes: Math.min(bytesLeft, PARTITION_BYTES_MAX, allowance.bytes),
+      minOneBatch: allowance.allowsLargerBatch,
       maxRecords: recordsLeft,
       isStrict: request.shareAcquireMode === RECORD_LIMIT,
       batchSize: request.batchSize,
       mayDownload: bucket.mayDownload,
     });
     const acquired = acquiring instanceof Promise ? await acquiring : acquiring;
-    if (acquired.pending === undefined) idle.push(partition);
-    else bucket.add(where, acquired.pending);
+    const isLimited = !answers.allowance(isAtRecent).allowsLargerBatch;
+    if (acquired.pending !== undefined) bucket.add(where, acquired.pending);
+    else if (isLimited && partition.hasRecords) lacksMemory = true;
+    else idle.push(partition);
     if (acquired.errorCode !== ErrorCode.NONE)
       answers.put(where, failedRead(partition, acquired.errorCode));
     if (acquired.ranges.length === 0) continue;
-    answers.put(where, recordsOf(acquired));
-    answers.hasRecords = true;
+    answers.putRecords(where, acquired, isAtRecent);
     broker.observer?.topics?.fetched(partition.partition.topic, acquired.records.length, false);
     bytesLeft -= acquired.records.length;
     for (const { firstOffset, lastOffset } of acquired.ranges) {
       recordsLeft -= lastOffset - firstOffset + 1;
     }
   }
-  return { shared, idle, bucket, epoch };
+  return { shared, idle, bucket, lacksMemory, epoch };
 }
 
-function recordsOf({ records, ranges }: AcquiredRecords): Partial<PartitionAnswer> {
-  return { records: [records], acquiredRecords: [...ranges] };
+function allows({ bytes, allowsLargerBatch }: Allowance, readBytes: number): boolean {
+  return allowsLargerBatch || readBytes <= bytes;
 }
 
 /** The partitions of a session, beginning with another one each time. */
@@ -328,8 +345,36 @@ function grown(
 /** The answers for partitions that have something to say. */
 class Answers {
   readonly #topics = new Map<string, Map<number, PartitionAnswer>>();
+  readonly #context: RequestContext;
+  readonly #memory: FetchMemory;
 
   hasRecords = false;
+
+  constructor(context: RequestContext, memory: FetchMemory) {
+    this.#context = context;
+    this.#memory = memory;
+  }
+
+  /** What the next partition may add. */
+  allowance(isRecent: boolean): Allowance {
+    return this.#memory.allowanceOf(this.#context, isRecent);
+  }
+
+  /** The records count as memory in use until they are sent. */
+  putRecords(
+    where: SessionPartition,
+    { records, ranges }: AcquiredRecords,
+    isRecent: boolean,
+  ): void {
+    this.put(where, { records: [records], acquiredRecords: [...ranges] });
+    this.hasRecords = true;
+    const earlier = this.#context.onSent;
+    const sent = this.#memory.holdFor(this.#context, records.length, isRecent);
+    this.#context.onSent = shortLived(() => {
+      earlier?.();
+      sent();
+    });
+  }
 
   get size(): number {
     return this.#topics.size;

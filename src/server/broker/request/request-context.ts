@@ -21,6 +21,10 @@ export interface ClientLink {
   readonly whyNoRegions?: string | undefined;
   /** Whether a network thread reads the regions to encrypt them, instead of using `sendfile`. */
   readonly encryptsRegions?: boolean;
+  /** Whether the main thread can read regions piece by piece, to encrypt them. */
+  readonly copiesRegions?: boolean;
+  /** Since when the client has read nothing, by the monotonic clock; `undefined` if it has read everything. */
+  readonly unsentSinceMs?: number | undefined;
   readonly isClosed?: boolean;
   /** Closes the connection at once. */
   destroy?(): void;

@@ -44,6 +44,10 @@ export interface WantedRecords {
   readonly batchSize: number;
   /** Asked after each wait, because a member that has left must not get locks. */
   readonly isStillWanted?: () => boolean;
+  /** Asked after a wait for the disk, during which other responses may have taken the memory. */
+  readonly hasMemoryFor?: (bytes: number) => boolean;
+  /** False takes no first batch that is larger than `maxBytes`. */
+  readonly minOneBatch?: boolean;
   /** False begins no download from the bucket. */
   readonly mayDownload?: boolean;
 }
@@ -146,6 +150,11 @@ export class SharePartition {
     return this.#available() !== undefined;
   }
 
+  /** Whether the next records for a member are at the end of the log. */
+  get isAtRecent(): boolean {
+    return this.partition.log.isRecent(this.#records.nextOffset());
+  }
+
   /** The size of the log from the first record on that a member could get now. */
   get availableBytes(): number {
     const available = this.#available();
@@ -181,7 +190,7 @@ export class SharePartition {
     const options = {
       maxBytes: wanted.maxBytes,
       upToOffset,
-      minOneBatch: true,
+      minOneBatch: wanted.minOneBatch ?? true,
       withAborted,
       verifies: true,
     };
@@ -209,9 +218,10 @@ export class SharePartition {
       const next = this.#availableFor(wanted)?.fromOffset ?? -1;
       const hasNext = next === fromOffset || (next > fromOffset && next < read.nextOffset);
       const isLeader = this.partition.leaderEpoch === this.leaderEpoch;
-      if (hasNext && isLeader && withAborted === settings().isCommittedOnly) return take(read);
+      const mayTake = isLeader && wanted.hasMemoryFor?.(read.sizeBytes) !== false;
+      if (hasNext && mayTake && withAborted === settings().isCommittedOnly) return take(read);
       read.release?.();
-      return isLeader ? this.acquire(wanted) : NOTHING;
+      return mayTake ? this.acquire(wanted) : NOTHING;
     });
   }
 
@@ -262,7 +272,10 @@ export class SharePartition {
     this.#resumeDeadLetters();
     if (count === 0) return NOTHING;
     this.#startLock(lock, lockMs);
-    return { errorCode: ErrorCode.NONE, records: bytes.subarray(start, end), ranges };
+    const view = bytes.subarray(start, end);
+    // A view would keep all that was read in memory until the response is sent.
+    const records = 2 * view.length < bytes.length ? Buffer.from(view) : view;
+    return { errorCode: ErrorCode.NONE, records, ranges };
   }
 
   /** Applies what a member did with its records, all or nothing. Resolves when it is stored. */

@@ -18,7 +18,7 @@ import type { UnreadAnswers } from "./unread-answers.ts";
 import type { BlockedClients } from "../../broker/stalls/blocked-clients.ts";
 import type { ClientRule } from "../../broker/stalls/remedies.ts";
 
-/** How long a client may read nothing of its responses while memory for records is short. */
+/** How long a client may read nothing of its responses while memory for records is used up. */
 export const UNREAD_RECORDS_MS_MAX = 30_000;
 /** The same while memory for other responses is short. */
 export const UNREAD_ANSWERS_MS_MAX = 10_000;

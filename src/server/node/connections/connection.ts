@@ -5,6 +5,7 @@ import type { Clock, Timer } from "../../../common/platform/clock.ts";
 import { hasNoRegion, type Chunk } from "../../../common/platform/file-region.ts";
 import type { FrameReceiver } from "../../../common/platform/network-threads.ts";
 import type { Connection } from "../../../common/platform/network.ts";
+import { WriteWatch } from "../../../common/platform/write-watch.ts";
 import { REQUEST_HEAP_FACTOR_MAX } from "../../../common/protocol/reader.ts";
 import type { ConnectionLoad, ThreadPlacement } from "../network-threads/thread-placement.ts";
 import { IncomingFrames } from "./incoming-frames.ts";
@@ -175,9 +176,10 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
   /** Bytes of `#out` without records, which `broker/fetch/memory.ts` counts. */
   #outCounted = 0;
   #outSent: (() => void)[] | undefined;
-  /** Writes that have not left the process, and when the last one did or the first one was made. */
+  /** Writes that have not left the process, and when the client last read some of them or the first one was made. */
   #unsentWrites = 0;
   #unsentSinceMs = 0;
+  #writeWatch: WriteWatch | undefined;
   #handling = false;
   #paused = false;
   /** Reading is paused because memory is short, or because other connections have their turn. */
@@ -235,6 +237,10 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
 
   get encryptsRegions(): boolean {
     return this.#connection.encryptsRegions === true;
+  }
+
+  get copiesRegions(): boolean {
+    return this.#connection.copiesRegions === true;
   }
 
   get whyNoRegions(): string | undefined {
@@ -346,6 +352,7 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
     for (const run of this.#endings?.values() ?? []) run();
     this.#closed = true;
     this.#lingerTimer?.cancel();
+    this.#writeWatch?.close();
     this.#muteTimer?.cancel();
     this.#frames.clear();
     this.#noteHolding();
@@ -626,9 +633,8 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
     this.#unreadBytes += counted;
     answers.add(counted);
     this.#connection.write(chunks, () => {
-      this.lastActiveMs = clock.monotonicMs();
+      this.#noteRead();
       this.#unsentWrites--;
-      this.#unsentSinceMs = this.lastActiveMs;
       if (!this.#gone) {
         this.#unreadBytes -= counted;
         answers.remove(counted);
@@ -637,6 +643,14 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
       this.#resumeIfPossible();
       this.#moveIfBusy();
     });
+    if (this.#gone) return;
+    this.#writeWatch ??= new WriteWatch(clock, () => this.#noteRead());
+    this.#writeWatch.written(this.#connection, chunks);
+  }
+
+  #noteRead(): void {
+    this.lastActiveMs = this.#host.clock.monotonicMs();
+    this.#unsentSinceMs = this.lastActiveMs;
   }
 
   /** Sends the responses so far and ends the connection. Later requests are not handled. */

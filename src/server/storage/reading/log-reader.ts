@@ -24,6 +24,8 @@ import { hasUsableOffsets } from "../segments/batch-scan.ts";
 export interface ReadOptions {
   /** The most bytes to read. */
   readonly maxBytes: number;
+  /** A lower limit for a result that is no region. */
+  readonly copiedBytesMax?: number;
   /** Reads only records below this offset: the high watermark, last stable offset or log end. */
   readonly upToOffset: number;
   /** Reads the first batch even if it is larger than `maxBytes`. */
@@ -109,6 +111,11 @@ export function emptyRead(errorCode: ReadResult["errorCode"], nextOffset: number
   return { errorCode, chunks: NO_CHUNKS, sizeBytes: 0, nextOffset };
 }
 
+/** The most bytes of a result that is no region. */
+export function copyLimitOf({ maxBytes, copiedBytesMax = maxBytes }: ReadOptions): number {
+  return Math.max(0, Math.min(maxBytes, copiedBytesMax));
+}
+
 /**
  * Reads ranges of a log as they are in its files. It remembers where the last reads ended, so that
  * a sequential reader needs no search in the index.
@@ -176,9 +183,8 @@ export class LogReader {
     // One batch may contain both offsets.
     if (end.position <= start.position) return emptyRead(ErrorCode.NONE, fromOffset);
     const whole = end.position - start.position;
-    const maxBytes = Math.max(options.maxBytes, 0);
-    if (this.#mayBeRegion(start, Math.min(whole, maxBytes), options)) {
-      const region = yield* this.#findRegion(start, end, { maxBytes, isRecent });
+    if (this.#mayBeRegion(start, Math.min(whole, options.maxBytes), options)) {
+      const region = yield* this.#findRegion(start, end, { maxBytes: options.maxBytes, isRecent });
       if (region !== undefined) {
         const { position } = region.end;
         if (options.verifies === true || this.verifier.isDue(start, position))
@@ -186,6 +192,7 @@ export class LogReader {
         return region;
       }
     }
+    const maxBytes = copyLimitOf(options);
     const result =
       (whole <= maxBytes ? this.#readTail(start, end) : this.#readTailUpTo(start, maxBytes)) ??
       (yield* this.#readFile(start, end, options, isRecent));
@@ -368,7 +375,7 @@ export class LogReader {
     isRecent: boolean,
   ): FileReads<ReadResult> {
     const { segment, position } = start;
-    const maxBytes = Math.max(options.maxBytes, 0);
+    const maxBytes = copyLimitOf(options);
     segment.noticeEviction(position, Math.min(end.position - position, maxBytes + 1), isRecent);
     const reading = new Reading(this.#memory, segment, position);
     const result =

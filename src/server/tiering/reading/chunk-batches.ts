@@ -1,6 +1,11 @@
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import { batchSizeAt, lastOffsetAt } from "../../../common/records/record-batch.ts";
-import { emptyRead, type ReadOptions, type ReadResult } from "../../storage/reading/log-reader.ts";
+import {
+  copyLimitOf,
+  emptyRead,
+  type ReadOptions,
+  type ReadResult,
+} from "../../storage/reading/log-reader.ts";
 import type { Chunk, Span } from "./segment-layout.ts";
 
 /**
@@ -21,8 +26,10 @@ export function takeBatches(
   chunk: Chunk,
   start: number,
   fromOffset: number,
-  { maxBytes, upToOffset, minOneBatch }: ReadOptions,
+  options: ReadOptions,
 ): ReadResult {
+  const { upToOffset, minOneBatch } = options;
+  const maxBytes = copyLimitOf(options);
   const { bytes } = chunk;
   let end = start;
   let nextOffset = fromOffset;

@@ -96,8 +96,8 @@ class Link implements FrameReceiver {
     this.#thread = thread;
     const { received, sent, random } = thread;
     const post = (message: FromThread): void => {
-      // This message depends on the machine's clock.
-      if (message.kind === "progress") return;
+      // These messages depend on the machine's clock.
+      if (message.kind === "progress" || message.kind === "sending") return;
       if ("weight" in message) this.#waitingWeight += message.weight;
       this.#toMain.push(message);
     };

@@ -82,6 +82,8 @@ export type FromThread =
       readonly reason: string;
       readonly client: string;
     }
+  /** The peer has read a part of the oldest piece. */
+  | { readonly kind: "sending"; readonly id: number }
   /** The oldest piece of the connection is sent. */
   | { readonly kind: "sent"; readonly id: number }
   /** The last message of a connection. The thread no longer uses any piece of it, not even one that is still on its way. */

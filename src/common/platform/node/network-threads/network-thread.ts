@@ -221,6 +221,8 @@ export class NetworkThread implements OwningThread {
         return this.#connections.get(message.id)!.progressed();
       case "peer-ended":
         return this.#connections.get(message.id)!.peerEnded();
+      case "sending":
+        return this.#connections.get(message.id)!.sending();
       case "sent":
         return this.#connections.get(message.id)!.sent();
       case "closed": {

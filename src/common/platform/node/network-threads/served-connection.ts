@@ -1,6 +1,8 @@
 import type { Chunk } from "../../file-region.ts";
 import type { FrameInspector } from "../../network-threads.ts";
 import type { Connection, Receiver } from "../../network.ts";
+import { WriteWatch } from "../../write-watch.ts";
+import { nodeClock } from "../clock.ts";
 import { TcpConnection } from "../tcp-connection.ts";
 import { FrameCollector, type CollectorMemory } from "./frame-collector.ts";
 import type { FromThread, Piece } from "./messages.ts";
@@ -41,6 +43,9 @@ export class ServedConnection implements Receiver {
   readonly #connection: Connection;
   readonly #thread: ServingThread;
   readonly #collector: FrameCollector;
+  readonly #watch = new WriteWatch(nodeClock, () =>
+    this.#thread.post({ kind: "sending", id: this.#id }),
+  );
   #waitingWeight = 0;
   #isPaused = false;
   #progressMs = -Infinity;
@@ -105,6 +110,7 @@ export class ServedConnection implements Receiver {
     this.#openWrites++;
     const isSmall = chunks.length === 1 && chunks[0]!.length <= SMALL_WRITE_BYTES;
     this.#connection.write(chunks, () => this.#written(isSmall));
+    this.#watch.written(this.#connection, chunks);
   }
 
   end(): void {
@@ -118,6 +124,7 @@ export class ServedConnection implements Receiver {
   closed(error?: Error): void {
     this.#closure = { reason: error?.message };
     this.#collector.close();
+    this.#watch.close();
     this.#reportClosed();
   }
 

@@ -24,6 +24,7 @@ export class ThreadConnection implements Connection {
   readonly localAddress: string;
   readonly localPort: number;
   readonly peerName: string | undefined;
+  writeProgress = 0;
   readonly #id: number;
   readonly #thread: OwningThread;
   readonly #outgoing: OutgoingPieces;
@@ -132,6 +133,10 @@ export class ThreadConnection implements Connection {
   peerEnded(): void {
     this.#isPeerEndDue = true;
     this.#thread.schedule(this);
+  }
+
+  sending(): void {
+    this.writeProgress++;
   }
 
   sent(): void {
