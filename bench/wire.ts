@@ -113,13 +113,19 @@ export function produceErrors(response: Buffer): { readonly errors: number[]; of
   return { errors, offset };
 }
 
-/** Fetch v4 of one partition. */
+/** Fetch v4 of one partition, or of several at the same offset. */
 export function fetchRequest(
   topic: string,
-  partition: number,
+  wanted: number | readonly number[],
   offset: number,
-  limits: { readonly maxWaitMs: number; readonly maxBytes: number },
+  limits: {
+    readonly maxWaitMs: number;
+    readonly maxBytes: number;
+    readonly partitionMaxBytes?: number;
+  },
 ): Buffer {
+  const { partitionMaxBytes = limits.maxBytes } = limits;
+  const partitions = [wanted].flat();
   const body = Buffer.concat([
     int32(-1),
     int32(limits.maxWaitMs),
@@ -128,10 +134,12 @@ export function fetchRequest(
     int8(0),
     int32(1),
     text(topic),
-    int32(1),
-    int32(partition),
-    int64(offset),
-    int32(limits.maxBytes),
+    int32(partitions.length),
+    ...partitions.flatMap((partition) => [
+      int32(partition),
+      int64(offset),
+      int32(partitionMaxBytes),
+    ]),
   ]);
   return request(apiKeys.fetch, 4, body);
 }

@@ -109,6 +109,10 @@ export class Nodes {
     return this.#ports.map((ports) => `${HOST}:${ports[kind]}`);
   }
 
+  portOf(id: number, usesTls: boolean): number {
+    return this.#ports[id - 1]![usesTls ? "tls" : "plain"];
+  }
+
   get client(): Kafka {
     return this.#client!;
   }

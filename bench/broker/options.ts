@@ -51,7 +51,7 @@ function only(names: string | undefined): Pick<Contestant, "loadNames"> {
 
 function refuse(problem: string, names: ReadonlySet<string>): never {
   console.error(`${problem}
-usage: npm run bench [-- [cluster|everyday|catch-up|partitions|sustained|sustained-cluster] [OPTION…] [NAME…]]
+usage: npm run bench [-- [cluster|everyday|catch-up|partitions|slow-consumers|slow-consumers-cluster|sustained|sustained-cluster] [OPTION…] [NAME…]]
 options: ${Object.keys(FLAGS)
     .map((flag) => `--${flag}`)
     .join(" ")}

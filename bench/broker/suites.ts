@@ -11,6 +11,7 @@ import {
   produceLoad,
   transactionLoad,
 } from "./record-loads.ts";
+import { slowConsumerLoads } from "./slow-consumer-loads.ts";
 import { idleCpu, idleMemory, restart, start } from "./start-loads.ts";
 import { sustainedLoads } from "./sustained-load.ts";
 import { create, smallRequest, wire, wireLatency } from "./wire-loads.ts";
@@ -207,6 +208,8 @@ export function chooseSuite(args: readonly string[]): readonly [Suite, readonly 
       settings: CATCH_UP_SETTINGS,
       loads: catchUpLoads,
     },
+    { section: "slow-consumers", nodeCount: 1, loads: slowConsumerLoads },
+    { section: "slow-consumers-cluster", isUnsaved: true, nodeCount: 3, loads: slowConsumerLoads },
     {
       section: "sustained",
       nodeCount: 1,

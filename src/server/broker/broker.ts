@@ -171,8 +171,7 @@ export class Broker implements BrokerParts {
     this.nodeId = options.nodeId;
     this.clusterId = options.clusterId;
     this.config = config;
-    this.clock = clock;
-    this.logger = logger;
+    [this.clock, this.logger] = [clock, logger];
     this.listeners = options.listeners;
     this.metadata = new MetadataView(options.metadata);
     this.controller = options.controller;
