@@ -1,3 +1,4 @@
+import { sharedByCopies } from "../../common/core/package-copies.ts";
 import { nodeClientPlatform } from "../../common/platform/node/client-platform.ts";
 import { clusterOptions, connectCall, type ClientPlatform } from "./cluster/cluster-options.ts";
 import { clientError, KafkaError } from "./errors.ts";
@@ -17,7 +18,7 @@ export const connectOptions = declareOptions({
 export interface ConnectOptions extends TypeOf<typeof connectOptions>, Named {}
 
 /** The clusters of real clients whose program has not thought of `lazy`. */
-export const needsBrokersToStart = new WeakSet<object>();
+export const needsBrokersToStart = sharedByCopies("needs-brokers-to-start", new WeakSet<object>());
 
 /**
  * Connects to a cluster. Addresses are `host:port`, in a list or separated by commas; one of them has to answer. Call

@@ -1,3 +1,4 @@
+import { sharedByCopies } from "../../../common/core/package-copies.ts";
 import type * as Api from "@opentelemetry/api";
 import { moldauVersion } from "../../../common/core/version.ts";
 import type { NewHeader } from "../../../common/records/build.ts";
@@ -81,7 +82,7 @@ const LINKS_MAX = 128;
 
 let tracing: OpenTelemetryTracing | undefined;
 let loading: Promise<void> | undefined;
-const withoutSpans = new WeakSet<object>();
+const withoutSpans = sharedByCopies("without-spans", new WeakSet<object>());
 
 /** Stops the spans of a cluster's producers and consumers, because another instrumentation traces their records. */
 export function turnSpansOff(cluster: object): void {

@@ -1,3 +1,4 @@
+import { sharedByCopies } from "../../../common/core/package-copies.ts";
 import { ZERO_UUID, type Uuid } from "../../../common/core/uuid.ts";
 import type { RecordCursor, RecordView } from "../../../common/records/record-cursor.ts";
 import type { TimestampType } from "../../../common/records/record-batch.ts";
@@ -58,7 +59,7 @@ export function setAttempt(record: ConsumerRecord, attempt: number): void {
 }
 
 /** The headers of dead letters that run again, by which a copy such as `{ ...record }` is known too. */
-export const rerunHeaders: WeakSet<object> = new WeakSet();
+export const rerunHeaders: WeakSet<object> = sharedByCopies("rerun-headers", new WeakSet());
 
 export function setOrigin(record: ConsumerRecord, origin: FirstPosition): void {
   origins.set(record, origin);
