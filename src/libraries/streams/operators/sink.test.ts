@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { topic } from "../../client/index.ts";
+import { json, topic } from "../../client/index.ts";
 import { parseJson, rounded } from "../../../common/schemas/json-parse.ts";
 import { stringifyJson } from "../../../common/schemas/json-writer.ts";
-import { streams, testStreams } from "../index.ts";
+import { session, streams, testStreams } from "../index.ts";
 import { a, aEvents, text } from "../task/task.fixture.ts";
 import { WindowJson } from "./windows/window-json.ts";
 
@@ -17,6 +17,30 @@ test("a result without a key for a compacted topic fails its record, and not eac
     const values = (await run.read(compacted)).map(({ value }) => value);
     assert.deepEqual([values, run.dropped.map(({ kind }) => kind)], [["with"], ["failed"]]);
   }
+});
+
+test("a header marks merged sessions, and in a table the start of each window", async () => {
+  const log = topic("log", { key: "string", value: json() });
+  const table = topic("table", { key: "string", value: json(), tombstones: true });
+  const slots = topic("slots", { key: "string", value: json(), tombstones: true });
+  const app = streams("app");
+  const stream = app.stream(aEvents);
+  const updates = stream
+    .window(session({ gapMs: 10, graceMs: 100 }))
+    .count("visits")
+    .updates();
+  for (const output of [log, table]) updates.to(output);
+  stream.map(() => ({ start: 1, end: 2, value: null })).to(slots);
+  const run = testStreams(app);
+  await run.send(a, { key: "k", value: "", timestamp: 5 }, { key: "k", value: "", timestamp: 7 });
+  const marks = [];
+  for (const output of [log, table, slots])
+    marks.push(
+      (await run.read(output))
+        .map(({ headers }) => headers.text("moldau.streams.window") ?? "")
+        .join(),
+    );
+  assert.deepEqual(marks, [",merged,", "5,merged,5", ","]);
 });
 
 test("the result of a window, and any value that resembles one, has the JSON of its codec", () => {

@@ -8,6 +8,7 @@ import {
 } from "../../client/topics/headers.ts";
 import { stringifyJson } from "../../../common/schemas/json-writer.ts";
 import type { AnyTopic } from "../../client/topics/topic.ts";
+import { MERGED_SESSION, WINDOW_HEADER } from "../../client/topics/window-header.ts";
 import type { NewField, NewHeader } from "../../../common/records/build.ts";
 import { keyText } from "../keys/key-text.ts";
 import { bytesOf } from "../state/byte-string.ts";
@@ -38,6 +39,7 @@ export const OWN_HEADERS = new Set([
   SORT_TIME_HEADER,
   SENDER_TIME_HEADER,
   WRITTEN_TIME_HEADER,
+  WINDOW_HEADER,
 ]);
 
 /** The headers that a result inherits from its record. */
@@ -167,6 +169,9 @@ export class Sink extends Operator {
       if (replaced.size > 0) headers = headers.filter(({ key }) => !replaced.has(String(key)));
       headers = [...headers.filter(({ key }) => !set.some((header) => header.key === key)), ...set];
     }
+    const window = item.slot === "" ? undefined : this.#windowHeader(item);
+    if (window !== undefined)
+      headers = [...headers, { key: WINDOW_HEADER, value: Buffer.from(window) }];
     for (const name of this.#requiredHeaders) {
       if (headers.some(({ key, value }) => key === name && value !== null)) continue;
       throw new TypeError(
@@ -174,6 +179,13 @@ export class Sink extends Operator {
       );
     }
     return headers;
+  }
+
+  /** Live views need the start only if windows replace each other, so other topics do not pay for a header in each record. */
+  #windowHeader({ value }: Item): string | undefined {
+    if (!isWindowResult(value)) return undefined;
+    if (value.value === null && Object.keys(value).length === 3) return MERGED_SESSION;
+    return this.#allowsNull ? String(value.start) : undefined;
   }
 }
 
@@ -184,6 +196,12 @@ function whenEncoded(
 ): Promise<Output> {
   const both = Promise.all([Promise.resolve(key), Promise.resolve(value)]);
   return both.then(([key, value]) => ({ ...rest, key, value }));
+}
+
+/** Whether the steps since `updates()` have kept the form of its results. */
+function isWindowResult(value: unknown): value is { start: number; value: unknown } {
+  if (typeof value !== "object" || value === null) return false;
+  return "start" in value && typeof value.start === "number" && "end" in value && "value" in value;
 }
 
 function isLargeInteger(value: unknown): boolean {
