@@ -5,16 +5,9 @@ import type { ShopWindow } from "./measuring/shop-window.ts";
 import { summaryOf } from "./measuring/summary.ts";
 import type { LiveRows } from "./shop-state.ts";
 
-const STATE_EVERY_MS = 250;
 const SUMMARY_EVERY_MS = 500;
 
 type Send = (event: string, value: unknown) => void;
-
-export function sendStates(response: ServerResponse, window: ShopWindow): void {
-  const send = startEvents(response);
-  send("history", window.history);
-  repeat(response, STATE_EVERY_MS, () => send("state", window.state()));
-}
 
 /**
  * Returns the route for summaries. From its first request on, it watches the live views as a page does. All requests share

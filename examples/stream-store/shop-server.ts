@@ -6,7 +6,6 @@ import type { LiveViews } from "./live-views.ts";
 import type { ShopWindow } from "./measuring/shop-window.ts";
 import type { Action } from "./messages.ts";
 import type { OrderDesk } from "./order-desk.ts";
-import { sendStates } from "./page-events.ts";
 import { servePage } from "./page-files.ts";
 import { regions, type Order, type Region } from "./topics.ts";
 
@@ -61,7 +60,8 @@ async function answer(
     }
   }
   if (pathname === "/api/catalog") return reply(response, 200, { catalog, regions });
-  if (pathname === "/api/state") return sendStates(response, window);
+  if (pathname === "/api/state") return reply(response, 200, window.state());
+  if (pathname === "/api/history") return reply(response, 200, window.history);
   if (pathname === "/api/live") return sendLive(response, views);
   if (pathname === "/api/events") return sendSummaries(response);
   return servePage(pathname, response);

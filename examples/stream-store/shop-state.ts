@@ -1,8 +1,7 @@
 /**
- * What the page receives from the shop. It keeps two connections open:
+ * What the page receives from the shop.
  *
- * - `GET /api/state` sends server-sent events: one `history` event with `Sample[]`, and then a `state` event with a
- *   `ShopState` four times a second.
+ * - `GET /api/state` has a `ShopState`, which the page requests four times a second. `GET /api/history` has the `Sample[]` before it.
  * - `GET /api/live` sends the `LiveRows`, for `watchLive` of `moldau/browser`.
  *
  * It posts JSON to `/api/actions` (an `Action` of `messages.ts`), `/api/orders` and `/api/poison-orders` (region, item

@@ -1,11 +1,15 @@
-/** The page's two connections: the state of the demo, and the live views of the sales and the drivers. */
+/** The page's two sources: the state of the demo, and the live views of the sales and the drivers. */
 import { watchLive, type LiveRows as View, type LiveViews } from "moldau/browser";
 import type { LiveRows, Sample, ShopState } from "../shop-state.ts";
 import { STALE_MS, type Moment, type Rows } from "./moment.ts";
 import { duration } from "./words.ts";
 
 const HISTORY_MS = 120_000;
+const STATE_EVERY_MS = 250;
+/** After this time without a state, the page may have missed a sample. */
+const GAP_MS = 2000;
 const RECONNECT_MS = 1000;
+const REQUEST_TIMEOUT_MS = 30_000;
 /** Without news, the page is drawn this often, so that ages advance. */
 const TICK_MS = 500;
 
@@ -25,7 +29,7 @@ export function connect(
   const redraw = (): void => {
     if (state !== undefined && !document.hidden) draw(momentOf(state));
   };
-  followState(redraw);
+  void followState(redraw);
   void watchLive<LiveRows>("/api/live", (received) => {
     views = received;
     for (const { rows } of Object.values(received)) {
@@ -38,28 +42,38 @@ export function connect(
   }, TICK_MS);
 }
 
-function followState(onChange: () => void): void {
-  const events = new EventSource("/api/state");
-  events.addEventListener("history", ({ data }) => {
-    history = JSON.parse(data) as Sample[];
-  });
-  events.addEventListener("state", ({ data }) => {
-    state = JSON.parse(data) as ShopState;
-    receivedMs = performance.now();
-    isOpen = true;
-    const { sample, atMs } = state;
-    if (sample !== null && sample.atMs > (history.at(-1)?.atMs ?? 0)) {
-      history = [...history.filter((old) => old.atMs > atMs - HISTORY_MS), sample];
+/** A stream of its own would take one of the browser's six connections in each tab, so the page asks again and again. */
+async function followState(onChange: () => void): Promise<never> {
+  for (;;) {
+    const askedMs = performance.now();
+    if (!document.hidden) {
+      isOpen = await readState().then(
+        () => true,
+        () => false,
+      );
+      onChange();
     }
-    onChange();
-  });
-  // EventSource would give up for good after an answer with an error.
-  events.addEventListener("error", () => {
-    events.close();
-    isOpen = false;
-    onChange();
-    setTimeout(() => followState(onChange), RECONNECT_MS);
-  });
+    const pauseMs = askedMs + (isOpen ? STATE_EVERY_MS : RECONNECT_MS) - performance.now();
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+  }
+}
+
+async function readState(): Promise<void> {
+  const newest = await get<ShopState>("/api/state");
+  const hasGap = !isOpen || performance.now() - receivedMs >= GAP_MS;
+  if (hasGap) history = await get<Sample[]>("/api/history");
+  state = newest;
+  receivedMs = performance.now();
+  const { sample, atMs } = state;
+  if (sample !== null && sample.atMs > (history.at(-1)?.atMs ?? 0)) {
+    history = [...history.filter((old) => old.atMs > atMs - HISTORY_MS), sample];
+  }
+}
+
+async function get<T>(path: string): Promise<T> {
+  const response = await fetch(path, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
+  if (!response.ok) throw new Error(`${path} has answered with status ${response.status}`);
+  return (await response.json()) as T;
 }
 
 function momentOf(newest: ShopState): Moment {

@@ -9,7 +9,7 @@ import { sleep } from "../../../src/common/platform/waiting.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import {
   act,
-  eventsOf,
+  statesOf,
   interrupt,
   loseOrder,
   open,
@@ -33,8 +33,7 @@ let lostMax = 0;
 async function record(): Promise<void> {
   while (!ended.signal.aborted) {
     try {
-      for await (const { name, data } of eventsOf(show, "/api/state", ended.signal))
-        if (name === "state") states.push(JSON.parse(data) as ShopState);
+      for await (const state of statesOf(show, ended.signal)) states.push(state);
     } catch {
       // The shop was killed or stopped.
       await sleep(nodeClock, 100);

@@ -217,7 +217,7 @@ test("old figures state their age, and the page recovers after a time without a 
   assert.equal(await page.locator("#verdict-text").innerText(), "checking");
   await press(page, "Stop payments");
   await page.locator("#notice", { hasText: "The shop does not answer" }).waitFor();
-  // A plain EventSource would give up after this answer.
+  // The page must ask again after this answer.
   await page.waitForResponse(
     (response) => response.url().endsWith("/api/state") && response.status() === 502,
   );

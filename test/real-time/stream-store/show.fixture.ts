@@ -11,6 +11,7 @@ import { valuesOf } from "../../../src/libraries/client/admin/outcome.ts";
 import { connect } from "../../../src/libraries/client/connect.ts";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../../src/common/platform/waiting.ts";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const hooks = pathToFileURL(join(root, "scripts", "setup", "moldau-from-source.mjs")).href;
@@ -96,7 +97,7 @@ export async function act(of: Show, action: object): Promise<void> {
 
 /** The summary of `/api/events` once it meets the condition. */
 export function viewWhen(of: Show, about: string, holds: (view: View) => boolean): Promise<View> {
-  return eventWhen(of, { path: "/api/events", name: "view" }, about, holds);
+  return valueWhen(of, viewsOf, about, holds);
 }
 
 /** The page's state once it meets the condition. */
@@ -105,13 +106,13 @@ export function stateWhen(
   about: string,
   holds: (state: ShopState) => boolean,
 ): Promise<ShopState> {
-  return eventWhen(of, { path: "/api/state", name: "state" }, about, holds);
+  return valueWhen(of, statesOf, about, holds);
 }
 
 /** Like a page, it asks again while the shop is down. */
-function eventWhen<T>(
+function valueWhen<T>(
   of: Show,
-  { path, name }: { readonly path: string; readonly name: string },
+  read: (of: Show, signal: AbortSignal) => AsyncIterable<T>,
   about: string,
   holds: (value: T) => boolean,
 ): Promise<T> {
@@ -119,10 +120,8 @@ function eventWhen<T>(
   const follow = async (): Promise<T> => {
     let last = "";
     try {
-      for await (const event of eventsOf(of, path, limit)) {
-        if (event.name !== name) continue;
-        last = event.data;
-        const value = JSON.parse(last) as T;
+      for await (const value of read(of, limit)) {
+        last = JSON.stringify(value);
         if (holds(value)) return value;
       }
     } catch (thrown) {
@@ -131,6 +130,20 @@ function eventWhen<T>(
     return assert.fail(`${of.problems()} ${last}`);
   };
   return eventually(nodeClock, about, follow, { withinMs: WAIT_MS });
+}
+
+/** The states at the page's pace. */
+export async function* statesOf(of: Show, signal: AbortSignal): AsyncGenerator<ShopState> {
+  for (;;) {
+    const response = await fetch(`${of.address}/api/state`, { signal });
+    yield (await response.json()) as ShopState;
+    await sleep(nodeClock, 250, signal);
+  }
+}
+
+async function* viewsOf(of: Show, signal: AbortSignal): AsyncGenerator<View> {
+  for await (const { name, data } of eventsOf(of, "/api/events", signal))
+    if (name === "view") yield JSON.parse(data) as View;
 }
 
 export async function* eventsOf(

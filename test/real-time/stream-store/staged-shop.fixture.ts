@@ -20,12 +20,9 @@ export async function stagedShop(stateAt: StagedShop["stateAt"]): Promise<Staged
       response.writeHead(200, { "content-type": "text/javascript" });
       response.end(stripTypeScriptTypes(readFileSync(browserFile, "utf8")));
     } else if (url === "/api/state" && shop.stateAt !== undefined) {
-      response.writeHead(200, { "content-type": "text/event-stream" });
-      const timer = setInterval(() => {
-        if (shop.stateAt === undefined) response.destroy();
-        else response.write(`event: state\ndata: ${JSON.stringify(shop.stateAt(Date.now()))}\n\n`);
-      }, 250);
-      response.on("close", () => clearInterval(timer));
+      response.end(JSON.stringify(shop.stateAt(Date.now())));
+    } else if (url === "/api/history") {
+      response.end("[]");
     } else if (url.startsWith("/api/")) response.writeHead(502).end();
     else servePage(url, response);
   });
