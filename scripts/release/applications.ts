@@ -5,6 +5,9 @@ import { once } from "node:events";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { nodeClock } from "../../src/common/platform/node/clock.ts";
+import { eventually } from "../../src/common/platform/simulated/eventually.fixture.ts";
+import { watchLive, type LiveViews, type LiveWatch } from "../../src/libraries/live/browser.ts";
 import { reservePort } from "../../test/real-time/ports.fixture.ts";
 import { clientPackage } from "../build/small-packages/small-packages.ts";
 import { binary, environmentOf, root, run, type Outcome, type Step } from "../lib.ts";
@@ -39,34 +42,58 @@ function bundlers(
   });
 }
 
-async function callNextServer(cwd: string, bootstrap: string): Promise<string> {
+/** Starts the built application, and checks that SIGTERM ends it while a page watches a view. */
+async function callNextServer(
+  cwd: string,
+  bootstrap: string,
+  args: readonly string[],
+): Promise<void> {
   const port = await reservePort();
-  const server = spawn(process.execPath, [".next/standalone/server.js"], {
+  const server = spawn(process.execPath, args, {
     cwd,
     env: { ...env, HOSTNAME: "127.0.0.1", PORT: `${port}`, KAFKA_BOOTSTRAP: bootstrap },
     stdio: ["ignore", "pipe", "inherit"],
   });
   const exited = once(server, "exit");
+  let views: LiveViews = {};
+  let watch: LiveWatch | undefined;
   try {
     for await (const line of createInterface(server.stdout)) if (line.includes("Ready")) break;
     const response = await fetch(`http://127.0.0.1:${port}/send`, { method: "POST" });
-    assert.deepEqual(await response.json(), ["client", "drop-in"]);
-    return "";
+    assert.deepEqual(((await response.json()) as string[]).slice(-2), ["client", "drop-in"]);
+    // The server component creates the view, with another copy of the package than the route has.
+    assert.match(await (await fetch(`http://127.0.0.1:${port}/`)).text(), /1 row/);
+    watch = watchLive(`http://127.0.0.1:${port}/live`, (all) => (views = all));
+    await eventually(
+      nodeClock,
+      "the page has a row",
+      () => views["scores"]?.rows.get("ada") === "7",
+    );
+    server.kill("SIGTERM");
+    await eventually(nodeClock, "Next.js exits", () => server.exitCode !== null);
   } finally {
+    watch?.stop();
     server.kill("SIGKILL");
     await exited;
   }
 }
 
-function nextStandalone(brokerProject: string): Promise<string> {
+function nextApplication(brokerProject: string): Promise<string> {
   return inProject([...SMALL_PACKAGES, ...NEXT], async (cwd) => {
     fs.cpSync(join(FIXTURES, "next"), cwd, { recursive: true });
     const built = await run("node_modules/.bin/next", ["build"], { cwd, env });
     if (built.code !== 0 || /warning/i.test(built.output)) return built.output;
-    fs.rmSync(join(cwd, "node_modules"), { recursive: true });
-    return await withPackagedBroker(brokerProject, env, (bootstrap) =>
-      callNextServer(cwd, bootstrap),
-    );
+    return await withPackagedBroker(brokerProject, env, async (bootstrap) => {
+      await callNextServer(cwd, bootstrap, [
+        "node_modules/next/dist/bin/next",
+        "start",
+        "-H",
+        "127.0.0.1",
+      ]);
+      fs.rmSync(join(cwd, "node_modules"), { recursive: true });
+      await callNextServer(cwd, bootstrap, [".next/standalone/server.js"]);
+      return "";
+    });
   });
 }
 
@@ -128,6 +155,6 @@ export function applicationSteps(tarball: string, project: string): Step[] {
       run: () => bundlers([tarball], ["moldau", "moldau/kafkajs"], project),
     },
     { name: "outbox", run: () => outboxes(tarball) },
-    { name: "next.js", run: () => nextStandalone(project) },
+    { name: "next.js", run: () => nextApplication(project) },
   ];
 }

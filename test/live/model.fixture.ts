@@ -77,7 +77,7 @@ function startView(scene: Scene): LiveView {
     },
     show({ value }) {
       if (value.trick === "show throws") throw new Error("not shown");
-      if (value.trick === "hidden") return [undefined, null, false][value.serial % 3];
+      if (value.trick === "hidden") return [undefined, null, false, 0, "", NaN][value.serial % 6];
       delete value.secret;
       return Object.assign(value, { channel: "*" });
     },
@@ -92,6 +92,7 @@ class World {
   readonly #users = new Map<Page, User | undefined>();
   /** The user of the last stream that has reached each page. */
   readonly #seen = new Map<Page, User | undefined>();
+  readonly #proxyAnswers = new Map<Page, number>();
   readonly #faults: unknown[] = [];
   #partitions = 2;
 
@@ -111,7 +112,8 @@ class World {
     else if (dice < 63) page.connection.stall();
     else if (dice < 68) page.connection.step();
     else if (dice < 74) page.connection.resume();
-    else if (dice < 80) page.connection.destroy();
+    else if (dice < 78) page.connection.destroy();
+    else if (dice < 80) this.#deploy();
     else if (dice < 90) {
       this.#users.set(page, this.#random.chance(0.2) ? undefined : this.#newUser());
       page.connection.destroy();
@@ -143,6 +145,14 @@ class World {
       return true;
     });
     this.#throwFault();
+  }
+
+  /** A proxy answers each page once by itself. */
+  #deploy(): void {
+    for (const page of this.#users.keys()) {
+      this.#proxyAnswers.set(page, this.#pick([404, 502, 503]));
+      page.connection.destroy();
+    }
   }
 
   #throwFault(): void {
@@ -240,6 +250,7 @@ class World {
 
   #replace(page: Page): void {
     assert.equal(page.end?.reason, "refused");
+    assert.ok([302, 400, 401, 403].includes(page.end.status), "only the route may end a watch");
     assert.deepEqual([page.views, [...page.drawn.values()].filter(Boolean)], [{}, []]);
     this.#users.delete(page);
     this.#openPage();
@@ -248,7 +259,9 @@ class World {
   #openPage(): void {
     const page: Page = this.#scene.page(async (connection) => {
       await Promise.resolve();
-      this.#route(page, connection);
+      const status = this.#proxyAnswers.get(page);
+      if (this.#proxyAnswers.delete(page)) connection.writeHead(status!).end();
+      else this.#route(page, connection);
     });
     this.#users.set(page, this.#newUser());
   }

@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { build, stop } from "esbuild";
 import { root } from "../../scripts/lib.ts";
 import { avro, topic } from "../../src/index.ts";
-import type * as Live from "../../src/libraries/live/index.ts";
+import * as own from "../../src/libraries/live/index.ts";
 import { Scene } from "./scene.fixture.ts";
 
 test("a view works with the client and the codecs of another copy of the package", async (t) => {
@@ -17,7 +17,7 @@ test("a view works with the client and the codecs of another copy of the package
   const entryPoints = [join(root, "src/libraries/live/index.ts")];
   await build({ entryPoints, outfile, bundle: true, format: "esm", packages: "external" });
   await stop();
-  const { liveView, sendLive }: typeof Live = await import(pathToFileURL(outfile).href);
+  const { liveView, sendLive }: typeof own = await import(pathToFileURL(outfile).href);
 
   await using scene = await Scene.open({ schemaRegistry: true });
   const declared = (registry: string) =>
@@ -33,6 +33,23 @@ test("a view works with the client and the codecs of another copy of the package
   await scene.broker.schemaRegistry.start();
   await scene.shows(page, { a: "1" });
   assert.equal(view.status().badRecords, 1);
+  // A bundler may give the route and the view different copies too.
+  await scene.shows(
+    scene.page((response) => own.sendLive(response, { view: view.all() })),
+    { a: "1" },
+  );
   await scene.kafka.close();
   assert.equal(view.status().state, "closed");
+});
+
+test("copies of a module share their marks on clients and headers", async () => {
+  const marks = {
+    "connect.ts": "needsBrokersToStart",
+    "reading/consumer-record.ts": "rerunHeaders",
+  };
+  for (const [file, name] of Object.entries(marks)) {
+    const url = pathToFileURL(join(root, "src/libraries/client", file)).href;
+    const [one, other] = await Promise.all([import(url), import(`${url}?copy`)]);
+    assert.ok(one[name] instanceof WeakSet && one[name] === other[name], name);
+  }
 });

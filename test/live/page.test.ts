@@ -58,7 +58,7 @@ test("a change makes new objects for its view only, and a heartbeat calls nothin
   assert.equal(page.views["other"], before["other"]);
 });
 
-for (const status of [301, 307, 400, 401, 403, 404]) {
+for (const status of [301, 307, 400, 401, 403]) {
   test(`status ${status} empties each view and ends the watch`, async (t) => {
     const { page, load, reconnect, clock } = open(t);
     await load();
@@ -69,7 +69,7 @@ for (const status of [301, 307, 400, 401, 403, 404]) {
   });
 }
 
-for (const status of [200, 204, 410, 419, 500]) {
+for (const status of [200, 204, 404, 410, 419, 500]) {
   test(`status ${status} without a stream drops the rows, and is retried`, async (t) => {
     const { page, load, reconnect, clock } = open(t);
     await load();
@@ -181,6 +181,22 @@ test("pages return together through a proxy that trusts a server again only afte
   for (let count = 0; count < 5; count++) t.after(new Page(clock, proxy).watch.stop);
   await clock.advance(20_000);
   assert.equal(streams, 5);
+});
+
+test("status 404 ends only a watch that has had no stream for a minute", async (t) => {
+  const { page, load, reconnect, clock, hello } = open(t);
+  await load();
+  const notFound: Route = (connection) => connection.writeHead(404).end();
+  await reconnect(notFound);
+  const [mounted, wrong] = [new Page(clock, notFound), new Page(clock, notFound)];
+  t.after(mounted.watch.stop);
+  await clock.advance(50_000);
+  mounted.route = hello({ view: "ann" });
+  await clock.advance(20_000);
+  assert.deepEqual(
+    [page.end, mounted.end, wrong.end],
+    [undefined, undefined, { reason: "refused", status: 404 }],
+  );
 });
 
 test("a first response that is no stream ends the watch", async () => {

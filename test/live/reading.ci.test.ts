@@ -173,6 +173,33 @@ test("a view that exceeds maxBytes stops, is stale and names keepMs", async () =
   assert.equal(empty.rows()?.size, 0);
 });
 
+test("maxBytes counts bytes, and not characters", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t");
+  await scene.write("t", "a", JSON.stringify("ж".repeat(600)));
+  await assert.rejects(liveView(scene.kafka, "t", { maxBytes: 1_000 }).ready(), {
+    code: "VIEW_TOO_LARGE",
+  });
+});
+
+for (const maxBytes of [1_000, 2_000]) {
+  test(`a new reading and the former rows share a maxBytes of ${maxBytes}, and pages keep their rows`, async () => {
+    await using scene = await Scene.open();
+    await scene.create("t");
+    const large = "x".repeat(600);
+    await scene.write("t", "a", JSON.stringify(large));
+    const page = scene.page(liveView(scene.kafka, "t", { maxBytes }).all());
+    await scene.shows(page, { a: large });
+    const sizes = new Set<number | undefined>();
+    page.onChange = () => sizes.add(page.rows()?.size);
+    await scene.writer.admin.createPartitions("t", 2);
+    await scene.write("t", "a", JSON.stringify(`${large}y`), { partition: 0 });
+    await scene.pause(3_000);
+    await scene.shows(page, { a: `${large}y` });
+    assert.deepEqual([page.connections.length, ...sizes], [maxBytes === 1_000 ? 2 : 1, 1]);
+  });
+}
+
 test("ready() rejects for a missing topic, and the view keeps trying", async () => {
   await using scene = await Scene.open();
   const view = liveView(scene.kafka, "t");

@@ -93,17 +93,19 @@ test("a row is hidden with a warning if its number would be rounded, and a copy 
   await scene.shows(scene.page(copied.all()), { a: [1] });
 });
 
-test("0 and an empty text from show are values, and cause a warning beside objects", async () => {
+test("0, an empty text and NaN from show withhold the row, and are errors", async () => {
   await using scene = await Scene.open();
   await scene.create("t");
-  for (const [key, on] of Object.entries({ zero: 0, empty: "", one: 1 }))
-    await scene.write("t", key, JSON.stringify({ on }));
-  const declared = topic("t", { value: json<{ on: unknown }>() });
-  const picked = liveView(scene.kafka, declared, { show: ({ value }) => value.on });
-  await scene.shows(scene.page(picked.all()), { zero: 0, empty: "", one: 1 });
-  assert.equal(scene.warnings.length, 0);
-  await liveView(scene.kafka, declared, { show: ({ value }) => value.on && [1] }).ready();
-  assert.match(scene.warnings.join(), /false hides a row, but 0/);
+  const flags = [1, 0, -0, 0n, "", NaN];
+  for (const index of flags.keys()) await scene.write("t", `${index}`, `${index}`);
+  const declared = topic("t", { value: json<number>() });
+  const guarded = liveView(scene.kafka, declared, { show: ({ value }) => flags[value] && [1] });
+  await scene.shows(scene.page(guarded.all()), { 0: [1] });
+  assert.equal(guarded.status().badRecords, flags.length - 1);
+  assert.match(scene.warnings.join(), /hides a row.*show has returned 0.*\{ count \}/);
+  const bare = liveView(scene.kafka, declared, { show: ({ value }) => value && [1] });
+  await scene.shows(scene.page(bare.key("0")), {});
+  await scene.shows(scene.page(liveView(scene.kafka, declared).key("0")), { 0: 0 });
 });
 
 test("a route that selects a channel gets a warning if no row has one", async () => {
@@ -154,7 +156,7 @@ test("each callback gets exact ids, and keys that become one row cause a warning
   assert.match(scene.warnings.join(), /different keys replace each other/);
 });
 
-test("null and false from show hide a row, and no boolean is lost silently", async () => {
+test("null and false from show hide a row, unless they are its value", async () => {
   await using scene = await Scene.open();
   await scene.create("t");
   for (const on of [true, false, null]) await scene.write("t", `${on}`, `{"on":${on}}`);
@@ -165,8 +167,6 @@ test("null and false from show hide a row, and no boolean is lost silently", asy
   const same = liveView(scene.kafka, declared, { show: ({ value }) => value });
   await scene.shows(scene.page(same.key("bare")), { bare: false });
   assert.equal(scene.warnings.length, 0);
-  await liveView(scene.kafka, declared, { show: ({ value }) => value.on }).ready();
-  assert.match(scene.warnings.join(), /false hides a row, but 0/);
 });
 
 test("bytes reach the page as Base64, and a warning of an outage names no option of the client", async () => {
@@ -199,6 +199,23 @@ test("a session that was merged into another one disappears", async () => {
   await scene.until("the page has two sessions", () => page.rows()?.size === 2);
   await scene.write("in", "u", "1", { timestamp: start + 8_000 });
   await scene.shows(page, { [`["u",${start}]`]: { start, end, value: 3 } });
+});
+
+test("a value with the fields of a window is an ordinary row", async () => {
+  await using scene = await Scene.open();
+  await scene.create("t");
+  const free = { start: 10, end: 11, value: null };
+  await scene.write("t", "room", JSON.stringify({ start: 12, end: 13, value: "ada" }));
+  await scene.write("t", "room", JSON.stringify({ ...free, value: "bob" }));
+  await scene.write("t", "free", JSON.stringify(free));
+  const page = scene.page(liveView(scene.kafka, "t").all());
+  await scene.shows(page, { room: { ...free, value: "bob" }, free });
+  assert.deepEqual(scene.warnings, []);
+  // This is how a view hides the merged sessions that were stored without a header.
+  const sessions = liveView(scene.kafka, topic("t", { value: json<{ value: unknown }>() }), {
+    show: ({ value }) => value.value !== null && value,
+  });
+  await scene.shows(scene.page(sessions.key("free")), {});
 });
 
 test("64-bit ids that round to the same number share no row and no channel", async () => {

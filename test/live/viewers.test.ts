@@ -11,10 +11,10 @@ import { markedBlock } from "../../scripts/docs/marked-blocks.ts";
 import { Connection } from "./page.fixture.ts";
 import { Scene } from "./scene.fixture.ts";
 
-async function openView(scene: Scene) {
+async function openView(scene: Scene, maxBytes?: number) {
   await scene.create("t");
   const declared = topic("t", { value: json<{ city?: string }>() });
-  const view = liveView(scene.kafka, declared, { channel: ({ value }) => value.city });
+  const view = liveView(scene.kafka, declared, { channel: ({ value }) => value.city, maxBytes });
   await view.ready();
   return view;
 }
@@ -192,6 +192,53 @@ test("a viewer that misses many short-lived keys gets a snapshot instead of thei
   await scene.until("a second snapshot is sent", () => /reset[^]*reset/.test(page.connection.text));
   await scene.shows(page, rows);
   assert.doesNotMatch(page.connection.text, /brief/);
+});
+
+test("missed keys stay within maxBytes: the viewer that is furthest behind gets a snapshot, and no other", async () => {
+  await using scene = await Scene.open();
+  const view = await openView(scene, 100_000);
+  const [far, near] = [scene.page(view.all()), scene.page(view.all())];
+  let rows = await fill(scene, 10, 0);
+  for (const page of [far, near]) await scene.shows(page, rows);
+  far.connection.stall();
+  for (let version = 1; version <= 15; version++) {
+    if (version === 13) near.connection.stall();
+    rows = await fill(scene, 10, version);
+    await scene.pause(300);
+  }
+  for (const page of [far, near]) page.connection.resume();
+  for (const page of [far, near]) await scene.shows(page, rows);
+  const snapshots = [far, near].map((page) => page.connection.text.match(/"reset"/g)!.length);
+  assert.deepEqual(snapshots, [2, 1]);
+});
+
+test("a stalled viewer keeps only a slice of a large change", async () => {
+  await using scene = await Scene.open();
+  const page = scene.page((await openView(scene)).all());
+  await scene.shows(page, {});
+  page.connection.stall();
+  const rows = await fill(scene, 400, 0);
+  await scene.pause(300);
+  assert.ok(page.connection.writableLength < 70_000);
+  page.connection.resume();
+  await scene.shows(page, rows);
+});
+
+test("viewers that have stalled longest are disconnected if their large rows exceed maxBytes", async () => {
+  await using scene = await Scene.open();
+  const view = await openView(scene, 600_000);
+  await scene.write("t", "a", JSON.stringify({ padding: "x".repeat(200_000) }));
+  const connections: Connection[] = [];
+  while (connections.length < 4) {
+    connections.push(connect(view.all()));
+    connections.at(-1)!.stall();
+    await scene.pause(500);
+  }
+  await scene.pause(2_000);
+  assert.deepEqual(
+    connections.map(({ destroyed }) => destroyed),
+    [true, true, false, false],
+  );
 });
 
 test("a viewer is disconnected after 30 seconds of a full socket, and any stream within five minutes", async () => {

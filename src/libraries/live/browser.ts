@@ -1,7 +1,9 @@
 /** `moldau/browser`: reads the live views of a page. This file imports nothing, so a page can load it as it is. */
 
 /** The server will not answer otherwise if the request is repeated. */
-const FINAL_STATUSES = [400, 401, 403, 404];
+const FINAL_STATUSES = [400, 401, 403];
+/** Proxies answer with 404 during a deployment. So only a watch that has had no stream after this time has a wrong address. */
+const NOT_FOUND_MS = 60_000;
 /** These say nothing about the user, so the page keeps its rows. */
 const OUTAGE_STATUSES = [408, 429, 502, 503, 504];
 const BAD_GATEWAY = 502;
@@ -11,11 +13,19 @@ const CONFIRMED_MS = 600_000;
 const STALE_MS = 10_000;
 /** The server sends a frame about every five seconds, so a connection that is silent this long is lost. */
 const SILENCE_MS = 20_000;
-/** A tab that is hidden this long closes its stream, because a browser has only six connections to a server. */
+/** A tab that is hidden this long closes its stream. */
 const HIDDEN_MS = 3_000;
 const CHECK_MS = 500;
 /** The longest pause before a new request doubles from the first to the last of these times. */
 const RETRY_MS = { first: 500, max: 5_000 };
+/** Over HTTP/1.1 a browser has six connections to a server. The watches of all tabs keep this many, and use one more for single snapshots. */
+const STREAM_SLOTS = 3;
+/** A watch that takes turns with others begins at most one request in this time. */
+const TURN_EVERY_MS = 1_000;
+/** If another watch needs the connection, a request has this long for its snapshots. The next one then uses the spare slot, which allows more time. */
+const TURN_MS = 2_000;
+/** A tab that has waited this long for a slot asks for another one too. */
+const SLOT_WAIT_MS = 1_000;
 
 /** A key. An integer beyond 2^53 is a `bigint`. */
 export type LiveRowKey = string | number | bigint;
@@ -54,7 +64,7 @@ export interface WatchLiveOptions {
 export type LiveEnd =
   /** The page has called `stop`, or aborted the signal. */
   | { readonly reason: "stopped"; readonly status?: undefined }
-  /** The server has answered with status 400, 401, 403 or 404, with a redirect, whose status is given as 302, or from the start with no stream. */
+  /** The server has answered with status 400, 401 or 403, with a redirect, whose status is given as 302, or from the start with no stream. Status 404 is retried for a minute. */
   | { readonly reason: "refused"; readonly status: number };
 
 /** Resolves when the watch has ended, and never rejects. */
@@ -66,6 +76,7 @@ export interface LiveWatch extends Promise<LiveEnd> {
 /**
  * Reads the stream of a route that calls `sendLive` or `liveResponse`, and calls `onChange` at the start and after each change.
  * It reconnects by itself, and keeps rows only while the route confirms their selection. A hidden tab has no stream.
+ * Over HTTP/1.1, more than three watches of a browser take turns, so they never use all its connections to a server.
  */
 export function watchLive<Values = Record<string, unknown>>(
   url: string | URL,
@@ -96,11 +107,19 @@ interface View {
   staleAtMs: number;
   /** What the page has got. Its rows are copied before they change. */
   shown?: LiveRows;
+  /** Whether the current stream has sent a whole snapshot. */
+  isLoaded?: boolean;
 }
 
 type PageGlobals = Partial<EventTarget> & {
-  readonly document?: EventTarget & { readonly hidden: boolean };
+  readonly document?: EventTarget & { readonly hidden: boolean; readonly baseURI?: string };
+  readonly location?: { readonly href: string };
+  readonly indexedDB?: Databases;
+  readonly BroadcastChannel?: typeof BroadcastChannel;
 };
+
+const page = globalThis as PageGlobals;
+const TAB_ID = Math.random();
 
 class Watch {
   readonly #url: string | URL;
@@ -112,10 +131,19 @@ class Watch {
   #interrupt = (): void => undefined;
   #isHidden = false;
   #hiding: ReturnType<typeof setTimeout> | undefined;
+  readonly #startedMs = performance.now();
+  #requestedMs = 0;
+  /** The request's share of the browser's connections, if they are limited. */
+  #turn: Turn | undefined;
+  #isSlow = false;
+  /** The request was ended although nothing had failed. */
+  #hasYielded = false;
+  #isStreaming = false;
   #failures = 0;
   #wasConnected = false;
   #wasBadGateway = false;
-  #heardMs = 0;
+  /** It is `Infinity` while no request is under way. */
+  #heardMs = Infinity;
   /** When the last stream began, by the wall clock, because `performance.now()` stands still while a computer sleeps. */
   #confirmedMs = 0;
   /** The least difference between the page's clock and the time of a frame. A greater one is a delay on the way. */
@@ -142,31 +170,55 @@ class Watch {
     this.#interrupt();
   };
 
+  readonly #yield = (): void => {
+    this.#hasYielded = true;
+    this.#interrupt();
+  };
+
+  /** Ends the request if another watch needs its connection, and it has had its snapshots or its time. */
+  readonly #checkTurn = (): void => {
+    const turn = this.#turn;
+    if (turn?.isWanted !== true) return;
+    const views = [...this.#views.values()];
+    const isLoaded = this.#isStreaming && views.every((view) => view.isLoaded === true);
+    const isLoading = views.some((view) => view.loading !== undefined);
+    const limitMs = turn.isSpare ? (isLoading ? Infinity : SILENCE_MS) : TURN_MS;
+    if (!isLoaded && performance.now() - turn.beganMs < limitMs) return;
+    this.#isSlow = !isLoaded;
+    this.#yield();
+  };
+
   readonly #followVisibility = (): void => {
     const setHidden = (isHidden: boolean): void => {
       if (this.#isHidden !== isHidden) this.#interrupt();
       this.#isHidden = isHidden;
     };
     clearTimeout(this.#hiding);
-    if ((globalThis as PageGlobals).document?.hidden !== true) setHidden(false);
+    if (page.document?.hidden !== true) setHidden(false);
     else this.#hiding = setTimeout(() => setHidden(true), HIDDEN_MS);
   };
 
   async run(): Promise<LiveEnd> {
     const { signal } = this.#options;
-    const page = globalThis as PageGlobals;
     if (signal?.aborted === true) this.stop();
     signal?.addEventListener("abort", this.stop);
     // The back button may bring the page back after a logout.
     page.addEventListener?.("pagehide", this.#forget);
     page.document?.addEventListener("visibilitychange", this.#followVisibility);
     this.#followVisibility();
+    // A watch that starts may follow a login, and the cookies of all tabs have then changed.
+    const tabs = page.location && page.BroadcastChannel && new page.BroadcastChannel("moldau-live");
+    tabs?.addEventListener("message", (event) => {
+      if ((event as MessageEvent).data !== TAB_ID && this.#heardMs < Infinity) this.#yield();
+    });
+    tabs?.postMessage(TAB_ID);
     // The page may still show the rows of a former watch.
     queueMicrotask(() => this.#show(true));
     const checks = setInterval(() => {
       const isConfirmed = Math.abs(Date.now() - this.#confirmedMs) < CONFIRMED_MS;
       if (!isConfirmed && this.#views.size > 0) this.#forget();
       if (performance.now() - this.#heardMs > SILENCE_MS) this.#interrupt();
+      this.#checkTurn();
       this.#show();
     }, CHECK_MS);
     try {
@@ -178,6 +230,7 @@ class Watch {
       }
       return { reason: "stopped" };
     } finally {
+      tabs?.close();
       clearInterval(checks);
       clearTimeout(this.#hiding);
       page.document?.removeEventListener("visibilitychange", this.#followVisibility);
@@ -192,15 +245,24 @@ class Watch {
     const interrupted = new Promise<undefined>((resolve) => {
       this.#interrupt = () => resolve(undefined);
     });
-    this.#heardMs = performance.now();
+    this.#isStreaming = false;
     // Each failure of the network or of a frame has the same remedy, which is a new request.
     const reading = this.#read(request.signal).catch(() => undefined);
     const status = await Promise.race([reading, interrupted]);
     request.abort();
+    this.#turn = undefined;
     return status;
   }
 
   async #read(signal: AbortSignal): Promise<number | undefined> {
+    const slots = slotsFor(this.#url);
+    if (slots !== undefined) {
+      const turn = await slots.take(this.#isSlow, signal, this.#checkTurn);
+      signal.throwIfAborted();
+      this.#turn = turn;
+      this.#isSlow = false;
+    }
+    this.#heardMs = this.#requestedMs = performance.now();
     const { headers: given, credentials = "same-origin" } = this.#options;
     let headers: Headers;
     try {
@@ -228,7 +290,9 @@ class Watch {
       // Browsers hide the status of a redirect.
       if (status === 0 || (status >= 300 && status < 400)) return 302;
       // A maintenance page goes away, but a wrong address does not.
-      return FINAL_STATUSES.includes(status) || (ok && !this.#wasConnected) ? status : undefined;
+      const isMissing = status === 404 && performance.now() - this.#startedMs > NOT_FOUND_MS;
+      const isWrong = (ok || isMissing) && !this.#wasConnected;
+      return FINAL_STATUSES.includes(status) || isWrong ? status : undefined;
     }
     this.#confirmedMs = Date.now();
     this.#wasConnected = true;
@@ -244,14 +308,19 @@ class Watch {
       rest = lines.pop()!;
       for (const line of lines) if (line.startsWith("data:")) this.#apply(parse(line.slice(5)));
       this.#show();
+      this.#checkTurn();
     }
   }
 
   #pause(): Promise<void> {
-    const longestMs = Math.min(RETRY_MS.first * 2 ** this.#failures++, RETRY_MS.max);
-    this.#heardMs = performance.now();
+    const pauseMs = this.#hasYielded
+      ? this.#requestedMs + TURN_EVERY_MS - performance.now()
+      : (Math.min(RETRY_MS.first * 2 ** this.#failures++, RETRY_MS.max) * (1 + 3 * Math.random())) /
+        4;
+    this.#hasYielded = false;
+    this.#heardMs = Infinity;
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, (longestMs * (1 + 3 * Math.random())) / 4);
+      const timer = setTimeout(resolve, Math.max(0, pauseMs));
       this.#interrupt = () => {
         clearTimeout(timer);
         resolve();
@@ -260,7 +329,10 @@ class Watch {
   }
 
   #apply(frame: Frame): void {
-    if (frame.views !== undefined) this.#select(frame.views);
+    if (frame.views !== undefined) {
+      this.#select(frame.views);
+      this.#isStreaming = true;
+    }
     this.#clockOffsetMs = Math.min(this.#clockOffsetMs, performance.now() - frame.time);
     const view = frame.view === undefined ? undefined : this.#views.get(frame.view);
     if (view === undefined) return;
@@ -274,6 +346,7 @@ class Watch {
     if (frame.more === true) return;
     view.rows = rows;
     view.loading = undefined;
+    view.isLoaded = true;
     view.staleAtMs = frame.stale === true ? -Infinity : frame.time + this.#clockOffsetMs + STALE_MS;
     this.#failures = 0;
   }
@@ -287,6 +360,7 @@ class Watch {
     const kept = new Map<string, View>();
     for (const [name, view] of this.#views) {
       view.loading = undefined;
+      view.isLoaded = false;
       if (digests.get(name) === view.digest) kept.set(name, view);
       else if (view.rows !== undefined) Object.assign(view, { rows: new Map(), staleAtMs: -1 });
     }
@@ -317,6 +391,153 @@ class Watch {
       // As after an error in an event listener, the page gets the next change.
       report(error);
     }
+  }
+}
+
+/** The use of a slot by one request. */
+interface Turn {
+  readonly beganMs: number;
+  readonly isSpare: boolean;
+  /** Whether the request should end after its snapshots. */
+  isWanted: boolean;
+}
+
+/** The right to one connection to a server. At most one request of the whole browser has it. */
+interface Slot {
+  readonly name: string;
+  readonly isSpare: boolean;
+  /** Since when this tab has been waiting for it. */
+  askedMs?: number | undefined;
+  /** Set while a request of this tab has it. */
+  want?: (() => void) | undefined;
+}
+
+interface Waiter {
+  readonly isSlow: boolean;
+  /** Ends the wait, or the turn. */
+  readonly signal: AbortSignal;
+  readonly onTurn: (turn: Turn) => void;
+  readonly onWanted: () => void;
+}
+
+const slotsByServer = new Map<string, Slots>();
+
+/** There are none outside a browser, which includes the DOM of a test runner, or if the server is known to speak HTTP/2 or HTTP/3. */
+function slotsFor(url: string | URL): Slots | undefined {
+  if (page.location === undefined || !("getEntries" in performance)) return undefined;
+  const { origin } = new URL(url, page.document?.baseURI ?? page.location.href);
+  const entries = performance.getEntries() as { name: string; nextHopProtocol?: string }[];
+  const last = entries.findLast((one) => one.nextHopProtocol && one.name.startsWith(`${origin}/`));
+  if (/^h[23]/.test(last?.nextHopProtocol ?? "")) return undefined;
+  if (!slotsByServer.has(origin)) slotsByServer.set(origin, new Slots(origin));
+  return slotsByServer.get(origin);
+}
+
+/** Gives the slots of one server to the watches of this tab, in the order of their requests. */
+class Slots {
+  readonly #streams: Slot[];
+  readonly #spare: Slot;
+  readonly #waiters = new Set<Waiter>();
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(origin: string) {
+    const slot = (name: number | string, isSpare: boolean): Slot => ({
+      name: `moldau-live ${origin} ${name}`,
+      isSpare,
+    });
+    this.#streams = Array.from({ length: STREAM_SLOTS }, (_, index) => slot(index, false));
+    this.#spare = slot("spare", true);
+  }
+
+  take(isSlow: boolean, signal: AbortSignal, onWanted: () => void): Promise<Turn> {
+    return new Promise((onTurn) => {
+      const waiter = { isSlow, signal, onTurn, onWanted };
+      signal.addEventListener("abort", () => this.#waiters.delete(waiter));
+      this.#waiters.add(waiter);
+      this.#askForSlots();
+    });
+  }
+
+  /** Asking for a slot ends the stream that has it, so this asks for no more than it needs. A frozen tab never gives its slots up. */
+  readonly #askForSlots = (): void => {
+    clearTimeout(this.#timer);
+    if (this.#waiters.size === 0) return;
+    this.#timer = setTimeout(this.#askForSlots, CHECK_MS);
+    const quick = [...this.#waiters].filter(({ isSlow }) => !isSlow).length;
+    const expected = (): number =>
+      this.#streams.filter(({ askedMs = -Infinity }) => performance.now() - askedMs < SLOT_WAIT_MS)
+        .length;
+    const others = this.#streams.filter(({ want }) => want === undefined);
+    for (const slot of [...others, ...this.#streams]) if (expected() < quick) this.#ask(slot);
+    if (quick < this.#waiters.size || expected() === 0) this.#ask(this.#spare);
+  };
+
+  #ask(slot: Slot): void {
+    if (slot.askedMs !== undefined) return;
+    slot.askedMs = performance.now();
+    if (slot.want !== undefined) slot.want();
+    else lock(slot.name, (held) => this.#give(slot, held));
+  }
+
+  #give(slot: Slot, held: Database | undefined): void {
+    const { isSpare } = slot;
+    slot.askedMs = undefined;
+    const waiter = [...this.#waiters].find(({ isSlow }) => isSpare || !isSlow);
+    if (waiter === undefined) {
+      held?.close();
+      return;
+    }
+    this.#waiters.delete(waiter);
+    // Without a lock, other tabs could not ask for the connection.
+    const turn = { beganMs: performance.now(), isSpare, isWanted: isSpare || held === undefined };
+    slot.want = () => {
+      turn.isWanted = true;
+      waiter.onWanted();
+    };
+    if (held !== undefined) held.onversionchange = held.onclose = slot.want;
+    waiter.signal.addEventListener("abort", () => {
+      slot.want = undefined;
+      held?.close();
+      if (slot.askedMs !== undefined) lock(slot.name, (next) => this.#give(slot, next));
+      if (isSpare) return;
+      // A slot that another watch has wanted is tried last, so that a few watches each find one of their own.
+      this.#streams.splice(this.#streams.indexOf(slot), 1);
+      this.#streams.splice(turn.isWanted ? STREAM_SLOTS : 0, 0, slot);
+    });
+    waiter.onTurn(turn);
+    this.#askForSlots();
+  }
+}
+
+interface Database {
+  onversionchange: (() => void) | null;
+  onclose: (() => void) | null;
+  close(): void;
+}
+
+interface Databases {
+  deleteDatabase(name: string): unknown;
+  open(name: string): EventTarget & { readonly result: Database };
+}
+
+/**
+ * Takes a lock of all tabs, also on plain HTTP, which has no Web Locks. It belongs to the tab that has created an empty database, until
+ * that tab closes it or crashes: a deletion waits for that, and tells the tab. `onLocked` gets nothing if the browser denies storage.
+ */
+function lock(name: string, onLocked: (held: Database | undefined) => void): void {
+  try {
+    page.indexedDB!.deleteDatabase(name);
+    const opening = page.indexedDB!.open(name);
+    let isCreated = false;
+    opening.addEventListener("upgradeneeded", () => (isCreated = true));
+    opening.addEventListener("error", () => onLocked(undefined));
+    opening.addEventListener("success", () => {
+      if (isCreated) return onLocked(opening.result);
+      opening.result.close();
+      return lock(name, onLocked);
+    });
+  } catch {
+    queueMicrotask(() => onLocked(undefined));
   }
 }
 

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from "../../common/platform/clock.ts";
 import { rowsFrame, waitingFrame, type RowsFrame } from "./frames.ts";
+import { MissedKeys } from "./missed-keys.ts";
 import { Rows, type Row } from "./rows.ts";
 import { ALL } from "./selection.ts";
 import type { Subscription } from "./subscription.ts";
@@ -8,6 +9,12 @@ const FLUSH_MS = 100;
 const HEARTBEAT_MS = 5_000;
 /** A view is stale if it is not current as of this long ago. A new viewer waits as long for a current snapshot. */
 const STALE_MS = 5_000;
+/** Larger changes are sent in slices, because each stalled viewer keeps its last frame in memory. */
+const SHARED_FRAME_BYTES_MAX = 256 * 1024;
+/** Missed keys may take this share of the memory that the rows leave. */
+const MISSED_SHARE = 1 / 8;
+/** A socket that was full for a shorter time may belong to a quick viewer. */
+const FULL_MS_MIN = 1_000;
 
 /** The viewers of one selection. They share the bytes of each frame. */
 interface Feed {
@@ -15,6 +22,7 @@ interface Feed {
   readonly subscriptions: Set<Subscription>;
   /** The keys that have changed, entered or left since the last frame. No other key is ever in a frame of changes. */
   readonly changed: Set<string>;
+  readonly missed: MissedKeys;
   sentMs: number;
 }
 
@@ -27,16 +35,19 @@ export class Feeds {
   /** The rows have everything that was committed before this monotonic time. */
   currentAsOfMs = -Infinity;
   viewers = 0;
+  readonly #maxBytes: number;
   readonly #probeSoon: () => void;
   readonly #feeds = new Map<string, Feed>();
   readonly #changed = new Set<Feed>();
   /** The viewers without a snapshot, in the order of their requests. */
   readonly #waiting = new Set<Subscription>();
+  #missedBytes = 0;
   #wasStale = true;
   #flush: Timer | undefined;
 
-  constructor(clock: Clock, probeSoon: () => void) {
+  constructor(clock: Clock, maxBytes: number, probeSoon: () => void) {
     this.clock = clock;
+    this.#maxBytes = maxBytes;
     this.#probeSoon = probeSoon;
   }
 
@@ -55,7 +66,18 @@ export class Feeds {
     if (this.#waiting.delete(subscription)) return;
     const feed = this.#feeds.get(subscription.selection)!;
     feed.subscriptions.delete(subscription);
-    if (feed.subscriptions.size === 0) this.#feeds.delete(feed.selection);
+    if (feed.subscriptions.size > 0) return;
+    this.#feeds.delete(feed.selection);
+    this.#missedBytes -= feed.missed.bytes;
+  }
+
+  /** Gives up the served rows if those of a new reading need their memory. Pages keep theirs, and wait for the next snapshot. */
+  makeRoomFor(rows: Rows): void {
+    if (rows === this.rows || this.rows.bytes === 0) return;
+    if (rows.bytes + rows.deletionBytes + this.rows.deletionBytes <= this.#freeBytes) return;
+    for (const { viewer } of this.#admitted()) viewer.end();
+    this.rows = new Rows();
+    this.isLoaded = false;
   }
 
   /** Serves these rows from now on. If they are of a new reading, all viewers get new snapshots. */
@@ -67,7 +89,7 @@ export class Feeds {
       rows.onChange = (id, before, after) => this.#noteChange(id, before, after);
       for (const feed of this.#feeds.values()) {
         feed.changed.clear();
-        for (const subscription of feed.subscriptions) subscription.sendSnapshot();
+        for (const subscription of feed.subscriptions) subscription.sendSnapshot(feed.missed);
       }
     }
     if (this.isStale !== this.#wasStale) this.tick();
@@ -85,16 +107,51 @@ export class Feeds {
     this.#admit();
     for (const { viewer } of this.#waiting)
       if (nowMs - viewer.writtenMs >= HEARTBEAT_MS) viewer.write(waitingFrame(nowMs));
+    for (const { viewer } of [...this.#waiting, ...this.#admitted()])
+      if (viewer.isServerClosing()) viewer.end();
+    this.#limitUnsent(nowMs);
   }
 
   close(): void {
     this.isClosed = true;
     this.#flush?.cancel();
-    for (const { viewer } of this.#waiting) viewer.end();
-    for (const feed of this.#feeds.values())
-      for (const { viewer } of feed.subscriptions) viewer.end();
+    for (const { viewer } of [...this.#waiting, ...this.#admitted()]) viewer.end();
     this.rows = new Rows();
     this.currentAsOfMs = -Infinity;
+  }
+
+  get #freeBytes(): number {
+    return Math.max(0, this.#maxBytes - this.rows.bytes);
+  }
+
+  #admitted(): Subscription[] {
+    return [...this.#feeds.values()].flatMap((feed) => [...feed.subscriptions]);
+  }
+
+  /** Disconnects the viewers that have been stalled longest, if their last frames do not fit. */
+  #limitUnsent(nowMs: number): void {
+    const stalled = this.#admitted()
+      .map(({ viewer }) => viewer)
+      .filter((viewer) => viewer.isFull && nowMs - viewer.writtenMs >= FULL_MS_MIN)
+      .sort((a, b) => b.writtenMs - a.writtenMs);
+    let leftBytes = this.#freeBytes - this.rows.deletionBytes - this.#missedBytes;
+    for (const viewer of new Set(stalled)) {
+      leftBytes -= viewer.unsentBytes;
+      if (leftBytes < 0 && viewer.unsentBytes > 0) viewer.end();
+    }
+  }
+
+  /** Deletes the oldest missed keys, so the viewers that are furthest behind get a snapshot. */
+  #limitMissed(): void {
+    const maxBytes = this.#freeBytes * MISSED_SHARE;
+    while (this.#missedBytes > maxBytes) {
+      const { missed } = this.#feeds
+        .values()
+        .reduce((a, b) => (b.missed.bytes > a.missed.bytes ? b : a));
+      this.#missedBytes -= missed.bytes;
+      missed.deleteBefore(Math.ceil((missed.first + missed.end) / 2));
+      this.#missedBytes += missed.bytes;
+    }
   }
 
   /** A snapshot waits for a probe that began after its request, so that users see their own writes. */
@@ -111,12 +168,13 @@ export class Feeds {
         selection,
         subscriptions: new Set(),
         changed: new Set(),
+        missed: new MissedKeys(),
         sentMs: nowMs,
       };
       this.#feeds.set(selection, feed);
       this.#waiting.delete(subscription);
       feed.subscriptions.add(subscription);
-      subscription.sendSnapshot();
+      subscription.sendSnapshot(feed.missed);
     }
   }
 
@@ -143,18 +201,21 @@ export class Feeds {
   #send(feed: Feed): void {
     const set: string[] = [];
     const deleted: string[] = [];
+    let frameBytes = 0;
     for (const id of feed.changed) {
       const json = this.rows.get(id, feed.selection)?.json;
       if (json === undefined) deleted.push(id);
       else set.push(json);
+      frameBytes += (json ?? id).length;
     }
     feed.sentMs = this.clock.monotonicMs();
     const frame: RowsFrame = { timeMs: feed.sentMs, stale: this.isStale, set, deleted };
     // Routes may give one selection different names.
     const byName = new Map<string, Buffer>();
+    let firstMissed = Infinity;
     for (const subscription of feed.subscriptions) {
-      if (!subscription.isInStep) {
-        subscription.miss(feed.changed);
+      if (!subscription.isInStep || frameBytes > SHARED_FRAME_BYTES_MAX) {
+        firstMissed = Math.min(firstMissed, subscription.miss() ?? Infinity);
         continue;
       }
       let bytes = byName.get(subscription.name);
@@ -162,6 +223,17 @@ export class Feeds {
         byName.set(subscription.name, (bytes = rowsFrame(subscription.name, frame)));
       subscription.sendShared(bytes, frame);
     }
+    this.#keepMissed(feed, firstMissed);
     feed.changed.clear();
+  }
+
+  #keepMissed({ missed, changed, subscriptions }: Feed, first: number): void {
+    // A write may have ended the last stream, and so the feed.
+    if (subscriptions.size === 0) return;
+    this.#missedBytes -= missed.bytes;
+    missed.deleteBefore(Math.min(first, missed.end));
+    if (first < Infinity) missed.add(changed);
+    this.#missedBytes += missed.bytes;
+    this.#limitMissed();
   }
 }

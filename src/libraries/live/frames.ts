@@ -8,7 +8,7 @@ export interface RowsFrame {
   readonly reset?: boolean;
   /** The snapshot continues in the next frame of this view. */
   readonly more?: boolean;
-  /** The JSON of each `[key, value]`. */
+  /** The JSON of each `[key, value]`, from {@link utf8Of}. */
   readonly set: readonly string[];
   /** The JSON of each deleted key. */
   readonly deleted: readonly string[];
@@ -24,17 +24,22 @@ export function waitingFrame(timeMs: number): Buffer {
   return event(`{"time":${Math.floor(timeMs)}}`);
 }
 
-/** `name` is the JSON of the view's name. */
+/** `name` is the JSON of the view's name, from {@link utf8Of}. */
 export function rowsFrame(name: string, frame: RowsFrame): Buffer {
   let json = `{"time":${Math.floor(frame.timeMs)},"view":${name},"stale":${frame.stale}`;
   if (frame.reset === true) json += ',"reset":true';
   if (frame.more === true) json += ',"more":true';
   if (frame.set.length > 0) json += `,"set":[${frame.set.join()}]`;
-  if (frame.deleted.length > 0) json += `,"delete":[${frame.deleted.join()}]`;
-  return event(`${json}}`);
+  if (frame.deleted.length > 0) json += `,"delete":[${utf8Of(frame.deleted.join())}]`;
+  return event(`${json}}`, "latin1");
+}
+
+/** A flat string with one character for each byte of UTF-8. Its length is its memory, whereas other strings may take two bytes for each character. */
+export function utf8Of(text: string): string {
+  return Buffer.from(text).toString("latin1");
 }
 
 /** JSON escapes CR and LF, which are the only line breaks of server-sent events. */
-function event(json: string): Buffer {
-  return Buffer.from(`data: ${json}\n\n`);
+function event(json: string, encoding: BufferEncoding = "utf8"): Buffer {
+  return Buffer.from(`data: ${json}\n\n`, encoding);
 }

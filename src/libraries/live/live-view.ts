@@ -31,13 +31,13 @@ const WARN_EVERY_MS = 60_000;
 export interface LiveViewOptions<R extends { readonly key: unknown } = LiveRecord<string>> {
   /** Puts each row into a channel, which a route can select. With `null` or `undefined` the row is in no channel. It runs once for each record, so it must depend on the record alone. */
   readonly channel?: ((record: R) => LiveKey | null | undefined) | undefined;
-  /** Returns the value that browsers get, or hides the row with `undefined`, `null` or `false`. It runs once for each record, so it must depend on the record alone. Default: the record's value. */
+  /** Returns the value that browsers get, or hides the row with `undefined`, `null` or `false`. `0`, `""` and `NaN` hide it too, and count as errors. It runs once for each record, so it must depend on the record alone. Default: the record's value. */
   readonly show?: ((record: R) => unknown) | undefined;
   /** Returns the key of the row, for a topic whose keys are objects. Different keys need different results. It gets no value, because a tombstone has none. */
   readonly key?: ((record: Pick<R, "key">) => LiveKey) | undefined;
   /** Deletes a row when the timestamp of its record is this old. Default: a row stays as long as its record. */
   readonly keepMs?: number | undefined;
-  /** The view stops if its rows take more memory. Recent deletions may take as much again. Default 256 MiB. */
+  /** The memory for rows, recent deletions and viewers that are behind. The view stops if the rows alone need more. Default 256 MiB. */
   readonly maxBytes?: number | undefined;
 }
 
@@ -133,11 +133,14 @@ class View implements LiveView {
       keepMs: options.keepMs,
       maxBytes: options.maxBytes,
       onCurrent: (rows, asOfMs) => this.#onCurrent(rows, asOfMs),
+      onPut: (rows) => this.#feeds.makeRoomFor(rows),
       onOutage: (error) => this.#report(error),
     };
     this.#hasChannels = options.channel !== undefined;
     this.#identity = identityOf(topic.name, [options.key, options.channel, options.show]);
-    this.#feeds = new Feeds(cluster.platform.clock, () => this.#reading?.probeSoon());
+    this.#feeds = new Feeds(cluster.platform.clock, options.maxBytes, () =>
+      this.#reading?.probeSoon(),
+    );
     this.#ticker = cluster.platform.clock.setTimer(TICK_MS, () => this.#tick());
     cluster.dependents.add(this);
     this.#running = this.#run();

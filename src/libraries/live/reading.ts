@@ -45,6 +45,8 @@ export interface ReadingPlan {
   readonly maxBytes: number;
   /** The rows have everything that was committed before this monotonic time. */
   readonly onCurrent: (rows: Rows, asOfMs: number) => void;
+  /** The rows have changed, and fit into `maxBytes`. */
+  readonly onPut: (rows: Rows) => void;
   /** A probe has failed, and the next one may succeed. */
   readonly onOutage: (error: unknown) => void;
 }
@@ -130,8 +132,12 @@ export class Reading {
     if (row.json !== undefined && (row.windowStart ?? Infinity) < (former?.windowStart ?? -1))
       decoder.warn("window", row);
     rows.put(row, kafka.cluster.platform.clock.nowMs());
-    rows.limitDeletions(maxBytes);
-    if (rows.bytes <= maxBytes) return;
+    // The other half is for viewers that are behind.
+    rows.limitDeletions((maxBytes - rows.bytes) / 2);
+    if (rows.bytes <= maxBytes) {
+      this.#plan.onPut(rows);
+      return;
+    }
     throw new MoldauError(`the rows of topic ${topic.name} take more than ${maxBytes} bytes`, {
       code: "VIEW_TOO_LARGE",
       remedy: "Delete old rows with keepMs, make them smaller with show, or raise maxBytes.",

@@ -5,6 +5,7 @@ import { declareOptions } from "../client/options/options.ts";
 import { helloFrame } from "./frames.ts";
 import type { LiveSelections } from "./selection.ts";
 import { isClosed, pageOf, Viewer, type Page } from "./viewer.ts";
+import { closingOf, currentServer, type WebServer } from "./web-servers.ts";
 
 /** Compression and nginx would hold frames back, and a shared cache would give them to another user. */
 const HEADERS = {
@@ -13,6 +14,10 @@ const HEADERS = {
   "x-accel-buffering": "no",
 };
 const CLOSED_HEADERS = { "cache-control": "no-store", "retry-after": "1" };
+/** A connection that is kept alive would delay `server.close()`, and bring the page back to the closing server. */
+const HTTP1_HEADERS = { connection: "close" };
+/** Without a tag, `etag()` of Hono 4 waits for the end of the body to compute one. */
+const ETAG = { etag: 'W/"live"' };
 /** How much may wait in a web stream. */
 const QUEUE_BYTES = 64 * 1024;
 /** Frameworks log this error, and a stack would say nothing. */
@@ -43,7 +48,7 @@ export interface LiveServerResponse {
   write(chunk: Uint8Array): boolean;
   end(chunk?: never): unknown;
   destroy(): unknown;
-  on(event: "close" | "drain", listener: () => void): unknown;
+  on(event: "close" | "drain" | "pipe", listener: () => void): unknown;
 }
 
 /** The `reply` of Fastify. */
@@ -57,7 +62,7 @@ export interface LiveReply {
 
 /**
  * Answers a request with a stream of the selected rows, which `watchLive` reads. It keeps the headers that were set before.
- * The stream ends within `recheckMs`, or at once if nothing is selected, and the page then requests it again. A closed view answers with status 503.
+ * The stream ends within `recheckMs`, or at once if nothing is selected, and the page then requests it again. It also ends when the server closes. A closed view answers with status 503.
  *
  * @param response The response of Node's `http` or `http2` or of Express, or the `reply` of Fastify.
  * @throws KafkaError `INVALID_ARGUMENT` if `selections` has anything but selections
@@ -76,8 +81,7 @@ export function sendLive(
   const hasBody = status === 200 && !hasLeft && raw.req.method !== "HEAD";
   const headers: Record<string, string> = { ...(status === 200 ? HEADERS : CLOSED_HEADERS) };
   if (raw.req.httpVersionMajor === 1) {
-    // A connection that is kept alive would delay `server.close()`, and bring the page back to the closing server.
-    headers["connection"] = "close";
+    Object.assign(headers, HTTP1_HEADERS);
     // Then the body needs no chunks, and a frame is one write instead of four.
     if (hasBody) raw.removeHeader("transfer-encoding");
   }
@@ -85,9 +89,7 @@ export function sendLive(
   if ("hijack" in response) {
     response.code(status);
     response.headers(headers);
-    // `send` runs the hooks of plugins, such as the one that sets cookies. `hijack` keeps Fastify from sending again.
-    response.send((hasBody ? (noViews ?? readableOf(page, raw, recheckMs)) : undefined) as never);
-    response.hijack();
+    sendOnce(response, hasBody ? (noViews ?? readableOf(page, raw, recheckMs)) : undefined);
     return;
   }
   response.writeHead(status, headers);
@@ -107,8 +109,13 @@ export function liveResponse(
 ): Response {
   const { recheckMs } = streamOptions.read(options);
   const page = pageOf(selections);
-  if (isClosed(page)) return new Response(null, { status: 503, headers: CLOSED_HEADERS });
-  if (page.length === 0) return new Response(String(helloFrame(0, [])), { headers: HEADERS });
+  const server = currentServer();
+  const common = { ...ETAG, ...(server !== undefined && HTTP1_HEADERS) };
+  if (isClosed(page))
+    return new Response(null, { status: 503, headers: { ...CLOSED_HEADERS, ...common } });
+  const headers = { ...HEADERS, ...common };
+  if (page.length === 0) return new Response(String(helloFrame(0, [])), { headers });
+  const isServerClosing = closingOf(server);
   let viewer: Viewer | undefined;
   const body = new ReadableStream<Uint8Array>(
     {
@@ -125,6 +132,7 @@ export function liveResponse(
               if (controller.desiredSize === 0) controller.close();
               else controller.error(STALLED);
             },
+            isServerClosing,
           },
           page,
           recheckMs,
@@ -134,7 +142,21 @@ export function liveResponse(
     },
     { highWaterMark: 0, size: (frame) => frame.byteLength },
   );
-  return new Response(body, { headers: HEADERS });
+  return new Response(body, { headers });
+}
+
+/** `send` runs the hooks of plugins, such as the one that sets cookies. They may be asynchronous. */
+function sendOnce(reply: LiveReply, payload: Buffer | Readable | undefined): void {
+  // `hijack` ends Fastify's `handlerTimeout`. Before the hooks have ended, it would make Fastify discard the payload.
+  reply.raw.on("pipe", () => reply.hijack());
+  const send = reply.send.bind(reply);
+  send(payload as never);
+  // Fastify sends again when an asynchronous route returns nothing. The error of a hook must still be sent.
+  reply.send = (again) => (again === undefined ? reply : send(again));
+}
+
+function serverOf({ socket }: LiveServerResponse): WebServer | undefined {
+  return (socket as { server?: WebServer | null } | null | undefined)?.server ?? undefined;
 }
 
 function writeTo(response: LiveServerResponse, page: Page, recheckMs: number): void {
@@ -142,6 +164,7 @@ function writeTo(response: LiveServerResponse, page: Page, recheckMs: number): v
     {
       write: (frame) => response.write(frame),
       end: () => hangUp(response),
+      isServerClosing: closingOf(serverOf(response)),
     },
     page,
     recheckMs,
@@ -170,6 +193,7 @@ function hangUp(response: LiveServerResponse): void {
 }
 
 function readableOf(page: Page, raw: LiveServerResponse, recheckMs: number): Readable {
+  const isServerClosing = closingOf(serverOf(raw));
   let viewer: Viewer | undefined;
   const body: Readable = new Readable({
     read() {
@@ -178,6 +202,7 @@ function readableOf(page: Page, raw: LiveServerResponse, recheckMs: number): Rea
         {
           write: (frame) => body.push(frame),
           end: () => hangUp(raw),
+          isServerClosing,
         },
         page,
         recheckMs,

@@ -4,10 +4,12 @@ import { RecordDecodeError, TopicDecoder } from "../client/reading/topic-decoder
 import { codecAt } from "../client/topics/codec.ts";
 import { outageIn, RegistryWait } from "../client/topics/registry-wait.ts";
 import type { AnyTopic, Topic } from "../client/topics/topic.ts";
+import { MERGED_SESSION, WINDOW_HEADER } from "../client/topics/window-header.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import { stringifyJson } from "../../common/schemas/json-writer.ts";
 import { UnusableSchema } from "../../common/schemas/schema-problem.ts";
 import { exactCodec, exactJson, unrounded } from "./exact-numbers.ts";
+import { utf8Of } from "./frames.ts";
 import { Row } from "./rows.ts";
 import { channelId, keyId, typeOfId } from "./selection.ts";
 
@@ -40,10 +42,6 @@ const WARNINGS = {
     remedy:
       "Check the option channel, as in ({ value }) => value.city. Return null for no channel.",
   },
-  empty: {
-    message: 'the option show of a live view may be wrong: false hides a row, but 0 and "" do not',
-    remedy: "Return a value in an object, and undefined to hide the row.",
-  },
   window: {
     message: "an earlier window has replaced a later one in a live view, because both have one key",
     remedy:
@@ -74,7 +72,7 @@ export class RowDecoder {
   readonly #topic: AnyTopic;
   readonly #callbacks: Callbacks;
   readonly #decoder: TopicDecoder;
-  /** Whether keys and channels have been strings or numbers, and what `show` has returned. */
+  /** Whether keys and channels have been strings or numbers. */
   readonly #types = new Set<string>();
   /** The numbers in the key and the value of the current record. */
   readonly #keyNumbers: string[] = [];
@@ -186,21 +184,18 @@ export class RowDecoder {
     try {
       const { value } = record;
       const numbers = this.#keyNumbers.concat(this.#valueNumbers);
-      if (isWindow(value)) {
-        // A stream program writes this for a session that has become part of another one.
-        if (value.value === null && Object.keys(value).length === 3) return row;
-        row.windowStart = value.start;
-      }
+      const window = record.headers.text(WINDOW_HEADER);
+      if (window === MERGED_SESSION) return row;
+      if (typeof window === "string") row.windowStart = Number(window);
       // The channel comes first, because `show` may remove its field from the value.
       const name = unrounded(settled(channel?.(record)), numbers);
       if (name === null) this.#types.add("no channel");
       const inChannel = name === undefined || name === null ? undefined : channelId(name);
       const shown = show === undefined ? value : settled(show(record));
-      if (shown === undefined || (shown !== value && this.#hides(shown, row))) return row;
+      if (shown === undefined || (show !== undefined && hides(shown, value))) return row;
       let json = exactJson(shown, numbers);
       if (!codec.name.startsWith("json")) json = json.replace(BUFFER_JSON, base64Of);
-      // Unlike a template, `join` makes one flat string, which takes less memory.
-      row.json = ["[", row.id, ",", json, "]"].join("");
+      row.json = utf8Of(`[${row.id},${json}]`);
       row.channel = inChannel;
       this.#types.add(typeOfId(row.id));
       if (inChannel !== undefined) this.#types.add(typeOfId(inChannel));
@@ -209,19 +204,15 @@ export class RowDecoder {
     }
     return row;
   }
+}
 
-  /** The result depends on `shown` alone, so all instances agree. A mix that suggests another meaning gets a warning. */
-  #hides(shown: unknown, row: Row): boolean {
-    if (shown === null) return true;
-    const types = this.#types;
-    if (typeof shown === "boolean") types.add(String(shown));
-    else types.add(shown === 0 || shown === "" ? "empty" : typeof shown);
-    const losesBoolean = types.has("true") && types.has("false");
-    // `value.isPublic && { … }` with a flag of 0 or "".
-    const showsFlag = types.has("object") && types.has("empty");
-    if (losesBoolean || showsFlag) this.warn("empty", row);
-    return shown === false;
-  }
+/** `value.isPublic && { … }` gives the flag itself, so a page would get the key of a row whose flag is 0 or "". */
+function hides(shown: unknown, value: unknown): boolean {
+  if (shown === null || shown === false) return shown !== value;
+  if (shown) return false;
+  throw new TypeError(
+    'show has returned 0, "" or NaN; return undefined to hide the row, or an object such as { count }',
+  );
 }
 
 function base64Of(_json: string, bytes: string): string {
@@ -232,9 +223,4 @@ function settled(result: unknown): unknown {
   if (!(result instanceof Promise)) return result;
   result.catch(() => undefined);
   throw new TypeError("the callbacks of a live view must not be asynchronous");
-}
-
-function isWindow(value: unknown): value is { readonly start: number; readonly value: unknown } {
-  if (typeof value !== "object" || value === null) return false;
-  return "start" in value && typeof value.start === "number" && "end" in value && "value" in value;
 }

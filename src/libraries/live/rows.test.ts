@@ -65,5 +65,5 @@ test("deletions have a bound of their own, and the newest ones stay", () => {
     assert.ok(rows.ids(ALL).size <= 10);
   }
   rows.put(rowOf("999", { partition: 1, offset: 0, timestamp: 1 }, "older"), 0);
-  assert.deepEqual([rows.size, rows.bytes], [0, 308]);
+  assert.deepEqual([rows.size, rows.bytes], [0, 311]);
 });

@@ -12,7 +12,7 @@ export class Row {
   readonly partition: number;
   readonly offset: number;
   readonly timestamp: number;
-  /** The JSON of `[key, value]`. A tombstone and a hidden row have none. */
+  /** The JSON of `[key, value]`, with one character for each byte. A tombstone and a hidden row have none. */
   json: string | undefined = undefined;
   /** The id of the channel. */
   channel: string | undefined = undefined;
@@ -44,9 +44,9 @@ export class Rows {
   size = 0;
   /** The memory of the rows that have a value. */
   bytes = 0;
+  deletionBytes = 0;
   /** Tombstones and hidden rows, the oldest first. */
   readonly #deletions = new Set<Row>();
-  #deletionBytes = 0;
   readonly #keepMs: number;
   readonly #winners = new Map<string, Row>();
   readonly #channels = new Map<string, Set<string>>();
@@ -87,16 +87,16 @@ export class Rows {
     ring.older = row;
     if (row.json === undefined) {
       this.#deletions.add(row);
-      this.#deletionBytes += bytesOf(row);
+      this.deletionBytes += bytesOf(row);
     } else this.bytes += bytesOf(row);
     this.#replace(row, row);
   }
 
   /** Forgets the older half of the deletions if they take more memory, together with the rows that have lost to them. */
   limitDeletions(maxBytes: number): void {
-    if (this.#deletionBytes <= maxBytes) return;
+    if (this.deletionBytes <= maxBytes) return;
     for (const row of this.#deletions) {
-      if (this.#deletionBytes <= maxBytes / 2) return;
+      if (this.deletionBytes <= maxBytes / 2) return;
       while (row.loser !== undefined) this.#replace(row.loser, undefined);
       this.#replace(row, undefined);
     }
@@ -149,7 +149,7 @@ export class Rows {
     row.older.newer = row.newer;
     row.newer.older = row.older;
     this.#due.delete(row);
-    if (this.#deletions.delete(row)) this.#deletionBytes -= bytesOf(row);
+    if (this.#deletions.delete(row)) this.deletionBytes -= bytesOf(row);
     else this.bytes -= bytesOf(row);
     return row.loser;
   }
@@ -176,5 +176,5 @@ function withRow(first: Row | undefined, row: Row): Row {
 }
 
 function bytesOf({ id, json = "", channel = "", recordKey = "" }: Row): number {
-  return ROW_BYTES + id.length + json.length + channel.length + recordKey.length;
+  return ROW_BYTES + json.length + 2 * (id.length + channel.length + recordKey.length);
 }

@@ -1,9 +1,10 @@
 import type { Clock } from "../../common/platform/clock.ts";
-import { rowsFrame, type RowsFrame } from "./frames.ts";
+import { rowsFrame, utf8Of, type RowsFrame } from "./frames.ts";
+import type { MissedKeys } from "./missed-keys.ts";
 import type { Rows } from "./rows.ts";
 
 /** The size at which a frame of a snapshot or of missed rows ends. */
-const SLICE_LENGTH = 64 * 1024;
+export const SLICE_LENGTH = 64 * 1024;
 /** A viewer that has missed this many more keys than the view has rows gets a snapshot instead. */
 const MISSED_EXTRA_MAX = 1_000;
 
@@ -20,6 +21,9 @@ interface Feeds {
 interface Stream {
   readonly isFull: boolean;
   readonly writtenMs: number;
+  /** By how much the frame that has filled the socket exceeds a slice, which each connection may buffer. */
+  readonly unsentBytes: number;
+  readonly isServerClosing: () => boolean;
   write(frame: Buffer): void;
   /** Asks for calls of `nextFrame`. */
   wake(): void;
@@ -31,11 +35,12 @@ interface Pass extends Pick<RowsFrame, "timeMs" | "stale"> {
   readonly ids: Iterator<string>;
   /** Later rows are left to the next pass, so that a pass ends even if keys arrive faster than the viewer reads. */
   idsLeft: number;
-  readonly isSnapshot: boolean;
+  /** The position of the first missed key. A snapshot has none. */
+  readonly from: number | undefined;
   isBegun: boolean;
 }
 
-/** One view on one page. If it cannot take the shared frames, it remembers keys, and never values. */
+/** One view on one page. If it cannot take the shared frames, it remembers a position in the missed keys. */
 export class Subscription {
   readonly viewer: Stream;
   readonly feeds: Feeds;
@@ -44,7 +49,10 @@ export class Subscription {
   readonly selection: string;
   readonly requestedMs: number;
   #needsSnapshot = false;
-  #missed: Set<string> | undefined;
+  /** Those of the selection, once the viewer is admitted. */
+  #missed!: MissedKeys;
+  /** The position of the first missed key that no pass has taken yet. */
+  #missedFrom: number | undefined;
   #pass: Pass | undefined;
   /** The time and the state of the last frame that has left the page complete. */
   #timeMs = 0;
@@ -53,14 +61,14 @@ export class Subscription {
   constructor(viewer: Stream, name: string, { feeds, id }: { feeds: Feeds; id: string }) {
     this.viewer = viewer;
     this.feeds = feeds;
-    this.name = JSON.stringify(name);
+    this.name = utf8Of(JSON.stringify(name));
     this.selection = id;
     this.requestedMs = feeds.clock.monotonicMs();
   }
 
   /** Whether the viewer needs frames of its own. */
   get isBehind(): boolean {
-    return this.#needsSnapshot || this.#missed !== undefined || this.#pass !== undefined;
+    return this.#needsSnapshot || this.#missedFrom !== undefined || this.#pass !== undefined;
   }
 
   get isInStep(): boolean {
@@ -73,25 +81,27 @@ export class Subscription {
     this.viewer.write(bytes);
   }
 
-  sendSnapshot(): void {
+  sendSnapshot(missed: MissedKeys): void {
+    this.#missed = missed;
     this.#needsSnapshot = true;
-    this.#missed = undefined;
+    this.#missedFrom = undefined;
     this.#pass = undefined;
     this.viewer.wake();
   }
 
-  miss(ids: ReadonlySet<string>): void {
-    if (this.#needsSnapshot) return;
-    const missed = (this.#missed ??= new Set());
-    for (const id of ids) missed.add(id);
-    if (missed.size <= this.feeds.rows.size + MISSED_EXTRA_MAX) return;
-    this.#needsSnapshot = true;
-    this.#missed = undefined;
+  /** The viewer misses the keys that are added next. Returns the first position that it needs, if a snapshot is not due anyway. */
+  miss(): number | undefined {
+    this.#checkMissed();
+    if (!this.#needsSnapshot) this.#missedFrom ??= this.#missed.end;
+    this.viewer.wake();
+    return this.#pass?.from ?? this.#missedFrom;
   }
 
   /** The next slice for a viewer that is behind. */
   nextFrame(): Buffer {
+    this.#checkMissed();
     const pass = (this.#pass ??= this.#beginPass());
+    const isSnapshot = pass.from === undefined;
     const set: string[] = [];
     const deleted: string[] = [];
     for (let length = 0; length < SLICE_LENGTH;) {
@@ -104,24 +114,33 @@ export class Subscription {
       }
       const json = this.feeds.rows.get(next.value, this.selection)?.json;
       if (json !== undefined) set.push(json);
-      else if (!pass.isSnapshot) deleted.push(next.value);
+      else if (!isSnapshot) deleted.push(next.value);
       length += (json ?? next.value).length;
     }
-    const reset = pass.isSnapshot && !pass.isBegun;
-    const more = pass.isSnapshot && this.#pass !== undefined;
+    const reset = isSnapshot && !pass.isBegun;
+    const more = isSnapshot && this.#pass !== undefined;
     pass.isBegun = true;
     const frame = { timeMs: this.#timeMs, stale: this.#stale, reset, more, set, deleted };
     return rowsFrame(this.name, frame);
   }
 
+  /** A snapshot replaces missed keys that were deleted for lack of memory. */
+  #checkMissed(): void {
+    if ((this.#pass?.from ?? this.#missedFrom ?? Infinity) >= this.#missed.first) return;
+    this.#needsSnapshot = true;
+    this.#missedFrom = undefined;
+    if (this.#pass?.from !== undefined) this.#pass = undefined;
+  }
+
   #beginPass(): Pass {
     const { rows, clock, isStale: stale } = this.feeds;
-    const missed = this.#missed;
-    this.#missed = undefined;
+    const [missed, from] = [this.#missed, this.#missedFrom];
+    this.#missedFrom = undefined;
     this.#needsSnapshot = false;
-    const ids = missed ?? rows.ids(this.selection);
-    const isSnapshot = missed === undefined;
-    const timeMs = clock.monotonicMs();
-    return { ids: ids.keys(), idsLeft: ids.size, isSnapshot, isBegun: false, timeMs, stale };
+    const begun = { isBegun: false, timeMs: clock.monotonicMs(), stale };
+    if (from !== undefined && missed.countFrom(from) <= rows.size + MISSED_EXTRA_MAX)
+      return { ...begun, from, ids: missed.between(from, missed.end), idsLeft: Infinity };
+    const ids = rows.ids(this.selection);
+    return { ...begun, from: undefined, ids: ids.keys(), idsLeft: ids.size };
   }
 }

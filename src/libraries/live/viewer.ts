@@ -1,12 +1,13 @@
 import { createHash } from "node:crypto";
 import { invalidArgument } from "../client/options/options.ts";
+import { sharedByCopies } from "../../common/core/package-copies.ts";
 import type { Clock, Timer } from "../../common/platform/clock.ts";
 import { inNextTurn } from "../../common/platform/next-turn.ts";
 import type { Random } from "../../common/platform/random.ts";
 import type { Feeds } from "./feeds.ts";
 import { helloFrame } from "./frames.ts";
 import type { LiveSelection, LiveSelections } from "./selection.ts";
-import { Subscription } from "./subscription.ts";
+import { SLICE_LENGTH, Subscription } from "./subscription.ts";
 
 /** A viewer whose socket stays full this long is disconnected. */
 const STALL_MS = 30_000;
@@ -22,7 +23,8 @@ export interface Selected {
   readonly random: Random;
 }
 
-const selected = new WeakMap<object, Selected>();
+/** A bundler may give a route another copy of this module than the one that has created the view. */
+const selected = sharedByCopies("live-selections", new WeakMap<object, Selected>());
 
 export function newSelection(kind: LiveSelection["kind"], what: Selected): LiveSelection {
   const selection = { kind };
@@ -58,12 +60,15 @@ export interface Sink {
   write(frame: Buffer): boolean;
   /** Destroys the response if it has unsent bytes, because a stalled browser would keep it, and so the server, open. */
   end(): void;
+  readonly isServerClosing: () => boolean;
 }
 
 /** The stream of a page that has at least one view. */
 export class Viewer {
   isFull = false;
   writtenMs = 0;
+  unsentBytes = 0;
+  readonly isServerClosing: () => boolean;
   readonly #sink: Sink;
   readonly #clock: Clock;
   /** Empty after the end. */
@@ -76,6 +81,7 @@ export class Viewer {
   constructor(sink: Sink, page: Page, lifeMs: number) {
     const { feeds, random } = page[0]![1];
     this.#sink = sink;
+    this.isServerClosing = sink.isServerClosing;
     this.#clock = feeds.clock;
     if (isClosed(page)) {
       sink.end();
@@ -94,6 +100,7 @@ export class Viewer {
     this.writtenMs = this.#clock.monotonicMs();
     if (this.#sink.write(frame)) return;
     this.isFull = true;
+    this.unsentBytes = Math.max(0, frame.length - SLICE_LENGTH);
     this.#stall = this.#clock.setTimer(STALL_MS, () => this.end());
   }
 
@@ -132,7 +139,7 @@ export class Viewer {
   }
 }
 
-const viewCounts = new Map<string, number>();
+const viewCounts = sharedByCopies("live-view-counts", new Map<string, number>());
 
 /** Tells the views of a topic apart by the code of their callbacks, and those with equal code by the order of their creation. */
 export function identityOf(topic: string, callbacks: readonly unknown[]): string {

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { createServer as createHttp2Server } from "node:http2";
 import { createRequire } from "node:module";
+import { setImmediate } from "node:timers/promises";
 import { connect, topic } from "../../../src/libraries/client/index.ts";
 import { liveResponse, liveView, sendLive } from "../../../src/libraries/live/index.ts";
 
@@ -34,8 +35,9 @@ async function listen(server) {
   return { server, close: () => new Promise((resolve) => server.close(resolve)) };
 }
 
-async function fastifyWith(route) {
-  const app = require("fastify")();
+async function fastifyWith(route, options) {
+  const app = require("fastify")(options);
+  if (options !== undefined) app.addHook("onSend", () => setImmediate());
   await app.register(require("@fastify/cors"), { origin: true, credentials: true });
   const preHandler = async (request, reply) => {
     request.user = await userOf(request.headers.cookie);
@@ -62,12 +64,17 @@ const frameworks = {
   fastify: (select) => fastifyWith((request, reply) => sendLive(reply, select(request.user))),
   "fastify, async route": (select) =>
     fastifyWith(async (request, reply) => sendLive(reply, select(request.user))),
+  "fastify, timeout and hook": (select) =>
+    fastifyWith(async (request, reply) => sendLive(reply, select(request.user)), {
+      handlerTimeout: 600_000,
+    }),
   "fastify, web response": (select) => fastifyWith((request) => liveResponse(select(request.user))),
   async hono(select) {
     const { Hono } = await import("hono");
     const { cors } = await import("hono/cors");
     const { createAdaptorServer } = await import("@hono/node-server");
-    const app = new Hono().use(cors({ origin: (origin) => origin, credentials: true }));
+    const { etag } = await import("hono/etag");
+    const app = new Hono().use(cors({ origin: (origin) => origin, credentials: true }), etag());
     app.get("/live", async (context) => {
       const user = await userOf(context.req.header("cookie"));
       return user === undefined ? context.body(null, 401) : liveResponse(select(user));
@@ -93,6 +100,8 @@ for (const name of names) {
 const questions = {
   port: ({ server }) => server.address().port,
   viewers: ({ view }) => view.status().viewers,
+  rowBytes: ({ view }) => view.status().bytes,
+  peakBytes: () => 1024 * process.resourceUsage().maxRSS,
   slowLogins: () => slowLogins.length,
   endSlowLogins: () => slowLogins.splice(0).map((end) => end()).length,
   liveBytes() {
@@ -103,7 +112,7 @@ const questions = {
     return heapUsed + external;
   },
   shutDown(one) {
-    void Promise.all([one.close(), one.view.close()]).then(() => (one.isClosed = true));
+    one.closing ??= one.close().then(() => (one.isClosed = true));
     return 0;
   },
   isClosed: ({ isClosed = false }) => Number(isClosed),

@@ -3,7 +3,7 @@ import { after, suite, test } from "node:test";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
 import { testBroker } from "../../../src/testing/index.ts";
-import { FRAMEWORKS, PAGE_ORIGIN, startFrameworks } from "./frameworks.fixture.ts";
+import { FRAMEWORKS, PAGE_ORIGIN, startFrameworks, type Stream } from "./frameworks.fixture.ts";
 
 const broker = await testBroker({ network: "tcp" });
 const kafka = await broker.connect();
@@ -66,16 +66,26 @@ for (const name of FRAMEWORKS) {
       await server.ask(name, "endSlowLogins");
       await untilViewers(0);
     });
-
-    test("the server shuts down while a viewer is connected", async () => {
-      using stream = await server.open(name, "anna");
-      await until("the snapshot arrives", () => stream.text.includes("first note"));
-      await server.shutDown(name);
-      await until("the stream ends", () => stream.hasEnded);
-    });
   });
 }
 
+test("each server shuts down while a viewer is connected, and leaves it no connection to come back on", async () => {
+  using streams = new DisposableStack();
+  const opened: Stream[] = [];
+  for (const name of FRAMEWORKS) {
+    const stream = streams.use(await server.open(name, "anna"));
+    await until("the snapshot arrives", () => stream.text.includes("first note"));
+    // Fastify removes this header from a web response, and closes such connections itself.
+    if (name !== "http2" && name !== "fastify, web response")
+      assert.equal(stream.headers.connection, "close", name);
+    opened.push(stream);
+  }
+  for (const name of FRAMEWORKS) await server.ask(name, "shutDown");
+  for (const name of FRAMEWORKS) await server.shutDown(name);
+  await until("the streams end", () => opened.every(({ hasEnded }) => hasEnded));
+});
+
 test("after that, the process exits by itself", async () => {
+  for (const name of FRAMEWORKS) await server.shutDown(name);
   assert.equal(await server.exit(), 0);
 });

@@ -15,6 +15,7 @@ export const FRAMEWORKS = [
   "express",
   "fastify",
   "fastify, async route",
+  "fastify, timeout and hook",
   "fastify, web response",
   "hono",
 ] as const;
@@ -24,6 +25,8 @@ type Question =
   | "viewers"
   | "slowLogins"
   | "endSlowLogins"
+  | "rowBytes"
+  | "peakBytes"
   | "liveBytes"
   | "shutDown"
   | "isClosed";
@@ -54,7 +57,7 @@ export async function startFrameworks(bootstrap: string, names: readonly Framewo
     ask,
     open: async (name: Framework, user?: string, method = "GET"): Promise<Stream> =>
       new Stream(name, await ask(name, "port"), { user, method }),
-    /** Closes the view and the server, which must not wait until its viewers leave by themselves. */
+    /** Closes only the server, which must not wait until its viewers leave by themselves. */
     async shutDown(name: Framework): Promise<void> {
       await ask(name, "shutDown");
       const isClosed = async (): Promise<boolean> => (await ask(name, "isClosed")) === 1;
@@ -79,6 +82,7 @@ export class Stream implements Disposable {
   status: number | undefined;
   headers: IncomingHttpHeaders = {};
   body: Readable | undefined;
+  #isStalled = false;
   readonly #connection: { destroy(): unknown };
 
   constructor(
@@ -110,6 +114,12 @@ export class Stream implements Disposable {
     }
   }
 
+  /** Reads nothing of the body. */
+  stall(): void {
+    this.#isStalled = true;
+    this.body?.pause();
+  }
+
   [Symbol.dispose](): void {
     this.#connection.destroy();
   }
@@ -118,6 +128,7 @@ export class Stream implements Disposable {
     [this.status, this.headers, this.body] = [status, headers, body];
     body.setEncoding("utf8");
     body.on("data", (text: string) => (this.text += text));
+    if (this.#isStalled) body.pause();
     body.on("close", () => (this.hasEnded = true));
   }
 }

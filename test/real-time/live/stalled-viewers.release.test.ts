@@ -63,3 +63,41 @@ for (const name of FRAMEWORKS.filter((one) => one !== "fastify, web response"))
     await server.shutDown(name);
     assert.equal(await server.exit(), 0);
   });
+
+test("with 200 stalled viewers, a view of 44 MB keeps less than 150 MB in use, and stays current", async () => {
+  await using broker = await testBroker({ network: "tcp" });
+  const kafka = await broker.connect();
+  await kafka.admin.createTopic({ name: "notes" });
+  const write = async (round: number): Promise<void> => {
+    const value = `round ${round}.`.padEnd(90, "x");
+    for (let first = 0; first < 100_000; first += 5_000) {
+      const keys = Array.from({ length: 5_000 }, (_, index) => `anna/${first + index}`);
+      await kafka.producer().sendAll(
+        "notes",
+        keys.map((key) => ({ key, value })),
+      );
+    }
+    await kafka.producer().send("notes", { key: "ben/1", value });
+  };
+  await write(0);
+  await using server = await startFrameworks(broker.bootstrap, ["http"]);
+  using streams = new DisposableStack();
+  const reader = streams.use(await server.open("http", "ben"));
+  for (let count = 0; count < 200; count++) streams.use(await server.open("http", "anna")).stall();
+  await until("all viewers are there", async () => (await server.ask("http", "viewers")) === 201);
+  await until("the reader has its snapshot", () => reader.text.includes("round 0."));
+  await write(1);
+  await until("the reader has the change", () => reader.text.includes("round 1."));
+  const [rowBytes, peakBytes] = [
+    await server.ask("http", "rowBytes"),
+    await server.ask("http", "peakBytes"),
+  ];
+  console.log(
+    `# the rows take ${(rowBytes / 1e6).toFixed(1)} MB, and the server at most ${(peakBytes / 1e6).toFixed(0)} MB`,
+  );
+  // The peak depends on when V8 collects garbage.
+  const liveBytes = await server.ask("http", "liveBytes");
+  assert.ok(rowBytes >= 44e6 && liveBytes < 150e6, `${liveBytes} bytes are in use`);
+  assert.doesNotMatch(reader.text, /"stale":true/);
+  assert.equal(await server.ask("http", "viewers"), 201);
+});
