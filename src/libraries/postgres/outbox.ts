@@ -15,6 +15,7 @@ import { checkTopicName } from "../client/topics/topic.ts";
 import type { WorkerCall, WorkerDeadLetter } from "../client/worker/worker-function.ts";
 import type { Worker } from "../client/worker/worker.ts";
 import { shareClasses } from "../../common/core/package-copies.ts";
+import { refuseUnsafeDriver } from "./adapters/adapter.ts";
 import {
   outboxOptions,
   relayOptions,
@@ -69,6 +70,7 @@ export function postgresOutbox<Pool extends object, Tx = unknown>(
     );
   const settings = outboxOptions.read(options);
   checkTopicName(settings.name);
+  if (settings.transaction !== undefined) refuseUnsafeDriver(settings.database);
   return new Outbox(kafka, settings);
 }
 
@@ -126,7 +128,7 @@ export class Outbox<Tx = unknown> {
 
   /**
    * Starts a worker whose function gets an open transaction. A record's rows, its events and the mark that it is done commit together,
-   * once. An outage of the database uses up no attempt. The worker also starts the relay, which runs until the client is closed.
+   * once. An outage of the database or a wait for a lock is no attempt. The worker also starts the relay, which runs until the client is closed.
    *
    * @throws KafkaError `INVALID_ARGUMENT` for invalid options, and if the outbox has no option `transaction`
    */

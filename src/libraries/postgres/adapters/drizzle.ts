@@ -27,6 +27,7 @@ export function fromDrizzle<Tx, Sql>(
       "the second argument of fromDrizzle is not Drizzle's sql",
       'Add `import { sql } from "drizzle-orm"`, and call `fromDrizzle(db, sql)`.',
     );
+  if (database.$client === undefined) throw unknownDrizzle();
   // The client of postgres.js is a function.
   const driver = Object(database.$client) as Partial<PgPool>;
   const pool = typeof driver.connect === "function" ? (driver as PgPool) : undefined;
@@ -42,18 +43,32 @@ export function fromDrizzle<Tx, Sql>(
       return Array.isArray(result) ? (result as unknown[]) : (result as { rows: unknown[] }).rows;
     },
     poolSize: driver.options?.max,
-    begin: withOwnConnection<Tx>(database, pool) ?? ((work) => database.transaction(work)),
+    begin:
+      pool === undefined
+        ? (work) => database.transaction(work)
+        : withOwnConnection<Tx>(database, pool),
   });
 }
 
+function unknownDrizzle(): Error {
+  return invalidOption(
+    "the outbox cannot reach the connections of this Drizzle, so a statement could run outside its transaction",
+    "Pass the object that drizzle() returns, without a wrapper, and use a version that docs/develop/outbox-drivers.md lists.",
+  );
+}
+
 /**
- * Drizzle 0.45 never releases its connection if `BEGIN` fails, so a few restarts of the database would empty the pool. Its internal
- * session also runs a transaction on a connection that it is given. Returns undefined if that session is missing or has changed.
+ * On pg, Drizzle 0.45 runs a late statement outside its transaction, and never releases its connection if `BEGIN` fails. Its internal
+ * session also runs a transaction on a connection that it is given, which prevents both.
  */
-function withOwnConnection<Tx>(database: object, pool: PgPool | undefined): Begin<Tx> | undefined {
+function withOwnConnection<Tx>(database: object, pool: PgPool): Begin<Tx> {
   const session = "session" in database ? database.session : undefined;
-  if (pool === undefined || !isObject(session)) return undefined;
-  if (session["client"] !== pool || typeof session["transaction"] !== "function") return undefined;
+  if (
+    !isObject(session) ||
+    session["client"] !== pool ||
+    typeof session["transaction"] !== "function"
+  )
+    throw unknownDrizzle();
   return onOneConnection(pool, (client) => {
     const own = Object.create(session, { client: { value: client } }) as { transaction: Begin<Tx> };
     return (work) => own.transaction(work);
