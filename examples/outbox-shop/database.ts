@@ -1,6 +1,7 @@
 /** The shop's tables, in PostgreSQL or in PGlite. An application needs only one of the two drivers. */
+import { Socket } from "node:net";
 import { PGlite } from "@electric-sql/pglite";
-import { fromPg, fromPglite, type OutboxAdapter } from "moldau/postgres";
+import { closeWhenSilent, fromPg, fromPglite, type OutboxAdapter } from "moldau/postgres";
 import { Pool } from "pg";
 
 export interface Queryable {
@@ -30,10 +31,11 @@ const MIGRATION = [
 
 /** Without a URL, the database is in memory. */
 export async function openDatabase(url: string | undefined): Promise<Database> {
+  const stream = (): Socket => closeWhenSilent(new Socket());
   const pool =
     url === undefined
       ? new PGlite()
-      : new Pool({ connectionString: url, connectionTimeoutMillis: 10_000, query_timeout: 20_000 });
+      : new Pool({ connectionString: url, connectionTimeoutMillis: 10_000, stream });
   const database: Database =
     pool instanceof Pool
       ? { pool, adapter: fromPg(pool), close: () => pool.end() }

@@ -44,6 +44,10 @@ type Options = Partial<Omit<OutboxWorkerOptions, "batch" | "id" | "onDeadLetter"
 const SAMPLE = readFileSync(new URL("../fixtures/outbox/worker-rows.sql", import.meta.url), "utf8");
 const DAY_MS = 86_400_000;
 const ONCE = { group: "billing", until: "end", retry: { attempts: 1, delayMs: 10 } } as const;
+/** The relay cannot delete old ids, so that a worker's start finds them. */
+const KEEPING_IDS: Faults = {
+  query: (text) => /DELETE FROM \S+\.processed/.test(text) && Promise.reject(connectionLost()),
+};
 const paying: Work = ({ value }, { tx }) => pay(tx, value);
 
 function bill(
@@ -124,18 +128,18 @@ describe("failures", () => {
         throw connectionLost();
       };
     };
-    const transient = [
-      "08006",
-      "40001",
-      "40P01",
-      "53300",
+    const transient = ["40001", "40P01", "55P03", "42P01", "42703", "42883", "3F000"];
+    const lasting = [
+      "23503",
+      "23505",
+      "22012",
+      "57014",
+      "55000",
+      "08P01",
+      "53400",
       "57P01",
-      "58030",
-      "55P03",
       "25006",
-      "25P03",
     ];
-    const lasting = ["23503", "23505", "22012", "42703", "57014", "55000"];
     const later: Record<string, Work> = {
       ...Object.fromEntries(
         transient.map((state) => [state, ((_, { tx }) => raise(tx, state)) satisfies Work]),
@@ -151,6 +155,10 @@ describe("failures", () => {
         failOnce("begin");
         return paying(record, call);
       },
+      "first failed commit": (_, { tx }) =>
+        tx.exec(
+          "CREATE TABLE late (n integer UNIQUE INITIALLY DEFERRED); INSERT INTO late VALUES (1), (1)",
+        ),
       "timeout in an outage": async (_, { signal }) => {
         await sleep(scene.kit.clock, DAY_MS, signal);
         loseConnection(true);
@@ -168,10 +176,6 @@ describe("failures", () => {
         void instance.outbox.send(tx, "no such name", { value: "" }),
       "unawaited list": () => [Promise.reject(new Error())],
       "late return": (_, { signal }) => sleep(scene.kit.clock, DAY_MS, signal),
-      "deferred constraint": (_, { tx }) =>
-        tx.exec(
-          "CREATE TABLE late (n integer UNIQUE INITIALLY DEFERRED); INSERT INTO late VALUES (1), (1)",
-        ),
     };
     const first = new Map(Object.entries({ ...later, ...counted }));
     const instance = await withOrders(scene, faults, ...first.keys());
@@ -403,6 +407,36 @@ describe("identities", () => {
     await scene.until("the rerun", async () => (await payments()).length > 1);
     await worker.stop();
     assert.deepEqual(await payments(), ["forgotten", "recent"]);
+  });
+
+  for (const [way, topics] of Object.entries({
+    list: ["orders", "paid"],
+    pattern: /^(orders|paid)$/,
+  })) {
+    test(`an old group processes the old records of a topic that its ${way} gains`, async () => {
+      await using scene = await openScene();
+      const instance = await withOrders(scene, KEEPING_IDS);
+      await bill(scene, instance);
+      await database.exec(
+        `UPDATE moldau_outbox.processed SET processed_at = processed_at - interval '31 days'`,
+      );
+      await instance.kafka.producer().send("paid", { value: "old", timestamp: 1 });
+      const worker = instance.outbox.worker(topics, ONCE, ({ value }, { tx }) => pay(tx, value));
+      await finished(scene, worker);
+      assert.deepEqual([await payments(), await lettersOf(scene)], [["a", "old"], []]);
+    });
+  }
+
+  test("a group that has used isNew on a topic is as old as its oldest id", async () => {
+    await using scene = await openScene();
+    const instance = await startInstance(scene, KEEPING_IDS);
+    await instance.kafka.producer().send(orders, { key: "k", value: "a", timestamp: 1 });
+    await database.exec(
+      `INSERT INTO moldau_outbox.processed VALUES ('billing', 'old', now() - interval '31 days')`,
+    );
+    await rewind(instance.kafka);
+    await bill(scene, instance);
+    assert.match((await lettersOf(scene)).join(), /^a: the record is older than keepIdsMs/);
   });
 
   test("a young group processes old records, and the relay keeps its permanent row", async () => {

@@ -20,6 +20,7 @@ export type {
 export type { OutboxStatus } from "./outbox-status.ts";
 export { Outbox, postgresOutbox } from "./outbox.ts";
 export { outboxSql } from "./tables/outbox-sql.ts";
+export { closeWhenSilent, type DatabaseSocket } from "./tables/silent-socket.ts";
 export type {
   OutboxCall,
   OutboxWorkerCall,

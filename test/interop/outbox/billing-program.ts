@@ -1,10 +1,12 @@
 /** A service that books orders with two workers of an outbox. It pauses its whole process at the moment that a test asks for. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createRequire } from "node:module";
+import { Socket } from "node:net";
 import { join } from "node:path";
 import pg from "pg";
 import { connect, json, topic, Unprocessable } from "../../../src/libraries/client/index.ts";
 import {
+  closeWhenSilent,
   fromDrizzle,
   fromPg,
   postgresOutbox,
@@ -34,7 +36,7 @@ const { name, bootstrap, url, folder, driver, libraries } = JSON.parse(
 const pool = new pg.Pool({
   connectionString: url,
   connectionTimeoutMillis: 10_000,
-  ...(driver === "pg" && { query_timeout: 20_000 }),
+  stream: () => closeWhenSilent(new Socket()),
 });
 
 function drizzleAdapter(): OutboxAdapter<unknown> {

@@ -1,9 +1,10 @@
 /** While the database blocks a relay, the service keeps its pool, and the status and the log name a remedy that works. */
 import assert from "node:assert/strict";
+import { Socket } from "node:net";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import pg from "pg";
-import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
+import { closeWhenSilent } from "../../../src/libraries/postgres/index.ts";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
 import { sleep } from "../../../src/common/platform/waiting.ts";
@@ -16,15 +17,12 @@ import { WatchedInstance, type InstanceOptions } from "./watched-instance.fixtur
 
 /** More than two deadlines of a statement. */
 const FAULT_MS = 70_000;
-const guidePool = /new Pool\((\{[^]*?\})\);/.exec(markedBlock("outbox-with-pg"))![1]!;
 const POOLS: Readonly<Record<string, pg.PoolConfig>> = {
   "a pool without timeouts": {},
-  "the guide's pool": Object.fromEntries(
-    Array.from(guidePool.matchAll(/(\w+): ([\d_]+)/g), ([, name, ms]) => [
-      name!,
-      Number(ms!.replaceAll("_", "")),
-    ]),
-  ),
+  "the guide's pool": {
+    connectionTimeoutMillis: 10_000,
+    stream: () => closeWhenSilent(new Socket()),
+  },
 };
 
 /** A broker and a database with an outbox. */

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { RetryLater, topic, Unprocessable } from "../../../src/index.ts";
+import { RetryLater, topic, Unprocessable, type Kafka } from "../../../src/index.ts";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
 import { testBroker, type TestBroker } from "../../../src/testing/index.ts";
@@ -26,6 +26,8 @@ interface Call {
   /** 1 for the first call of the scene's function. */
   readonly number: number;
   readonly sql: (statement: string) => Promise<unknown[]>;
+  /** The `sql` of ended calls, for a scene that keeps it. */
+  readonly earlier: Call["sql"][];
   readonly proxy: CuttingProxy;
   readonly signal: AbortSignal;
 }
@@ -84,7 +86,7 @@ const SCENES: readonly Scene[] = [
   {
     name: "a constraint that fails the commit",
     act: ({ sql }) => sql("INSERT INTO deferred VALUES (1), (1)"),
-    calls: 1,
+    calls: 2,
     letter: /unique/i,
   },
   {
@@ -93,7 +95,7 @@ const SCENES: readonly Scene[] = [
     calls: 1,
     letter: /statement.*failed|division by zero|aborted/i,
   },
-  ...["40001", "40P01", "53100", "55P03", "25006"].map((state) => ({
+  ...["40001", "40P01", "42P01", "55P03"].map((state) => ({
     name: `SQLSTATE ${state}`,
     act: ({ number, sql }: Call) => number < 3 && sql(raise(state)),
     calls: 3,
@@ -109,24 +111,34 @@ const SCENES: readonly Scene[] = [
   {
     name: "a session that ends during a statement",
     act: ({ number, sql }) =>
-      number < 3 && sql("SELECT pg_terminate_backend(pg_backend_pid())::text, pg_sleep(9)::text"),
-    calls: 3,
+      number < 2 && sql("SELECT pg_terminate_backend(pg_backend_pid())::text, pg_sleep(9)::text"),
+    calls: 2,
     needsServer: true,
   },
   {
     name: "a session that ends between statements",
-    act: (call) => call.number < 3 && terminateOwnSession(call),
-    calls: 3,
+    act: (call) => call.number < 2 && terminateOwnSession(call),
+    calls: 2,
     needsServer: true,
   },
   {
     name: "a lost session whose error the function replaces",
     async act(call) {
-      if (call.number === 3) return;
+      if (call.number === 2) return;
       await terminateOwnSession(call);
       await call.sql("SELECT 'next'").catch(() => fail(new Error("the order was not saved")));
     },
-    calls: 3,
+    calls: 2,
+    needsServer: true,
+  },
+  {
+    name: "statements that come after the rollback and after the commit",
+    async act({ number, sql, earlier }) {
+      await Promise.allSettled(earlier.map((late) => late("INSERT INTO effects VALUES ('late')")));
+      earlier.push(sql);
+      if (number === 1) throw new RetryLater("the gateway is busy");
+    },
+    calls: 2,
     needsServer: true,
   },
   {
@@ -159,7 +171,11 @@ const SCENES: readonly Scene[] = [
   },
 ];
 
-const folder = await writeDriverPrograms();
+const folders = {
+  newest: await writeDriverPrograms(),
+  previous: await writeDriverPrograms("previous"),
+};
+const ON_POSTGRES_JS = ["postgres", "drizzle_postgres"];
 const postgres = await postgresForFile({ settings: { max_connections: "200" } });
 
 async function play(
@@ -172,6 +188,7 @@ async function play(
   const input = broker.topic(topic(name, { partitions: 1 }));
   await input.create();
   let calls = 0;
+  const earlier: Call["sql"][] = [];
   const retry = { attempts: 1, delayMs: 20, delayMaxMs: 100 };
   const options = { group: name, retry, timeoutMs: scene.timeoutMs, from: "earliest" } as const;
   const worker = outbox.worker(name, options, async (_, { tx, send, signal }) => {
@@ -179,7 +196,7 @@ async function play(
     const number = ++calls;
     await sql(`INSERT INTO effects VALUES ('${name}')`);
     await send("results", { value: name });
-    await scene.act?.({ number, sql, proxy, signal });
+    await scene.act?.({ number, sql, earlier, proxy, signal });
   });
   const until = (what: string, isTrue: () => Promise<boolean> | boolean): Promise<unknown> =>
     eventually(nodeClock, what, isTrue, { withinMs: 60_000, everyMs: 50 });
@@ -190,6 +207,7 @@ async function play(
     (await kafka.admin.groupOffsets(name)).some(({ offset }) => offset === 1),
   );
   await worker.stop();
+  await Promise.allSettled(earlier.map((late) => late("INSERT INTO effects VALUES ('late')")));
 
   const letters = await broker.topic(`${name}-dead`).records();
   const causes = letters.map(({ headers }) =>
@@ -200,42 +218,59 @@ async function play(
   assert.deepEqual({ calls, cutsLeft: proxy.cutsLeft }, { calls: scene.calls, cutsLeft: 0 });
 }
 
-describe("in outbox.worker", { concurrency: true }, () => {
-  for (const driver of Object.keys({ ...DRIVERS, ...DRIZZLE_VARIANTS })) {
-    test(`${driver} gives each failure the right verdict`, { concurrency: 1 }, async (t) => {
-      await using broker = await testBroker({ network: "tcp" });
-      const results = broker.topic(topic("results", { partitions: 1 }));
-      await results.create();
-      const direct = await createDatabase(postgres, driver === "postgres" ? "js" : driver);
-      await using proxy = await CuttingProxy.open(postgres.port);
-      const url = direct.replace(/:\d+/, `:${proxy.port}`);
-      const { open } = (await import(join(folder, `${driver}.ts`))) as DriverModule;
-      await using program = await open({ bootstrap: broker.bootstrap, url });
-      const { outbox, rows, poolSize } = program;
-      const showsSize = !/prisma|knex|sequelize|pglite/.test(driver);
-      assert.equal(poolSize, showsSize ? 10 : undefined);
-      await rows("CREATE TABLE effects (scene text NOT NULL)");
-      await rows("CREATE TABLE deferred (id integer UNIQUE DEFERRABLE INITIALLY DEFERRED)");
-      await outbox.install();
-
-      const committed: string[] = [];
-      for (const [index, scene] of SCENES.entries()) {
-        if (scene.needsServer && driver.endsWith("pglite")) continue;
-        // With its public calls, Drizzle itself leaks these connections.
-        if (scene.prepare !== undefined && driver === "drizzle_public") continue;
-        const name = `scene-${String(index).padStart(2, "0")}`;
-        await t.test(scene.name, () => play(scene, name, { broker, program, proxy }));
-        if (scene.letter === undefined) committed.push(name);
+for (const [version, folder] of Object.entries(folders))
+  describe(`in outbox.worker, the ${version} version of`, { concurrency: true }, () => {
+    for (const driver of Object.keys({ ...DRIVERS, ...DRIZZLE_VARIANTS })) {
+      // pg 7 cannot connect on Node 14 or newer.
+      if (version === "previous" && driver === "pg") continue;
+      if (
+        driver === "drizzle_public" ||
+        (version === "previous" && ON_POSTGRES_JS.includes(driver))
+      ) {
+        test(`${driver} is refused`, async () => {
+          const { open } = (await import(join(folder, `${driver}.ts`))) as DriverModule;
+          await using broker = await testBroker({ network: "tcp" });
+          await using clients = new AsyncDisposableStack();
+          const onClient = (kafka: Kafka): unknown => clients.use(kafka);
+          await assert.rejects(open({ bootstrap: broker.bootstrap, url: postgres.url, onClient }), {
+            code: "INVALID_ARGUMENT",
+            message: /outside its transaction/,
+          });
+        });
+        continue;
       }
+      test(`${driver} gives each failure the right verdict`, { concurrency: 1 }, async (t) => {
+        await using broker = await testBroker({ network: "tcp" });
+        const results = broker.topic(topic("results", { partitions: 1 }));
+        await results.create();
+        const direct = await createDatabase(postgres, `${version}_${driver}`);
+        await using proxy = await CuttingProxy.open(postgres.port);
+        const url = direct.replace(/:\d+/, `:${proxy.port}`);
+        const { open } = (await import(join(folder, `${driver}.ts`))) as DriverModule;
+        await using program = await open({ bootstrap: broker.bootstrap, url });
+        const { outbox, rows, poolSize } = program;
+        const showsSize = !/prisma|knex|sequelize|pglite/.test(driver);
+        assert.equal(poolSize, showsSize ? 10 : undefined);
+        await rows("CREATE TABLE effects (scene text NOT NULL)");
+        await rows("CREATE TABLE deferred (id integer UNIQUE DEFERRABLE INITIALLY DEFERRED)");
+        await outbox.install();
 
-      const effects = committed.map((scene) => ({ scene }));
-      assert.deepEqual(await rows("SELECT scene FROM effects ORDER BY scene"), effects);
-      void outbox.relay();
-      const isEmpty = async (): Promise<boolean> =>
-        (await rows("SELECT 'waits' FROM moldau_outbox.events")).length === 0;
-      await eventually(nodeClock, "all events are sent", isEmpty, { withinMs: 60_000 });
-      const events = (await results.records()).map(({ value }) => String(value));
-      assert.deepEqual(events, committed);
-    });
-  }
-});
+        const committed: string[] = [];
+        for (const [index, scene] of SCENES.entries()) {
+          if (scene.needsServer && driver.endsWith("pglite")) continue;
+          const name = `scene-${String(index).padStart(2, "0")}`;
+          await t.test(scene.name, () => play(scene, name, { broker, program, proxy }));
+          if (scene.letter === undefined) committed.push(name);
+        }
+
+        const effects = committed.map((scene) => ({ scene }));
+        assert.deepEqual(await rows("SELECT scene FROM effects ORDER BY scene"), effects);
+        void outbox.relay();
+        const isEmpty = async (): Promise<boolean> =>
+          (await rows("SELECT 'waits' FROM moldau_outbox.events")).length === 0;
+        await eventually(nodeClock, "all events are sent", isEmpty, { withinMs: 60_000 });
+        const events = (await results.records()).map(({ value }) => String(value));
+        assert.deepEqual(events, committed);
+      });
+    }
+  });

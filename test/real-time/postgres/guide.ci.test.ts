@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { createServer } from "node:http";
+import { Socket } from "node:net";
 import { test } from "node:test";
 import pg from "pg";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
@@ -15,7 +16,7 @@ import {
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
 import { sleep } from "../../../src/common/platform/waiting.ts";
-import { fromPg, postgresOutbox } from "../../../src/libraries/postgres/index.ts";
+import { closeWhenSilent, fromPg, postgresOutbox } from "../../../src/libraries/postgres/index.ts";
 import { testBroker } from "../../../src/testing/index.ts";
 import { runWith } from "../../client/documented-program.fixture.ts";
 import { reservePort } from "../ports.fixture.ts";
@@ -56,7 +57,18 @@ test("the guide's service bills each order once, outlives a restart of the datab
       connect(broker.bootstrap, { ...options, logger: silent }),
   };
   const service = runWith(
-    { ...names, process, createServer, json, topic, fromPg, postgresOutbox, pg },
+    {
+      ...names,
+      process,
+      createServer,
+      json,
+      topic,
+      Socket,
+      closeWhenSilent,
+      fromPg,
+      postgresOutbox,
+      pg,
+    },
     block("outbox-service").replace("listen(3000)", `listen(${port}, "127.0.0.1")`),
   );
   const until = (what: string, ask: () => Promise<boolean>): Promise<unknown> =>

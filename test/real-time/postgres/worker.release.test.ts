@@ -60,16 +60,33 @@ test("PostgreSQL ends the transaction of a frozen function, so that another call
   await eventually(nodeClock, "the second call", async () => (await shop.count()) > 0);
   thaw.resolve();
   await frozen.done;
-  assert.equal(await shop.count(), 1);
-  // A function that is always too slow must not be retried for ever.
-  assert.equal(frozen.status().deadLetters, 1);
+  assert.deepEqual([await shop.count(), frozen.status().deadLetters], [1, 0]);
 });
 
-test("the claim lowers the timeouts of its transaction, and raises none", async () => {
+test("a function that always outlasts its transaction becomes a letter that names the timeout", async () => {
+  await using shop = await openShop("always");
+  const errors: unknown[] = [];
+  const onDeadLetter = ({ error }: { readonly error: unknown }): number => errors.push(error);
+  const sessions = "SELECT FROM pg_stat_activity WHERE pid = $1";
+  await shop.outbox.worker(
+    "orders",
+    { ...ONCE, timeoutMs: 100, onDeadLetter },
+    async (_, { tx }) => {
+      const { rows } = await tx.query<{ pid: number }>("SELECT pg_backend_pid() AS pid");
+      const hasEnded = async (): Promise<boolean> =>
+        (await shop.pool.query(sessions, [rows[0]!.pid])).rowCount === 0;
+      await eventually(nodeClock, "the session has ended", hasEnded, { everyMs: 250 });
+      await tx.query("SELECT");
+    },
+  ).done;
+  assert.match(errors.join(), /^TimeoutError: the call took longer than timeoutMs/);
+});
+
+test("the worker's timeout replaces the database's limits, only in its transaction", async () => {
   await using shop = await openShop("limits", { options: "-c statement_timeout=1min" });
   const seen: unknown[] = [];
   const show =
-    "SELECT current_setting('statement_timeout') || ' ' || current_setting('idle_in_transaction_session_timeout') AS limits";
+    "SELECT current_setting('statement_timeout') || ' ' || current_setting('lock_timeout') || ' ' || current_setting('idle_in_transaction_session_timeout') AS limits";
   for (const timeoutMs of [20_000, 115_000, Infinity]) {
     await shop.outbox.worker(
       "orders",
@@ -78,7 +95,12 @@ test("the claim lowers the timeouts of its transaction, and raises none", async 
     ).done;
   }
   seen.push((await shop.pool.query<{ limits: string }>(show)).rows[0]?.limits);
-  assert.deepEqual(seen, ["20s 25s", "1min 2min", "1min 2147483647ms", "1min 0"]);
+  assert.deepEqual(seen, [
+    "20s 18s 25s",
+    "115s 103500ms 2min",
+    "2147483647ms ".repeat(3).trim(),
+    "1min 0 0",
+  ]);
 });
 
 test("workers hold five connections, and leave the others to requests", async () => {

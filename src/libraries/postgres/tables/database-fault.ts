@@ -16,6 +16,10 @@ export const READ_ONLY_REMEDY =
 export const TIMEOUTS_REMEDY =
   "So that the pool closes dead connections by itself, give it the timeouts that docs/develop/outbox-drivers.md shows for your driver.";
 
+export const POOL_LIMIT_REMEDY =
+  "Let only timeoutMs limit a worker's transaction. Give the pool its sockets with closeWhenSilent, as docs/develop/outbox-drivers.md shows, " +
+  "and remove its query_timeout. If the pool has no other limit, check the timeouts of each proxy, and PostgreSQL's log.";
+
 export function noAnswer(timeoutMs: number, holdsAllConnections: boolean): DatabaseFault {
   const held = holdsAllConnections
     ? ", and both connections of the outbox hang or wait for the pool"

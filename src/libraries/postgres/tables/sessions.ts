@@ -1,6 +1,6 @@
-/** What PostgreSQL's list of sessions says about the relays of all instances. It has details only for the sessions of the same role. */
+/** What PostgreSQL's list of sessions says about the relays and workers of all instances. It has details only for the sessions of the same role. */
 import { lockedBy, missingStandby, type DatabaseFault } from "./database-fault.ts";
-import { hasSqlState, type Database } from "./database.ts";
+import { hasSqlState, type Database, type Values } from "./database.ts";
 
 /** Precedes the statements that the outbox runs on the pool, so that they can be told from those of the service. */
 export const MARK = "/* moldau_outbox */";
@@ -26,6 +26,14 @@ const FIND_LOCKER = `
 
 const END_LOST = `
   SELECT count(pg_terminate_backend(pid))::text AS count FROM pg_stat_activity WHERE usename = session_user AND ${HAS_LOST_CLIENT}`;
+
+const IS_BLOCKED = `
+  SELECT '' AS found WHERE cardinality(pg_blocking_pids($1::text::integer)) > 0 OR $2::text::boolean AND EXISTS (
+    SELECT FROM pg_locks JOIN pg_class ON pg_class.oid = relation JOIN pg_database ON pg_database.oid = database
+    WHERE datname = current_database() AND relpersistence <> 't' AND pid <> $1::text::integer
+      AND mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock'))`;
+const COUNT_SESSIONS =
+  "SELECT count(*)::text AS count FROM pg_stat_activity WHERE pid = $1::text::integer";
 
 type Runner = Pick<Database, "run">;
 
@@ -63,15 +71,44 @@ export async function endLostSessions(database: Runner): Promise<void> {
   await ask(database, END_LOST);
 }
 
+/**
+ * Whether a session waits for another one's lock. If its wait may have ended with `lock_timeout`, whose error a program can replace, any
+ * table that is locked against writes counts too. Never rejects.
+ */
+export function isBlocked(
+  database: Runner,
+  pid: string,
+  mayHaveGivenUp: boolean,
+): Promise<boolean> {
+  return ask(database, IS_BLOCKED, [pid, `${mayHaveGivenUp}`]).then(Boolean, () => false);
+}
+
+/** The process id of a session of the pool, or undefined if none answers. */
+export function anySession(database: Runner): Promise<string | undefined> {
+  return ask<Session>(database, "SELECT pg_backend_pid()::text AS pid").then(
+    (session) => session?.pid ?? undefined,
+    () => undefined,
+  );
+}
+
+/** True also if the database hides its sessions. */
+export async function hasSession(database: Runner, pid: string): Promise<boolean> {
+  return (await ask<{ count: string }>(database, COUNT_SESSIONS, [pid]))?.count !== "0";
+}
+
 function faultOf(session: Session | undefined): DatabaseFault | undefined {
   if (session?.event === "SyncRep") return missingStandby();
   return typeof session?.pid === "string" ? lockedBy(session.pid) : undefined;
 }
 
 /** Some databases hide the list of sessions, and the outbox must work there too. */
-async function ask<Row>(database: Runner, statement: string): Promise<Row | undefined> {
+async function ask<Row>(
+  database: Runner,
+  statement: string,
+  values?: Values,
+): Promise<Row | undefined> {
   try {
-    return (await database.run<Row>(statement))[0];
+    return (await database.run<Row>(statement, values))[0];
   } catch (error) {
     if (hasSqlState(error, DENIED)) return undefined;
     throw error;

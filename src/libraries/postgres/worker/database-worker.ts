@@ -1,15 +1,17 @@
-import { errorMessageOf } from "../../client/failures/cause.ts";
-import { RetryLater, Unprocessable } from "../../client/failures/handler-errors.ts";
+import { handlerErrorIn, Unprocessable } from "../../client/failures/handler-errors.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import type { TopicSelection } from "../../client/reading/topic-selection.ts";
 import type { Around, Call, Given, Work } from "../../client/worker/engine/call.ts";
 import type { WorkerExtension } from "../../client/worker/worker-extension.ts";
-import { reportable } from "../tables/database.ts";
-import { ASSIGNED_ID, type OpenTransaction } from "../writing/open-transaction.ts";
-import { claim, type Claim } from "./claim.ts";
+import { OutboxError } from "../outbox-error.ts";
+import { errorsIn, reportable } from "../tables/database.ts";
+import { anySession, isBlocked } from "../tables/sessions.ts";
+import { keepSockets } from "../tables/silent-socket.ts";
+import type { OpenTransaction } from "../writing/open-transaction.ts";
+import { claim, LOCK_SHARE, type Claim } from "./claim.ts";
 import { GroupStart, type IdPlace } from "./group-start.ts";
 import { recordIdOf, type RecordId } from "./record-id.ts";
-import { verdictOn, type FailedCall, type Verdict } from "./verdict.ts";
+import { later, verdictOn, type Evidence, type History } from "./verdict.ts";
 import type { WorkerContext } from "./worker-context.ts";
 import {
   outboxWorkerOptions,
@@ -19,17 +21,21 @@ import {
 
 /** A worker that has skipped this many records, and processed none, says why. */
 const SKIPS_TO_WARN = 10;
+/** A shorter wait for a lock ends only with an error that names the lock. */
+const BLOCKED_MS_MIN = 1_000;
 
 /** Gives `run` the calls of a transaction. */
 type Within = (open: OpenTransaction, run: (calls: OutboxCall) => unknown) => unknown;
 
 /** Runs each call of a worker in a transaction of the database, which first claims the ids of the call's records. */
 export class DatabaseWorker implements WorkerExtension {
+  readonly readingRules: GroupStart;
   readonly #context: WorkerContext;
   readonly #options: OutboxWorkerOptions;
   readonly #timeoutMs: number;
-  readonly #start: GroupStart;
   readonly #within: Within;
+  /** For the first record of each delivery. */
+  readonly #histories = new WeakMap<object, History>();
   /** The skipped records since the start, or infinity after a new record or the warning. */
   #skipCount = 0;
   #fail: (error: unknown) => void = () => undefined;
@@ -43,16 +49,12 @@ export class DatabaseWorker implements WorkerExtension {
     this.#context = context;
     this.#options = options;
     this.#timeoutMs = outboxWorkerOptions.read(options).timeoutMs;
-    this.#start = new GroupStart(context, selection, options);
+    this.readingRules = new GroupStart(context, selection, options);
     this.#within = within;
   }
 
   get isStandingBy(): boolean {
-    return this.#start.isStandingBy;
-  }
-
-  get readingRules(): GroupStart {
-    return this.#start;
+    return this.readingRules.isStandingBy;
   }
 
   prepare(signal: AbortSignal, fail: (error: unknown) => void): Promise<void> {
@@ -61,52 +63,71 @@ export class DatabaseWorker implements WorkerExtension {
     relay.listeners.add(fail);
     signal.addEventListener("abort", () => relay.listeners.delete(fail));
     relay.start();
-    return this.#start.wait(signal);
+    return this.readingRules.wait(signal);
   }
 
   readonly around: Around = async (given, call, next) => {
     const ids = [given].flat().map((record) => recordIdOf(record, this.#options.id));
     call.pauseTimeout();
-    await this.#context.connections.hold(call.signal, () => {
+    await this.#context.hold(call.signal, () => {
       call.restartTimeout();
       return this.#transact(given, ids, call, next);
     });
   };
 
   async #transact(given: Given, ids: readonly RecordId[], call: Call, next: Work): Promise<void> {
-    const { signal } = call;
+    const { signal, delivery } = call;
+    const { database, kafka, transact } = this.#context;
+    const { clock } = kafka.cluster.platform;
     const records = [given].flat();
-    let stage: FailedCall["stage"] = "before";
-    let verdict: Verdict | undefined;
+    const known = this.#histories.get(delivery);
+    const { offset } = delivery;
+    const history = known?.offset === offset ? known : { offset, wasLost: false, freeRetries: 0 };
+    let evidence: Evidence | undefined;
+    let releaseSockets: (() => void) | undefined;
     try {
       const places = new Map<string, IdPlace>();
       for (const topic of new Set(records.map((record) => record.topic)))
-        places.set(topic, await this.#start.placeOf(topic, signal));
-      await this.#context.transact(async (open) => {
-        [stage, verdict] = ["before", undefined];
-        const fresh = await this.#claimFresh(open, records, ids, places);
+        places.set(topic, await this.readingRules.placeOf(topic, signal));
+      await transact(async (open) => {
+        evidence = undefined;
+        releaseSockets?.();
+        const { fresh, transactionId, pid } = await this.#claimFresh(open, records, ids, places);
         if (fresh.length === 0) return this.#countSkips(records.length);
         this.#skipCount = Infinity;
         call.cancelIfLost();
         signal.throwIfAborted();
         call.restartTimeout();
+        releaseSockets = keepSockets(clock, this.#timeoutMs);
         open.onLateCall = this.#onLateCall(fresh[0]!);
+        const witness = history.wasLost ? anySession(database) : undefined;
+        evidence = { transactionId, witness, isBatch: records.length > 1, state: "committing" };
+        const passed = Array.isArray(given) ? fresh : given;
         try {
-          const passed = Array.isArray(given) ? fresh : given;
-          await open.complete(
-            () => this.#within(open, (calls) => next(passed, { ...calls, signal })),
-            signal,
-          );
+          const run = (calls: OutboxCall): unknown => next(passed, { ...calls, signal });
+          await open.complete(() => this.#within(open, run), signal);
         } catch (thrown) {
-          verdict = verdictOn({ thrown, stage: "function", isTimedOut: signal.aborted });
-          if (verdict === "askTransaction") verdict = (await open.answers()) ? "attempt" : "later";
+          const tookMs = clock.monotonicMs() - call.beganMs;
+          const mayHaveGivenUp = tookMs >= this.#timeoutMs * LOCK_SHARE;
+          // A statement still waits after a timeout of the driver, until the rollback.
+          if (mayHaveGivenUp || tookMs >= BLOCKED_MS_MIN)
+            evidence.isBlocked = isBlocked(database, pid, mayHaveGivenUp);
+          evidence.timeout = signal.reason;
+          evidence.state = await open.askState();
           throw thrown;
         }
-        stage = "commit";
-      });
+      }).finally(() => releaseSockets?.());
     } catch (thrown) {
-      verdict ??= verdictOn({ thrown, stage, isTimedOut: false });
-      throw await this.#errorFor(verdict, reportable(thrown));
+      const cause = reportable(thrown);
+      const isFatal = errorsIn(thrown).some((error) => error instanceof OutboxError);
+      if (isFatal) this.#fail(cause);
+      else if (handlerErrorIn(thrown) !== undefined) throw cause;
+      if (isFatal || evidence === undefined || call.isCancelled)
+        throw later("the transaction has failed", cause);
+      this.#histories.set(delivery, history);
+      throw await verdictOn(this.#context, cause, evidence, history).catch(() =>
+        later("the database is unavailable", cause),
+      );
     }
   }
 
@@ -116,7 +137,7 @@ export class DatabaseWorker implements WorkerExtension {
     records: readonly ConsumerRecord[],
     scoped: readonly RecordId[],
     places: ReadonlyMap<string, IdPlace>,
-  ): Promise<ConsumerRecord[]> {
+  ): Promise<Claim & { readonly fresh: ConsumerRecord[] }> {
     const ids = scoped.map((one, index) =>
       this.#options.id !== undefined && places.get(records[index]!.topic)!.isPlain
         ? { id: one.former! }
@@ -129,10 +150,11 @@ export class DatabaseWorker implements WorkerExtension {
     const fresh = records.filter((_, index) =>
       claims.get(groupAt(index))!.ids.delete(ids[index]!.id),
     );
-    const forgottenMs = claims.get(groupAt(0))!.nowMs - this.#context.keepIdsMs;
+    const first = claims.get(groupAt(0))!;
+    const forgottenMs = first.nowMs - this.#context.keepIdsMs;
     const isOld = ({ topic, timestamp, isRerun }: ConsumerRecord): boolean =>
       timestamp >= 0 && Math.max(timestamp, places.get(topic)!.sinceMs) < forgottenMs && !isRerun;
-    if (!fresh.some(isOld)) return fresh;
+    if (!fresh.some(isOld)) return { ...first, fresh };
     throw new Unprocessable(
       "the record is older than keepIdsMs, so it may have been processed although its id is gone; if it was not, run it again",
     );
@@ -149,15 +171,6 @@ export class DatabaseWorker implements WorkerExtension {
           'This is normal after a crash or a rename. The ids outlast a reset or deletion of the group, so to fill a table again, use a new group with from: "earliest" and without idsOf.',
       },
     );
-  }
-
-  async #errorFor(verdict: Verdict, cause: unknown): Promise<unknown> {
-    const { database } = this.#context;
-    if (verdict === "fatal") this.#fail(cause);
-    if (verdict === "attempt") return cause;
-    const answers = (): Promise<boolean> => database.run(ASSIGNED_ID).then(Boolean, () => false);
-    if (verdict === "askPool" && (await answers())) return cause;
-    return new RetryLater(`the transaction has failed: ${errorMessageOf(cause)}`, { cause });
   }
 
   /** **An event that has missed its transaction ends the worker**, because the same mistake would lose the events of later records. */

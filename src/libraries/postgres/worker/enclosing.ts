@@ -6,18 +6,19 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import type { KafkaError } from "../../client/errors.ts";
 import { invalidOption } from "../../client/producer/records/producer-error.ts";
 import { sharedByCopies } from "../../../common/core/package-copies.ts";
-
-interface Enclosing {
-  readonly isRunning: boolean;
-}
+import type { OpenTransaction } from "../writing/open-transaction.ts";
 
 /** By the outbox's name. */
 const enclosing = sharedByCopies(
   "enclosing-transactions",
-  new AsyncLocalStorage<ReadonlyMap<string, Enclosing>>(),
+  new AsyncLocalStorage<ReadonlyMap<string, OpenTransaction>>(),
 );
 
-export function enclose<T>(name: string, open: Enclosing, work: () => Promise<T>): Promise<T> {
+export function enclose<T>(
+  name: string,
+  open: OpenTransaction,
+  work: () => Promise<T>,
+): Promise<T> {
   return enclosing.run(new Map(enclosing.getStore()).set(name, open), work);
 }
 

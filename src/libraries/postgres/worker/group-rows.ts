@@ -25,19 +25,22 @@ function adding(group: string, entry: string, source = ""): string {
     SELECT ${group}::text, decode('00', 'hex') || convert_to(${entry}, 'UTF8'), 'infinity' ${source} ON CONFLICT DO NOTHING`;
 }
 
-/** A group that has used `isNew` is as old as its oldest id. Instances that start together may each add a row, and the oldest counts. */
-const ADD_SINCE = `
+/** If group `$1` may have used `isNew` on topic `$2`, which `$3` says, the date is that of its oldest id. Of several rows, the oldest counts. */
+export const ADD_SINCE = `
   WITH since AS (
-    SELECT (1000 * date_part('epoch', least(now(), min(processed_at))))::bigint::text AS ms FROM moldau_outbox.processed WHERE group_name = $1::text
+    SELECT (1000 * date_part('epoch', least(now(), min(processed_at))))::bigint::text AS ms FROM moldau_outbox.processed
+    WHERE group_name = $1::text AND $3::text::boolean
   ), added AS (${adding("$1", "'since ' || $2::text || ' ' || ms", "FROM since")})
   SELECT ms FROM since`;
 
-const ADD_SUCCESSOR = `
+/** Group `$1` continues group `$3` in topic `$2`, unless that has a successor already. */
+export const ADD_SUCCESSOR = `
   WITH passed AS (${adding("$3", "'passed ' || $2::text")} RETURNING id),
     added AS (${adding("$1", "'after ' || $2::text || ' ' || $3::text", "FROM passed")})
   SELECT '' AS nothing`;
 
-const ADD_PLAIN = adding(
+/** `$2` has the topics, with spaces between them. */
+export const ADD_PLAIN = adding(
   "$1",
   "'plain ' || topic",
   "FROM unnest(string_to_array($2::text, ' ')) AS topic",
@@ -132,29 +135,4 @@ export class GroupRows {
   #rows(kind: string, topic: string): GroupRow[] {
     return this.#byTopic.get(topic)?.filter((row) => row.kind === kind) ?? [];
   }
-}
-
-/** Resolves with the date of the new row. */
-export async function addSince(
-  database: Database,
-  { group, topic }: { readonly group: string; readonly topic: string },
-): Promise<number> {
-  const [row] = await database.run<{ ms: string }>(ADD_SINCE, [group, topic]);
-  return Number(row?.ms);
-}
-
-export async function addPlain(
-  database: Database,
-  name: string,
-  topics: readonly string[],
-): Promise<void> {
-  await database.run(ADD_PLAIN, [name, topics.join(" ")]);
-}
-
-/** Does nothing if the former group has a successor already. */
-export async function addSuccessor(
-  database: Database,
-  { group, topic, former }: Readonly<Record<"group" | "topic" | "former", string>>,
-): Promise<void> {
-  await database.run(ADD_SUCCESSOR, [group, topic, former]);
 }

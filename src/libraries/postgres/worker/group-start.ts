@@ -1,4 +1,3 @@
-import type { GroupOffset } from "../../client/admin/group-offsets.ts";
 import { logBounds } from "../../client/admin/log-positions.ts";
 import { isKafkaError } from "../../client/errors.ts";
 import { RetryLater } from "../../client/failures/handler-errors.ts";
@@ -7,9 +6,10 @@ import type { TopicSelection } from "../../client/reading/topic-selection.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
 import { OutboxError } from "../outbox-error.ts";
 import { reportable } from "../tables/database.ts";
-import { addPlain, addSince, addSuccessor, GroupRows } from "./group-rows.ts";
+import { ADD_PLAIN, ADD_SINCE, ADD_SUCCESSOR, GroupRows } from "./group-rows.ts";
 import { problemOf, splitRemedy, type StartFacts, type StartProblem } from "./start-step.ts";
-import { copyOffsets, findRival, isToStore, lookUpFormer, type Bounds } from "./succession.ts";
+import { copyOffsets, findRival, isToStore, lookUpFormer } from "./succession.ts";
+import type { Bounds, Positions } from "./succession.ts";
 import type { WorkerContext } from "./worker-context.ts";
 import type { OutboxWorkerOptions } from "./worker-options.ts";
 
@@ -49,6 +49,8 @@ export class GroupStart {
   readonly #places = new Map<string, IdPlace>();
   /** The offsets that the group takes over, by topic. The brokers refuse to store them while another worker of the group runs. */
   readonly #starts = new Map<string, readonly { partition: number; offset: number }[]>();
+  /** The topics that the group may have read before it had their rows. The age of its ids says nothing about the others. */
+  readonly #readBefore = new Set<string>();
   /** The option `idsOf`, once that group has proved to exist. A mistyped name must not be stored. */
   #former: string | undefined;
 
@@ -90,17 +92,13 @@ export class GroupStart {
     const known = this.#places.get(topic);
     if (known !== undefined) return known;
     const { group } = this.#options;
+    const { kafka } = this.#context;
     const rows = await this.#storeSuccession(topic);
-    const rival = await findRival(
-      this.#context.kafka,
-      { group, topic },
-      rows.relatives(group, topic),
-      signal,
-    );
+    const rival = await findRival(kafka, { group, topic }, rows.relatives(group, topic), signal);
     if (rival !== undefined) {
       const message = "a record waits, because another group that shares its ids is running";
       const fields = { group, topic, otherGroup: rival, remedy: splitRemedy(group, rival) };
-      this.#context.kafka.cluster.logger.error(message, fields);
+      kafka.cluster.logger.error(message, fields);
       throw new RetryLater(message);
     }
     const place = await this.#storePlace(rows, topic);
@@ -111,8 +109,10 @@ export class GroupStart {
   /** A pattern meets its topics one by one. */
   async #storePlace(rows: GroupRows, topic: string): Promise<IdPlace> {
     const group = rows.chain(this.#options.group, topic).at(-1)!;
+    const values = [group, topic, `${this.#readBefore.has(topic)}`];
     const sinceMs =
-      rows.sinceMs(group, topic) ?? (await addSince(this.#context.database, { group, topic }));
+      rows.sinceMs(group, topic) ??
+      Number((await this.#context.database.run<{ ms: string }>(ADD_SINCE, values))[0]?.ms);
     return { group, sinceMs, isPlain: rows.isPlain(group, topic) };
   }
 
@@ -123,7 +123,7 @@ export class GroupStart {
   async #begin(
     signal: AbortSignal,
   ): Promise<(StartProblem & { readonly topic: string })[] | undefined> {
-    const { connections, database, transact } = this.#context;
+    const { database, hold, transact } = this.#context;
     const plans = await this.#plans(signal);
     const problems = plans.flatMap(({ topic, facts, rival }) => {
       const problem = rival === undefined ? problemOf(facts) : undefined;
@@ -131,7 +131,7 @@ export class GroupStart {
     });
     if (problems.some(({ waits }) => waits)) return problems.filter(({ waits }) => waits);
     // Outside a real transaction, a claim would commit without the record's rows.
-    await connections.hold(signal, () =>
+    await hold(signal, () =>
       transact(async (open) => {
         await open.complete(() => open.id());
       }),
@@ -142,16 +142,13 @@ export class GroupStart {
       return undefined;
     }
     for (const [effect, some] of Map.groupBy(plans, (plan) => plan.effect)) {
-      const topics = some.map(({ topic }) => topic);
-      if (effect !== undefined)
-        await connections.hold(signal, () => addPlain(database, effect, topics));
+      const topics = some.map(({ topic }) => topic).join(" ");
+      if (effect !== undefined) await hold(signal, () => database.run(ADD_PLAIN, [effect, topics]));
     }
     if (plans.some(({ facts }) => facts.former?.isKnown)) this.#former = this.#options.idsOf;
     for (const { takeOver } of plans) await takeOver?.();
     for (const topic of this.#selection.names ?? [])
-      await connections.hold(signal, async () =>
-        this.#storePlace(await this.#storeSuccession(topic), topic),
-      );
+      await hold(signal, async () => this.#storePlace(await this.#storeSuccession(topic), topic));
     return problems;
   }
 
@@ -167,10 +164,10 @@ export class GroupStart {
   }
 
   async #plans(signal: AbortSignal): Promise<Plan[]> {
-    const { connections, database, firstRows, kafka } = this.#context;
+    const { database, firstRows, hold, kafka } = this.#context;
     const { group, id, idsOf, from } = this.#options;
     const { names } = this.#selection;
-    const [earlier, rows] = await connections.hold(
+    const [earlier, rows] = await hold(
       signal,
       async () => [await firstRows(), await GroupRows.read(database)] as const,
     );
@@ -195,9 +192,14 @@ export class GroupStart {
       const mayBePlain = id !== undefined && (idsOf !== undefined || names?.length === 1);
       const isSwitch = mayBePlain && earlier.ofIsNew.includes(name) && !rows.knows(name, topic);
       const plan = { topic, facts, effect: isSwitch ? name : undefined };
-      plans.push(
-        isAlone(topic) ? plan : await this.#amongRelatives(rows, plan, { bounds, own }, signal),
-      );
+      const whole = isAlone(topic)
+        ? plan
+        : await this.#amongRelatives(rows, plan, { bounds, own }, signal);
+      const hasOffsets = own.length > 0 || whole.facts.former?.hasOffsets === true;
+      // The offsets of a group that has used `isNew` may have expired.
+      if (hasOffsets || (offsets.length === 0 && earlier.ofIsNew.includes(name)))
+        this.#readBefore.add(topic);
+      plans.push(whole);
     }
     if (names !== undefined) return plans;
     // A running worker takes each new topic that matches its pattern, so a restarted one does too.
@@ -210,10 +212,10 @@ export class GroupStart {
   async #amongRelatives(
     rows: GroupRows,
     plan: Plan,
-    { bounds, own }: { readonly bounds: readonly Bounds[]; readonly own: readonly GroupOffset[] },
+    { bounds, own }: Positions,
     signal: AbortSignal,
   ): Promise<Plan> {
-    const { connections, kafka } = this.#context;
+    const { hold, kafka } = this.#context;
     const { topic, facts } = plan;
     const { group, idsOf = rows.chain(group, topic)[1] } = this.#options;
     const isNew = idsOf !== undefined && isToStore(rows, { group, topic, former: idsOf });
@@ -223,7 +225,7 @@ export class GroupStart {
     const { offsets, ...former } = await lookUpFormer(kafka, rows, { topic, relatives }, signal);
     const takeOver = async (): Promise<void> => {
       if (!former.isKnown) return;
-      await connections.hold(signal, () => this.#storeSuccession(topic));
+      await hold(signal, () => this.#storeSuccession(topic));
       if (isNew && !former.hasOffsets && rows.ofIsNew.includes(former.group)) this.#warnUnlessId();
       if (!former.hasOffsets && facts.hasRecords) return;
       this.#starts.set(topic, await copyOffsets(kafka, group, { bounds, own, offsets }, signal));
@@ -251,16 +253,12 @@ export class GroupStart {
     if (this.#former === undefined) return rows;
     const succession = { group: this.#options.group, topic, former: this.#former };
     if (!isToStore(rows, succession)) return rows;
-    await addSuccessor(database, succession);
+    await database.run(ADD_SUCCESSOR, [succession.group, topic, succession.former]);
     const changed = await GroupRows.read(database);
     if (!isToStore(changed, succession)) return changed;
-    throw new OutboxError(
-      "NAME_CONFLICT",
-      `the group ${this.#former} has had a successor whose rows are deleted`,
-      {
-        remedy: "Remove the option idsOf, or delete that group's permanent rows too.",
-      },
-    );
+    const message = `the group ${this.#former} has had a successor whose rows are deleted`;
+    const remedy = "Remove the option idsOf, or delete that group's permanent rows too.";
+    throw new OutboxError("NAME_CONFLICT", message, { remedy });
   }
 
   /** The partitions of each topic. A named topic that does not exist yet has none. */

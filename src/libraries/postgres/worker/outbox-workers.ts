@@ -3,12 +3,12 @@ import type { Kafka } from "../../client/kafka.ts";
 import { checkArgument } from "../../client/options/options.ts";
 import { invalidOption } from "../../client/producer/records/producer-error.ts";
 import { TopicSelection, type TopicsToRead } from "../../client/reading/topic-selection.ts";
+import { Slots } from "../../client/worker/engine/slots.ts";
 import { checkWorkerFunction, settleList } from "../../client/worker/guarded-work.ts";
 import type { Worker } from "../../client/worker/worker.ts";
 import { storedName, type OutboxSettings, type OutboxTransaction } from "../outbox-options.ts";
 import type { Database } from "../tables/database.ts";
 import { OpenTransaction } from "../writing/open-transaction.ts";
-import { ConnectionLimit } from "./connection-limit.ts";
 import { DatabaseWorker } from "./database-worker.ts";
 import { enclose, refusalIfEnclosed } from "./enclosing.ts";
 import { GroupRows } from "./group-rows.ts";
@@ -48,10 +48,14 @@ export class OutboxWorkers {
   ) {
     this.#outbox = outbox;
     this.#settings = settings;
+    const connections = new Slots(parts.kafka.cluster.platform.clock, settings.connections);
     this.#context = {
       ...parts,
       keepIdsMs: settings.keepIdsMs,
-      connections: new ConnectionLimit(settings.connections),
+      async hold(signal, work) {
+        if (!(await connections.take(signal))) throw signal.reason;
+        return await Promise.try(work).finally(() => connections.release());
+      },
       transact: (work) => OpenTransaction.run(parts.database, this.#option("worker"), work),
       firstRows: () =>
         (this.#firstRows ??= GroupRows.read(parts.database).catch((thrown: unknown) => {

@@ -45,12 +45,12 @@ function ofNewGroup(facts: StartFacts): StartProblem | undefined {
     return {
       waits,
       message: `a group ${waits ? "waits" : "may repeat records"}, because it does not know the ids that isNew has stored under ${quoted(effects)}`,
-      remedy: `If this worker has called isNew, set ${idsOf(effects)}, and return the string that isNew got from the option id. Otherwise set from: "earliest" for one start; the group keeps its offsets.`,
+      remedy: `If this worker has called isNew, set idsOf: ${quoted(effects)}, and return the string that isNew got from the option id. Otherwise set from: "earliest" for one start; the group keeps its offsets.`,
     };
   }
   const names = [...others, ...effects];
   if (names.length === 0 || from === "latest") return undefined;
-  const renamed = `If the group was renamed, set idsOf to its former name${others.length > 0 ? `, as in ${idsOf(others)}` : ""}.`;
+  const renamed = `If the group was renamed, set idsOf to its former name${others.length > 0 ? `, as in idsOf: ${quoted(others)}` : ""}.`;
   // The option may be left from the start of a former group.
   if (!waits) {
     const message = `a new group processes old records, and could repeat the work of ${quoted(names)}`;
@@ -116,8 +116,4 @@ export function copyingOffsets(former: string, group: string): string {
 
 function quoted(names: readonly string[]): string {
   return names.map((name) => JSON.stringify(name)).join(" or ");
-}
-
-function idsOf(names: readonly string[]): string {
-  return `idsOf: ${quoted(names)}`;
 }

@@ -15,6 +15,8 @@ export interface Succession {
   readonly former: string;
 }
 
+/** The partitions of a topic, and a group's offsets in them. */
+export type Positions = Readonly<{ bounds: readonly Bounds[]; own: readonly GroupOffset[] }>;
 export type Bounds = TopicPartition & { readonly first: number; readonly end: number };
 
 /**
@@ -98,13 +100,7 @@ export async function lookUpFormer(
 export async function copyOffsets(
   { admin }: Kafka,
   group: string,
-  {
-    bounds,
-    own,
-    offsets,
-  }: { readonly bounds: readonly Bounds[] } & Readonly<
-    Record<"own" | "offsets", readonly GroupOffset[]>
-  >,
+  { bounds, own, offsets }: Positions & { readonly offsets: readonly GroupOffset[] },
   signal: AbortSignal,
 ): Promise<(TopicPartition & { readonly offset: number })[]> {
   const starts = bounds.flatMap(({ topic, partition, first }) => {

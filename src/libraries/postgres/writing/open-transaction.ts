@@ -11,6 +11,9 @@ const ABORTED = ["25P02"];
 
 export type IdRows = readonly { readonly id: string | null }[];
 
+/** `aborted` follows a failed statement, and a transaction that is `lost` does not answer. */
+export type TransactionState = "open" | "aborted" | "lost";
+
 interface Failure {
   readonly thrown: unknown;
 }
@@ -110,11 +113,10 @@ export class OpenTransaction {
     return result;
   }
 
-  /** Whether the database still answers in this transaction, if only to say that it is aborted. */
-  answers(): Promise<boolean> {
+  askState(): Promise<TransactionState> {
     return this.database.runIn(this.tx, ASSIGNED_ID).then(
-      () => true,
-      (thrown: unknown) => hasSqlState(thrown, ABORTED),
+      () => "open",
+      (thrown: unknown) => (hasSqlState(thrown, ABORTED) ? "aborted" : "lost"),
     );
   }
 
