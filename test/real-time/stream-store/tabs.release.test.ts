@@ -2,11 +2,12 @@ import { test } from "node:test";
 import type { Page } from "playwright-core";
 import { launchBrowser } from "../browser/chromium.fixture.ts";
 import { press, untilScene } from "./shop-page.fixture.ts";
-import { interrupt, oneBroker, open, WAIT_MS } from "./show.fixture.ts";
+import { interrupt, oneBroker, open, stateWhen, WAIT_MS } from "./show.fixture.ts";
 
 test("the controls work in four visible tabs, and each tab has the live views", async (t) => {
   const show = await open(oneBroker);
   t.after(() => interrupt(show));
+  await stateWhen(show, "the shop has measured", ({ sample }) => sample !== null);
   await using browser = await launchBrowser();
   const context = await browser.newContext({ reducedMotion: "reduce" });
   context.setDefaultTimeout(WAIT_MS);
