@@ -1,4 +1,5 @@
 import { MoldauError } from "../../common/core/errors.ts";
+import { shareClasses } from "../../common/core/package-copies.ts";
 
 /** Every `code` of an {@link OutboxError}. */
 export type OutboxErrorCode =
@@ -26,3 +27,5 @@ export class OutboxError extends MoldauError {
     super(message, { code, ...details });
   }
 }
+
+shareClasses({ OutboxError });

@@ -149,7 +149,7 @@ export class Broker implements BrokerParts {
   readonly fetchMemory: FetchMemory;
   readonly fetchRegions: FetchRegions;
   readonly leaderQuota: ReplicationQuota;
-  readonly readyFetches: ReadyFetches;
+  readonly readyFetches = new ReadyFetches((run) => this.clock.defer(run));
   readonly quotas: ClientQuotas;
   readonly clientSoftware = new ClientSoftware({ monotonicMs: () => this.clock.monotonicMs() });
   readonly clientTelemetry: ClientTelemetry;
@@ -171,7 +171,8 @@ export class Broker implements BrokerParts {
     this.nodeId = options.nodeId;
     this.clusterId = options.clusterId;
     this.config = config;
-    [this.clock, this.logger] = [clock, logger];
+    this.clock = clock;
+    this.logger = logger;
     this.listeners = options.listeners;
     this.metadata = new MetadataView(options.metadata);
     this.controller = options.controller;
@@ -212,7 +213,6 @@ export class Broker implements BrokerParts {
     this.backlogTurns = new BacklogTurns(clock);
     this.fetchMemory = new FetchMemory({ clock });
     this.fetchRegions = new FetchRegions(options);
-    this.readyFetches = new ReadyFetches((run) => clock.defer(run));
     this.scanThreads = new ScanThreads(options);
     this.producerIds = new ProducerIds(() => this.#allocateProducerIds());
     this.topicCreator = new TopicCreator(this);

@@ -3,12 +3,13 @@
  * they say about themselves, and leaves all judgement to the test.
  */
 import { writeSync } from "node:fs";
+import { Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import pg from "pg";
 import { connect, json, topic, type Kafka } from "../../../src/libraries/client/index.ts";
-import { postgresOutbox } from "../../../src/libraries/postgres/index.ts";
+import { closeWhenSilent, postgresOutbox } from "../../../src/libraries/postgres/index.ts";
 import { streams, tumbling } from "../../../src/libraries/streams/index.ts";
 import type { InstanceName } from "./network.fixture.ts";
 import {
@@ -88,8 +89,7 @@ const pool = new pg.Pool({
   connectionString: "postgresql://postgres@database/postgres",
   application_name: instance,
   connectionTimeoutMillis: 10_000,
-  query_timeout: 20_000,
-  idle_in_transaction_session_timeout: 30_000,
+  stream: () => closeWhenSilent(new Socket()),
 });
 pool.on("error", () => undefined);
 pool.on("connect", (client) => client.on("error", () => undefined));
