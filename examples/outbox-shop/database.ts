@@ -31,11 +31,11 @@ const MIGRATION = [
 
 /** Without a URL, the database is in memory. */
 export async function openDatabase(url: string | undefined): Promise<Database> {
-  const stream = (): Socket => closeWhenSilent(new Socket());
+  const limits = { stream: (): Socket => closeWhenSilent(new Socket()), statement_timeout: 18_000 };
   const pool =
     url === undefined
       ? new PGlite()
-      : new Pool({ connectionString: url, connectionTimeoutMillis: 10_000, stream });
+      : new Pool({ connectionString: url, connectionTimeoutMillis: 10_000, ...limits });
   const database: Database =
     pool instanceof Pool
       ? { pool, adapter: fromPg(pool), close: () => pool.end() }

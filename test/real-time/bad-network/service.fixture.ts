@@ -90,6 +90,7 @@ const pool = new pg.Pool({
   application_name: instance,
   connectionTimeoutMillis: 10_000,
   stream: () => closeWhenSilent(new Socket()),
+  statement_timeout: 18_000,
 });
 pool.on("error", () => undefined);
 pool.on("connect", (client) => client.on("error", () => undefined));

@@ -22,6 +22,7 @@ const POOLS: Readonly<Record<string, pg.PoolConfig>> = {
   "the guide's pool": {
     connectionTimeoutMillis: 10_000,
     stream: () => closeWhenSilent(new Socket()),
+    statement_timeout: 18_000,
   },
 };
 

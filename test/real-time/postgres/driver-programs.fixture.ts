@@ -30,7 +30,7 @@ export const DRIZZLE_VARIANTS: Readonly<Record<string, (code: string) => string>
       .replace('import { Pool } from "pg";', '$&\nimport postgres from "postgres";')
       .replace(
         "{ client: pool }",
-        `{ client: ${/postgres\(url.*\)/.exec(markedBlock("outbox-with-postgres"))?.[0]} }`,
+        `{ client: ${/postgres\(url[^;]*\)/.exec(markedBlock("outbox-with-postgres"))?.[0]} }`,
       ),
   drizzle_pglite: (code) =>
     code
@@ -78,7 +78,7 @@ const IMPORT = /^import .*\n/gm;
 
 function moduleOf(driver: string, sources: string): string {
   const section = markedBlock(`outbox-with-${driver}`);
-  const socket = /\bstream\b/.test(section) ? markedBlock("outbox-socket") : "";
+  const socket = /\blimits\b/.test(section) ? markedBlock("outbox-socket") : "";
   const code = [markedBlock("outbox-drivers"), socket, section]
     .join("\n")
     .replace('"moldau"', `"${sources}/index.ts"`)

@@ -142,6 +142,25 @@ const SCENES: readonly Scene[] = [
     needsServer: true,
   },
   {
+    name: "statements that continue during the rollback",
+    act({ number, sql }) {
+      if (number > 1) return;
+      const insertAll = async (): Promise<void> => {
+        for (let count = 0; count < 50; count++) await sql("INSERT INTO effects VALUES ('late')");
+      };
+      insertAll().catch(() => undefined);
+      throw new RetryLater("the gateway is busy");
+    },
+    calls: 2,
+    needsServer: true,
+  },
+  {
+    name: "another isolation level",
+    act: ({ sql }) => sql("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE"),
+    calls: 1,
+    letter: /transaction that the worker has begun/,
+  },
+  {
     name: "a lost COMMIT",
     act: ({ number, proxy }) => number === 1 && proxy.cutAt(COMMIT, "request"),
     calls: 2,
@@ -254,6 +273,12 @@ for (const [version, folder] of Object.entries(folders))
         await rows("CREATE TABLE effects (scene text NOT NULL)");
         await rows("CREATE TABLE deferred (id integer UNIQUE DEFERRABLE INITIALLY DEFERRED)");
         await outbox.install();
+
+        // Otherwise the server would keep a blocked statement after its socket was closed, and commit it later.
+        if (!driver.endsWith("pglite"))
+          assert.deepEqual(await rows("SELECT current_setting('statement_timeout') AS limit"), [
+            { limit: "18s" },
+          ]);
 
         const committed: string[] = [];
         for (const [index, scene] of SCENES.entries()) {

@@ -19,7 +19,7 @@ import {
   SILENT_MS,
   type OpenProgram,
 } from "./failure-model.fixture.ts";
-import { postgresForFile } from "./server.fixture.ts";
+import { createDatabase, postgresForFile } from "./server.fixture.ts";
 
 const postgres = await postgresForFile({ settings: { max_connections: "200" } });
 const code = stripTypeScriptTypes(
@@ -36,7 +36,8 @@ function manual(config: PoolConfig = {}): OpenProgram {
     const names = {
       Pool: class extends Pool {
         constructor(given: PoolConfig) {
-          super({ ...given, ...config });
+          const scaled = (Number(given.statement_timeout) * SILENT_MS) / 20_000;
+          super({ ...given, statement_timeout: scaled, ...config });
         }
       },
       closeWhenSilent: (socket: Socket) => closeWhenSilent(socket, SILENT_MS),
@@ -65,10 +66,11 @@ describe("a worker with the pool of the manual", { concurrency: 7 }, () => {
 describe("a worker with a pool of version 0.6.0", { concurrency: true }, () => {
   const ofPg = manual({
     stream: () => new Socket(),
+    statement_timeout: false,
     query_timeout: SILENT_MS,
     idle_in_transaction_session_timeout: SILENT_MS,
   });
-  const ofOrms = manual({ stream: () => formerLimit(new Socket()) });
+  const ofOrms = manual({ stream: () => formerLimit(new Socket()), statement_timeout: false });
 
   for (const [name, open] of [
     ["a slow statement", ofPg],
@@ -92,4 +94,17 @@ describe("a worker with a pool of version 0.6.0", { concurrency: true }, () => {
     const episode = { ...EPISODES["a locked row"], timeoutMs: 30_000 };
     await checkEpisode({ postgres, open: ofPg }, episode, 0);
   });
+});
+
+test("a connection whose prepared statement a migration has outdated is replaced", async (t) => {
+  const url = await createDatabase(postgres, "prepared");
+  const pool = new Pool({ connectionString: url, max: 1 });
+  t.after(() => pool.end());
+  const insert = { name: "insert", text: "INSERT INTO orders VALUES (1) RETURNING *" };
+  const run = () => fromPg(pool).transaction((tx) => tx.query(insert));
+  await pool.query("CREATE TABLE orders (id integer)");
+  await run();
+  await pool.query("ALTER TABLE orders ADD note text");
+  await assert.rejects(run(), { code: "0A000" });
+  assert.deepEqual((await run()).rows, [{ id: 1, note: null }]);
 });

@@ -58,7 +58,7 @@ interface Episode {
 
 const raising = (state: string): string => `DO 'BEGIN RAISE SQLSTATE ''${state}''; END'`;
 const STATES = ["08P01", "08006", "53200", "53400", "57P01", "58030", "25006", "25P03", "23505"];
-const OF_MIGRATIONS = ["40001", "40P01", "42703"];
+const OF_MIGRATIONS = ["40001", "40P01", "42703", "42P10", "0A000"];
 
 /** A migration that begins before the call's insert, and ends after the worker's verdict. */
 function migration(change: string, end = "COMMIT"): Episode["disturb"] & {} {
@@ -123,6 +123,16 @@ export const EPISODES: Readonly<Record<string, Episode>> = {
     disturb: migration("BEGIN; SELECT FROM deferred FOR UPDATE"),
     each: ({ sql }) => sql("UPDATE deferred SET id = 0"),
   },
+  "a wait for two locks in one statement": {
+    timeoutMs: SHORT_TIMEOUT_MS,
+    disturb: migration("BEGIN; SELECT FROM deferred FOR UPDATE"),
+    // The sleep stands for the first wait, so that `statement_timeout` comes before `lock_timeout`.
+    each: ({ sql }) => sql("DO 'BEGIN PERFORM pg_sleep(0.3); UPDATE deferred SET id = 0; END'"),
+  },
+  "a unique index that is replaced": {
+    disturb: migration("DROP INDEX stock_id", "CREATE UNIQUE INDEX stock_id ON stock (id)"),
+    each: ({ sql }) => sql("INSERT INTO stock VALUES (1) ON CONFLICT (id) DO NOTHING"),
+  },
   "a renamed table": {
     disturb: migration("ALTER TABLE payments RENAME TO old", "ALTER TABLE old RENAME TO payments"),
   },
@@ -177,6 +187,7 @@ async function openService(cleanup: AsyncDisposableStack, { postgres, open }: Se
   });
   await outbox.install();
   await direct.query(`CREATE TABLE payments (value text); ${FULL_DISK};
+    CREATE TABLE stock (id integer); CREATE UNIQUE INDEX stock_id ON stock (id);
     CREATE TABLE deferred (id integer UNIQUE DEFERRABLE INITIALLY DEFERRED); INSERT INTO deferred VALUES (0)`);
   return { broker, proxy, direct, repair, kafka, outbox, rows };
 }

@@ -1,6 +1,7 @@
 import { assert } from "../../../common/core/assert.ts";
 import { isObject } from "../../client/options/kinds.ts";
 import { invalidOption } from "../../client/producer/records/producer-error.ts";
+import { OutboxError } from "../outbox-error.ts";
 import type { OutboxQuery, OutboxTransaction } from "../outbox-options.ts";
 
 /** The options of {@link postgresOutbox} that depend on the driver or ORM. Spread them into the other options. */
@@ -49,6 +50,12 @@ export function refuseUnsafeDriver(database: object): void {
       "version 3 of postgres.js can run a statement outside its transaction, so a record could take effect twice",
       "Upgrade it with `npm install postgres@4`.",
     );
+}
+
+export function lateStatement(): OutboxError {
+  return new OutboxError("NO_TRANSACTION", "a statement came after its transaction had ended", {
+    remedy: "Await each statement before the function returns.",
+  });
 }
 
 /**

@@ -1,7 +1,10 @@
 import { isObject } from "../../client/options/kinds.ts";
 import { invalidOption } from "../../client/producer/records/producer-error.ts";
-import { OutboxError } from "../outbox-error.ts";
-import { adapter, type Begin, type OutboxAdapter } from "./adapter.ts";
+import { hasSqlState } from "../tables/database.ts";
+import { adapter, lateStatement, type Begin, type OutboxAdapter } from "./adapter.ts";
+
+/** After a migration, a prepared statement can fail in this way for as long as its connection lives. */
+const OUTDATED_PLAN = ["0A000"];
 
 /** The part of pg's `PoolClient` that the outbox uses. */
 export interface PgClient {
@@ -73,7 +76,8 @@ export function onOneConnection<Client extends PgClient, Tx>(
     try {
       await beginOn(lent.client)((tx) => (working = work(tx)));
     } catch (error) {
-      isClean = (await working?.catch((own: unknown) => own)) === error;
+      const isOwn = (await working?.catch((own: unknown) => own)) === error;
+      isClean = isOwn && !hasSqlState(error, OUTDATED_PLAN);
       throw error;
     } finally {
       lent.end();
@@ -90,10 +94,7 @@ function lend<Client extends PgClient>(connection: Client): { client: Client; en
     const text = typeof statement === "string" ? statement : statement.text;
     // Drizzle rolls back after a failed commit, and an error here would replace that of the commit.
     if (hasEnded && text === "rollback") return Promise.resolve({ rows: [] });
-    if (hasEnded)
-      throw new OutboxError("NO_TRANSACTION", "a statement came after its transaction had ended", {
-        remedy: "Await each statement before the function returns.",
-      });
+    if (hasEnded) throw lateStatement();
     const result = connection.query(...(parts as [string]));
     hasEnded = text === "commit" || text === "rollback";
     return text === "commit" ? result.then(requireCommit) : result;

@@ -1,5 +1,5 @@
 import { isObject } from "../../client/options/kinds.ts";
-import { adapter, type OutboxAdapter } from "./adapter.ts";
+import { adapter, lateStatement, type OutboxAdapter } from "./adapter.ts";
 
 /** The size of pg's pool, if TypeORM's options have none. */
 const DEFAULT_POOL_SIZE = 10;
@@ -19,6 +19,23 @@ export function fromTypeOrm<Manager>(source: TypeOrmDataSource<Manager>): Outbox
     database: source,
     query: (db, text, values) => db.query(text, values),
     poolSize: (isObject(extra) ? extra["max"] : undefined) ?? poolSize ?? DEFAULT_POOL_SIZE,
-    begin: (work) => source.transaction(work),
+    begin: (work) => source.transaction((manager) => work(guarded(manager))),
   });
+}
+
+interface QueryRunner {
+  query(text: string, ...rest: unknown[]): Promise<unknown>;
+}
+
+/** TypeORM accepts statements until its `COMMIT` or `ROLLBACK` is answered. They would run after it, and commit by themselves. */
+function guarded<Manager>(manager: Manager): Manager {
+  const { queryRunner } = manager as { queryRunner: QueryRunner };
+  const query = queryRunner.query.bind(queryRunner);
+  let hasEnded = false;
+  queryRunner.query = (text, ...rest) => {
+    if (hasEnded && text !== "ROLLBACK") return Promise.reject(lateStatement());
+    hasEnded = text === "COMMIT" || text === "ROLLBACK";
+    return query(text, ...rest);
+  };
+  return manager;
 }

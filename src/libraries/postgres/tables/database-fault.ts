@@ -47,3 +47,12 @@ export function lockedBy(pid: string): DatabaseFault {
     `Look for it in pg_stat_activity, and let its transaction end. To end it by force, run: SELECT pg_terminate_backend(${pid})`,
   );
 }
+
+export function transactionHasBegun(cause: unknown): MoldauError {
+  return new MoldauError("a statement cannot run in the transaction that the worker has begun", {
+    code: "TRANSACTION_ABORTED",
+    remedy:
+      "For another isolation level, give the outbox an option transaction that begins with it, or set default_transaction_isolation. Run statements such as VACUUM on the pool.",
+    cause,
+  });
+}

@@ -1,4 +1,5 @@
 /** What PostgreSQL's list of sessions says about the relays and workers of all instances. It has details only for the sessions of the same role. */
+import { setDeadline, type Clock } from "../../../common/platform/clock.ts";
 import { lockedBy, missingStandby, type DatabaseFault } from "./database-fault.ts";
 import { hasSqlState, type Database, type Values } from "./database.ts";
 
@@ -6,6 +7,11 @@ import { hasSqlState, type Database, type Values } from "./database.ts";
 export const MARK = "/* moldau_outbox */";
 /** The SQLSTATE of a missing permission. */
 const DENIED = ["42501"];
+/** A wait for a lock ends after this part of a worker's timeout, so that the error names the lock. */
+export const LOCK_SHARE = 0.9;
+const EARLY_SHARE = 0.75;
+/** A shorter wait for a lock ends only with an error that names the lock. */
+const BLOCKED_MS_MIN = 1_000;
 
 /** Relays of version 0.5.0 mark no statement. */
 const IS_OUTBOX = `datname = current_database()
@@ -42,6 +48,11 @@ interface Session {
   readonly pid: string | null;
 }
 
+export interface LockWatch {
+  isBlocked(): Promise<boolean>;
+  end(): void;
+}
+
 export interface Wait {
   /** Why a statement of the outbox has been waiting in the server. Another one would wait too. */
   readonly fault: DatabaseFault | undefined;
@@ -72,15 +83,32 @@ export async function endLostSessions(database: Runner): Promise<void> {
 }
 
 /**
- * Whether a session waits for another one's lock. If its wait may have ended with `lock_timeout`, whose error a program can replace, any
- * table that is locked against writes counts too. Never rejects.
+ * Watches whether a call waits for another session's lock. `isBlocked` is for a call that has failed, and never rejects. Each lock of a
+ * statement gets the whole `lock_timeout`, so `statement_timeout` can end a wait first. Therefore this also looks shortly before both.
  */
-export function isBlocked(
+export function watchLocks(
   database: Runner,
-  pid: string,
-  mayHaveGivenUp: boolean,
-): Promise<boolean> {
-  return ask(database, IS_BLOCKED, [pid, `${mayHaveGivenUp}`]).then(Boolean, () => false);
+  clock: Clock,
+  { pid, timeoutMs }: { readonly pid: string; readonly timeoutMs: number },
+): LockWatch {
+  const beganMs = clock.monotonicMs();
+  const look = (atAnyTable: boolean): Promise<boolean> =>
+    ask(database, IS_BLOCKED, [pid, `${atAnyTable}`]).then(Boolean, () => false);
+  let early: Promise<boolean> | undefined;
+  const lookEarly = (): void => void (early = look(false));
+  const timer =
+    timeoutMs < Infinity ? setDeadline(clock, timeoutMs * EARLY_SHARE, lookEarly) : undefined;
+  return {
+    end: () => timer?.cancel(),
+    async isBlocked() {
+      const tookMs = clock.monotonicMs() - beganMs;
+      // A program can replace the error of `lock_timeout`, so after that time any table that is locked against writes counts.
+      const mayHaveGivenUp = tookMs >= timeoutMs * LOCK_SHARE;
+      // A statement still waits after a timeout of the driver, until the rollback.
+      const late = (mayHaveGivenUp || tookMs >= BLOCKED_MS_MIN) && look(mayHaveGivenUp);
+      return (await early) === true || (await late);
+    },
+  };
 }
 
 /** The process id of a session of the pool, or undefined if none answers. */

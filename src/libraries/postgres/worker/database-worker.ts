@@ -5,10 +5,10 @@ import type { Around, Call, Given, Work } from "../../client/worker/engine/call.
 import type { WorkerExtension } from "../../client/worker/worker-extension.ts";
 import { OutboxError } from "../outbox-error.ts";
 import { errorsIn, reportable } from "../tables/database.ts";
-import { anySession, isBlocked } from "../tables/sessions.ts";
+import { anySession, watchLocks } from "../tables/sessions.ts";
 import { keepSockets } from "../tables/silent-socket.ts";
 import type { OpenTransaction } from "../writing/open-transaction.ts";
-import { claim, LOCK_SHARE, type Claim } from "./claim.ts";
+import { claim, type Claim } from "./claim.ts";
 import { GroupStart, type IdPlace } from "./group-start.ts";
 import { recordIdOf, type RecordId } from "./record-id.ts";
 import { later, verdictOn, type Evidence, type History } from "./verdict.ts";
@@ -21,8 +21,6 @@ import {
 
 /** A worker that has skipped this many records, and processed none, says why. */
 const SKIPS_TO_WARN = 10;
-/** A shorter wait for a lock ends only with an error that names the lock. */
-const BLOCKED_MS_MIN = 1_000;
 
 /** Gives `run` the calls of a transaction. */
 type Within = (open: OpenTransaction, run: (calls: OutboxCall) => unknown) => unknown;
@@ -103,18 +101,17 @@ export class DatabaseWorker implements WorkerExtension {
         const witness = history.wasLost ? anySession(database) : undefined;
         evidence = { transactionId, witness, isBatch: records.length > 1, state: "committing" };
         const passed = Array.isArray(given) ? fresh : given;
+        const locks = watchLocks(database, clock, { pid, timeoutMs: this.#timeoutMs });
         try {
           const run = (calls: OutboxCall): unknown => next(passed, { ...calls, signal });
           await open.complete(() => this.#within(open, run), signal);
         } catch (thrown) {
-          const tookMs = clock.monotonicMs() - call.beganMs;
-          const mayHaveGivenUp = tookMs >= this.#timeoutMs * LOCK_SHARE;
-          // A statement still waits after a timeout of the driver, until the rollback.
-          if (mayHaveGivenUp || tookMs >= BLOCKED_MS_MIN)
-            evidence.isBlocked = isBlocked(database, pid, mayHaveGivenUp);
+          evidence.isBlocked = locks.isBlocked();
           evidence.timeout = signal.reason;
           evidence.state = await open.askState();
           throw thrown;
+        } finally {
+          locks.end();
         }
       }).finally(() => releaseSockets?.());
     } catch (thrown) {

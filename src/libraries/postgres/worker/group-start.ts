@@ -182,6 +182,7 @@ export class GroupStart {
         hasRecords: bounds.some(({ first, end }) => first < end),
         hasRow: rows.knows(group, topic),
         hasOffsets: own.length > 0,
+        isOld: offsets.length > 0,
         from: from === undefined ? "unset" : from === "latest" ? from : "earlier",
         former: undefined,
         others: earlier.groupsOf(topic).map((other) => rows.latest(other, topic)),

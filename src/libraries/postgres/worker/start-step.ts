@@ -17,6 +17,8 @@ export interface StartFacts {
   readonly hasRecords: boolean;
   readonly hasRow: boolean;
   readonly hasOffsets: boolean;
+  /** Whether the group has offsets in any topic. */
+  readonly isOld: boolean;
   readonly from: "unset" | "latest" | "earlier";
   readonly former: Former | undefined;
   /** Other groups that have processed the topic. */
@@ -50,15 +52,16 @@ function ofNewGroup(facts: StartFacts): StartProblem | undefined {
   }
   const names = [...others, ...effects];
   if (names.length === 0 || from === "latest") return undefined;
-  const renamed = `If the group was renamed, set idsOf to its former name${others.length > 0 ? `, as in idsOf: ${quoted(others)}` : ""}.`;
+  const who = facts.isOld ? "a group with an added topic" : "a new group";
+  const renamed = `If ${facts.isOld ? "it takes the topic over from another group, set idsOf to that" : "the group was renamed, set idsOf to its former"} name${others.length > 0 ? `, as in idsOf: ${quoted(others)}` : ""}.`;
   // The option may be left from the start of a former group.
   if (!waits) {
-    const message = `a new group processes old records, and could repeat the work of ${quoted(names)}`;
+    const message = `${who} processes old records, and could repeat the work of ${quoted(names)}`;
     return { waits, message, remedy: renamed };
   }
   return {
     waits,
-    message: `a new group waits, because it could repeat the work of ${quoted(names)}`,
+    message: `${who} waits, because it could repeat the work of ${quoted(names)}`,
     remedy: `${renamed} Otherwise set from: "earliest" to process all records, or from: "latest" to process only later ones, and remove that option after the first start.`,
   };
 }

@@ -2,15 +2,18 @@
 import { MoldauError } from "../../../common/core/errors.ts";
 import { errorMessageOf } from "../../client/failures/cause.ts";
 import { RetryLater } from "../../client/failures/handler-errors.ts";
-import { POOL_LIMIT_REMEDY } from "../tables/database-fault.ts";
+import { POOL_LIMIT_REMEDY, transactionHasBegun } from "../tables/database-fault.ts";
 import { hasSqlState } from "../tables/database.ts";
 import { hasSession } from "../tables/sessions.ts";
 import type { TransactionState } from "../writing/open-transaction.ts";
 import type { WorkerContext } from "./worker-context.ts";
 
 const LOCK_NOT_AVAILABLE = ["55P03"];
-/** A conflict with another transaction, or a missing table, column, function or schema, as in the middle of a migration. */
-const OF_OTHER_SESSIONS = ["40001", "40P01", "42P01", "42703", "42883", "3F000"];
+/** A conflict with another transaction, or what a migration causes: a missing object or permission, a changed type, an outdated plan. */
+const OF_OTHER_SESSIONS = "40001 40P01 3F000 42P01 42703 42883 42704 42P10 42501 42804 0A000".split(
+  " ",
+);
+const NEEDS_OWN_TRANSACTION = ["25001"];
 /** With the default delays, these take five minutes. */
 const FREE_RETRIES = 10;
 /** The rows are larger than a page, so that they need new space on the disk. */
@@ -51,6 +54,7 @@ export async function verdictOn(
 ): Promise<unknown> {
   if ((await isBlocked) === true || hasSqlState(cause, LOCK_NOT_AVAILABLE))
     return later("another session holds a lock that the call needs", cause);
+  if (hasSqlState(cause, NEEDS_OWN_TRANSACTION)) return transactionHasBegun(cause);
   // If the transaction is still open, the code may be that of a gateway.
   const isOfOthers = state !== "open" && hasSqlState(cause, OF_OTHER_SESSIONS);
   if (isOfOthers && (isBatch || history.freeRetries++ < FREE_RETRIES))
