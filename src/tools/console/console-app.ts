@@ -111,7 +111,7 @@ export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: strin
   const app = new Hono(below(cluster));
   if (state.audit !== undefined) app.use("/api/*", auditChanges(state));
   app.use("/api/*", readDryRun);
-  app.use("/api/*", pollResponses(state.kafka.cluster.platform.clock));
+  app.use("/api/*", pollResponses(app, state.kafka.cluster.platform.clock));
   clusterRoutes(app, state);
   nodeRoutes(app, state);
   topicRoutes(app, state);

@@ -9,7 +9,14 @@ import { pollResponses } from "./polled-responses.ts";
 function scene() {
   const world = new SimWorld({ seed: 1 });
   const streams: TextStream[] = [];
-  const app = new Hono().use(pollResponses(world.host("console").start().platform.clock));
+  const app = new Hono();
+  app.use(pollResponses(app, world.host("console").start().platform.clock));
+  const late = Promise.withResolvers<void>();
+  const signals: AbortSignal[] = [];
+  app.get("/late", (context) => {
+    signals.push(context.req.raw.signal);
+    return late.promise.then(() => context.json({ code: "LATE" }, 503));
+  });
   app.get("/refused", (context) => context.json({ code: "NO" }, 403));
   app.get("/search", () => {
     const stream = new TextStream();
@@ -21,7 +28,7 @@ function scene() {
     const response = await world.clock.wait(asking);
     return [response.status, await response.text(), response.headers.has(POLL_HEADER)];
   };
-  return { clock: world.clock, streams, ask };
+  return { clock: world.clock, streams, ask, late, signals };
 }
 
 test("each request gets the next part of its own search, for as long as the page asks", async () => {
@@ -51,4 +58,17 @@ test("a search stops if its page says so, or no longer asks", async () => {
 
 test("a refusal stays as it is", async () => {
   assert.deepEqual(await scene().ask("a", POLL_HEADER, "/refused"), [403, '{"code":"NO"}', false]);
+});
+
+test("a route that answers late keeps no request waiting, and can be stopped", async () => {
+  const { ask, late, signals } = scene();
+  for (const id of ["a", "b", "a"])
+    assert.deepEqual(await ask(id, POLL_HEADER, "/late"), [200, "", true]);
+  await ask("b", POLL_END_HEADER, "/late");
+  assert.deepEqual(
+    signals.map(({ aborted }) => aborted),
+    [false, true],
+  );
+  late.resolve();
+  assert.deepEqual(await ask("a", POLL_HEADER, "/late"), [503, '{"code":"LATE"}', false]);
 });

@@ -24,15 +24,22 @@ export async function call<T>(
   body?: unknown,
   signal?: AbortSignal,
 ): Promise<T> {
-  let response: Response;
+  const response = await send(path, {
+    method,
+    ...(body === undefined
+      ? {}
+      : { headers: { "content-type": "application/json" }, body: JSON.stringify(body) }),
+    ...(signal === undefined ? {} : { signal }),
+  });
+  if (!response.ok) throw await refusal(response);
+  const text = await response.text();
+  return (text === "" ? undefined : JSON.parse(text)) as T;
+}
+
+/** Like `fetch`, but throws {@link ApiError} if the server does not answer. */
+export async function send(path: string, init: RequestInit): Promise<Response> {
   try {
-    response = await fetch(path, {
-      method,
-      ...(body === undefined
-        ? {}
-        : { headers: { "content-type": "application/json" }, body: JSON.stringify(body) }),
-      ...(signal === undefined ? {} : { signal }),
-    });
+    return await fetch(path, init);
   } catch (thrown) {
     if (thrown instanceof DOMException && thrown.name === "AbortError") throw thrown;
     throw new ApiError(
@@ -44,9 +51,6 @@ export async function call<T>(
       0,
     );
   }
-  if (!response.ok) throw await refusal(response);
-  const text = await response.text();
-  return (text === "" ? undefined : JSON.parse(text)) as T;
 }
 
 /** Node and proxies refuse a long address before the console sees it. */

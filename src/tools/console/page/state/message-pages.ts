@@ -6,8 +6,9 @@ import { readColumns, writeColumns } from "../../shared/message-fields.ts";
 import { PageNotes } from "../../shared/page-notes.ts";
 import type { TopicDetail } from "../../shared/topic-api.ts";
 import { parseJson } from "./json.ts";
-import { ApiError, apiPath, call } from "./api.ts";
+import { ApiError, apiPath } from "./api.ts";
 import { ALL_DECIDED, MessageFilter, undecidedNotes, type Undecided } from "./filter.ts";
+import { pollJson } from "./polling.ts";
 import {
   columnsOf,
   isNarrowed,
@@ -84,13 +85,11 @@ export async function readPage(
   const enough = found.length + PAGE;
   try {
     for (;;) {
-      const page = await call<MessagePage>(
-        "GET",
+      const page = await pollJson<MessagePage>(
         pathOf(topic, wanted, next, {
           columns: writeColumns(columns),
           ...(filter && filterPage(limit)),
         }),
-        undefined,
         signal,
       );
       if (filter !== undefined) checkDecoded(page.messages);
@@ -179,7 +178,7 @@ export async function readMatches(
   try {
     for (;;) {
       const path = `${pathOf(topic, begin, cursor, filterPage(limit))}&complete=1`;
-      const page = await call<MessagePage>("GET", path, undefined, signal);
+      const page = await pollJson<MessagePage>(path, signal);
       checkDecoded(page.messages);
       notes.add(page);
       const kept = await filter.keep(page.messages);

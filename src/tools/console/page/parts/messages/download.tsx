@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { apiPath } from "../../state/api.ts";
-import { poll } from "../../state/polling.ts";
+import { pollJson } from "../../state/polling.ts";
 import * as format from "../../state/format.ts";
 import {
   readMatches,
@@ -116,10 +116,8 @@ function downloadPath(
 
 /** The browser saves the file without the page, so the search runs once more for its notes. */
 async function fetchNotes(topic: string, wanted: Wanted): Promise<readonly string[]> {
-  let text = "";
   const path = downloadPath(topic, wanted, "ndjson", { notes: "only" });
-  for await (const part of poll(path, types.ndjson)) text += part;
-  const { notes, error = "" } = JSON.parse(text) as { notes?: string[]; error?: string };
+  const { notes, error = "" } = await pollJson<{ notes?: string[]; error?: string }>(path);
   return notes ?? [error];
 }
 
