@@ -159,14 +159,25 @@ const READERS: readonly FrontEnd[] = [
     meaning: "starts",
     async ask(cluster, question) {
       const { topic } = question;
-      const read = reader("consume", "-e", "-g", cluster.newName());
-      const [first, rest] = [await read(cluster, question), await read(cluster, { topic })];
+      const group = cluster.newName();
+      const running = cluster.moldau([
+        "consume",
+        topic,
+        "-e",
+        "-g",
+        group,
+        ...flagsOf(question),
+        "-o",
+        "ndjson",
+      ]);
+      // A run that fails at an open transaction has printed and committed the records before it.
+      const first = listed((await running).stdout);
+      // With `-e`, the rest would wait for an open transaction.
+      const ending = topic === "pending" ? "--idle=10s" : "-e";
+      const rest = await reader("consume", ending, "-g", group)(cluster, { topic });
       const all = recordsOf({ topic, sql: "state = 'committed'" }, "starts").map(placeOf);
-      assert.equal(
-        differences([...(first.records ?? []), ...(rest.records ?? [])], all),
-        undefined,
-      );
-      return first;
+      assert.equal(differences([...first.records, ...(rest.records ?? [])], all), undefined);
+      return answerOf(running, listed);
     },
   },
   {

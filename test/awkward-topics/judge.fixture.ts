@@ -37,8 +37,13 @@ function cutPartitions({ meaning, isConsumer }: FrontEnd, question: Question): L
   const readsRecords = meaning !== "locates" && meaning !== "deletes";
   const stopsAtOpen = readsRecords && isConsumer !== true && question.uncommitted !== true;
   const held = recordsOf(question, meaning).filter(({ state }) => stopsAtOpen && state === "held");
+  // Which records are the last ones depends on the outcome of an open transaction.
+  const countsBack = stopsAtOpen && question.until !== undefined && "last" in question.until;
   return logsOf(question).filter(
-    (log) => !hasLeader(log, log.topic) || held.some((one) => one.partition === log.partition),
+    (log) =>
+      !hasLeader(log, log.topic) ||
+      (countsBack && log.stable < log.end) ||
+      held.some((one) => one.partition === log.partition),
   );
 }
 

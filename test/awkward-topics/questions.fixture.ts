@@ -74,6 +74,7 @@ const CHOSEN_RANGES: readonly Question[] = [
     { from: { offset: 17 } },
   ),
   ...on("pending", {}, ORDER_7, { from: { last: 3 } }, { from: { minute: 10 } }),
+  ...on("pending", { until: { minute: 12 } }),
   ...on("compacted", {}, { from: { last: 5 } }, { from: { offset: 27 } }, { from: { offset: 3 } }),
   ...on("trimmed", { from: { offset: 3 } }),
   ...on("tiered", { from: { minute: 10 } }, { from: { last: 15 } }),

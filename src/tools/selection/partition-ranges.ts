@@ -40,7 +40,7 @@ export interface PartitionRange extends OffsetRange, LogBounds {
   readonly from: number;
   /** The offset of the position `until`, even if it lies in an open transaction. */
   readonly to: number;
-  /** The end of the log, or with `endsAtTransaction` its last stable offset. */
+  /** The end of the log, or its last stable offset if the range does not wait for an open transaction. */
   readonly readableEnd: number;
   /** The records after `from` that were left out, because their timestamps are well before a range of times. */
   earlyRecords: number;
@@ -116,7 +116,30 @@ export async function resolveRanges(
     const stop = Math.min(log.readableEnd, to + lateOffsets);
     return { ...log, from: start, to, earlyRecords: 0, next: start, until: stop };
   });
-  return { ranges, unavailable, accepts: timeFilterOf(request), transactionWaitMs };
+  const selected = { ranges, unavailable, accepts: timeFilterOf(request), transactionWaitMs };
+  if (until.kind !== "time" || withUncommitted || endsAtTransaction) return selected;
+  return { ...selected, ranges: await endBeforeTransactions(cluster, ranges, until, call) };
+}
+
+/** A range of times need not wait for a transaction that has begun after it, unless a late record of the range is in or behind that. */
+async function endBeforeTransactions(
+  cluster: Cluster,
+  ranges: readonly PartitionRange[],
+  { timestampMs }: { readonly timestampMs: number },
+  call: { readonly timeoutMs: number | undefined; readonly signal: AbortSignal | undefined },
+): Promise<PartitionRange[]> {
+  const stable = await logBounds(cluster, ranges, { ...call, readCommitted: true });
+  const ended: PartitionRange[] = [];
+  for (const [index, range] of ranges.entries()) {
+    const next = stable[index]!.end;
+    let canEnd = Math.max(range.to, range.end - LATE_OFFSETS_MAX) <= next && next < range.until;
+    const held = { ...call, ranges: canEnd ? [{ ...range, next, until: range.end }] : [] };
+    const consume = { isolation: "read_uncommitted" } as const;
+    for await (const records of readRanges(cluster, range.topic, held, consume))
+      canEnd &&= records.every(({ timestamp }) => timestamp >= timestampMs);
+    ended.push(canEnd ? { ...range, until: next, readableEnd: next } : range);
+  }
+  return ended;
 }
 
 async function partitionsOf(
