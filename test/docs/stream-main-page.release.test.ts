@@ -84,8 +84,13 @@ test("the query is right on a backlog with a newly loaded table, and after each 
   await reset("paid");
   const merged = ".stream(orders).merge(app.stream(phoneOrders))";
   assert.deepEqual(await deploy({ ".stream(orders)": merged }), [40, 20, 20]);
-  // Another program begins after retention has deleted a part of the first hour.
+  // Another program begins after a part of the first hour was deleted, and follows the remedy of its refusal.
   await kafka.admin.deleteRecords([{ topic: "payments", partition: 0, before: 1 }]);
   code = markedBlock("streams-paid-revenue");
-  assert.deepEqual(await deploy({ "shop.paid-revenue": "later" }), [10]);
+  const refusal: unknown = await deploy({ "shop.paid-revenue": "later" }).catch(
+    (thrown: unknown) => thrown,
+  );
+  assert.ok(refusal instanceof library.ProgramRefused);
+  const [, option] = /`(startFrom: .*?)`/.exec(refusal.remedy!)!;
+  assert.deepEqual(await deploy({ idleMs: `${option}, idleMs` }), [10]);
 });

@@ -479,6 +479,14 @@ describe("a new group", () => {
       { group: "renamed", idsOf: "biling", from: "latest" },
       /"biling" has neither ids nor offsets/,
     );
+    await finished(
+      scene,
+      instance.outbox.worker("paid", { ...ONCE, group: "old", from: "latest" }, paying),
+    );
+    await waits(
+      { group: "old" },
+      /^a group with an added topic waits.*takes the topic over.*earliest/,
+    );
     scene.warnings.length = 0;
     await bill(scene, instance, { group: "renamed", idsOf: "billing" });
     await bill(scene, instance, { group: "later", from: "latest" });
