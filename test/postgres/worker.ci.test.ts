@@ -481,7 +481,7 @@ describe("a new group", () => {
     );
     await finished(
       scene,
-      instance.outbox.worker("paid", { ...ONCE, group: "old", from: "latest" }, paying),
+      instance.outbox.worker("paid", { ...ONCE, group: "old", from: "latest" }, () => undefined),
     );
     await waits(
       { group: "old" },

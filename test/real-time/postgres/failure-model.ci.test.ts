@@ -101,7 +101,7 @@ test("a connection whose prepared statement a migration has outdated is replaced
   const pool = new Pool({ connectionString: url, max: 1 });
   t.after(() => pool.end());
   const insert = { name: "insert", text: "INSERT INTO orders VALUES (1) RETURNING *" };
-  const run = () => fromPg(pool).transaction((tx) => tx.query(insert));
+  const run = async () => await fromPg(pool).transaction((tx) => tx.query(insert));
   await pool.query("CREATE TABLE orders (id integer)");
   await run();
   await pool.query("ALTER TABLE orders ADD note text");

@@ -6,7 +6,7 @@ import { readColumns, writeColumns } from "../../shared/message-fields.ts";
 import { PageNotes } from "../../shared/page-notes.ts";
 import type { TopicDetail } from "../../shared/topic-api.ts";
 import { parseJson } from "./json.ts";
-import { ApiError, apiPath } from "./api.ts";
+import { ApiError, apiPath, call } from "./api.ts";
 import { ALL_DECIDED, MessageFilter, undecidedNotes, type Undecided } from "./filter.ts";
 import { pollJson } from "./polling.ts";
 import {
