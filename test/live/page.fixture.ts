@@ -21,6 +21,11 @@ await stop();
 /** An `import` would be a syntax error here. */
 const script = `${code.replace("export function", "function")}; return watchLive;`;
 
+export function loadScript(globals: Record<string, unknown>): typeof watchLive {
+  // oxlint-disable-next-line typescript/no-implied-eval -- the browser's globals become parameters
+  return new Function(...Object.keys(globals), script)(...Object.values(globals));
+}
+
 /** The server's end of a connection. It is a real stream, so it has Node's back pressure. */
 export class Connection extends Writable {
   readonly req = { method: "GET", httpVersionMajor: 1 };
@@ -132,9 +137,7 @@ export class Page {
       },
       fetch: (_url: string, request: RequestInit) => this.#fetch(request),
     };
-    // oxlint-disable-next-line typescript/no-implied-eval -- the browser's globals become parameters
-    const load = new Function(...Object.keys(globals), script);
-    const watch: typeof watchLive = load(...Object.values(globals));
+    const watch = loadScript(globals);
     const onChange = (views: LiveViews): void => {
       this.views = views;
       this.calls++;
@@ -174,8 +177,8 @@ export class Page {
   }
 }
 
-function timersOf(clock: Clock): Record<string, unknown> {
-  const random = new SimRandom(1);
+export function timersOf(clock: Clock, seed = 1): Record<string, unknown> {
+  const random = new SimRandom(seed);
   // The clock of a page has another origin than that of the server.
   const originMs = clock.monotonicMs();
   const cancel = (timer?: Timer): void => timer?.cancel();

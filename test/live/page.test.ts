@@ -58,6 +58,29 @@ test("a change makes new objects for its view only, and a heartbeat calls nothin
   assert.equal(page.views["other"], before["other"]);
 });
 
+test("an equal snapshot calls nothing, and another one keeps the values that are equal", async (t) => {
+  const { page, load, change, reconnect } = open(t);
+  await load();
+  const kept = ["kept", { list: [1, { none: null }] }];
+  const snapshot = async (...set: unknown[]): Promise<void> => {
+    await reconnect(page.route);
+    await change({ reset: true, more: true, set: [kept] });
+    await change({ set });
+    await change({ view: "other" });
+  };
+  await snapshot();
+  const first = page.rows()!.get("kept");
+  for (const value of [null, 0, "0", {}, [], [0], { 0: 0 }, { 1: 0 }, { 1: 0, 2: 0 }, { 1: 1 }]) {
+    const { calls } = page;
+    await snapshot(["b", value]);
+    await snapshot(["b", value]);
+    assert.deepEqual([page.calls, page.rows()!.get("b")], [calls + 1, value]);
+    assert.equal(page.rows()!.get("kept"), first);
+  }
+  await snapshot();
+  assert.deepEqual([...page.rows()!.keys()], ["kept"]);
+});
+
 for (const status of [301, 307, 400, 401, 403]) {
   test(`status ${status} empties each view and ends the watch`, async (t) => {
     const { page, load, reconnect, clock } = open(t);

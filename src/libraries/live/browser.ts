@@ -18,12 +18,18 @@ const HIDDEN_MS = 3_000;
 const CHECK_MS = 500;
 /** The longest pause before a new request doubles from the first to the last of these times. */
 const RETRY_MS = { first: 500, max: 5_000 };
-/** Over HTTP/1.1 a browser has six connections to a server. The watches of all tabs keep this many, and use one more for single snapshots. */
+/** Over HTTP/1.1 a browser has six connections to a server. The watches of all tabs keep this many, and use a spare one for single snapshots. */
 const STREAM_SLOTS = 3;
-/** A watch that takes turns with others begins at most one request in this time. */
-const TURN_EVERY_MS = 1_000;
-/** If another watch needs the connection, a request has this long for its snapshots. The next one then uses the spare slot, which allows more time. */
-const TURN_MS = 2_000;
+/** A watch that takes turns begins at most one request in the time that its snapshots cost, within these limits. */
+const TURN_EVERY_MS = { min: 1_000, max: 5_000 };
+/** The cost of snapshots is a time: one millisecond for this many bytes, and a multiple of their delay beyond the usual one. */
+const COST = { bytesPerMs: 20, usualDelayMs: 500, delayFactor: 20 };
+/** If another watch needs the spare slot, the route has this long to answer, and then its views to begin their snapshots. */
+const SPARE_MS = { answer: 2_000, snapshot: 7_000 };
+/** A watch whose requests time out stays away from the spare slot for twice their time, and at most this long. */
+const SPARE_BAN_MS = 60_000;
+/** A watch that has waited this long for a slot tells costly streams to end too, because it would become stale. */
+const URGENT_MS = 1_500;
 /** A tab that has waited this long for a slot asks for another one too. */
 const SLOT_WAIT_MS = 1_000;
 
@@ -120,6 +126,8 @@ type PageGlobals = Partial<EventTarget> & {
 
 const page = globalThis as PageGlobals;
 const TAB_ID = Math.random();
+/** The number of watches that this tab has started. */
+let starts = 0;
 
 class Watch {
   readonly #url: string | URL;
@@ -133,11 +141,24 @@ class Watch {
   #hiding: ReturnType<typeof setTimeout> | undefined;
   readonly #startedMs = performance.now();
   #requestedMs = 0;
+  /** The value of `starts` when the last request was sent. */
+  #knownStarts = 0;
+  /** Another watch has started since the route last answered. */
+  #isUserUnknown = false;
   /** The request's share of the browser's connections, if they are limited. */
   #turn: Turn | undefined;
-  #isSlow = false;
-  /** The request was ended although nothing had failed. */
-  #hasYielded = false;
+  /** Since when the watch has been waiting for a slot. */
+  #queuedMs = Infinity;
+  /** When another watch last said that it had waited too long. */
+  #urgedMs = -Infinity;
+  /** How long the last snapshots took, and their cost. */
+  #last = { delayMs: 0, costMs: 0 };
+  /** The time of the requests that have timed out since the last snapshots. */
+  #wastedMs = 0;
+  /** Whether the request has had all its snapshots. */
+  #isLoaded = false;
+  /** Set if the request was ended although nothing had failed. The next one begins this long after it began. */
+  #repeatMs: number | undefined;
   #isStreaming = false;
   #failures = 0;
   #wasConnected = false;
@@ -170,22 +191,35 @@ class Watch {
     this.#interrupt();
   };
 
-  readonly #yield = (): void => {
-    this.#hasYielded = true;
+  #yield(repeatMs: number): void {
+    this.#repeatMs = Math.min(Math.max(repeatMs, TURN_EVERY_MS.min), TURN_EVERY_MS.max);
     this.#interrupt();
-  };
+  }
 
-  /** Ends the request if another watch needs its connection, and it has had its snapshots or its time. */
+  /** A watch that starts may follow a login, and the cookies of all tabs have then changed. */
+  #onStart([tab, start]: readonly [tab: number, start: number]): void {
+    if (tab === TAB_ID && start <= this.#knownStarts) return;
+    this.#isUserUnknown = true;
+    if (page.document?.hidden === true) this.#select([]);
+    // The long pause of a costly watch ends too.
+    if (this.#heardMs < Infinity || (this.#repeatMs ?? 0) > TURN_EVERY_MS.min) this.#yield(0);
+    this.#show();
+  }
+
+  /** Ends the request if it has had its share of a connection. Only the spare slot is taken from a request that still waits for its snapshots. */
   readonly #checkTurn = (): void => {
     const turn = this.#turn;
-    if (turn?.isWanted !== true) return;
-    const views = [...this.#views.values()];
-    const isLoaded = this.#isStreaming && views.every((view) => view.isLoaded === true);
-    const isLoading = views.some((view) => view.loading !== undefined);
-    const limitMs = turn.isSpare ? (isLoading ? Infinity : SILENCE_MS) : TURN_MS;
-    if (!isLoaded && performance.now() - turn.beganMs < limitMs) return;
-    this.#isSlow = !isLoaded;
-    this.#yield();
+    if (turn === undefined) return;
+    const { delayMs, costMs } = this.#last;
+    const usedMs = performance.now() - this.#requestedMs;
+    if (this.#isLoaded) {
+      const isUrged = performance.now() - this.#urgedMs < 2 * CHECK_MS;
+      const mayKeep = costMs > TURN_EVERY_MS.min && usedMs < costMs && !isUrged;
+      if (!turn.mayStream || (turn.isWanted && !mayKeep)) this.#yield(costMs);
+    } else if (turn.isWanted && ![...this.#views.values()].some((view) => view.loading)) {
+      const spareMs = this.#isStreaming ? SPARE_MS.snapshot : SPARE_MS.answer;
+      if (usedMs >= Math.max(turn.isSpare ? spareMs : SILENCE_MS, 2 * delayMs)) this.#yield(0);
+    }
   };
 
   readonly #followVisibility = (): void => {
@@ -206,26 +240,32 @@ class Watch {
     page.addEventListener?.("pagehide", this.#forget);
     page.document?.addEventListener("visibilitychange", this.#followVisibility);
     this.#followVisibility();
-    // A watch that starts may follow a login, and the cookies of all tabs have then changed.
     const tabs = page.location && page.BroadcastChannel && new page.BroadcastChannel("moldau-live");
     tabs?.addEventListener("message", (event) => {
-      if ((event as MessageEvent).data !== TAB_ID && this.#heardMs < Infinity) this.#yield();
+      const { data } = event as MessageEvent;
+      if (data === "urgent") this.#urgedMs = performance.now();
+      else this.#onStart(Array.isArray(data) ? [data[0], data[1]] : [-1, 0]);
     });
-    tabs?.postMessage(TAB_ID);
+    tabs?.postMessage([TAB_ID, ++starts]);
     // The page may still show the rows of a former watch.
     queueMicrotask(() => this.#show(true));
     const checks = setInterval(() => {
       const isConfirmed = Math.abs(Date.now() - this.#confirmedMs) < CONFIRMED_MS;
       if (!isConfirmed && this.#views.size > 0) this.#forget();
       if (performance.now() - this.#heardMs > SILENCE_MS) this.#interrupt();
+      const isUrgent = performance.now() - this.#queuedMs > URGENT_MS;
+      if (isUrgent && this.#wastedMs < SILENCE_MS) tabs?.postMessage("urgent");
       this.#checkTurn();
       this.#show();
     }, CHECK_MS);
     try {
+      // Watches that start together know of each other before their first requests.
+      if (tabs !== undefined) await Promise.resolve();
       while (!this.#isStopped) {
         const status = this.#isHidden ? undefined : await this.#request();
         if (this.#isStopped) break;
         if (status !== undefined) return { reason: "refused", status };
+        if (this.#isHidden) this.#repeatMs = undefined;
         await this.#pause();
       }
       return { reason: "stopped" };
@@ -245,24 +285,35 @@ class Watch {
     const interrupted = new Promise<undefined>((resolve) => {
       this.#interrupt = () => resolve(undefined);
     });
-    this.#isStreaming = false;
+    this.#isStreaming = this.#isLoaded = false;
+    this.#repeatMs = undefined;
     // Each failure of the network or of a frame has the same remedy, which is a new request.
     const reading = this.#read(request.signal).catch(() => undefined);
     const status = await Promise.race([reading, interrupted]);
     request.abort();
+    const usedMs = performance.now() - this.#requestedMs;
+    if (this.#turn && !this.#isLoaded && usedMs >= SPARE_MS.answer) this.#wastedMs += usedMs;
     this.#turn = undefined;
+    this.#queuedMs = Infinity;
     return status;
   }
 
   async #read(signal: AbortSignal): Promise<number | undefined> {
     const slots = slotsFor(this.#url);
     if (slots !== undefined) {
-      const turn = await slots.take(this.#isSlow, signal, this.#checkTurn);
+      this.#queuedMs = performance.now();
+      const turn = await slots.take({
+        signal,
+        isCheap: this.#last.costMs + this.#wastedMs <= TURN_EVERY_MS.min,
+        spareFromMs: this.#queuedMs + Math.min(2 * this.#wastedMs, SPARE_BAN_MS),
+        onWanted: this.#checkTurn,
+      });
       signal.throwIfAborted();
       this.#turn = turn;
-      this.#isSlow = false;
+      this.#queuedMs = Infinity;
     }
     this.#heardMs = this.#requestedMs = performance.now();
+    this.#knownStarts = starts;
     const { headers: given, credentials = "same-origin" } = this.#options;
     let headers: Headers;
     try {
@@ -297,27 +348,44 @@ class Watch {
     this.#confirmedMs = Date.now();
     this.#wasConnected = true;
     this.#clockOffsetMs = Infinity;
+    await this.#readFrames(body, signal);
+    return undefined;
+  }
+
+  async #readFrames(body: ReadableStream<Uint8Array>, signal: AbortSignal): Promise<void> {
     const reader = body.getReader();
     const decoder = new TextDecoder();
-    for (let rest = ""; ;) {
+    for (let rest = "", bytes = 0; ;) {
       const chunk = await reader.read();
-      if (chunk.done || signal.aborted) return undefined;
+      if (chunk.done || signal.aborted) return;
       this.#heardMs = performance.now();
-      const lines = decoder.decode(chunk.value as Uint8Array, { stream: true }).split("\n");
+      bytes += chunk.value.length;
+      const lines = decoder.decode(chunk.value, { stream: true }).split("\n");
       lines[0] = rest + lines[0]!;
       rest = lines.pop()!;
       for (const line of lines) if (line.startsWith("data:")) this.#apply(parse(line.slice(5)));
+      if (!this.#isLoaded) this.#checkLoaded(bytes);
       this.#show();
       this.#checkTurn();
     }
   }
 
+  #checkLoaded(bytes: number): void {
+    if (!this.#isStreaming || ![...this.#views.values()].every((view) => view.isLoaded)) return;
+    const delayMs = performance.now() - this.#requestedMs;
+    const lateMs = Math.max(0, delayMs - COST.usualDelayMs);
+    this.#last = { delayMs, costMs: bytes / COST.bytesPerMs + lateMs * COST.delayFactor };
+    this.#isLoaded = true;
+    this.#wastedMs = 0;
+  }
+
   #pause(): Promise<void> {
-    const pauseMs = this.#hasYielded
-      ? this.#requestedMs + TURN_EVERY_MS - performance.now()
-      : (Math.min(RETRY_MS.first * 2 ** this.#failures++, RETRY_MS.max) * (1 + 3 * Math.random())) /
-        4;
-    this.#hasYielded = false;
+    const pauseMs =
+      this.#repeatMs === undefined
+        ? (Math.min(RETRY_MS.first * 2 ** this.#failures++, RETRY_MS.max) *
+            (1 + 3 * Math.random())) /
+          4
+        : this.#requestedMs + this.#repeatMs - performance.now();
     this.#heardMs = Infinity;
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, Math.max(0, pauseMs));
@@ -332,6 +400,7 @@ class Watch {
     if (frame.views !== undefined) {
       this.#select(frame.views);
       this.#isStreaming = true;
+      this.#isUserUnknown = false;
     }
     this.#clockOffsetMs = Math.min(this.#clockOffsetMs, performance.now() - frame.time);
     const view = frame.view === undefined ? undefined : this.#views.get(frame.view);
@@ -344,7 +413,7 @@ class Watch {
     for (const [key, value] of frame.set ?? []) rows.set(key, value);
     for (const key of frame.delete ?? []) rows.delete(key);
     if (frame.more === true) return;
-    view.rows = rows;
+    view.rows = view.loading && view.rows ? reuse(view.rows, rows) : rows;
     view.loading = undefined;
     view.isLoaded = true;
     view.staleAtMs = frame.stale === true ? -Infinity : frame.time + this.#clockOffsetMs + STALE_MS;
@@ -374,9 +443,11 @@ class Watch {
 
   #show(hasChanged = false): void {
     const shown: [string, LiveRows][] = [];
+    const isUnconfirmed = this.#isUserUnknown && this.#failures > 0;
     for (const [name, view] of this.#views) {
       const { rows } = view;
       if (rows === undefined) continue;
+      if (isUnconfirmed) view.staleAtMs = -1;
       const stale = performance.now() >= view.staleAtMs;
       if (view.shown?.rows !== rows || view.shown.stale !== stale) {
         view.shown = { rows, stale };
@@ -394,11 +465,29 @@ class Watch {
   }
 }
 
+/** Puts the former values into a snapshot where they are equal, and returns the former rows if all are. */
+function reuse<Key>(former: Map<Key, unknown>, snapshot: Map<Key, unknown>): Map<Key, unknown> {
+  let isSame = former.size === snapshot.size;
+  for (const [key, value] of snapshot) {
+    if (isEqual(former.get(key), value)) snapshot.set(key, former.get(key));
+    else isSame = false;
+  }
+  return isSame ? former : snapshot;
+}
+
+function isEqual(a: unknown, b: unknown): boolean {
+  if (typeof a !== "object" || typeof b !== "object" || !a || !b) return a === b;
+  const [ofA, ofB] = [Object.entries(a), Object.entries(b)];
+  if (Array.isArray(a) !== Array.isArray(b) || ofA.length !== ofB.length) return false;
+  return ofA.every(([name, value], at) => name === ofB[at]![0] && isEqual(value, ofB[at]![1]));
+}
+
 /** The use of a slot by one request. */
 interface Turn {
-  readonly beganMs: number;
   readonly isSpare: boolean;
-  /** Whether the request should end after its snapshots. */
+  /** Whether the request may continue after its snapshots. */
+  readonly mayStream: boolean;
+  /** Whether another watch has asked for the slot. */
   isWanted: boolean;
 }
 
@@ -413,10 +502,12 @@ interface Slot {
 }
 
 interface Waiter {
-  readonly isSlow: boolean;
+  /** Cheap watches get the spare slot first. */
+  readonly isCheap: boolean;
+  /** From when on it may use the spare slot. */
+  readonly spareFromMs: number;
   /** Ends the wait, or the turn. */
   readonly signal: AbortSignal;
-  readonly onTurn: (turn: Turn) => void;
   readonly onWanted: () => void;
 }
 
@@ -437,7 +528,7 @@ function slotsFor(url: string | URL): Slots | undefined {
 class Slots {
   readonly #streams: Slot[];
   readonly #spare: Slot;
-  readonly #waiters = new Set<Waiter>();
+  readonly #waiters = new Map<Waiter, (turn: Turn) => void>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(origin: string) {
@@ -449,11 +540,10 @@ class Slots {
     this.#spare = slot("spare", true);
   }
 
-  take(isSlow: boolean, signal: AbortSignal, onWanted: () => void): Promise<Turn> {
+  take(waiter: Waiter): Promise<Turn> {
     return new Promise((onTurn) => {
-      const waiter = { isSlow, signal, onTurn, onWanted };
-      signal.addEventListener("abort", () => this.#waiters.delete(waiter));
-      this.#waiters.add(waiter);
+      waiter.signal.addEventListener("abort", () => this.#waiters.delete(waiter));
+      this.#waiters.set(waiter, onTurn);
       this.#askForSlots();
     });
   }
@@ -463,14 +553,21 @@ class Slots {
     clearTimeout(this.#timer);
     if (this.#waiters.size === 0) return;
     this.#timer = setTimeout(this.#askForSlots, CHECK_MS);
-    const quick = [...this.#waiters].filter(({ isSlow }) => !isSlow).length;
     const expected = (): number =>
       this.#streams.filter(({ askedMs = -Infinity }) => performance.now() - askedMs < SLOT_WAIT_MS)
         .length;
     const others = this.#streams.filter(({ want }) => want === undefined);
-    for (const slot of [...others, ...this.#streams]) if (expected() < quick) this.#ask(slot);
-    if (quick < this.#waiters.size || expected() === 0) this.#ask(this.#spare);
+    for (const slot of [...others, ...this.#streams])
+      if (expected() < this.#waiters.size) this.#ask(slot);
+    // A stream is better than the spare slot, so it gets a moment to become free.
+    if (this.#forSpare(expected() === 0 ? 0 : CHECK_MS / 2)) this.#ask(this.#spare);
   };
+
+  #forSpare(waitedMs: number): Waiter | undefined {
+    const nowMs = performance.now();
+    const allowed = [...this.#waiters.keys()].filter((one) => nowMs - one.spareFromMs >= waitedMs);
+    return allowed.find(({ isCheap }) => isCheap) ?? allowed[0];
+  }
 
   #ask(slot: Slot): void {
     if (slot.askedMs !== undefined) return;
@@ -482,14 +579,16 @@ class Slots {
   #give(slot: Slot, held: Database | undefined): void {
     const { isSpare } = slot;
     slot.askedMs = undefined;
-    const waiter = [...this.#waiters].find(({ isSlow }) => isSpare || !isSlow);
-    if (waiter === undefined) {
+    // Without locks, other tabs cannot ask for a connection. So this tab uses few, and keeps no stream.
+    if (held === undefined) this.#streams.splice(1);
+    const waiter = isSpare ? this.#forSpare(0) : [...this.#waiters.keys()][0];
+    if (waiter === undefined || !(isSpare || this.#streams.includes(slot))) {
       held?.close();
       return;
     }
+    const turn = { isSpare, mayStream: !isSpare && !!held, isWanted: !held };
+    this.#waiters.get(waiter)!(turn);
     this.#waiters.delete(waiter);
-    // Without a lock, other tabs could not ask for the connection.
-    const turn = { beganMs: performance.now(), isSpare, isWanted: isSpare || held === undefined };
     slot.want = () => {
       turn.isWanted = true;
       waiter.onWanted();
@@ -499,12 +598,11 @@ class Slots {
       slot.want = undefined;
       held?.close();
       if (slot.askedMs !== undefined) lock(slot.name, (next) => this.#give(slot, next));
-      if (isSpare) return;
+      if (!this.#streams.includes(slot)) return;
       // A slot that another watch has wanted is tried last, so that a few watches each find one of their own.
       this.#streams.splice(this.#streams.indexOf(slot), 1);
       this.#streams.splice(turn.isWanted ? STREAM_SLOTS : 0, 0, slot);
     });
-    waiter.onTurn(turn);
     this.#askForSlots();
   }
 }

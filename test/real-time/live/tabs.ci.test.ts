@@ -39,3 +39,16 @@ test("after a login in another tab, a stream gets no further row of the former u
   await server.untilCurrent([first!, ...second], "bob");
   assert.doesNotMatch(String(await first!.evaluate("seen")), /ann/);
 });
+
+test("after a login in the same tab, a new watch makes the running ones change their user", async () => {
+  await using context = await borrowed.browser.newContext();
+  await logIn(context, origin, "ann");
+  const tabs = await openTabs(context, `${origin}/?count=1`);
+  await server.write();
+  await server.untilCurrent(tabs);
+  await logIn(context, origin, "bob");
+  await tabs[0]!.evaluate(
+    `import("/browser.js").then(({ watchLive }) => void watchLive("/live/1", () => {}))`,
+  );
+  await server.untilCurrent(tabs, "bob");
+});

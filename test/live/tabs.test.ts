@@ -1,0 +1,143 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Browser, type Component, type RouteOptions } from "./browser.fixture.ts";
+
+const CHEAP = {};
+const LARGE = { bytes: 1_000_000 };
+const SLOW = { answerMs: 2_500 };
+const HUNG = { answerMs: 3_600_000 };
+
+function times(count: number, route: RouteOptions): RouteOptions[] {
+  return Array.from({ length: count }, () => route);
+}
+
+for (const protocol of ["http/1.1", "h2"]) {
+  test(`over ${protocol}, watches that start together ask the running ones once for their user`, async () => {
+    using browser = new Browser();
+    const tab = browser.openTab({ protocol });
+    const running = tab.watch();
+    await browser.clock.advance(2_000);
+    browser.user = "bob";
+    const started = [tab.watch(), tab.watch()];
+    await browser.clock.advance(100);
+    assert.equal(running.user, "bob");
+    await browser.clock.advance(20_000);
+    assert.deepEqual(
+      [running, ...started].map((one) => one.requests),
+      [2, 1, 1],
+    );
+  });
+}
+
+test("a watch that starts in each call of another one causes no loop and no flicker", async () => {
+  using browser = new Browser();
+  const tab = browser.openTab({ protocol: "h2" });
+  const parent = tab.watch();
+  parent.onChange = () => void tab.watch();
+  await browser.clock.advance(5_000);
+  const { requests } = parent;
+  await browser.clock.advance(60_000);
+  assert.deepEqual([parent.calls, parent.requests, parent.user], [2, requests, "ann"]);
+});
+
+for (const hiddenMs of [1_000, 4_000]) {
+  test(`a tab that was hidden for ${hiddenMs} ms drops its rows when a watch starts`, async () => {
+    using browser = new Browser();
+    const tab = browser.openTab();
+    const component = tab.watch(SLOW);
+    await browser.clock.advance(3_000);
+    tab.setHidden(true);
+    await browser.clock.advance(hiddenMs);
+    browser.user = "bob";
+    browser.openTab().watch();
+    await browser.clock.advance(10);
+    tab.setHidden(false);
+    assert.equal(component.view, undefined);
+    await browser.clock.advance(4_000);
+    assert.equal(component.user, "bob");
+  });
+}
+
+test("rows are stale at once if their route is unavailable after a watch has started", async () => {
+  using browser = new Browser();
+  const component = browser.openTab().watch();
+  await browser.clock.advance(2_000);
+  browser.isDown = true;
+  browser.openTab().watch();
+  await browser.clock.advance(1_000);
+  assert.equal(component.view?.stale, true);
+  browser.isDown = false;
+  await browser.clock.advance(5_000);
+  assert.equal(component.view?.stale, false);
+});
+
+/** Each route that answers must load within `loadMs`. `requests` limits the requests of a large or slow watch in a minute. */
+const PAGES: Record<string, { routes: RouteOptions[]; loadMs: number; requests?: number }> = {
+  "a large view and three small ones": {
+    routes: [LARGE, ...times(3, CHEAP)],
+    loadMs: 1_000,
+    requests: 2,
+  },
+  "a large view after eleven small ones": {
+    routes: [...times(11, CHEAP), LARGE],
+    loadMs: 1_000,
+    requests: 2,
+  },
+  "three large views and three small ones": {
+    routes: [...times(3, LARGE), ...times(3, CHEAP)],
+    loadMs: 1_000,
+    requests: 3,
+  },
+  "six large views": { routes: times(6, LARGE), loadMs: 1_000, requests: 13 },
+  "a slow route and three quick ones": {
+    routes: [SLOW, ...times(3, CHEAP)],
+    loadMs: 3_000,
+    requests: 2,
+  },
+  "four slow routes": { routes: times(4, SLOW), loadMs: 6_000, requests: 13 },
+  "six slow routes": { routes: times(6, SLOW), loadMs: 8_000, requests: 13 },
+  "eight slow routes": { routes: times(8, SLOW), loadMs: 11_000, requests: 13 },
+  "four late snapshots and two quick ones": {
+    routes: [...times(4, { snapshotMs: 6_000 }), CHEAP, CHEAP],
+    loadMs: 8_000,
+  },
+  "a route that hangs and a slow one": { routes: [HUNG, SLOW, ...times(3, CHEAP)], loadMs: 3_000 },
+  "six routes that hang and two quick ones": {
+    routes: [...times(6, HUNG), CHEAP, CHEAP],
+    loadMs: 9_000,
+  },
+};
+
+for (const [name, { routes, loadMs, requests = Infinity }] of Object.entries(PAGES)) {
+  for (const count of [1, 3]) {
+    test(`${name} load side by side and stay current in ${count} tab(s)`, async () => {
+      using browser = new Browser();
+      const tabs = Array.from({ length: count }, () => browser.openTab());
+      const components = routes.map((route, index) => tabs[index % count]!.watch(route));
+      const healthy = components.filter(({ route }) => route !== HUNG);
+      await browser.clock.advance(10_000);
+      for (const component of components) component.requests = 0;
+      await browser.clock.advance(60_000);
+      const isWrong = (one: Component): boolean =>
+        one.loadedMs > loadMs ||
+        one.wasStale ||
+        one.calls !== 2 ||
+        (one.route !== CHEAP && one.requests > requests);
+      assert.deepEqual(
+        healthy.filter(isWrong).map((one) => [one.route, one.loadedMs, one.calls, one.requests]),
+        [],
+      );
+      assert.ok(browser.mostConnections <= 4);
+    });
+  }
+}
+
+test("without storage a tab uses two connections, and a route that hangs does not stop the others", async () => {
+  using browser = new Browser();
+  browser.hasStorage = false;
+  const tab = browser.openTab();
+  const [, , ...healthy] = [HUNG, HUNG, LARGE, CHEAP].map((route) => tab.watch(route));
+  await browser.clock.advance(60_000);
+  assert.ok(healthy.every((one) => one.user === "ann" && !one.wasStale));
+  assert.equal(browser.mostConnections, 2);
+});
