@@ -31,7 +31,11 @@ const MIGRATION = [
 
 /** Without a URL, the database is in memory. */
 export async function openDatabase(url: string | undefined): Promise<Database> {
-  const limits = { stream: (): Socket => closeWhenSilent(new Socket()), statement_timeout: 18_000 };
+  const limits = {
+    stream: (): Socket => closeWhenSilent(new Socket()),
+    statement_timeout: 18_000,
+    lock_timeout: 18_000,
+  };
   const pool =
     url === undefined
       ? new PGlite()

@@ -91,6 +91,7 @@ const pool = new pg.Pool({
   connectionTimeoutMillis: 10_000,
   stream: () => closeWhenSilent(new Socket()),
   statement_timeout: 18_000,
+  lock_timeout: 18_000,
 });
 pool.on("error", () => undefined);
 pool.on("connect", (client) => client.on("error", () => undefined));

@@ -275,8 +275,11 @@ test("after Stop, a bar shows the share that was searched", async (t) => {
   // The search reads one record of each bar, and then stalls.
   await page.evaluate(() => {
     const real = fetch;
+    let hasAnswered = false;
     globalThis.fetch = async (path, options) => {
       if (typeof path !== "string" || !path.includes("/search?")) return real(path, options);
+      if (hasAnswered) return new Promise(() => undefined);
+      hasAnswered = true;
       const ones = Array.from({ length: 100 }, () => 1);
       const bars = { matches: [], searched: ones };
       const progress = {
@@ -288,11 +291,8 @@ test("after Stop, a bar shows the share that was searched", async (t) => {
         leftOut: [],
         notes: [],
       };
-      const event = new TextEncoder().encode(
-        `event: progress\ndata: ${JSON.stringify(progress)}\n\n`,
-      );
-      const body = new ReadableStream({ start: (stream) => stream.enqueue(event) });
-      return new Response(body, { headers: { "content-type": "text/event-stream" } });
+      const event = `event: progress\ndata: ${JSON.stringify(progress)}\n\n`;
+      return new Response(event, { headers: { "moldau-poll": "more" } });
     };
   });
   const top = await page.locator(".amounts span").first().innerText();

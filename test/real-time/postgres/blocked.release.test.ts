@@ -23,6 +23,7 @@ const POOLS: Readonly<Record<string, pg.PoolConfig>> = {
     connectionTimeoutMillis: 10_000,
     stream: () => closeWhenSilent(new Socket()),
     statement_timeout: 18_000,
+    lock_timeout: 18_000,
   },
 };
 

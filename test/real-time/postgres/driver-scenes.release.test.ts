@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, test } from "node:test";
+import pg from "pg";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RetryLater, topic, Unprocessable, type Kafka } from "../../../src/index.ts";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
@@ -28,6 +29,8 @@ interface Call {
   readonly sql: (statement: string) => Promise<unknown[]>;
   /** The `sql` of ended calls, for a scene that keeps it. */
   readonly earlier: Call["sql"][];
+  /** Runs `work` in a nested transaction, if the library has those. */
+  readonly nested: (work: (sql: Call["sql"]) => Promise<unknown>) => Promise<unknown>;
   readonly proxy: CuttingProxy;
   readonly signal: AbortSignal;
 }
@@ -155,6 +158,21 @@ const SCENES: readonly Scene[] = [
     needsServer: true,
   },
   {
+    name: "a nested transaction that continues during the rollback",
+    async act({ number, nested }) {
+      if (number > 1) return;
+      const begun = Promise.withResolvers<void>();
+      nested(async (sql) => {
+        begun.resolve();
+        for (let count = 0; count < 50; count++) await sql("INSERT INTO effects VALUES ('late')");
+      }).catch(() => undefined);
+      await begun.promise;
+      throw new RetryLater("the gateway is busy");
+    },
+    calls: 2,
+    needsServer: true,
+  },
+  {
     name: "another isolation level",
     act: ({ sql }) => sql("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE"),
     calls: 1,
@@ -197,6 +215,17 @@ const folders = {
 const ON_POSTGRES_JS = ["postgres", "drizzle_postgres"];
 const postgres = await postgresForFile({ settings: { max_connections: "200" } });
 
+type Nest = (...parts: unknown[]) => Promise<unknown>;
+
+/** Each library has its own call for this. Without one, `work` gets the transaction itself. */
+function nestedIn(database: object, tx: object, work: (inner: object) => Promise<unknown>) {
+  const { savepoint, transaction } = tx as Partial<Record<string, Nest>>;
+  if ("sequelize" in tx)
+    return (database as { transaction: Nest }).transaction({ transaction: tx }, work);
+  const nest = "executeQuery" in tx ? undefined : (savepoint ?? transaction);
+  return typeof nest === "function" ? nest.call(tx, work) : work(tx);
+}
+
 async function play(
   scene: Scene,
   name: string,
@@ -215,7 +244,9 @@ async function play(
     const number = ++calls;
     await sql(`INSERT INTO effects VALUES ('${name}')`);
     await send("results", { value: name });
-    await scene.act?.({ number, sql, earlier, proxy, signal });
+    const nested: Call["nested"] = (work) =>
+      nestedIn(program.database, tx, (inner) => work((statement) => rows(statement, inner)));
+    await scene.act?.({ number, sql, nested, earlier, proxy, signal });
   });
   const until = (what: string, isTrue: () => Promise<boolean> | boolean): Promise<unknown> =>
     eventually(nodeClock, what, isTrue, { withinMs: 60_000, everyMs: 50 });
@@ -263,6 +294,13 @@ for (const [version, folder] of Object.entries(folders))
         const results = broker.topic(topic("results", { partitions: 1 }));
         await results.create();
         const direct = await createDatabase(postgres, `${version}_${driver}`);
+        // The manual has this step, because Sequelize 5 ignores the option.
+        if (version === "previous" && driver === "sequelize") {
+          const admin = new pg.Client(direct);
+          await admin.connect();
+          await admin.query("ALTER DATABASE previous_sequelize SET lock_timeout = '18s'");
+          await admin.end();
+        }
         await using proxy = await CuttingProxy.open(postgres.port);
         const url = direct.replace(/:\d+/, `:${proxy.port}`);
         const { open } = (await import(join(folder, `${driver}.ts`))) as DriverModule;
@@ -275,8 +313,8 @@ for (const [version, folder] of Object.entries(folders))
         await outbox.install();
 
         // Otherwise the server would keep a blocked statement after its socket was closed, and commit it later.
-        if (!driver.endsWith("pglite"))
-          assert.deepEqual(await rows("SELECT current_setting('statement_timeout') AS limit"), [
+        for (const name of driver.endsWith("pglite") ? [] : ["statement_timeout", "lock_timeout"])
+          assert.deepEqual(await rows(`SELECT current_setting('${name}') AS limit`), [
             { limit: "18s" },
           ]);
 

@@ -19,7 +19,7 @@ export function fromTypeOrm<Manager>(source: TypeOrmDataSource<Manager>): Outbox
     database: source,
     query: (db, text, values) => db.query(text, values),
     poolSize: (isObject(extra) ? extra["max"] : undefined) ?? poolSize ?? DEFAULT_POOL_SIZE,
-    begin: (work) => source.transaction((manager) => work(guarded(manager))),
+    begin: (work) => source.transaction((manager) => runGuarded(manager, work)),
   });
 }
 
@@ -27,15 +27,30 @@ interface QueryRunner {
   query(text: string, ...rest: unknown[]): Promise<unknown>;
 }
 
-/** TypeORM accepts statements until its `COMMIT` or `ROLLBACK` is answered. They would run after it, and commit by themselves. */
-function guarded<Manager>(manager: Manager): Manager {
+/**
+ * TypeORM accepts statements until its `COMMIT` or `ROLLBACK` is answered, and they then commit by themselves. If a nested transaction
+ * still runs, it ends only that one's savepoint, and gives the open transaction back to the pool.
+ */
+async function runGuarded<Manager>(
+  manager: Manager,
+  work: (manager: Manager) => Promise<unknown>,
+): Promise<void> {
   const { queryRunner } = manager as { queryRunner: QueryRunner };
   const query = queryRunner.query.bind(queryRunner);
-  let hasEnded = false;
+  let [hasReturned, hasEnded] = [false, false];
   queryRunner.query = (text, ...rest) => {
-    if (hasEnded && text !== "ROLLBACK") return Promise.reject(lateStatement());
-    hasEnded = text === "COMMIT" || text === "ROLLBACK";
-    return query(text, ...rest);
+    const isRollback = text === "ROLLBACK" || (hasReturned && text.startsWith("ROLLBACK"));
+    if (!isRollback && (hasEnded || (hasReturned && text.startsWith("RELEASE"))))
+      return Promise.reject(lateStatement());
+    hasEnded = isRollback || text === "COMMIT";
+    return query(isRollback ? "ROLLBACK" : text, ...rest);
   };
-  return manager;
+  try {
+    await work(manager);
+  } catch (error) {
+    hasEnded = true;
+    throw error;
+  } finally {
+    hasReturned = true;
+  }
 }

@@ -10,9 +10,8 @@ import type { WorkerContext } from "./worker-context.ts";
 
 const LOCK_NOT_AVAILABLE = ["55P03"];
 /** A conflict with another transaction, or what a migration causes: a missing object or permission, a changed type, an outdated plan. */
-const OF_OTHER_SESSIONS = "40001 40P01 3F000 42P01 42703 42883 42704 42P10 42501 42804 0A000".split(
-  " ",
-);
+const OF_OTHER_SESSIONS =
+  "40001 40P01 3F000 42P01 42703 42883 42704 42P10 42501 42804 42725 55000 0A000".split(" ");
 const NEEDS_OWN_TRANSACTION = ["25001"];
 /** With the default delays, these take five minutes. */
 const FREE_RETRIES = 10;
