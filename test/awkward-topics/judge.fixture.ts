@@ -33,16 +33,19 @@ function hasLeader({ partition }: { partition: number }, topic: string): boolean
 }
 
 /** The partitions in which a missing leader or an open transaction hides a part of the answer. */
-function cutPartitions({ meaning, isConsumer }: FrontEnd, question: Question): Log[] {
+function cutPartitions(frontEnd: FrontEnd, question: Question): Log[] {
+  const { meaning, isConsumer, findsOnlyStableTimes } = frontEnd;
   const readsRecords = meaning !== "locates" && meaning !== "deletes";
   const stopsAtOpen = readsRecords && isConsumer !== true && question.uncommitted !== true;
   const held = recordsOf(question, meaning).filter(({ state }) => stopsAtOpen && state === "held");
   // Which records are the last ones depends on the outcome of an open transaction.
   const countsBack = stopsAtOpen && question.until !== undefined && "last" in question.until;
+  const startsAtTime = stopsAtOpen && question.from !== undefined && "minute" in question.from;
+  const isUndecided = countsBack || (startsAtTime && findsOnlyStableTimes === true);
   return logsOf(question).filter(
     (log) =>
       !hasLeader(log, log.topic) ||
-      (countsBack && log.stable < log.end) ||
+      (isUndecided && log.stable < log.end) ||
       held.some((one) => one.partition === log.partition),
   );
 }

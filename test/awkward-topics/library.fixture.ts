@@ -123,6 +123,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "kafka.consume",
+    findsOnlyStableTimes: true,
     covers: ["consume()"],
     takes: "from.offset from.minute partition uncommitted",
     // An offset outside the log is an error by default, and a consumer waits for a leader as Kafka's does.
@@ -134,6 +135,7 @@ export const LIBRARY: readonly FrontEnd[] = [
   },
   {
     name: "kafka.consume in a group",
+    findsOnlyStableTimes: true,
     isVariant: true,
     covers: ["consume()"],
     takes: "from.offset from.minute uncommitted",

@@ -66,6 +66,8 @@ export interface FrontEnd {
   readonly meaning: "selects" | "starts" | "locates" | "deletes" | "newest";
   /** It need not name an open transaction, because it waits for more records or ends where Kafka's consumer does. */
   readonly isConsumer?: true;
+  /** Kafka finds no time behind an open transaction for it, so it begins at that transaction and waits. */
+  readonly findsOnlyStableTimes?: boolean;
   readonly ask: (cluster: AwkwardCluster, question: Question) => Promise<Answer>;
 }
 
