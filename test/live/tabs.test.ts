@@ -58,18 +58,45 @@ for (const hiddenMs of [1_000, 4_000]) {
   });
 }
 
-test("rows are stale at once if their route is unavailable after a watch has started", async () => {
-  using browser = new Browser();
-  const component = browser.openTab().watch();
-  await browser.clock.advance(2_000);
-  browser.isDown = true;
-  browser.openTab().watch();
-  await browser.clock.advance(1_000);
-  assert.equal(component.view?.stale, true);
-  browser.isDown = false;
-  await browser.clock.advance(5_000);
-  assert.equal(component.view?.stale, false);
-});
+for (const cause of ["a watch has started", "the tab was hidden"]) {
+  for (const fault of ["is down", "hangs"]) {
+    test(`rows go if their route ${fault} after ${cause}`, async () => {
+      using browser = new Browser();
+      const tab = browser.openTab();
+      const route = { answerMs: 10 };
+      const component = tab.watch(route);
+      await browser.clock.advance(2_000);
+      tab.setHidden(cause === "the tab was hidden");
+      await browser.clock.advance(4_000);
+      browser.user = "bob";
+      if (fault === "is down") browser.isDown = true;
+      else route.answerMs = HUNG.answerMs;
+      if (cause === "a watch has started") tab.watch();
+      else tab.setHidden(false);
+      await browser.clock.advance(4_000);
+      assert.equal(component.view, undefined);
+      [browser.isDown, route.answerMs] = [false, 10];
+      await browser.clock.advance(30_000);
+      assert.equal(component.user, "bob");
+    });
+  }
+}
+
+for (const protocol of ["http/1.1", "h2"]) {
+  test(`over ${protocol}, watches that keep starting do not keep a slow route from loading`, async () => {
+    using browser = new Browser();
+    const tab = browser.openTab({ protocol });
+    const slow = tab.watch({ answerMs: 1_200 });
+    for (const user of ["ann", "bob"]) {
+      browser.user = user;
+      for (let count = 0; count < 6; count++) {
+        tab.watch();
+        await browser.clock.advance(700);
+      }
+      assert.equal(slow.user, user);
+    }
+  });
+}
 
 /** Each route that answers must load within `loadMs`. `requests` limits the requests of a large or slow watch in a minute. */
 const PAGES: Record<string, { routes: RouteOptions[]; loadMs: number; requests?: number }> = {

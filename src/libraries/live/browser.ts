@@ -9,6 +9,8 @@ const OUTAGE_STATUSES = [408, 429, 502, 503, 504];
 const BAD_GATEWAY = 502;
 /** Rows go if the route has not selected them for this long. A stream lasts at most half as long. */
 const CONFIRMED_MS = 600_000;
+/** If the user may have changed, rows go unless the route confirms them within this time after it was asked. */
+const UNCONFIRMED_MS = 3_000;
 /** A view is stale if its newest frame left the server this long ago. */
 const STALE_MS = 10_000;
 /** The server sends a frame about every five seconds, so a connection that is silent this long is lost. */
@@ -143,8 +145,12 @@ class Watch {
   #requestedMs = 0;
   /** The value of `starts` when the last request was sent. */
   #knownStarts = 0;
-  /** Another watch has started since the route last answered. */
-  #isUserUnknown = false;
+  /** The user may have changed since the last request was sent. */
+  #mustAskAgain = false;
+  /** The request was sent for that reason. It may load before it is repeated, or frequent starts would keep a slow route from loading. */
+  #isAskingAgain = false;
+  /** When the first such request was sent, unless the route has answered since. */
+  #unconfirmedMs = Infinity;
   /** The request's share of the browser's connections, if they are limited. */
   #turn: Turn | undefined;
   /** Since when the watch has been waiting for a slot. */
@@ -199,8 +205,9 @@ class Watch {
   /** A watch that starts may follow a login, and the cookies of all tabs have then changed. */
   #onStart([tab, start]: readonly [tab: number, start: number]): void {
     if (tab === TAB_ID && start <= this.#knownStarts) return;
-    this.#isUserUnknown = true;
+    this.#mustAskAgain = true;
     if (page.document?.hidden === true) this.#select([]);
+    else if (this.#isAskingAgain && !this.#isLoaded && this.#heardMs < Infinity) return;
     // The long pause of a costly watch ends too.
     if (this.#heardMs < Infinity || (this.#repeatMs ?? 0) > TURN_EVERY_MS.min) this.#yield(0);
     this.#show();
@@ -226,6 +233,8 @@ class Watch {
     const setHidden = (isHidden: boolean): void => {
       if (this.#isHidden !== isHidden) this.#interrupt();
       this.#isHidden = isHidden;
+      // Without a stream, the tab does not learn of a logout.
+      this.#mustAskAgain ||= isHidden;
     };
     clearTimeout(this.#hiding);
     if (page.document?.hidden !== true) setHidden(false);
@@ -252,6 +261,7 @@ class Watch {
     const checks = setInterval(() => {
       const isConfirmed = Math.abs(Date.now() - this.#confirmedMs) < CONFIRMED_MS;
       if (!isConfirmed && this.#views.size > 0) this.#forget();
+      if (performance.now() - this.#unconfirmedMs > UNCONFIRMED_MS) this.#select([]);
       if (performance.now() - this.#heardMs > SILENCE_MS) this.#interrupt();
       const isUrgent = performance.now() - this.#queuedMs > URGENT_MS;
       if (isUrgent && this.#wastedMs < SILENCE_MS) tabs?.postMessage("urgent");
@@ -314,6 +324,9 @@ class Watch {
     }
     this.#heardMs = this.#requestedMs = performance.now();
     this.#knownStarts = starts;
+    this.#isAskingAgain = this.#mustAskAgain;
+    this.#mustAskAgain = false;
+    if (this.#isAskingAgain) this.#unconfirmedMs = Math.min(this.#unconfirmedMs, this.#requestedMs);
     const { headers: given, credentials = "same-origin" } = this.#options;
     let headers: Headers;
     try {
@@ -377,6 +390,7 @@ class Watch {
     this.#last = { delayMs, costMs: bytes / COST.bytesPerMs + lateMs * COST.delayFactor };
     this.#isLoaded = true;
     this.#wastedMs = 0;
+    if (this.#mustAskAgain) this.#yield(0);
   }
 
   #pause(): Promise<void> {
@@ -400,7 +414,7 @@ class Watch {
     if (frame.views !== undefined) {
       this.#select(frame.views);
       this.#isStreaming = true;
-      this.#isUserUnknown = false;
+      this.#unconfirmedMs = Infinity;
     }
     this.#clockOffsetMs = Math.min(this.#clockOffsetMs, performance.now() - frame.time);
     const view = frame.view === undefined ? undefined : this.#views.get(frame.view);
@@ -443,11 +457,9 @@ class Watch {
 
   #show(hasChanged = false): void {
     const shown: [string, LiveRows][] = [];
-    const isUnconfirmed = this.#isUserUnknown && this.#failures > 0;
     for (const [name, view] of this.#views) {
       const { rows } = view;
       if (rows === undefined) continue;
-      if (isUnconfirmed) view.staleAtMs = -1;
       const stale = performance.now() >= view.staleAtMs;
       if (view.shown?.rows !== rows || view.shown.stale !== stale) {
         view.shown = { rows, stale };
