@@ -85,7 +85,7 @@ function moduleOf(driver: string, sources: string): string {
     .replaceAll('"moldau/postgres"', `"${sources}/libraries/postgres/index.ts"`)
     .replace('"localhost:9092", {', "bootstrap, { logger: places.logger,")
     .replace(/^const kafka = .*/m, "$&\nplaces.onClient?.(kafka);")
-    .replace("closeWhenSilent(new", "(places.limit ?? closeWhenSilent)(new")
+    .replace("closeWhenSilent(new", "(places.limit ?? closeWhenSilent<Socket>)(new")
     .replace("(order: Order)", "(order: Order, more?: (tx: object) => Promise<unknown>)")
     .replace(/await send\(.*/, `$& await more?.(tx);\n${HAS_TYPE}`);
   const options = /postgresOutbox\(kafka, (\{[^]*?\})\);\n\n/.exec(code)?.[1];
@@ -95,6 +95,7 @@ import type { Places } from "${sources}/../test/real-time/postgres/driver-progra
 
 export async function open(places: Places) {
 const { url, bootstrap } = places;
+void url;
 ${code.replaceAll(IMPORT, "")}
 const typed = <Database extends object, Tx>(options: OutboxOptions<Database, Tx>) => options;
 const { query, poolSize } = typed(${options});
