@@ -214,12 +214,10 @@ test("an outage of the gateway is retried and named, and makes no dead letter", 
     printed().includes("The handler has asked to wait"),
   );
   await press(page, /^Failures [1-6] retrying/);
-  await untilText("failing", /has been failing since .*the gateway does not answer/);
+  await untilText("failing", /has been failing since .*with the error RetryLater\./);
   await page.keyboard.press("Escape");
   const overview = await openConsole("#/");
-  await overview
-    .getByText(/shop\.orders-\d@\d+ has been postponed .*the gateway does not answer/)
-    .waitFor();
+  await overview.getByText(/shop\.orders-\d@\d+ has been postponed .*RetryLater/).waitFor();
   await overview.close();
   await press(page, "Normal");
   await untilCaughtUp();

@@ -66,9 +66,9 @@ function retriesOf({ state: { failures } }: Moment, hasDeadLetters: boolean): st
       ? "A dead letter is an order that payments has set aside. Fix its cause, and run it again."
       : "No order fails. Send a poison order, or set the gateway to Down.";
   }
-  const { topic, partition, offset, sinceMs, name, message = "" } = oldest;
+  const { topic, partition, offset, sinceMs, name } = oldest;
   return (
     `Payments retries ${plural(failures.failing.length, "order")}, and gives up none. ${topic}-${partition}@${offset} has been failing ` +
-    `since ${new Date(sinceMs).toLocaleTimeString()}: ${name}: ${message}.`
+    `since ${new Date(sinceMs).toLocaleTimeString()}, with the error ${name}.`
   );
 }
