@@ -22,7 +22,7 @@ import { HiddenSettingLines } from "./controller/hidden-setting-lines.ts";
 import { SettingsWithoutEffect } from "./controller/settings-without-effect.ts";
 import { ProducerIds, type ProducerIdBlock } from "./controller/producer-ids.ts";
 import { TopicCreator } from "./controller/topic-creator.ts";
-import { BacklogTurns } from "./fetch/backlog-turns.ts";
+import { BacklogTurns } from "../../common/platform/backlog-turns.ts";
 import { FetchMemory } from "./fetch/memory.ts";
 import { FetchRegions } from "./fetch/regions.ts";
 import { FetchSessions } from "./fetch/session.ts";

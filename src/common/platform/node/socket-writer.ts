@@ -1,8 +1,10 @@
 import { read, readSync } from "node:fs";
 import type { Socket } from "node:net";
 import { copyBytes } from "../../core/bytes.ts";
+import { BacklogTurns } from "../backlog-turns.ts";
 import { hasNoRegion, isRegion, type Chunk, type FileRegion } from "../file-region.ts";
 import { WriteQueue, type QueuedWrite } from "../write-queue.ts";
+import { nodeClock } from "./clock.ts";
 import { writeDirectly, type WrittenSocket } from "./direct-writes.ts";
 import { readThreads } from "./disk-threads.ts";
 import { warnOfFallback } from "../../core/fallback.ts";
@@ -19,6 +21,9 @@ const CACHED_MS = 100;
 /** Pieces are reused, because V8 collects the whole heap after every few megabytes of new ones. */
 const FREE_PIECES_MAX = 8;
 const freePieces: Buffer[] = [];
+
+/** The sockets of many slow readers can have room at the same moment. */
+const encryptions = new BacklogTurns(nodeClock);
 
 const NO_BYTES = new Uint8Array(0);
 
@@ -215,7 +220,10 @@ export class SocketWriter {
       if (piece?.length === PIECE_BYTES && freePieces.length < FREE_PIECES_MAX) {
         freePieces.push(piece);
       }
-      this.#resume();
+      const hasMore = (this.#queue.oldest?.leftBytes ?? 0) > 0;
+      const turn = this.#socket.encrypted === true && hasMore ? encryptions.take() : undefined;
+      if (turn === undefined) this.#resume();
+      else void turn.then(() => this.#resume());
     });
   }
 }

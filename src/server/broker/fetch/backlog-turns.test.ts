@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { batchOf, NOW_MS } from "../../storage/storage.fixture.ts";
-import { BACKLOG_BYTES_MIN, BacklogTurns } from "./backlog-turns.ts";
+import { BacklogTurns } from "../../../common/platform/backlog-turns.ts";
+import { BACKLOG_BYTES_MIN } from "./read.ts";
 import { FetchScene, FOLLOWER, type Fetch } from "./fetch-scene.fixture.ts";
 
 test("fetches of a backlog go on one in each turn, and all others pass them", async () => {

@@ -15,7 +15,7 @@ import { Partition } from "../partition/partition.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
 import type { ReplicationQuota } from "../partition/replication-quota.ts";
 import { awaited, type Steps } from "../turns/turns.ts";
-import { BACKLOG_BYTES_MIN, type BacklogTurns } from "./backlog-turns.ts";
+import type { BacklogTurns } from "../../../common/platform/backlog-turns.ts";
 import { BucketReads } from "./bucket-reads.ts";
 import { refusesForDamage } from "./damaged-leader.ts";
 import type { Allowance, FetchMemory } from "./memory.ts";
@@ -23,6 +23,9 @@ import { STEP_PARTITIONS, type FetchPlan, type Follower } from "./plan.ts";
 import type { FetchPartition } from "./fetch-partition.ts";
 import { bytesLeft, copiedBytes } from "./response-size.ts";
 import type { FetchSource } from "./wait.ts";
+
+/** A consumer's fetch that has this much and leaves records behind reads a backlog. */
+export const BACKLOG_BYTES_MIN = 256 * 1024;
 
 export type TopicAnswer = NonNullable<FetchResponseInput["responses"]>[number];
 export type PartitionAnswer = NonNullable<TopicAnswer["partitions"]>[number];

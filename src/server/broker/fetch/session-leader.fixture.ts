@@ -20,7 +20,7 @@ import { ReplicationQuota } from "../partition/replication-quota.ts";
 import { ClientQuotas } from "../quotas/client-quotas.ts";
 import { settled } from "../request/answer.ts";
 import { ANONYMOUS, type RequestContext } from "../request/request-context.ts";
-import { BacklogTurns } from "./backlog-turns.ts";
+import { BacklogTurns } from "../../../common/platform/backlog-turns.ts";
 import { FetchMemory } from "./memory.ts";
 import { FetchRegions } from "./regions.ts";
 import { FetchSessions, FINAL_EPOCH } from "./session.ts";

@@ -17,7 +17,7 @@ import type { SettingsWithoutEffect } from "../controller/settings-without-effec
 import type { CertificateCheck } from "../controller/own-settings.ts";
 import type { ProducerIds } from "../controller/producer-ids.ts";
 import type { TopicCreator } from "../controller/topic-creator.ts";
-import type { BacklogTurns } from "../fetch/backlog-turns.ts";
+import type { BacklogTurns } from "../../../common/platform/backlog-turns.ts";
 import type { FetchMemory } from "../fetch/memory.ts";
 import type { FetchRegions } from "../fetch/regions.ts";
 import type { FetchSessions } from "../fetch/session.ts";

@@ -1,10 +1,7 @@
-import type { Clock } from "../../../common/platform/clock.ts";
-
-/** A consumer's fetch that has this much and leaves records behind reads a backlog. */
-export const BACKLOG_BYTES_MIN = 256 * 1024;
+import type { Clock } from "./clock.ts";
 
 /**
- * Lets one fetch of a backlog go on in each turn of the event loop. Reading its records and filling its socket takes milliseconds, so
+ * Lets one reader of a backlog go on in each turn of the event loop. Reading or encrypting its records takes up to milliseconds, so
  * hundreds of them in one turn would hold up followers, producers and the readers at the end of a log. They do not wait in the
  * line of `nextTurn`, because other requests would then wait behind them.
  */
