@@ -12,7 +12,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   "Apache Kafka's tools":
     "--date-format --transaction-duration-ms --key-distribution --record-key-range --random-seed --warmup-records --topology",
   "AWS's login module": "awsProfileName awsRoleArn awsRoleSessionName",
-  benchmarks: "--save --segments --rounds",
+  benchmarks: "--save --segments --rounds --warm-up",
   "Confluent's registry": "findTags validateRules metadata.sensitive",
   Debezium:
     "plugin.name topic.prefix heartbeat.action.query topic.creation.default.partitions topic.creation.default.replication.factor topic.creation.default.cleanup.policy",
@@ -21,6 +21,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
     "--cap-drop --no-hooks --force-conflicts --rollback-on-failure --cascade nativeSidecar readinessProbe startupProbe maxUnavailable emptyDir --set-file volumeBindingMode dnsCacheSeconds auth.users apply.file apply.schemas",
   "earlier versions, in the changelog": "reportMessage showKeys",
   esbuild: "--banner",
+  Fastify: "handlerTimeout",
   Jest: "useFakeTimers doNotFake nextTick queueMicrotask",
   "Kafka Connect":
     "errors.deadletterqueue.context.headers.enable plugin.path key.converter offset.flush.interval.ms offset.storage.file.filename config.storage.replication.factor offset.storage.replication.factor",

@@ -65,7 +65,8 @@ test("a session is renewed on its connection before it ends, under load", async 
 
 test("a connection that was idle for longer than its session renews it first", async () => {
   const { platform, connects } = countingPlatform();
-  await using kafka = await connectTo(target, "renewing", { sasl: plain, platform });
+  const options = { sasl: plain, platform, connectionIdleMaxMs: 2 * sessionMs };
+  await using kafka = await connectTo(target, "renewing", options);
   await kafka.cluster.metadataOf([]);
   const before = connects();
   await target.pass(1.25 * sessionMs);
