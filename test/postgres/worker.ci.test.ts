@@ -128,18 +128,8 @@ describe("failures", () => {
         throw connectionLost();
       };
     };
-    const transient = ["40001", "40P01", "55P03", "42P01", "42703", "42883", "3F000"];
-    const lasting = [
-      "23503",
-      "23505",
-      "22012",
-      "57014",
-      "55000",
-      "08P01",
-      "53400",
-      "57P01",
-      "25006",
-    ];
+    const transient = ["40001", "40P01", "55P03", "42P01", "42703", "42883", "3F000", "55000"];
+    const lasting = ["23503", "23505", "22012", "57014", "08P01", "53400", "57P01", "25006"];
     const later: Record<string, Work> = {
       ...Object.fromEntries(
         transient.map((state) => [state, ((_, { tx }) => raise(tx, state)) satisfies Work]),
