@@ -78,6 +78,7 @@ const REVIEWED: Readonly<Record<string, string>> = {
   "test/real-time/postgres/driver-programs.fixture.ts": "It writes those programs.",
   "test/real-time/postgres/driver-scenes.release.test.ts": "Its fixture writes those programs.",
   "test/real-time/postgres/drivers.release.test.ts": "Its fixture writes those programs.",
+  "test/real-time/postgres/failure-model.release.test.ts": "Its fixture writes those programs.",
   "test/real-time/systems/first-start.release.test.ts":
     "The part names in `reads` what the copy runs.",
   "test/real-time/systems/installation.fixture.ts": "It copies built files and the lock file.",
