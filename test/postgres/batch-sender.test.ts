@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { outboxOptions } from "../../src/libraries/postgres/outbox-options.ts";
-import { BatchNote } from "../../src/libraries/postgres/relay/batch-note.ts";
 import { BatchSender } from "../../src/libraries/postgres/relay/batch-sender.ts";
 import { KitScene } from "../client/kit-scene.fixture.ts";
 
@@ -15,7 +14,7 @@ test("a topic without a leader delays a batch for 15 seconds, and a stop does no
   const kafka = await scene.connect();
   await kafka.admin.createTopic({ name: NAME, partitions: 1 });
   const settings = outboxOptions.read({ name: NAME, database: {}, query: async () => [] });
-  const sender = new BatchSender(kafka.cluster, settings, new BatchNote(kafka, NAME, DATABASE));
+  const sender = new BatchSender(kafka, settings, DATABASE);
   const stop = new AbortController();
   await sender.recover(stop.signal);
   faults.answer("Metadata", "LEADER_NOT_AVAILABLE", { times: Infinity });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { engineOf } from "../../src/libraries/client/producer/transactional-producer.ts";
 import type { OutboxOptions } from "../../src/libraries/postgres/index.ts";
-import { BatchNote } from "../../src/libraries/postgres/relay/batch-note.ts";
+import { batchNote } from "../../src/libraries/postgres/relay/batch-note.ts";
 import { topic } from "../../src/libraries/client/index.ts";
 import {
   changeLease,
@@ -165,15 +165,13 @@ for (const end of ["before", "after"]) {
       "batch_id = 'b', batch_numbers = ARRAY(SELECT number FROM moldau_outbox.events)",
     );
     const taken = { id: (await leaseRow()).database_id, name: "postgres" };
-    const note = new BatchNote(kafka, "shop.outbox", {
-      ...taken,
-      stored: "b",
-      sent: null,
-      error: null,
-    });
+    const metadata = batchNote("b", { ...taken, stored: "b", sent: null, error: null });
     const transaction = await kafka.transactionalProducer("shop.outbox").begin();
     await transaction.send(orders, { key: "k", value: "1" });
-    await transaction.commitOffsets(note.offsetsFor("b"));
+    await transaction.commitOffsets({
+      metadata: { group: "shop.outbox", memberId: "", generationId: -1, instanceId: null },
+      offsets: [{ topic: "shop.outbox", partition: 0, offset: 0, leaderEpoch: -1, metadata }],
+    });
     if (end === "after") await transaction.commit();
     await commit(outbox, ["2"]);
     void outbox.relay();

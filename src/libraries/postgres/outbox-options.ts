@@ -6,6 +6,7 @@ import {
   count,
   date,
   duration,
+  isObject,
   listOf,
   text,
   timeout,
@@ -14,6 +15,7 @@ import {
 } from "../client/options/kinds.ts";
 import { declareOptions } from "../client/options/options.ts";
 import { producerOptions } from "../client/producer/producer-options.ts";
+import { invalidOption } from "../client/producer/records/producer-error.ts";
 import { DEFAULT_SCHEMA } from "./tables/outbox-sql.ts";
 
 const DAY_MS = 86_400_000;
@@ -22,7 +24,15 @@ export const INTERVAL_MS_MAX = 365_000 * DAY_MS;
 /** An entry of a PostgreSQL index has at most 2,704 bytes, and must hold a group and an id. */
 export const NAME_BYTES_MAX = 1_000;
 
-function textThat(words: string, isValid: (value: string) => boolean): Kind<string> {
+export function checkClient(kafka: unknown): void {
+  if (!isObject(kafka) || !isObject(kafka["cluster"]))
+    throw invalidOption(
+      "the first argument is not a client",
+      "Pass the result of `await connect(brokers, { lazy: true })`.",
+    );
+}
+
+export function textThat(words: string, isValid: (value: string) => boolean): Kind<string> {
   return kind(words, (value, path) => {
     if (typeof value !== "string") return wrongType(path, value, words);
     return isValid(value)

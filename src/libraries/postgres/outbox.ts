@@ -17,6 +17,7 @@ import type { Worker } from "../client/worker/worker.ts";
 import { shareClasses } from "../../common/core/package-copies.ts";
 import { refuseUnsafeDriver } from "./adapters/adapter.ts";
 import {
+  checkClient,
   outboxOptions,
   relayOptions,
   scheduleOptions,
@@ -63,11 +64,7 @@ export function postgresOutbox<Pool extends object, Tx = unknown>(
   kafka: Kafka,
   options: OutboxOptions<Pool, Tx>,
 ): Outbox<Tx> {
-  if (!isObject(kafka) || !isObject(kafka.cluster))
-    throw invalidOption(
-      "the first argument is not a client",
-      "Pass the result of `await connect(brokers, { lazy: true })`.",
-    );
+  checkClient(kafka);
   const settings = outboxOptions.read(options);
   checkTopicName(settings.name);
   if (settings.transaction !== undefined) refuseUnsafeDriver(settings.database);

@@ -2,24 +2,19 @@ import { checkRetention } from "../../client/admin/declared-retention.ts";
 import { readRetentions } from "../../client/admin/topic-retention.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { isKafkaError } from "../../client/errors.ts";
-import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
+import type { Kafka } from "../../client/kafka.ts";
 import { writeAbortedCopies } from "../../client/producer/copying/aborted-copies.ts";
-import {
-  engineOf,
-  isWorthAnotherTry,
-  TransactionalProducer,
-} from "../../client/producer/transactional-producer.ts";
+import { isWorthAnotherTry } from "../../client/producer/transactional-producer.ts";
 import { RECENT_MS } from "../../client/producer/copying/old-copies.ts";
 import type { Transaction } from "../../client/producer/transactions/transaction.ts";
 import type { AnyTopic } from "../../client/topics/topic.ts";
-import { assert } from "../../../common/core/assert.ts";
-import { untilAborted } from "../../../common/platform/waiting.ts";
+import { causeOfAbort } from "../notes/failure-log.ts";
+import { NotedProducer, STEP_TIMEOUT_MS } from "../notes/noted-producer.ts";
 import type { OutboxSettings } from "../outbox-options.ts";
-import type { BatchNote } from "./batch-note.ts";
+import { batchNote, batchNoteReader } from "./batch-note.ts";
 import { recordOf, type Batch } from "./batch.ts";
+import type { TakenLease } from "./lease.ts";
 
-/** Long enough for the election of a leader. For this time, a partition without one delays all topics. */
-const STEP_TIMEOUT_MS = 15_000;
 /** The batch in the note of an outbox that has sent nothing. */
 export const NO_BATCH = "none";
 
@@ -32,36 +27,24 @@ export interface TopicFailure {
 /** Sends batches under one initialization of the transactional id. After any failure it must be replaced. */
 export class BatchSender {
   readonly #cluster: Cluster;
-  readonly #note: BatchNote;
-  readonly #producer: TransactionalProducer;
+  readonly #database: TakenLease;
+  readonly #producer: NotedProducer<string>;
   readonly #declared: ReadonlyMap<string, AnyTopic>;
   /** The id of each declared topic whose retention is checked. A re-created topic is checked again. */
   readonly #checkedIds = new Map<string, string>();
-  /** Each transaction begins before its batch is stored, so that a relay cannot get a new epoch for a batch of a lost lease. */
-  #transaction: Transaction | undefined;
 
-  constructor(cluster: Cluster, { name, compression, topics }: OutboxSettings, note: BatchNote) {
-    this.#cluster = cluster;
-    this.#note = note;
+  constructor(kafka: Kafka, { name, compression, topics }: OutboxSettings, database: TakenLease) {
+    this.#cluster = kafka.cluster;
+    this.#database = database;
     this.#declared = new Map(topics?.map((topic) => [topic.name, topic]));
-    this.#producer = new TransactionalProducer(cluster, name, {
-      ...WRITE_LARGE_RECORDS,
-      compression,
-      checkRetention: false,
-      blockTimeoutMs: STEP_TIMEOUT_MS,
-      deliveryTimeoutMs: STEP_TIMEOUT_MS,
-    });
-    // The events have the trace context of the call that stored them.
-    engineOf(this.#producer).createsSpans = false;
+    const readNote = batchNoteReader(name, database);
+    this.#producer = new NotedProducer(kafka, name, readNote, { compression });
   }
 
-  /** Fences all earlier relays, and resolves with the id of the last batch that they committed. The order of the steps is essential. */
+  /** Fences all earlier relays, and resolves with the id of the last batch that they committed. */
   async recover(signal: AbortSignal): Promise<string> {
-    // The relay of another database must be refused before it fences the right one.
-    await this.#note.read({ signal, requireStable: false });
-    this.#transaction = await this.#producer.begin({ signal });
-    const sentId = await this.#note.read({ signal, requireStable: true });
-    if (sentId === undefined) await this.#commit(this.#transaction, NO_BATCH, signal);
+    const sentId = await this.#producer.recover(signal);
+    if (sentId === undefined) await this.#commit(NO_BATCH, signal);
     return sentId ?? NO_BATCH;
   }
 
@@ -70,8 +53,7 @@ export class BatchSender {
     { id, events }: Batch,
     signal: AbortSignal,
   ): Promise<TopicFailure | "again" | undefined> {
-    const transaction = this.#transaction;
-    assert(transaction !== undefined, "the recovery must precede the first batch");
+    const { transaction } = this.#producer;
     const topics = new Set(events.map((event) => event.topic));
     let topic: string | undefined;
     try {
@@ -80,14 +62,10 @@ export class BatchSender {
       if (await this.#keepOldEvents(transaction, events)) return "again";
       for (const event of events) transaction.post((topic = event.topic), recordOf(event));
       topic = undefined;
-      await untilAborted(engineOf(this.#producer).drain(), signal);
-      await this.#commit(transaction, id, signal);
+      await this.#commit(id, signal);
       return undefined;
     } catch (thrown) {
-      const error =
-        isKafkaError(thrown) && thrown.code === "TRANSACTION_ABORTED"
-          ? (thrown.cause ?? thrown)
-          : thrown;
+      const error = causeOfAbort(thrown);
       if (isKafkaError(error)) topic = error.context.topic ?? topic;
       if (topic === undefined || !topics.has(topic) || signal.aborted || isOfTransaction(error))
         throw error;
@@ -122,17 +100,12 @@ export class BatchSender {
     return writeAbortedCopies(this.#cluster, transaction, records);
   }
 
-  async #commit(transaction: Transaction, batchId: string, signal: AbortSignal): Promise<void> {
-    await transaction.commitOffsets(this.#note.offsetsFor(batchId), { signal });
-    await transaction.commit({ signal });
-    this.#transaction = await this.#producer.begin({ signal });
+  #commit(batchId: string, signal: AbortSignal): Promise<void> {
+    return this.#producer.commit(batchNote(batchId, this.#database), signal);
   }
 
-  /** Does not wait for the brokers. The next recovery aborts an open transaction. */
-  async close(): Promise<void> {
-    await engineOf(this.#producer)
-      .close({ drainMs: 0 })
-      .catch(() => undefined);
+  close(): Promise<void> {
+    return this.#producer.close();
   }
 }
 

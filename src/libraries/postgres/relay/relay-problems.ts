@@ -2,27 +2,26 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import { isKafkaError, isRetriableError } from "../../client/errors.ts";
 import { messageWithCausesOf } from "../../client/failures/cause.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
+import { FailureLog, kafkaRemedyOf } from "../notes/failure-log.ts";
 import type { OutboxError } from "../outbox-error.ts";
 import type { OutboxSettings } from "../outbox-options.ts";
 import { DatabaseFault, READ_ONLY_REMEDY, TIMEOUTS_REMEDY } from "../tables/database-fault.ts";
 import { hasSqlState, reportable } from "../tables/database.ts";
 import type { EventRow } from "./batch.ts";
 
-const WARN_EVERY_MS = 60_000;
 const LAST_ERROR_LENGTH_MAX = 2_000;
 const CHECK_DATABASE = "Check the database, and the network between it and this service.";
 const DRIVER_TIMED_OUT = `The cause can be a lock, a missing standby, or a slow or dead connection. ${TIMEOUTS_REMEDY}`;
 
 /** Logs what keeps a relay from its work, and remembers it for `status()`. */
 export class RelayProblems {
-  readonly #cluster: Cluster;
+  readonly #log: FailureLog;
   readonly #settings: OutboxSettings;
   /** By the held topic, or `null` for a problem of all topics. */
   readonly #current = new Map<string | null, string>();
-  readonly #warnedMs = new Map<string, number>();
 
   constructor(cluster: Cluster, settings: OutboxSettings) {
-    this.#cluster = cluster;
+    this.#log = new FailureLog(cluster, { outbox: settings.name });
     this.#settings = settings;
   }
 
@@ -52,7 +51,7 @@ export class RelayProblems {
       null,
       "the outbox cannot send its events, and keeps trying",
       error,
-      isDenied ? permissions : (remedyOf(error) ?? this.#databaseRemedyOf(error)),
+      isDenied ? permissions : (kafkaRemedyOf(error) ?? this.#databaseRemedyOf(error)),
     );
   }
 
@@ -65,7 +64,9 @@ export class RelayProblems {
     const removal = `To give up this event, run: DELETE FROM ${this.#settings.schema}.events WHERE id = '${id}'`;
     const isOfEvent =
       !isRetriableError(error) && !(isKafkaError(error) && error.code === "TOPIC_MISMATCH");
-    const remedy = [remedyOf(error), isOfEvent ? removal : undefined].filter(Boolean).join("\n");
+    const remedy = [kafkaRemedyOf(error), isOfEvent ? removal : undefined]
+      .filter(Boolean)
+      .join("\n");
     this.#report(
       topic,
       `the outbox holds the events of the topic ${topic}, because it cannot send the event ${id}`,
@@ -75,7 +76,7 @@ export class RelayProblems {
   }
 
   disagreed(): void {
-    this.#warn("the database and the cluster disagree on the outbox's last batch", {
+    this.#log.warn("the database and the cluster disagree on the outbox's last batch", {
       remedy:
         "After a restore or failover of the database, events can repeat with their ids. After a restore of the cluster, events can be missing. " +
         "If neither happened, a copy of this database may be using the same outbox name; stop its relays.",
@@ -83,7 +84,7 @@ export class RelayProblems {
   }
 
   slowPolls(tookMs: number): void {
-    this.#warn("the outbox reads its table slowly, so events are delayed", {
+    this.#log.warn("the outbox reads its table slowly, so events are delayed", {
       tookMs: Math.round(tookMs),
       remedy:
         "Look in pg_stat_activity for an old transaction, which keeps deleted rows. Other causes are a held topic and an exhausted pool.",
@@ -119,38 +120,10 @@ export class RelayProblems {
   ): void {
     const reason = messageWithCausesOf(reportable(thrown));
     this.#current.set(topic, `${message}: ${reason}\n${remedy ?? ""}`.trim());
-    this.#warn(
+    this.#log.warn(
       message,
       { reason, remedy },
       thrown instanceof MoldauError ? thrown.code : (remedy ?? ""),
     );
   }
-
-  #warn(
-    message: string,
-    fields: Readonly<Record<string, string | number | undefined>>,
-    code = "",
-  ): void {
-    const nowMs = this.#cluster.platform.clock.monotonicMs();
-    for (const [known, warnedMs] of this.#warnedMs)
-      if (nowMs - warnedMs >= WARN_EVERY_MS) this.#warnedMs.delete(known);
-    if (this.#warnedMs.has(message + code)) return;
-    this.#warnedMs.set(message + code, nowMs);
-    this.#cluster.logger.warn(message, { outbox: this.#settings.name, ...fields });
-  }
-}
-
-const FENCED =
-  "This is harmless after a pause of the process, because another instance has taken over. If it repeats, the link to the database is very slow, or a producer or a copy of the database uses the outbox's name.";
-
-/** The client's remedies for these errors name options of a producer, which the user of an outbox does not have. */
-const CURES: Readonly<Record<string, string>> = {
-  MESSAGE_TOO_LARGE: "Raise the topic's max.message.bytes.",
-  INVALID_PRODUCER_EPOCH: FENCED,
-  PRODUCER_FENCED: FENCED,
-  TIMED_OUT: "Check the brokers with: moldau cluster health",
-};
-
-function remedyOf(error: unknown): string | undefined {
-  return isKafkaError(error) ? (CURES[error.code] ?? error.remedy) : undefined;
 }

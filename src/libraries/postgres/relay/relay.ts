@@ -5,7 +5,6 @@ import { sleep, yieldToEventLoop } from "../../../common/platform/waiting.ts";
 import { OutboxError } from "../outbox-error.ts";
 import type { OutboxSettings } from "../outbox-options.ts";
 import type { PoolShare } from "../tables/pool-share.ts";
-import { BatchNote } from "./batch-note.ts";
 import { BatchSender, NO_BATCH } from "./batch-sender.ts";
 import { BATCH_EVENTS_MAX, isFull } from "./batch.ts";
 import { createMissingTopics } from "./create-topics.ts";
@@ -119,8 +118,7 @@ export class Relay {
 
   async #recoverAndSend(taken: TakenLease, over: AbortSignal): Promise<void> {
     await createMissingTopics(this.#kafka, this.#settings, over);
-    const note = new BatchNote(this.#kafka, this.#settings.name, taken);
-    const sender = new BatchSender(this.#kafka.cluster, this.#settings, note);
+    const sender = new BatchSender(this.#kafka, this.#settings, taken);
     try {
       const sentId = await sender.recover(over);
       // The note of an idle outbox expires, which does no harm.
