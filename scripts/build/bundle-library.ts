@@ -61,7 +61,7 @@ export const importOptionalPeers: Plugin = {
   name: "import-optional-peers",
   renderChunk: (code) =>
     code.replaceAll(
-      /Promise\.resolve\(\)\.then\(\(\) => [^(]*\(require\(("@opentelemetry\/api"|"aws-msk-iam-sasl-signer-js")\), 1\)\)/g,
+      /Promise\.resolve\(\)\.then\(\(\) => [^(]*\(require\(("@opentelemetry\/api"|"aws-msk-iam-sasl-signer-js"|"pg")\), 1\)\)/g,
       "import($1)",
     ),
 };

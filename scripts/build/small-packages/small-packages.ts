@@ -43,7 +43,7 @@ await kafka.close();
 \`\`\``,
   entry: "index.ts",
   subpaths: ["postgres", "live"],
-  optionalPeers: [...COMMON_PEERS, "@opentelemetry/api", "aws-msk-iam-sasl-signer-js"],
+  optionalPeers: [...COMMON_PEERS, "@opentelemetry/api", "aws-msk-iam-sasl-signer-js", "pg"],
   unused: [],
   entryFiles: (names) => ({
     "index.js": entryFile(names, "./lib"),

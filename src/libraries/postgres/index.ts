@@ -1,4 +1,4 @@
-/** `moldau/postgres`: an outbox, which writes events in the application's own PostgreSQL transaction. */
+/** `moldau/postgres`: an outbox, which writes events in the application's own transaction, and the capture of tables. */
 import "../client/shared-classes.ts";
 
 export type { OutboxAdapter } from "./adapters/adapter.ts";
@@ -9,6 +9,12 @@ export { fromPglite, type PgliteDatabase } from "./adapters/pglite.ts";
 export { fromPostgresJs, type PostgresJsSql } from "./adapters/postgres-js.ts";
 export { fromPrisma, type PrismaDatabase } from "./adapters/prisma.ts";
 export { fromTypeOrm, type TypeOrmDataSource } from "./adapters/typeorm.ts";
+export { CaptureError } from "./capture/capture-error.ts";
+export type { CaptureOptions } from "./capture/capture-options.ts";
+export type { CaptureState, CopyProgress } from "./capture/capture-report.ts";
+export type { CaptureStatus } from "./capture/capture-status.ts";
+export { capture, type Capture } from "./capture/capture.ts";
+export { table, type TableColumns, type TableOptions, type TableTopic } from "./capture/table.ts";
 export { OutboxError, type OutboxErrorCode } from "./outbox-error.ts";
 export type {
   OutboxOptions,

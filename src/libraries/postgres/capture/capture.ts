@@ -1,0 +1,201 @@
+import { TopicMismatch } from "../../client/admin/ensure.ts";
+import { Gauges } from "../../client/diagnostics/gauges.ts";
+import { clientError, isKafkaError } from "../../client/errors.ts";
+import type { Kafka } from "../../client/kafka.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { sleep } from "../../../common/platform/waiting.ts";
+import { causeOfAbort } from "../notes/failure-log.ts";
+import { NotedProducer } from "../notes/noted-producer.ts";
+import { checkClient } from "../outbox-options.ts";
+import { hasSqlState } from "../tables/database.ts";
+import { Attempt, TableChanged, TICK_MS } from "./attempt.ts";
+import { CaptureError } from "./capture-error.ts";
+import { noteReader } from "./capture-note.ts";
+import { captureSettingsOf, type CaptureOptions, type CaptureSettings } from "./capture-options.ts";
+import { captureGauges, Progress, type CaptureStatus } from "./capture-status.ts";
+import { Comparison } from "./comparison.ts";
+import { Connection } from "./database/connection.ts";
+import { PERMISSION_DENIED } from "./database/server-checks.ts";
+import { ValueForms } from "./database/value-forms.ts";
+import { checkFingerprints } from "./fingerprints.ts";
+import { identifyDatabase, Recovery, type Recovered } from "./recovery.ts";
+import { ChangeStream } from "./stream/change-stream.ts";
+
+const FIRST_RETRY_MS = 100;
+const RETRY_MS_MAX = 5_000;
+/** An attempt that has run for this long has overcome the error before it, even if it has not caught up. */
+const RECOVERED_MS = 60_000;
+
+/**
+ * Keeps a compacted topic equal to each of some tables. Call it in every instance; one of them works at a time. It needs the package `pg`.
+ *
+ * @throws KafkaError `INVALID_ARGUMENT` for invalid options
+ */
+export function capture(kafka: Kafka, options: CaptureOptions): Capture {
+  checkClient(kafka);
+  return new Capture(kafka, captureSettingsOf(options));
+}
+
+/** A running capture. It waits through outages of the database and the brokers. */
+export class Capture implements AsyncDisposable {
+  /** Resolves when the capture has stopped. Rejects only with a {@link CaptureError}, which no retry can cure. */
+  readonly done: Promise<void>;
+  readonly #kafka: Kafka;
+  readonly #settings: CaptureSettings;
+  readonly #progress: Progress;
+  readonly #gauges: Gauges<CaptureStatus>;
+  readonly #stop = new AbortController();
+  readonly #ended: Promise<void>;
+  readonly #waiters = new Set<PromiseWithResolvers<void>>();
+  #newWaiter = new AbortController();
+  #attempt: Attempt | undefined;
+  #refusal: CaptureError | undefined;
+
+  /** Use {@link capture}. */
+  constructor(kafka: Kafka, settings: CaptureSettings) {
+    this.#kafka = kafka;
+    this.#settings = settings;
+    this.#progress = new Progress(kafka.cluster, settings.name);
+    const attributes = { "moldau.capture.name": settings.name };
+    this.#gauges = new Gauges(captureGauges, attributes, () => this.status());
+    const dependent = { close: () => this.stop() };
+    kafka.cluster.dependents.add(dependent);
+    this.#ended = this.#repeatAttempts().finally(() => {
+      // After a refusal, the metrics must keep showing that the capture is not healthy.
+      if (this.#refusal === undefined) kafka.cluster.dependents.delete(dependent);
+      this.#progress.enter("stopped");
+      this.#rejectWaiters();
+    });
+    this.done = this.#ended.then(() => {
+      if (this.#refusal !== undefined) throw this.#refusal;
+    });
+  }
+
+  /** Answers a probe, without a request. */
+  status(): CaptureStatus {
+    return this.#progress.status();
+  }
+
+  /**
+   * Resolves when all tables are copied, and all that was committed before the call is published. In a standby, it waits for the takeover.
+   * Rejects like {@link done}, and with `CLOSED` after a stop.
+   */
+  caughtUp(): Promise<void> {
+    const waiter = Promise.withResolvers<void>();
+    this.#waiters.add(waiter);
+    this.#newWaiter.abort();
+    if (this.status().state === "stopped") this.#rejectWaiters();
+    return waiter.promise;
+  }
+
+  /** Lets a running commit finish, and frees the lock for a standby. The slot stays, so the next start misses nothing. */
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    this.#attempt?.end(this.#stop.signal.reason);
+    this.#gauges.close();
+    await this.#ended;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  #rejectWaiters(): void {
+    // The refusal has reached the program, so it is not an unhandled rejection.
+    if (this.#waiters.size > 0) this.done.catch(() => undefined);
+    const error = this.#refusal ?? clientError("CLOSED", "the capture has stopped");
+    for (const waiter of this.#waiters) waiter.reject(error);
+    this.#waiters.clear();
+  }
+
+  async #repeatAttempts(): Promise<void> {
+    const { logger, platform } = this.#kafka.cluster;
+    const stop = this.#stop.signal;
+    for (let pauseMs = 0; !stop.aborted; await sleep(platform.clock, pauseMs, stop)) {
+      this.#gauges.register();
+      const attempt = (this.#attempt = new Attempt(this.#kafka, this.#settings, this.#progress));
+      await this.#run(attempt).catch(attempt.end);
+      const error = causeOfAbort(attempt.signal.reason);
+      if (stop.aborted || (isKafkaError(error) && error.code === "CLOSED")) return;
+      this.#progress.enter("waiting");
+      const longerMs = this.#progress.hasFailed ? Math.min(2 * pauseMs, RETRY_MS_MAX) : 0;
+      pauseMs = Math.max(longerMs, FIRST_RETRY_MS);
+      if (error instanceof TableChanged) {
+        const fields = { capture: this.#settings.name, topic: error.message };
+        logger.info("the capture starts again, because a table or its topic has changed", fields);
+        continue;
+      }
+      this.#refusal = refusalOf(error, this.#settings);
+      this.#progress.failed(this.#refusal ?? error, this.#refusal !== undefined);
+      if (this.#refusal !== undefined) return;
+    }
+  }
+
+  async #run(attempt: Attempt): Promise<never> {
+    const database = await Connection.open(attempt, "ordinary");
+    const databaseId = await identifyDatabase(database);
+    const readNote = noteReader(this.#settings, databaseId);
+    // A commit sends the records, so until then they only fill their batches.
+    const options = { lingerMs: 1_000 };
+    const producer = new NotedProducer(this.#kafka, this.#settings.group, readNote, options);
+    try {
+      const recovered = await new Recovery(attempt, database, databaseId, producer).run();
+      const forms = new ValueForms(database);
+      const stream = new ChangeStream(attempt, recovered, forms);
+      const comparison = new Comparison(attempt, database, forms, stream);
+      this.#catchUp(attempt, recovered, stream, comparison).catch(attempt.end);
+      attempt.repeat(TICK_MS, () => checkFingerprints(attempt, database, recovered.tables));
+      attempt.repeat(RECOVERED_MS, () => this.#progress.recovered());
+      attempt.repeat(TICK_MS, () => this.#gauges.register());
+      return await stream.run();
+    } finally {
+      await producer.close();
+    }
+  }
+
+  /** Runs the comparison whenever a table needs it, and answers `caughtUp`. */
+  async #catchUp(
+    attempt: Attempt,
+    { database, tables }: Recovered,
+    stream: ChangeStream,
+    comparison: Comparison,
+  ): Promise<never> {
+    for (let isFirst = true; ; isFirst = false) {
+      await comparison.run();
+      const waiters = [...this.#waiters];
+      if (!isFirst && waiters.length === 0) {
+        await attempt.pause(TICK_MS, (this.#newWaiter = new AbortController()).signal);
+        continue;
+      }
+      await checkFingerprints(attempt, database, tables);
+      await stream.flush();
+      this.#progress.recovered();
+      for (const waiter of comparison.isDone ? waiters : []) {
+        this.#waiters.delete(waiter);
+        waiter.resolve();
+      }
+    }
+  }
+}
+
+/** Returns `undefined` for an error that may pass. */
+function refusalOf(error: unknown, { group, tables }: CaptureSettings): CaptureError | undefined {
+  if (error instanceof CaptureError) return error;
+  const refusal = (remedy: string): CaptureError =>
+    new CaptureError(messageOf(error), { remedy, cause: error });
+  if (hasSqlState(error, [PERMISSION_DENIED])) return refusal("Grant this right to the role.");
+  if (error instanceof TopicMismatch)
+    return refusal(
+      "Declare the topic as it is, or change it with moldau topic alter. If it has another purpose, set the table's option topic.",
+    );
+  if (!isKafkaError(error) || !error.code.endsWith("_AUTHORIZATION_FAILED")) return undefined;
+  const user = /moldau acl create (\S+)/.exec(error.remedy ?? "")?.[1] ?? "USER";
+  const topics = [group, ...tables.map(({ name }) => name)].map((name) => `topic:${name}`);
+  const grants = [
+    `read,write,create,describe-configs ${topics.join(" ")}`,
+    `read group:${group}`,
+    `write txn:${group}`,
+  ];
+  const commands = grants.map((grant) => `\nmoldau acl create ${user} ${grant}`);
+  return refusal(`As an administrator, run:${commands.join("")}`);
+}

@@ -1,0 +1,222 @@
+/** Every start and every error runs this recovery. The order of its steps is essential. */
+import { topic } from "../../client/topics/topic.ts";
+import type { NotedProducer } from "../notes/noted-producer.ts";
+import { TableChanged, TICK_MS, type Attempt } from "./attempt.ts";
+import { refuse } from "./capture-error.ts";
+import { noteText, parseLsn, type CaptureNote, type TableState } from "./capture-note.ts";
+import { describePublication, describeTables, publishingSql } from "./database/catalog.ts";
+import { Connection } from "./database/connection.ts";
+import { oldestTransaction, serverObstacles } from "./database/server-checks.ts";
+import { tableObstacles } from "./database/table-checks.ts";
+import { withFingerprints, type DescribedTable } from "./fingerprints.ts";
+import { isEmpty } from "./own-topics.ts";
+
+const STANDBY_POLL_MS = 1_000;
+
+export interface Recovered {
+  readonly database: Connection;
+  readonly replication: Connection;
+  readonly producer: NotedProducer<CaptureNote>;
+  readonly tables: readonly DescribedTable[];
+  /** Its position is that of the slot, and it has a state for each table. */
+  readonly note: CaptureNote & { readonly lsn: bigint };
+}
+
+interface Slot {
+  readonly lsn: string | null;
+  readonly isLost: boolean;
+  readonly isOfDatabase: boolean;
+  readonly holder: number | null;
+  readonly retainedBytes: number | null;
+  /** The end of the server's log. */
+  readonly endLsn: string;
+}
+
+const SLOT = `
+  SELECT confirmed_flush_lsn AS lsn, wal_status = 'lost' AS "isLost", database = current_database() AND plugin = 'pgoutput' AS "isOfDatabase",
+    active_pid AS holder, pg_current_wal_lsn() - restart_lsn AS "retainedBytes", pg_current_wal_lsn() AS "endLsn"
+  FROM pg_replication_slots WHERE slot_name = $1`;
+
+export async function identifyDatabase(database: Connection): Promise<string> {
+  const query =
+    "SELECT system_identifier || '/' || current_database() AS id FROM pg_control_system()";
+  return (await database.one<{ id: string }>(query)).id;
+}
+
+export class Recovery {
+  readonly #attempt: Attempt;
+  readonly #database: Connection;
+  readonly #databaseId: string;
+  readonly #producer: NotedProducer<CaptureNote>;
+
+  constructor(
+    attempt: Attempt,
+    database: Connection,
+    databaseId: string,
+    producer: NotedProducer<CaptureNote>,
+  ) {
+    this.#attempt = attempt;
+    this.#database = database;
+    this.#databaseId = databaseId;
+    this.#producer = producer;
+  }
+
+  async run(): Promise<Recovered> {
+    const attempt = this.#attempt;
+    const { kafka, settings, signal } = attempt;
+    await this.#check();
+    if (await this.#takeLock()) await this.#check();
+    // This also keeps the lock, which the server takes from an idle session.
+    attempt.repeat(TICK_MS, () => this.#readSlot());
+    const topics = [topic(settings.group, { partitions: 1 }), ...settings.tables];
+    await kafka.admin.ensure(topics, { signal });
+    const stored = await this.#producer.recover(signal);
+    const emptyTopics = await this.#findEmptyTopics(stored);
+    const publication = await this.#publish();
+    const slot = await this.#awaitFreeSlot();
+    this.#checkOwner(slot, stored);
+    const replication = await Connection.open(attempt, "replication");
+    const note = isContinuous(stored, slot, publication)
+      ? { ...stored!, lsn: parseLsn(slot!.lsn!) }
+      : { ...(await this.#replaceSlot(replication, slot, stored)), publication };
+    const tables = await withFingerprints(attempt, this.#database, settings.tables);
+    const stateOf = ({ fingerprint, declared, facts }: DescribedTable): [string, TableState] => {
+      if (facts.membership === null) throw new TableChanged(declared.name);
+      const fresh: TableState = emptyTopics.has(declared.name) ? { first: true } : {};
+      return [fingerprint, note.tables[fingerprint] ?? fresh];
+    };
+    await this.#readSlot();
+    return {
+      database: this.#database,
+      replication,
+      producer: this.#producer,
+      tables,
+      note: { ...note, tables: Object.fromEntries(tables.map(stateOf)) },
+    };
+  }
+
+  /** A standby checks too, so that a mistake shows at the deployment and not at the takeover. Nothing is created before this. */
+  async #check(): Promise<void> {
+    const { settings, signal } = this.#attempt;
+    const tables = await describeTables(this.#database, settings, settings.tables);
+    const publication = await describePublication(this.#database, settings);
+    refuse([
+      ...(await serverObstacles(this.#attempt, this.#database)),
+      ...tableObstacles(settings, tables, publication),
+    ]);
+    // The active instance stores a note before it creates the slot, but that commit may still be pending.
+    const slot = await this.#readSlot();
+    const note = await this.#producer.read({ signal, requireStable: false });
+    this.#checkOwner(slot, note ?? (await this.#producer.read({ signal, requireStable: true })));
+  }
+
+  #checkOwner(slot: Slot | undefined, note: CaptureNote | undefined): void {
+    const { slot: name, group } = this.#attempt.settings;
+    if (slot === undefined || (slot.isOfDatabase && note !== undefined)) return;
+    refuse([
+      {
+        message: slot.isOfDatabase
+          ? `the slot ${name} exists, but this cluster has no group ${group} for it`
+          : `the slot ${name} belongs to another database or program`,
+        advice:
+          "If somebody else uses the slot, give this capture another name. Otherwise drop the slot, and the capture compares all tables.",
+        sql: `SELECT pg_drop_replication_slot('${name}')`,
+      },
+    ]);
+  }
+
+  /** Resolves with whether it had to wait. A standby has no replication connection, because servers allow only ten by default. */
+  async #takeLock(): Promise<boolean> {
+    const { settings, progress } = this.#attempt;
+    const query = "SELECT WHERE pg_try_advisory_lock(hashtextextended($1, 0))";
+    let hasWaited = false;
+    while ((await this.#database.run(query, [settings.slot])).rowCount === 0) {
+      hasWaited = true;
+      await this.#readSlot();
+      progress.enter("standby");
+      progress.advanced();
+      progress.recovered();
+      await this.#attempt.pause(STANDBY_POLL_MS);
+    }
+    progress.enter("waiting");
+    return hasWaited;
+  }
+
+  /** Also refuses a foreign topic, before the stream can write to it. */
+  async #findEmptyTopics(stored: CaptureNote | undefined): Promise<ReadonlySet<string>> {
+    const attempt = this.#attempt;
+    const empty = new Set<string>();
+    for (const table of await withFingerprints(attempt, this.#database, attempt.settings.tables))
+      if (stored?.tables[table.fingerprint] === undefined && (await isEmpty(attempt, table)))
+        empty.add(table.declared.name);
+    return empty;
+  }
+
+  /** Adds the missing tables to the publication, and resolves with its id. */
+  async #publish(): Promise<string | undefined> {
+    const { settings } = this.#attempt;
+    const tables = await describeTables(this.#database, settings, settings.tables);
+    const publication = await describePublication(this.#database, settings);
+    refuse(tableObstacles(settings, tables, publication));
+    const missing = [...tables.values()].filter(({ membership }) => membership === null);
+    if (missing.length > 0)
+      await this.#database.run(publishingSql(settings, missing, publication.id === null));
+    return publication.id ?? (await describePublication(this.#database, settings)).id ?? undefined;
+  }
+
+  async #readSlot(): Promise<Slot | undefined> {
+    const [slot] = await this.#database.select<Slot>(SLOT, [this.#attempt.settings.slot]);
+    this.#attempt.progress.retainedBytes = slot?.retainedBytes ?? undefined;
+    return slot;
+  }
+
+  /** The server needs up to 30 seconds to notice that the previous instance has vanished. */
+  async #awaitFreeSlot(): Promise<Slot | undefined> {
+    const attempt = this.#attempt;
+    let slot: Slot | undefined;
+    await attempt.waitFor(
+      attempt.pollUntil(async () => ((slot = await this.#readSlot())?.holder ?? null) === null),
+      async () => `the process ${slot?.holder} of the server still has the capture's slot`,
+    );
+    return slot;
+  }
+
+  /** The empty note comes first. Otherwise a crash could leave a new slot that seems to continue the old note. */
+  async #replaceSlot(
+    replication: Connection,
+    slot: Slot | undefined,
+    stored: CaptureNote | undefined,
+  ): Promise<Recovered["note"]> {
+    const { kafka, settings, progress, signal } = this.#attempt;
+    if (stored?.lsn !== undefined)
+      kafka.cluster.logger.warn(
+        "the capture has lost its place in the log, and compares all tables",
+        {
+          capture: settings.name,
+          remedy:
+            "Single changes are missing, but not their result. If this repeats, raise max_slot_wal_keep_size.",
+        },
+      );
+    const empty = { database: this.#databaseId, tables: {} };
+    await this.#producer.commit(noteText(empty, progress.report()), signal);
+    if (slot !== undefined) await replication.run(`DROP_REPLICATION_SLOT ${settings.slot}`);
+    const { rows } = await this.#attempt.waitFor(
+      replication.client.query<{ consistent_point: string }>(
+        `CREATE_REPLICATION_SLOT ${settings.slot} LOGICAL pgoutput NOEXPORT_SNAPSHOT`,
+      ),
+      () => oldestTransaction(this.#database),
+    );
+    return { ...empty, lsn: parseLsn(rows[0]!.consistent_point) };
+  }
+}
+
+/** Whether the slot has every change that the note lacks. */
+function isContinuous(
+  note: CaptureNote | undefined,
+  slot: Slot | undefined,
+  publication: string | undefined,
+): boolean {
+  if (note?.lsn === undefined || note.publication !== publication) return false;
+  if (slot === undefined || slot.lsn === null || slot.isLost) return false;
+  return parseLsn(slot.lsn) <= note.lsn && (note.last?.lsn ?? 0n) < parseLsn(slot.endLsn);
+}
