@@ -887,6 +887,28 @@ tests:
       - { alertname: MoldauOutboxStalled, eval_time: 15m }
       - { alertname: MoldauOutboxUnknown, eval_time: 30m }
 
+  # From minute 10 to 20, the active instance of a capture is stalled beside a healthy standby, which then takes over.
+  - interval: 1m
+    input_series:
+      - series: 'moldau_capture_healthy{job="shop",instance="a",moldau_capture_name="shop"}'
+        values: 1x9 0x9 stale
+      - series: 'moldau_capture_state{job="shop",instance="a",moldau_capture_name="shop"}'
+        values: 3x19 stale
+      - series: 'moldau_capture_healthy{job="shop",instance="b",moldau_capture_name="shop"}'
+        values: 1x30
+      - series: 'moldau_capture_state{job="shop",instance="b",moldau_capture_name="shop"}'
+        values: 1x19 3x10
+    alert_rule_test:
+      - { alertname: MoldauCaptureStalled, eval_time: 14m }
+      - alertname: MoldauCaptureStalled
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "shop", moldau_capture_name: "shop" }
+            exp_annotations:
+              summary: "The capture shop makes no progress."
+              description: Its log and status() have the last error and the remedy. If you have removed the capture, this alert ends after a day.
+      - { alertname: MoldauCaptureStalled, eval_time: 20m }
+
   # A service without an outbox is down.
   - interval: 1m
     input_series:

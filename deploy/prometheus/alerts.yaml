@@ -412,6 +412,17 @@ groups:
           summary: "The state of the outbox {{ $labels.moldau_outbox_name }} is unknown."
           description: No instance reports it. Check the service and its database. If you have removed the outbox, this alert ends after a day.
 
+      # A standby is healthy too, so it must not hide the active instance.
+      - alert: MoldauCaptureStalled
+        expr: |-
+          group by (job, namespace, moldau_capture_name) (last_over_time(moldau_capture_healthy[1d]))
+          unless group by (job, namespace, moldau_capture_name) (moldau_capture_healthy == 1 and moldau_capture_state >= 2)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The capture {{ $labels.moldau_capture_name }} makes no progress."
+          description: Its log and status() have the last error and the remedy. If you have removed the capture, this alert ends after a day.
+
       - alert: MoldauNodeBusy
         expr: kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent < 0.1
         for: 15m

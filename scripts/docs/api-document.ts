@@ -67,9 +67,9 @@ const pages: readonly Page[] = [
   },
   {
     name: "postgres",
-    title: "Outbox for PostgreSQL",
+    title: "Outbox and change capture for PostgreSQL",
     about:
-      "`moldau/postgres` stores events in a database transaction, and sends each exactly once.",
+      "`moldau/postgres` stores events in a database transaction, and sends each exactly once. It also keeps topics equal to tables.",
     folders: ["src/libraries/postgres"],
   },
   {

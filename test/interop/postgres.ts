@@ -19,8 +19,8 @@ const STOP_MS = 10_000;
 const DEBIAN_PGBOUNCER = "/usr/sbin/pgbouncer";
 
 export interface PostgresOptions {
-  /** Settings of the server. They replace the defaults `wal_level=logical` and `fsync=off`. */
-  readonly settings?: Readonly<Record<string, string>>;
+  /** Settings of the server. They replace the defaults `wal_level=logical` and `fsync=off`, and `undefined` removes one. */
+  readonly settings?: Readonly<Record<string, string | undefined>>;
   /** The server begins as a copy of this one, and follows it. */
   readonly standbyOf?: Postgres;
 }
@@ -102,7 +102,9 @@ export async function startPostgres(
     const args = [
       "-D",
       "data",
-      ...Object.entries(all).map(([name, value]) => `--${name}=${value}`),
+      ...Object.entries(all).flatMap(([name, value]) =>
+        value === undefined ? [] : `--${name}=${value}`,
+      ),
     ];
     const seen = server?.output().length;
     const running = start(...unprivileged(postgresProgram("postgres"), args), logPath, { cwd });

@@ -1,7 +1,9 @@
+import assert from "node:assert/strict";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import pg from "pg";
 import { z } from "zod";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
+import { nodeHostPlatform } from "../../../src/common/platform/node/host-platform.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
 import { connect, topic, type Kafka } from "../../../src/libraries/client/index.ts";
 import {
@@ -12,7 +14,12 @@ import {
   type TableOptions,
   type TableTopic,
 } from "../../../src/libraries/postgres/index.ts";
+import {
+  reportIn,
+  type CaptureReport,
+} from "../../../src/libraries/postgres/capture/capture-report.ts";
 import { testBroker, type TestBroker } from "../../../src/testing/index.ts";
+import { moldauHere } from "../../cli/moldau.fixture.ts";
 import type { Postgres } from "../../interop/postgres.ts";
 import { createDatabase } from "../postgres/server.fixture.ts";
 
@@ -34,7 +41,7 @@ export function anyTable(
 
 export function until(what: string, isTrue: () => unknown): Promise<unknown> {
   return eventually(nodeClock, what, async () => Boolean(await isTrue()), {
-    everyMs: 20,
+    everyMs: 10,
     withinMs: 60_000,
   });
 }
@@ -80,6 +87,23 @@ export class CaptureScene implements AsyncDisposable {
   async once(tables: CaptureOptions["tables"], options?: Partial<CaptureOptions>): Promise<void> {
     await using running = this.start(tables, options);
     await running.caughtUp();
+  }
+
+  async report(): Promise<CaptureReport | undefined> {
+    const [stored] = await this.kafka.admin.groupOffsets(`${this.name}.capture`);
+    return reportIn(stored?.metadata ?? "");
+  }
+
+  /** The server notices the end of a connection a moment later. */
+  async untilSlotIsFree(): Promise<void> {
+    const active = `SELECT 1 FROM pg_replication_slots WHERE slot_name = 'moldau_${this.name}' AND active`;
+    await until("the slot is free", async () => (await this.run(active)).length === 0);
+  }
+
+  async moldau(command: string, flags: readonly string[] = []): Promise<void> {
+    const args = [...command.split(" "), "--yes", "-b", this.broker.bootstrap, ...flags];
+    const { code, stderr } = await moldauHere(args, { platform: nodeHostPlatform });
+    assert.equal(code, 0, stderr);
   }
 
   /** Each record as `op key value`. */

@@ -11,7 +11,7 @@ export const TABLES_MAX = 100;
 
 const DATABASE_WORDS = "a URL or a client configuration of pg";
 
-const captureOptions = declareOptions({
+export const captureOptions = declareOptions({
   /** Names the slot and the publication `moldau_NAME`, and the group, the empty topic and the transactional id `NAME.capture`. */
   name: textThat("a name of up to 56 lower-case letters, digits and underscores", (value) =>
     /^[a-z0-9_]{1,56}$/.test(value),

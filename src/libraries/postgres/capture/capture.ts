@@ -189,13 +189,12 @@ function refusalOf(error: unknown, { group, tables }: CaptureSettings): CaptureE
       "Declare the topic as it is, or change it with moldau topic alter. If it has another purpose, set the table's option topic.",
     );
   if (!isKafkaError(error) || !error.code.endsWith("_AUTHORIZATION_FAILED")) return undefined;
-  const user = /moldau acl create (\S+)/.exec(error.remedy ?? "")?.[1] ?? "USER";
   const topics = [group, ...tables.map(({ name }) => name)].map((name) => `topic:${name}`);
   const grants = [
     `read,write,create,describe-configs ${topics.join(" ")}`,
     `read group:${group}`,
     `write txn:${group}`,
   ];
-  const commands = grants.map((grant) => `\nmoldau acl create ${user} ${grant}`);
-  return refusal(`As an administrator, run:${commands.join("")}`);
+  const commands = grants.map((grant) => `\nmoldau acl create USER ${grant}`);
+  return refusal(`With the name of the client's user in place of USER, run:${commands.join("")}`);
 }

@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
-import { valuesOf } from "../../client/admin/outcome.ts";
+import type { TopicDescription } from "../../client/admin/describe-topics.ts";
+import { valueOf } from "../../client/admin/outcome.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import { TableChanged, type Attempt } from "./attempt.ts";
 import { describeTables, type TableFacts } from "./database/catalog.ts";
@@ -12,6 +13,8 @@ export interface DescribedTable {
   readonly partitions: number;
   /** Changes with everything that can make the table and its topic differ without a change in the log. It is a stored format. */
   readonly fingerprint: string;
+  /** The same, except for the publication. */
+  readonly shape: string;
 }
 
 /** Rejects with `TableChanged` if a table or a topic has vanished. */
@@ -28,26 +31,24 @@ export async function withFingerprints(
       !found.has(name) || topics[at]?.error?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   );
   if (gone !== undefined) throw new TableChanged(gone);
-  const described = valuesOf(topics);
-  const starts = valuesOf(await kafka.admin.topicOffsetsOf(names, { signal }));
-  const offline = starts.flat().find(({ earliest }) => earliest === null);
-  if (offline !== undefined)
-    throw new Error(`the partition ${offline.partition} of ${offline.topic} has no leader`);
-  return tables.map((declared, at) => {
-    const facts = found.get(declared.name)!;
-    const { topicId, partitions } = described[at]!;
-    const covered = [
-      topicId,
-      starts[at]!.map(({ earliest }) => earliest),
-      facts.id,
-      facts.membership,
-      facts.parts.map(({ file }) => file),
-      facts.key,
-      facts.columns.map(({ name, number, type }) => [name, number, type]),
-    ];
-    const fingerprint = hash("sha256", JSON.stringify(covered), "base64url").slice(0, 10);
-    return { declared, facts, partitions: partitions.length, fingerprint };
-  });
+  return tables.map((one, at) => fingerprinted(one, found.get(one.name)!, valueOf(topics[at]!)));
+}
+
+export function fingerprinted(
+  declared: AnyTable,
+  facts: TableFacts,
+  { topicId, partitions }: TopicDescription,
+): DescribedTable {
+  const shape = JSON.stringify([
+    topicId,
+    partitions.length,
+    facts.id,
+    facts.parts.map(({ file, attachment }) => [file, attachment]),
+    facts.key,
+    facts.columns.map(({ name, number, type }) => [name, number, type]),
+  ]);
+  const fingerprint = hash("sha256", shape + facts.membership, "base64url").slice(0, 10);
+  return { declared, facts, partitions: partitions.length, fingerprint, shape };
 }
 
 /** Rejects with `TableChanged` if one of the fingerprints is no longer right. */

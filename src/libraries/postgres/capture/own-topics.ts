@@ -8,6 +8,8 @@ import type { Attempt } from "./attempt.ts";
 import { CaptureError } from "./capture-error.ts";
 import type { DescribedTable } from "./fingerprints.ts";
 
+const STALLED_MS = 30_000;
+
 interface OwnRecord {
   readonly key: string;
   readonly value: string | null;
@@ -15,7 +17,7 @@ interface OwnRecord {
 
 /** Yields the committed records in batches. It waits for the markers of the last commit. */
 export async function* readTopic(
-  { kafka, settings, signal }: Attempt,
+  { kafka, clock, settings, signal, end }: Attempt,
   { declared: { name }, partitions }: DescribedTable,
 ): AsyncGenerator<readonly OwnRecord[]> {
   const refusal = (fault: string): CaptureError =>
@@ -31,9 +33,17 @@ export async function* readTopic(
   };
   const options = { ...READ_LARGE_BATCHES, from: "earliest", until: "end", signal } as const;
   const consumer = kafka.consume(topic(name, { tombstones: true }), options);
+  // After a restore of the cluster, the end that the consumer waits for may no longer exist.
+  const stalled = (): void => end(new Error(`the topic ${name} cannot be read to its end`));
+  let timer = clock.setTimer(STALLED_MS, stalled);
   try {
-    for await (const records of consumer.batches()) yield records.map(own);
+    for await (const records of consumer.batches()) {
+      timer.cancel();
+      yield records.map(own);
+      timer = clock.setTimer(STALLED_MS, stalled);
+    }
   } finally {
+    timer.cancel();
     await consumer.close();
   }
   signal.throwIfAborted();

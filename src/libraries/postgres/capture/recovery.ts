@@ -71,19 +71,27 @@ export class Recovery {
     const topics = [topic(settings.group, { partitions: 1 }), ...settings.tables];
     await kafka.admin.ensure(topics, { signal });
     const stored = await this.#producer.recover(signal);
-    const emptyTopics = await this.#findEmptyTopics(stored);
+    const empty = await this.#findEmptyTopics(stored);
     const publication = await this.#publish();
     const slot = await this.#awaitFreeSlot();
     this.#checkOwner(slot, stored);
     const replication = await Connection.open(attempt, "replication");
-    const note = isContinuous(stored, slot, publication)
+    const hasBacklog = isContinuous(stored, slot, publication);
+    const note = hasBacklog
       ? { ...stored!, lsn: parseLsn(slot!.lsn!) }
       : { ...(await this.#replaceSlot(replication, slot, stored)), publication };
     const tables = await withFingerprints(attempt, this.#database, settings.tables);
-    const stateOf = ({ fingerprint, declared, facts }: DescribedTable): [string, TableState] => {
+    const stateOf = ({
+      declared,
+      facts,
+      fingerprint,
+      shape,
+    }: DescribedTable): [string, TableState] => {
       if (facts.membership === null) throw new TableChanged(declared.name);
-      const fresh: TableState = emptyTopics.has(declared.name) ? { first: true } : {};
-      return [fingerprint, note.tables[fingerprint] ?? fresh];
+      // A change from before the fingerprint could publish a row that TRUNCATE has removed since.
+      const before = empty.get(declared.name);
+      const isFirst = before?.shape === shape && (!hasBacklog || before.facts.membership === null);
+      return [fingerprint, note.tables[fingerprint] ?? (isFirst ? { first: true } : {})];
     };
     await this.#readSlot();
     return {
@@ -143,12 +151,14 @@ export class Recovery {
   }
 
   /** Also refuses a foreign topic, before the stream can write to it. */
-  async #findEmptyTopics(stored: CaptureNote | undefined): Promise<ReadonlySet<string>> {
+  async #findEmptyTopics(
+    stored: CaptureNote | undefined,
+  ): Promise<ReadonlyMap<string, DescribedTable>> {
     const attempt = this.#attempt;
-    const empty = new Set<string>();
+    const empty = new Map<string, DescribedTable>();
     for (const table of await withFingerprints(attempt, this.#database, attempt.settings.tables))
       if (stored?.tables[table.fingerprint] === undefined && (await isEmpty(attempt, table)))
-        empty.add(table.declared.name);
+        empty.set(table.declared.name, table);
     return empty;
   }
 

@@ -21,7 +21,7 @@ const columnSchemas = mapOf(
   ),
 );
 
-const tableOptions = declareOptions({
+export const tableOptions = declareOptions({
   /** The name of the topic. Default: the name of the table. */
   topic: text(),
   /** The number of partitions. Default: the broker's `num.partitions`. */

@@ -17,6 +17,8 @@ export interface ColumnFacts {
 export interface PartFacts {
   readonly sqlName: string;
   readonly file: string;
+  /** The transaction that has attached a partition. */
+  readonly attachment: string | null;
   readonly isLogged: boolean;
   /** Whether the log has the primary key of changed rows. */
   readonly logsKey: boolean;
@@ -27,7 +29,7 @@ export interface TableFacts {
   readonly id: string;
   readonly sqlName: string;
   readonly sqlSchema: string;
-  /** The id of its row in the publication. */
+  /** Changes when the table joins the publication, and when that gets other options. */
   readonly membership: string | null;
   /** Whether it is an ordinary or partitioned table that is outside any other hierarchy. */
   readonly isPlain: boolean;
@@ -42,14 +44,14 @@ export interface TableFacts {
 }
 
 const TABLES = `
-  SELECT wanted.topic, c.oid AS id, format('%I.%I', nspname, relname) AS "sqlName", quote_ident(nspname) AS "sqlSchema", member.oid AS membership,
+  SELECT wanted.topic, c.oid AS id, format('%I.%I', nspname, relname) AS "sqlName", quote_ident(nspname) AS "sqlSchema", member.oid || '/' || publication.xmin AS membership,
     NOT relispartition AND (relkind = 'p' OR relkind = 'r' AND NOT EXISTS (SELECT FROM pg_inherits WHERE inhparent = c.oid)) AS "isPlain",
     coalesce(to_jsonb(member) ->> 'prqual', to_jsonb(member) ->> 'prattrs') IS NOT NULL AS "isFiltered",
     pg_has_role(relowner, 'USAGE') AS "isOwn", has_schema_privilege(n.oid, 'USAGE') AS "hasSchemaUsage", row_security_active(c.oid) AS "hidesRows",
     (SELECT json_agg(attname ORDER BY place) FROM pg_index, unnest(indkey) WITH ORDINALITY AS part (number, place), pg_attribute
       WHERE indrelid = c.oid AND indisprimary AND indimmediate AND place <= indnkeyatts AND attrelid = c.oid AND attnum = number) AS key,
-    (WITH RECURSIVE tree (id) AS (SELECT c.oid UNION ALL SELECT inhrelid FROM tree JOIN pg_inherits ON inhparent = id)
-      SELECT json_agg(json_build_object('sqlName', format('%s.%I', p.relnamespace::regnamespace, p.relname), 'file', p.relfilenode,
+    (WITH RECURSIVE tree (id, attachment) AS (SELECT c.oid, NULL UNION ALL SELECT inhrelid, pg_inherits.xmin::text FROM tree JOIN pg_inherits ON inhparent = id)
+      SELECT json_agg(json_build_object('sqlName', format('%s.%I', p.relnamespace::regnamespace, p.relname), 'file', p.relfilenode, 'attachment', attachment,
         'isLogged', p.relpersistence = 'p', 'logsKey', p.relreplident IN ('d', 'f'),
         'estimatedRows', CASE p.relkind WHEN 'r' THEN greatest(p.reltuples::bigint, pg_stat_get_live_tuples(id)) ELSE 0 END) ORDER BY id)
       FROM tree JOIN pg_class p ON p.oid = id) AS parts,
@@ -59,7 +61,8 @@ const TABLES = `
   FROM json_to_recordset($1) AS wanted (topic text, schema text, name text, columns text[])
     JOIN pg_class c ON relname = wanted.name
     JOIN pg_namespace n ON n.oid = relnamespace AND coalesce(nspname = wanted.schema, pg_table_is_visible(c.oid))
-    LEFT JOIN pg_publication_rel member ON prrelid = c.oid AND prpubid = (SELECT oid FROM pg_publication WHERE pubname = $2)`;
+    LEFT JOIN pg_publication publication ON pubname = $2
+    LEFT JOIN pg_publication_rel member ON prrelid = c.oid AND prpubid = publication.oid`;
 
 /** The facts by topic. A table that does not exist has none. */
 export async function describeTables(

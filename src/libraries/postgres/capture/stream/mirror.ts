@@ -45,6 +45,11 @@ export class Mirror {
     return new Mirror(new sqlite.DatabaseSync(""), hasValues);
   }
 
+  /** Whether it has never had a key. */
+  get isEmpty(): boolean {
+    return this.#isEmpty;
+  }
+
   get(key: string): Mirrored {
     if (this.#isEmpty) return UNKNOWN;
     return (this.#statements.get.get(key) as Mirrored | undefined) ?? UNKNOWN;

@@ -28,6 +28,8 @@ export class TableWriter {
   #after: readonly string[] | undefined;
   /** Whether the running pass may miss a row, because that has moved to another key without its large values. */
   #missesRows = false;
+  #isComparing = false;
+  #hasLargeValues = false;
   #mirror: Mirror | undefined;
 
   constructor(attempt: Attempt, publisher: Publisher, table: DescribedTable, state: TableState) {
@@ -57,8 +59,12 @@ export class TableWriter {
     const key = row && this.format.keyOf(row);
     const oldKey = old === undefined ? key : this.format.keyOf(old);
     if (key !== undefined && row!.includes(undefined)) {
+      this.#hasLargeValues = true;
+      // Until a repair begins, even a record of this attempt may be older than a rewrite of the table.
+      if (this.#phase === "repair" && !this.#isComparing)
+        return oldKey === key ? undefined : this.change("delete", old, undefined);
       if (this.#mirror?.hasValues !== true)
-        return this.#load(true).then(() => this.change(op, old, row));
+        return this.#load().then(() => this.change(op, old, row));
       if (!this.#complete(this.#mirror, row!, oldKey ?? key)) {
         this.#postpone(this.#mirror, row!, key, oldKey);
         return undefined;
@@ -97,10 +103,10 @@ export class TableWriter {
   }
 
   /** Reads the topic, and from now on flags each key that the stream publishes. Resolves with the number of rows, roughly. */
-  async #load(hasValues: boolean): Promise<number> {
+  async #load(): Promise<number> {
     await this.#publisher.commit();
     this.close();
-    const mirror = (this.#mirror = await Mirror.create(hasValues));
+    const mirror = (this.#mirror = await Mirror.create(this.#hasLargeValues));
     let rows = 0;
     for await (const records of readTopic(this.#attempt, this.table)) {
       for (const { key, value } of records) {
@@ -115,7 +121,9 @@ export class TableWriter {
 
   /** Begins a pass of the comparison, which may continue a first copy. */
   async beginPass(): Promise<Pass> {
-    const rows = await this.#load(this.#mirror?.hasValues === true);
+    const rows = await this.#load();
+    if (this.#mirror!.isEmpty) this.#phase = "first";
+    this.#isComparing = true;
     this.#missesRows = false;
     const after = this.#after;
     return { mirror: this.#mirror!, after, rows: after === undefined ? 0 : rows };
@@ -152,6 +160,7 @@ export class TableWriter {
       if (this.#publisher.isFull(false)) await this.#publisher.commit();
     }
     this.#phase = this.#missesRows ? "first" : "done";
+    this.#isComparing = false;
     this.#after = undefined;
     if (!mirror.hasValues) this.close();
     this.#publisher.hurry();
