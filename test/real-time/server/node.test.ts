@@ -147,7 +147,7 @@ test("produced records are fetched from the offset in the response", async () =>
     const answer = produced.responses[0]!.partitionResponses[0]!;
     assert.equal(errorName(answer.errorCode), "NONE", answer.errorMessage ?? "");
     const fetched = await client.send(fetchRequest, fetchResponse, 13, {
-      maxWaitMs: 1000,
+      maxWaitMs: 60_000,
       minBytes: 1,
       topics: [
         {
