@@ -36,12 +36,12 @@ test("the sample of a note is read, and written again as it is", () => {
 test("a fingerprint stays the same, because another one would repair every table", () => {
   const column = { name: "id", number: 1, type: { id: "20", arrays: 0, labels: null } };
   const parts = [
-    { file: "16390", attachment: null },
-    { file: "16391", attachment: "731" },
+    { file: "16390", attachment: null, logsKey: true },
+    { file: "16391", attachment: "731", logsKey: true },
   ];
   const facts = { id: "16384", membership: "16413/740", key: ["id"], parts, columns: [column] };
   const topic = { topicId: "5Fp1Zk0cRzK3n0GQ1kq8Vw", partitions: [{}, {}] };
-  assert.equal(fingerprinted(orders, facts as never, topic as never).fingerprint, "RuJzYsxD2a");
+  assert.equal(fingerprinted(orders, facts as never, topic as never).fingerprint, "RxVT7JvqtU");
 });
 
 test("the offsets of a consumer and the note of a newer version are refused", () => {

@@ -49,6 +49,27 @@ test("a row above the topic's limit makes the capture unhealthy until the limit 
   assert.deepEqual([(await scene.records("orders")).length, scene.warnings.length], [1, 1]);
 });
 
+test("an instance that has failed is still unhealthy when it takes over again", async () => {
+  await using scene = await CaptureScene.open(postgres, ORDERS);
+  await using running = scene.start([orders]);
+  await running.caughtUp();
+  const other = await scene.session();
+  const lock = other.query("SELECT pg_advisory_lock(hashtextextended($1, 0))", [
+    `moldau_${scene.name}`,
+  ]);
+  await until(
+    "the other instance waits",
+    async () => (await scene.run("SELECT 1 FROM pg_locks WHERE NOT granted")).length,
+  );
+  await scene.run("INSERT INTO orders VALUES (1, repeat('x', 2000000))");
+  await lock;
+  await until("it is a standby", () => running.status().state === "standby");
+  assert.partialDeepStrictEqual(running.status(), { isHealthy: true, error: undefined });
+  await other.query("SELECT pg_advisory_unlock_all()");
+  await until("it has taken over", () => running.status().state !== "standby");
+  assert.equal(running.status().isHealthy, false);
+});
+
 test("a copy shows its progress, and continues behind its last key", async () => {
   await using scene = await CaptureScene.open(
     postgres,
@@ -104,6 +125,12 @@ for (const [what, before, meanwhile, expected] of [
     ORDERS,
     "ALTER PUBLICATION SLOT SET (publish = 'delete'); INSERT INTO orders VALUES (1, 'a'); ALTER PUBLICATION SLOT SET (publish = 'insert, update, delete, truncate')",
     ['copy 1 {"id":1,"body":"a"}'],
+  ],
+  [
+    "a deletion while a partition has another replica identity",
+    `${PARTS} ALTER TABLE orders ALTER body SET NOT NULL; CREATE UNIQUE INDEX by_body ON part (body); INSERT INTO orders VALUES (1, 'a')`,
+    "ALTER TABLE part REPLICA IDENTITY USING INDEX by_body; DELETE FROM orders; ALTER TABLE part REPLICA IDENTITY DEFAULT",
+    ['copy 1 {"id":1,"body":"a"}', "copy 1 null"],
   ],
   [
     "a new label of an enum in an array",

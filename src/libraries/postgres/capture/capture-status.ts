@@ -81,7 +81,8 @@ export class Progress {
       state: this.#state,
       retainedBytes: this.retainedBytes,
       copy: this.#copy,
-      error: this.#delay ?? this.#failure,
+      // A standby keeps its failure for the takeover. Otherwise instances that fail in turn would each look healthy.
+      error: this.#state === "standby" ? undefined : (this.#delay ?? this.#failure),
     };
   }
 

@@ -132,8 +132,10 @@ export class Capture implements AsyncDisposable {
   }
 
   async #run(attempt: Attempt): Promise<never> {
+    attempt.repeat(TICK_MS, () => this.#gauges.register());
     const database = await Connection.open(attempt, "ordinary");
     const databaseId = await identifyDatabase(database);
+    attempt.repeat(RECOVERED_MS, () => this.#progress.recovered());
     const readNote = noteReader(this.#settings, databaseId);
     // A commit sends the records, so until then they only fill their batches.
     const options = { lingerMs: 1_000 };
@@ -145,8 +147,6 @@ export class Capture implements AsyncDisposable {
       const comparison = new Comparison(attempt, database, forms, stream);
       this.#catchUp(attempt, recovered, stream, comparison).catch(attempt.end);
       attempt.repeat(TICK_MS, () => checkFingerprints(attempt, database, recovered.tables));
-      attempt.repeat(RECOVERED_MS, () => this.#progress.recovered());
-      attempt.repeat(TICK_MS, () => this.#gauges.register());
       return await stream.run();
     } finally {
       await producer.close();

@@ -43,7 +43,7 @@ export function fingerprinted(
     topicId,
     partitions.length,
     facts.id,
-    facts.parts.map(({ file, attachment }) => [file, attachment]),
+    facts.parts.map(({ file, attachment, logsKey }) => [file, attachment, logsKey]),
     facts.key,
     facts.columns.map(({ name, number, type }) => [name, number, type]),
   ]);

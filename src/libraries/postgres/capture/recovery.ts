@@ -143,7 +143,6 @@ export class Recovery {
       await this.#readSlot();
       progress.enter("standby");
       progress.advanced();
-      progress.recovered();
       await this.#attempt.pause(STANDBY_POLL_MS);
     }
     progress.enter("waiting");

@@ -15,6 +15,7 @@ export interface ColumnFacts {
 
 /** A table itself, or one of its partitions. */
 export interface PartFacts {
+  readonly id: string;
   readonly sqlName: string;
   readonly file: string;
   /** The transaction that has attached a partition. */
@@ -51,7 +52,7 @@ const TABLES = `
     (SELECT json_agg(attname ORDER BY place) FROM pg_index, unnest(indkey) WITH ORDINALITY AS part (number, place), pg_attribute
       WHERE indrelid = c.oid AND indisprimary AND indimmediate AND place <= indnkeyatts AND attrelid = c.oid AND attnum = number) AS key,
     (WITH RECURSIVE tree (id, attachment) AS (SELECT c.oid, NULL UNION ALL SELECT inhrelid, pg_inherits.xmin::text FROM tree JOIN pg_inherits ON inhparent = id)
-      SELECT json_agg(json_build_object('sqlName', format('%s.%I', p.relnamespace::regnamespace, p.relname), 'file', p.relfilenode, 'attachment', attachment,
+      SELECT json_agg(json_build_object('id', id, 'sqlName', format('%s.%I', p.relnamespace::regnamespace, p.relname), 'file', p.relfilenode, 'attachment', attachment,
         'isLogged', p.relpersistence = 'p', 'logsKey', p.relreplident IN ('d', 'f'),
         'estimatedRows', CASE p.relkind WHEN 'r' THEN greatest(p.reltuples::bigint, pg_stat_get_live_tuples(id)) ELSE 0 END) ORDER BY id)
       FROM tree JOIN pg_class p ON p.oid = id) AS parts,

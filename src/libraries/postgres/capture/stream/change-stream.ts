@@ -170,12 +170,18 @@ export class ChangeStream {
   /** The server describes a table before its first change, and after it was altered or truncated. */
   async #describe(message: LogMessage): Promise<void> {
     const id = message.tableId();
-    const writer = this.writers.find(({ table }) => table.facts.id === String(id));
+    const relation = message.relation();
+    const writer = this.writers.find(({ table }) =>
+      table.facts.parts.some((part) => part.id === String(id)),
+    );
     if (writer === undefined) return;
+    // With another replica identity, the changes that follow do not tell which keys have vanished.
+    if (!relation.logsKey) writer.needRepair();
+    if (writer.table.facts.id !== String(id)) return;
     await checkFingerprints(this.#attempt, this.#recovered.database, [writer.table]);
     const { columns } = writer.table.facts;
     const fields: Field[] = [];
-    for (const { name, typeId } of message.columns()) {
+    for (const { name, typeId } of relation.columns) {
       const place = columns.findIndex((column) => column.name === name);
       fields.push(place < 0 ? undefined : { place, form: await this.#forms.of(typeId) });
     }

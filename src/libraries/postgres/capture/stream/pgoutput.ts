@@ -5,6 +5,7 @@ import { NO_COLUMN, type Row } from "./row-format.ts";
 /** A change has the kind, two positions and a time before its own message. */
 const HEADER_BYTES = 25;
 const [KEEPALIVE, NEW_ROW, NULL, TEXT] = Buffer.from("kNnt");
+const DEFAULT_OR_FULL = Buffer.from("df");
 
 /** A column of the log that is published: its place in a row, and its form. */
 export type Field = { readonly place: number; readonly form: Form } | undefined;
@@ -57,16 +58,17 @@ export class LogMessage {
   }
 
   /** The rest of a relation. */
-  columns(): { name: string; typeId: number }[] {
+  relation(): { logsKey: boolean; columns: { name: string; typeId: number }[] } {
     this.#name();
     this.#name();
-    this.#at++;
-    return Array.from({ length: this.#int16() }, () => {
+    const logsKey = DEFAULT_OR_FULL.includes(this.#bytes[this.#at++]!);
+    const columns = Array.from({ length: this.#int16() }, () => {
       this.#at++;
       const column = { name: this.#name(), typeId: this.#int32() };
       this.#at += 4;
       return column;
     });
+    return { logsKey, columns };
   }
 
   /** The row before a change, if the log has it. Its nulls stand for values that were not logged. */

@@ -52,6 +52,13 @@ export class TableWriter {
     return this.#phase === "done" ? { done: true } : {};
   }
 
+  needRepair(): void {
+    this.#phase = "repair";
+    this.#after = undefined;
+    this.#isComparing = false;
+    this.close();
+  }
+
   /** Publishes a change. It returns a promise only if it must first read the topic. */
   change(op: Op, old: Row | undefined, row: Row | undefined): Promise<void> | undefined {
     if (row !== undefined && old !== undefined)
