@@ -15,7 +15,6 @@ import { checkTopicName } from "../client/topics/topic.ts";
 import type { WorkerCall, WorkerDeadLetter } from "../client/worker/worker-function.ts";
 import type { Worker } from "../client/worker/worker.ts";
 import { shareClasses } from "../../common/core/package-copies.ts";
-import { refuseUnsafeDriver } from "./adapters/adapter.ts";
 import {
   checkClient,
   outboxOptions,
@@ -50,6 +49,7 @@ import {
   sharedIdError,
   type EventIdentity,
 } from "./writing/event-id.ts";
+import { refuseUnsafeDriver } from "./writing/handle-guard.ts";
 import { OpenTransaction } from "./writing/open-transaction.ts";
 import { SharedConnectionCheck } from "./writing/shared-connection.ts";
 import { TransactionWriter } from "./writing/transaction-writer.ts";

@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import pg from "pg";
-import { fromKysely, fromPg } from "../../../src/libraries/postgres/index.ts";
+import { connect } from "../../../src/index.ts";
+import {
+  fromKysely,
+  fromPg,
+  postgresOutbox,
+  type OutboxTransaction,
+} from "../../../src/libraries/postgres/index.ts";
+import { testBroker } from "../../../src/testing/index.ts";
 import { postgresForFile } from "./server.fixture.ts";
 
 const postgres = await postgresForFile();
@@ -12,24 +19,53 @@ function poolOfOne(): pg.Pool & AsyncDisposable {
   return Object.assign(pool, { [Symbol.asyncDispose]: () => pool.end() });
 }
 
-test("a statement after the end of its transaction is refused, and does not join the next one", async () => {
-  await using pool = poolOfOne();
-  const { transaction } = fromPg(pool);
-  const ended = [await transaction((tx) => Promise.resolve(tx))];
-  const failing = async (tx: pg.PoolClient): Promise<never> => {
-    ended.push(tx);
-    await tx.query("INSERT INTO notes VALUES ('rolled back')");
-    throw new Error("out of stock");
+/** As a program writes it to get another isolation level. */
+function ownOption(pool: pg.Pool): OutboxTransaction<pg.PoolClient> {
+  return async (work) => {
+    const client = await pool.connect();
+    try {
+      await client.query("BEGIN ISOLATION LEVEL SERIALIZABLE");
+      const result = await work(client);
+      await client.query("COMMIT");
+      return result;
+    } catch (error) {
+      await client.query("ROLLBACK");
+      throw error;
+    } finally {
+      client.release();
+    }
   };
-  await assert.rejects(async () => await transaction(failing), /out of stock/);
-  await transaction(async () => {
-    for (const tx of ended)
-      await assert.rejects(async () => await tx.query("INSERT INTO notes VALUES ('late')"), {
-        code: "NO_TRANSACTION",
-      });
+}
+
+for (const [way, optionOf] of Object.entries({
+  "the adapter": (pool: pg.Pool) => fromPg(pool).transaction,
+  "an option of the program": ownOption,
+})) {
+  test(`with ${way}, a statement after the end of its transaction is refused, and does not join the next one`, async () => {
+    await using pool = poolOfOne();
+    await using broker = await testBroker({ network: "tcp" });
+    await using kafka = await connect(broker.bootstrap);
+    const options = { name: "shop.outbox", ...fromPg(pool), transaction: optionOf(pool) };
+    const outbox = postgresOutbox(kafka, options);
+    const ended = [await outbox.transaction(({ tx }) => tx)];
+    const failing = outbox.transaction(async ({ tx }) => {
+      ended.push(tx);
+      await tx.query("INSERT INTO notes VALUES ('rolled back')");
+      throw new Error("out of stock");
+    });
+    await assert.rejects(failing, /out of stock/);
+    const notes = await outbox.transaction(async ({ tx }) => {
+      await tx.query("INSERT INTO notes VALUES ('next')");
+      for (const late of ended) {
+        await late.query("ROLLBACK");
+        for (const text of ["INSERT INTO notes VALUES ('late')", "COMMIT"])
+          await assert.rejects(late.query(text), { code: "NO_TRANSACTION" });
+      }
+      return (await tx.query("DELETE FROM notes RETURNING note")).rows;
+    });
+    assert.deepEqual(notes, [{ note: "next" }]);
   });
-  assert.deepEqual(await postgres.query("SELECT * FROM notes"), []);
-});
+}
 
 test("a transaction rejects if PostgreSQL turns its COMMIT into a rollback", async () => {
   await using pool = poolOfOne();

@@ -37,6 +37,12 @@ export const DRIZZLE_VARIANTS: Readonly<Record<string, (code: string) => string>
       .replace("/node-postgres", "/pglite")
       .replace("{ client: pool }", "")
       .replace("$client.end", "$client.close"),
+  // The program's own option, as for another isolation level.
+  drizzle_own: (code) =>
+    code.replaceAll(
+      "...fromDrizzle(database, sql)",
+      "$&, transaction: <T>(work: (tx: Parameters<Parameters<typeof database.transaction>[0]>[0]) => Promise<T>) => database.transaction(work)",
+    ),
   // Only the public calls, as with a version of Drizzle whose internals have changed.
   drizzle_public: (code) =>
     code.replaceAll(
@@ -120,13 +126,10 @@ export async function writeDriverPrograms(
   for (const driver of Object.keys(DRIVERS)) {
     const code = moduleOf(driver, `${clone}/src`);
     // Sequelize 5 has no named exports.
-    // Prisma 6 keeps the place of a connection that breaks at the end of a transaction, so its pool never closes.
-    const older = code
-      .replace("database.$disconnect()", "void $&")
-      .replace(
-        /import (\{.*\}) from "sequelize";/,
-        'import all from "sequelize";\nconst $1 = all;',
-      );
+    const older = code.replace(
+      /import (\{.*\}) from "sequelize";/,
+      'import all from "sequelize";\nconst $1 = all;',
+    );
     writeFileSync(join(cwd, `${driver}.ts`), versions === "newest" ? code : older);
   }
   for (const [name, change] of Object.entries(DRIZZLE_VARIANTS)) {

@@ -173,6 +173,25 @@ const SCENES: readonly Scene[] = [
     needsServer: true,
   },
   {
+    name: "a nested transaction that fails during the next call",
+    async act({ number, nested, earlier }) {
+      if (number > 1) return await earlier.pop()?.("");
+      const [begun, next] = [Promise.withResolvers<void>(), Promise.withResolvers<never>()];
+      const running = nested(() => {
+        begun.resolve();
+        return next.promise;
+      }).catch(() => undefined);
+      earlier.push(() => {
+        next.reject(new Error("too late"));
+        return running.then(() => []);
+      });
+      await begun.promise;
+      throw new RetryLater("the gateway is busy");
+    },
+    calls: 2,
+    needsServer: true,
+  },
+  {
     name: "another isolation level",
     act: ({ sql }) => sql("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE"),
     calls: 1,
@@ -212,17 +231,17 @@ const folders = {
   newest: await writeDriverPrograms(),
   previous: await writeDriverPrograms("previous"),
 };
-const ON_POSTGRES_JS = ["postgres", "drizzle_postgres"];
+const PREVIOUS_REFUSED = ["postgres", "drizzle_postgres", "prisma"];
 const postgres = await postgresForFile({ settings: { max_connections: "200" } });
 
 type Nest = (...parts: unknown[]) => Promise<unknown>;
 
 /** Each library has its own call for this. Without one, `work` gets the transaction itself. */
 function nestedIn(database: object, tx: object, work: (inner: object) => Promise<unknown>) {
-  const { savepoint, transaction } = tx as Partial<Record<string, Nest>>;
+  const { savepoint, transaction, $transaction } = tx as Partial<Record<string, Nest>>;
   if ("sequelize" in tx)
     return (database as { transaction: Nest }).transaction({ transaction: tx }, work);
-  const nest = "executeQuery" in tx ? undefined : (savepoint ?? transaction);
+  const nest = "executeQuery" in tx ? undefined : (savepoint ?? transaction ?? $transaction);
   return typeof nest === "function" ? nest.call(tx, work) : work(tx);
 }
 
@@ -275,7 +294,7 @@ for (const [version, folder] of Object.entries(folders))
       if (version === "previous" && driver === "pg") continue;
       if (
         driver === "drizzle_public" ||
-        (version === "previous" && ON_POSTGRES_JS.includes(driver))
+        (version === "previous" && PREVIOUS_REFUSED.includes(driver))
       ) {
         test(`${driver} is refused`, async () => {
           const { open } = (await import(join(folder, `${driver}.ts`))) as DriverModule;
@@ -284,7 +303,7 @@ for (const [version, folder] of Object.entries(folders))
           const onClient = (kafka: Kafka): unknown => clients.use(kafka);
           await assert.rejects(open({ bootstrap: broker.bootstrap, url: postgres.url, onClient }), {
             code: "INVALID_ARGUMENT",
-            message: /outside its transaction/,
+            message: driver === "prisma" ? /use up its pool/ : /outside its transaction/,
           });
         });
         continue;
@@ -320,6 +339,8 @@ for (const [version, folder] of Object.entries(folders))
 
         const committed: string[] = [];
         for (const [index, scene] of SCENES.entries()) {
+          // Drizzle itself never releases the connection of a failed BEGIN.
+          if (scene.prepare !== undefined && driver === "drizzle_own") continue;
           if (scene.needsServer && driver.endsWith("pglite")) continue;
           const name = `scene-${String(index).padStart(2, "0")}`;
           await t.test(scene.name, () => play(scene, name, { broker, program, proxy }));

@@ -1,7 +1,4 @@
 import { assert } from "../../../common/core/assert.ts";
-import { isObject } from "../../client/options/kinds.ts";
-import { invalidOption } from "../../client/producer/records/producer-error.ts";
-import { OutboxError } from "../outbox-error.ts";
 import type { OutboxQuery, OutboxTransaction } from "../outbox-options.ts";
 
 /** The options of {@link postgresOutbox} that depend on the driver or ORM. Spread them into the other options. */
@@ -26,7 +23,6 @@ export function adapter<Database extends object, Tx>(parts: {
   readonly poolSize?: unknown;
 }): OutboxAdapter<Tx> {
   const { database, query, begin, poolSize } = parts;
-  refuseUnsafeDriver(database);
   // The size may be text from the environment, or Infinity.
   const size = Number(poolSize);
   return {
@@ -35,27 +31,6 @@ export function adapter<Database extends object, Tx>(parts: {
     transaction: (work) => runTransaction(begin, work),
     poolSize: Number.isInteger(size) && size > 0 ? size : undefined,
   };
-}
-
-/**
- * **A handle must not outlive its transaction.** postgres.js 3 runs a late statement, or one after a lost connection, outside the
- * transaction. Its statements are lazy and its savepoints have handles of their own, so no wrapper can prevent that.
- */
-export function refuseUnsafeDriver(database: object): void {
-  const driver: unknown = "$client" in database ? database.$client : database;
-  const options = typeof driver === "function" && "options" in driver ? driver.options : undefined;
-  // The library shows no version, and only version 3 has this property.
-  if (isObject(options) && isObject(options["shared"]) && "typeArrayMap" in options["shared"])
-    throw invalidOption(
-      "version 3 of postgres.js can run a statement outside its transaction, so a record could take effect twice",
-      "Upgrade it with `npm install postgres@4`.",
-    );
-}
-
-export function lateStatement(): OutboxError {
-  return new OutboxError("NO_TRANSACTION", "a statement came after its transaction had ended", {
-    remedy: "Await each statement before the function returns.",
-  });
 }
 
 /**

@@ -58,8 +58,8 @@ function unknownDrizzle(): Error {
 }
 
 /**
- * On pg, Drizzle 0.45 runs a late statement outside its transaction, and never releases its connection if `BEGIN` fails. Its internal
- * session also runs a transaction on a connection that it is given, which prevents both.
+ * On pg, Drizzle 0.45 never releases its connection if `BEGIN` fails. Its internal session also runs a transaction on a connection
+ * that it is given, which prevents that.
  */
 function withOwnConnection<Tx>(database: object, pool: PgPool): Begin<Tx> {
   const session = "session" in database ? database.session : undefined;
@@ -70,7 +70,7 @@ function withOwnConnection<Tx>(database: object, pool: PgPool): Begin<Tx> {
   )
     throw unknownDrizzle();
   return onOneConnection(pool, (client) => {
-    const own = Object.create(session, { client: { value: client } }) as { transaction: Begin<Tx> };
+    const own = Object.assign(Object.create(session), { client }) as { transaction: Begin<Tx> };
     return (work) => own.transaction(work);
   });
 }

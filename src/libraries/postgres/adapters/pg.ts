@@ -1,7 +1,7 @@
 import { isObject } from "../../client/options/kinds.ts";
 import { invalidOption } from "../../client/producer/records/producer-error.ts";
 import { hasSqlState } from "../tables/database.ts";
-import { adapter, lateStatement, type Begin, type OutboxAdapter } from "./adapter.ts";
+import { adapter, type Begin, type OutboxAdapter } from "./adapter.ts";
 
 /** After a migration, a prepared statement can fail in this way for as long as its connection lives. */
 const OUTDATED_PLAN = ["0A000"];
@@ -70,37 +70,29 @@ export function onOneConnection<Client extends PgClient, Tx>(
 ): Begin<Tx> {
   return async (work) => {
     const connection = await pool.connect();
-    const lent = lend(connection);
     let working: Promise<unknown> | undefined;
     let isClean = true;
     try {
-      await beginOn(lent.client)((tx) => (working = work(tx)));
+      await beginOn(lend(connection))((tx) => (working = work(tx)));
     } catch (error) {
       const isOwn = (await working?.catch((own: unknown) => own)) === error;
       isClean = isOwn && !hasSqlState(error, OUTDATED_PLAN);
       throw error;
     } finally {
-      lent.end();
       connection.release(!isClean);
     }
   };
 }
 
-/** A statement that the program did not await would otherwise run in the next transaction on this connection. */
-function lend<Client extends PgClient>(connection: Client): { client: Client; end(): void } {
-  let hasEnded = false;
+/** Only the adapter releases the connection. */
+function lend<Client extends PgClient>(connection: Client): Client {
   const query = (...parts: [string | { text?: string }, ...unknown[]]): unknown => {
     const [statement] = parts;
-    const text = typeof statement === "string" ? statement : statement.text;
-    // Drizzle rolls back after a failed commit, and an error here would replace that of the commit.
-    if (hasEnded && text === "rollback") return Promise.resolve({ rows: [] });
-    if (hasEnded) throw lateStatement();
     const result = connection.query(...(parts as [string]));
-    hasEnded = text === "commit" || text === "rollback";
+    const text = typeof statement === "string" ? statement : statement.text;
     return text === "commit" ? result.then(requireCommit) : result;
   };
-  const client = Object.assign(Object.create(connection) as Client, { query, release: ignore });
-  return { client, end: () => (hasEnded = true) };
+  return Object.assign(Object.create(connection) as Client, { query, release: ignore });
 }
 
 /** PostgreSQL answers `COMMIT` with `ROLLBACK`, and with no error, if a statement of the transaction has failed. */

@@ -1,5 +1,5 @@
 import { isObject } from "../../client/options/kinds.ts";
-import { adapter, lateStatement, type OutboxAdapter } from "./adapter.ts";
+import { adapter, type OutboxAdapter } from "./adapter.ts";
 
 /** The size of pg's pool, if TypeORM's options have none. */
 const DEFAULT_POOL_SIZE = 10;
@@ -19,38 +19,6 @@ export function fromTypeOrm<Manager>(source: TypeOrmDataSource<Manager>): Outbox
     database: source,
     query: (db, text, values) => db.query(text, values),
     poolSize: (isObject(extra) ? extra["max"] : undefined) ?? poolSize ?? DEFAULT_POOL_SIZE,
-    begin: (work) => source.transaction((manager) => runGuarded(manager, work)),
+    begin: (work) => source.transaction(work),
   });
-}
-
-interface QueryRunner {
-  query(text: string, ...rest: unknown[]): Promise<unknown>;
-}
-
-/**
- * TypeORM accepts statements until its `COMMIT` or `ROLLBACK` is answered, and they then commit by themselves. If a nested transaction
- * still runs, it ends only that one's savepoint, and gives the open transaction back to the pool.
- */
-async function runGuarded<Manager>(
-  manager: Manager,
-  work: (manager: Manager) => Promise<unknown>,
-): Promise<void> {
-  const { queryRunner } = manager as { queryRunner: QueryRunner };
-  const query = queryRunner.query.bind(queryRunner);
-  let [hasReturned, hasEnded] = [false, false];
-  queryRunner.query = (text, ...rest) => {
-    const isRollback = text === "ROLLBACK" || (hasReturned && text.startsWith("ROLLBACK"));
-    if (!isRollback && (hasEnded || (hasReturned && text.startsWith("RELEASE"))))
-      return Promise.reject(lateStatement());
-    hasEnded = isRollback || text === "COMMIT";
-    return query(isRollback ? "ROLLBACK" : text, ...rest);
-  };
-  try {
-    await work(manager);
-  } catch (error) {
-    hasEnded = true;
-    throw error;
-  } finally {
-    hasReturned = true;
-  }
 }

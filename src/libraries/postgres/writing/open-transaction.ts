@@ -3,11 +3,12 @@ import { MoldauError } from "../../../common/core/errors.ts";
 import { OutboxError } from "../outbox-error.ts";
 import type { OutboxTransaction } from "../outbox-options.ts";
 import { hasSqlState, type Database } from "../tables/database.ts";
+import { guardHandle } from "./handle-guard.ts";
 
 export const TRANSACTION_ID = "SELECT pg_current_xact_id()::text AS id";
 export const ASSIGNED_ID = "SELECT pg_current_xact_id_if_assigned()::text AS id";
 /** The SQLSTATE of each statement that follows a failed one. */
-const ABORTED = ["25P02"];
+export const ABORTED = ["25P02"];
 
 export type IdRows = readonly { readonly id: string | null }[];
 
@@ -53,10 +54,16 @@ export class OpenTransaction {
     let hasEnded = false;
     const begin = async (tx: unknown): Promise<T> => {
       if (Object(tx) !== tx || tx === database.pool) throw noTransaction();
-      const open = new OpenTransaction(tx as object, database);
+      const guarded = guardHandle(tx as object, database.pool);
+      const open = new OpenTransaction(guarded.tx, database);
       byHandle.set(open.tx, open);
       try {
-        return await work(open);
+        const result = await work(open);
+        guarded.end(false);
+        return result;
+      } catch (thrown) {
+        guarded.end(true);
+        throw thrown;
       } finally {
         byHandle.delete(open.tx);
         hasEnded = true;
