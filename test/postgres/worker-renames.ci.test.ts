@@ -235,6 +235,51 @@ test("a switch from isNew waits until idsOf names the effect", async () => {
     assert.equal(await outbox.transaction(({ tx }) => outbox.isNew(tx, "charge", id)), id === "4");
 });
 
+/** The group `mail` has processed `paid`, and gains `orders` in an instance that may also run `beside`. */
+async function addTopic(scene: OutboxScene, beside?: (instance: Instance) => Worker) {
+  const first = await startInstance(scene);
+  await first.kafka.producer().send("paid", { value: "x" });
+  const options = { group: "mail", until: "end" } as const;
+  const once = first.outbox.worker("paid", { ...options, from: "earliest" }, () => undefined);
+  await finished(scene, once);
+  scene.warnings.length = 0;
+  const next = await startInstance(scene);
+  const worker = next.outbox.worker(["paid", "orders"], options, ({ value }, { tx }) =>
+    pay(tx, `mail ${String(value)}`),
+  );
+  beside?.(next);
+  return worker;
+}
+
+for (const [kind, run] of Object.entries({
+  "an outbox's worker": (instance: Instance) => start(instance, { until: undefined }),
+  "a worker with isNew": (instance: Instance) => plain(instance, "charge"),
+})) {
+  for (const isKept of [true, false]) {
+    test(`an added topic ${isKept ? "runs if the program keeps" : "waits if the program drops"} ${kind} that has processed it`, async () => {
+      await using scene = await openScene();
+      const instance = await startInstance(scene);
+      await produce(instance, "1");
+      run(instance);
+      await scene.until("the payment", async () => (await payments()).length > 0);
+      await instance.kafka.close();
+      const worker = await addTopic(scene, isKept ? run : undefined);
+      if (isKept) await finished(scene, worker);
+      else await waiting(scene, worker, /^a group with an added topic waits.*idsOf: \\"a\\"\./);
+      assert.deepEqual(await payments(), isKept ? ["1", "mail 1"] : ["1"]);
+    });
+  }
+}
+
+test("an added topic that no group has read runs, although isNew has stored ids", async () => {
+  await using scene = await openScene();
+  const instance = await startInstance(scene);
+  await instance.outbox.transaction(({ tx }) => instance.outbox.isNew(tx, "webhook", "1"));
+  await produce(instance, "1");
+  await finished(scene, await addTopic(scene));
+  assert.deepEqual([await payments(), scene.warnings], [["mail 1"], []]);
+});
+
 test("the stored row plain makes a worker store its ids as isNew does", async () => {
   await using scene = await openScene();
   await database.exec(

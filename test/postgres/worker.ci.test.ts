@@ -128,8 +128,18 @@ describe("failures", () => {
         throw connectionLost();
       };
     };
-    const transient = ["40001", "40P01", "55P03", "42P01", "42703", "42883", "3F000", "55000"];
-    const lasting = ["23503", "23505", "22012", "57014", "08P01", "53400", "57P01", "25006"];
+    const transient = ["40001", "40P01", "55P03", "42P01", "42703", "42883", "42501"];
+    const lasting = [
+      "23503",
+      "23505",
+      "22012",
+      "57014",
+      "55000",
+      "08P01",
+      "53400",
+      "57P01",
+      "25006",
+    ];
     const later: Record<string, Work> = {
       ...Object.fromEntries(
         transient.map((state) => [state, ((_, { tx }) => raise(tx, state)) satisfies Work]),
@@ -180,6 +190,36 @@ describe("failures", () => {
       Object.keys(counted),
     );
   });
+
+  for (const [change, isMigration] of [
+    ["ALTER TABLE payments ADD note text", true],
+    ["ALTER TABLE payments ADD CHECK (value <> '')", true],
+    ["CREATE UNIQUE INDEX ON payments (value)", true],
+    ["ALTER TYPE kind RENAME VALUE 'a' TO 'b'", true],
+    ["CREATE OR REPLACE FUNCTION one() RETURNS integer RETURN 1", true],
+    ["TRUNCATE payments", false],
+    ["ANALYZE payments", false],
+    ["CREATE TEMP TABLE work (value text PRIMARY KEY)", false],
+    ["CREATE TABLE today PARTITION OF days DEFAULT", false],
+  ] as const) {
+    test(`${isMigration ? "one" : "no"} bad record gets free retries after ${change}`, async () => {
+      await using scene = await openScene();
+      await database.exec(`DROP TYPE IF EXISTS kind; DROP TABLE IF EXISTS days, work;
+        CREATE TYPE kind AS ENUM ('a'); CREATE TABLE days (day text PRIMARY KEY) PARTITION BY RANGE (day)`);
+      const instance = await startInstance(scene);
+      const calls: string[] = [];
+      const options = { ...ONCE, until: undefined };
+      const worker = instance.outbox.worker(orders, options, ({ value }, { tx }) => {
+        calls.push(value);
+        return raise(tx, "23502");
+      });
+      await scene.until("the worker is ready", () => worker.status().ready);
+      await database.exec(change);
+      await produce(instance, "a", "b");
+      await scene.until("the letters", () => worker.status().deadLetters === 2);
+      assert.equal(calls.join(""), `${"a".repeat(isMigration ? 11 : 1)}b`);
+    });
+  }
 
   test("a letter has the driver's error in place of Drizzle's, and is reported", async () => {
     await using scene = await openScene();
@@ -243,15 +283,6 @@ describe("failures", () => {
       code: "TABLES_MISSING",
     });
   });
-});
-
-test("a client of a version without extensions is refused before it processes a record", async () => {
-  await using scene = await openScene();
-  const { kafka } = await withOrders(scene);
-  const older = { cluster: kafka.cluster } as Kafka;
-  const outbox = postgresOutbox(older, { name: "shop.outbox", ...fromPglite(database) });
-  assert.throws(() => outbox.worker(orders, ONCE, paying), /the client is older/);
-  assert.deepEqual([await payments(), scene.warnings], [[], []]);
 });
 
 test("a transaction that rejects early keeps its connection until the function has ended", async () => {

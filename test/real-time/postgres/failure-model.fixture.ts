@@ -118,6 +118,17 @@ export const EPISODES: Readonly<Record<string, Episode>> = {
     disturb: migration("BEGIN; CREATE INDEX ON payments (value)"),
     replacesErrors: true,
   },
+  "a new index, whose error the function replaces after a short lock_timeout": {
+    disturb: migration("BEGIN; CREATE INDEX ON payments (value)"),
+    each: ({ sql }) => sql("SET LOCAL lock_timeout = 20"),
+    replacesErrors: true,
+  },
+  "a locked row, whose error the function replaces after its own lock_timeout": {
+    disturb: migration("BEGIN; SELECT FROM deferred FOR UPDATE"),
+    each: ({ sql }) =>
+      sql("DO 'BEGIN SET LOCAL lock_timeout = 2000; UPDATE deferred SET id = 0; END'"),
+    replacesErrors: true,
+  },
   "a locked row": {
     timeoutMs: SHORT_TIMEOUT_MS,
     disturb: migration("BEGIN; SELECT FROM deferred FOR UPDATE"),
@@ -132,6 +143,20 @@ export const EPISODES: Readonly<Record<string, Episode>> = {
   "a unique index that is replaced": {
     disturb: migration("DROP INDEX stock_id", "CREATE UNIQUE INDEX stock_id ON stock (id)"),
     each: ({ sql }) => sql("INSERT INTO stock VALUES (1) ON CONFLICT (id) DO NOTHING"),
+  },
+  "a new column that the old code omits": {
+    disturb: migration(
+      "ALTER TABLE stock ADD note text NOT NULL DEFAULT ''; ALTER TABLE stock ALTER note DROP DEFAULT",
+      "ALTER TABLE stock DROP note",
+    ),
+    each: ({ sql }) => sql("INSERT INTO stock VALUES (1) ON CONFLICT (id) DO NOTHING"),
+  },
+  "a missing enum value": {
+    disturb: migration(
+      "ALTER TYPE state RENAME VALUE 'paid' TO 'settled'",
+      "ALTER TYPE state RENAME VALUE 'settled' TO 'paid'",
+    ),
+    each: ({ sql }) => sql("SELECT 'paid'::state::text"),
   },
   "a renamed table": {
     disturb: migration("ALTER TABLE payments RENAME TO old", "ALTER TABLE old RENAME TO payments"),
@@ -187,6 +212,7 @@ async function openService(cleanup: AsyncDisposableStack, { postgres, open }: Se
   });
   await outbox.install();
   await direct.query(`CREATE TABLE payments (value text); ${FULL_DISK};
+    CREATE TYPE state AS ENUM ('paid');
     CREATE TABLE stock (id integer); CREATE UNIQUE INDEX stock_id ON stock (id);
     CREATE TABLE deferred (id integer UNIQUE DEFERRABLE INITIALLY DEFERRED); INSERT INTO deferred VALUES (0)`);
   return { broker, proxy, direct, repair, kafka, outbox, rows };
@@ -202,7 +228,10 @@ function functionOf(
   const work = async (records: ConsumerRecord<unknown, string>[], tx: object): Promise<void> => {
     for (const { value } of records) calls.set(value, (calls.get(value) ?? 0) + 1);
     const stage: Stage = {
-      sql: (text, parameters) => rows(text, tx, parameters),
+      sql: (text, parameters) =>
+        rows(text, tx, parameters).catch((error: unknown) => {
+          throw episode.replacesErrors ? new Error("the payment was not saved") : error;
+        }),
       other: (text) => direct.query(text),
       proxy,
       size: records.length,
@@ -216,9 +245,7 @@ function functionOf(
       await episode.each?.(stage);
     }
     for (const { value } of records) {
-      await stage.sql("INSERT INTO payments VALUES ($1)", [value]).catch((error: unknown) => {
-        throw episode.replacesErrors ? new Error("the payment was not saved") : error;
-      });
+      await stage.sql("INSERT INTO payments VALUES ($1)", [value]);
       if (value.includes(" ")) await stage.sql(raising(value.slice(-5)));
     }
   };

@@ -7,6 +7,7 @@ import { DEFAULT_SCHEMA } from "./outbox-sql.ts";
 const MISSING = ["42P01", "3F000"];
 /** SQLSTATEs of a serialization failure and a deadlock, after which the statement has had no effect. */
 const CONFLICTS = ["40001", "40P01"];
+const SQLSTATE = /^(\d\w|F0|HV|P0|XX)\w{3}$/;
 const ATTEMPTS_MAX = 10;
 /** How deeply libraries nest the driver's error. */
 const CAUSES_MAX = 5;
@@ -85,10 +86,15 @@ export function errorsIn(thrown: unknown): Readonly<Record<string, unknown>>[] {
   return errors;
 }
 
-export function hasSqlState(thrown: unknown, states: readonly unknown[]): boolean {
-  return errorsIn(thrown).some(
-    (error) => states.includes(error["code"]) || states.includes(error["originalCode"]),
-  );
+/** The codes of PostgreSQL in an error and its causes. Those of Node and Prisma have another form. */
+export function sqlStatesOf(thrown: unknown): string[] {
+  return errorsIn(thrown)
+    .flatMap((error) => [error["code"], error["originalCode"]])
+    .filter((code): code is string => typeof code === "string" && SQLSTATE.test(code));
+}
+
+export function hasSqlState(thrown: unknown, states: readonly string[]): boolean {
+  return sqlStatesOf(thrown).some((state) => states.includes(state));
 }
 
 /** Drizzle's message has the statement's parameters, which may be private, and lacks the reason. */

@@ -1,17 +1,14 @@
 /** What PostgreSQL's list of sessions says about the relays and workers of all instances. It has details only for the sessions of the same role. */
-import { setDeadline, type Clock } from "../../../common/platform/clock.ts";
+import { setDeadline, type Clock, type Timer } from "../../../common/platform/clock.ts";
 import { lockedBy, missingStandby, type DatabaseFault } from "./database-fault.ts";
 import { hasSqlState, type Database, type Values } from "./database.ts";
+import { keepSockets } from "./silent-socket.ts";
 
 /** Precedes the statements that the outbox runs on the pool, so that they can be told from those of the service. */
 export const MARK = "/* moldau_outbox */";
 /** The SQLSTATE of a missing permission. */
 const DENIED = ["42501"];
-/** A wait for a lock ends after this part of a worker's timeout, so that the error names the lock. */
-export const LOCK_SHARE = 0.9;
-const EARLY_SHARE = 0.75;
-/** A shorter wait for a lock ends only with an error that names the lock. */
-const BLOCKED_MS_MIN = 1_000;
+const LOOK_MS = 1_000;
 
 /** Relays of version 0.5.0 mark no statement. */
 const IS_OUTBOX = `datname = current_database()
@@ -33,11 +30,11 @@ const FIND_LOCKER = `
 const END_LOST = `
   SELECT count(pg_terminate_backend(pid))::text AS count FROM pg_stat_activity WHERE usename = session_user AND ${HAS_LOST_CLIENT}`;
 
-const IS_BLOCKED = `
-  SELECT '' AS found WHERE cardinality(pg_blocking_pids($1::text::integer)) > 0 OR $2::text::boolean AND EXISTS (
-    SELECT FROM pg_locks JOIN pg_class ON pg_class.oid = relation JOIN pg_database ON pg_database.oid = database
-    WHERE datname = current_database() AND relpersistence <> 't' AND pid <> $1::text::integer
-      AND mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock'))`;
+const IS_BLOCKED = "SELECT '' AS found WHERE cardinality(pg_blocking_pids($1::text::integer)) > 0";
+const HAS_LOCKED_TABLE = `
+  SELECT '' AS found FROM pg_locks JOIN pg_class ON pg_class.oid = relation JOIN pg_database ON pg_database.oid = database
+  WHERE datname = current_database() AND relpersistence <> 't'
+    AND mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock') LIMIT 1`;
 const COUNT_SESSIONS =
   "SELECT count(*)::text AS count FROM pg_stat_activity WHERE pid = $1::text::integer";
 
@@ -48,7 +45,7 @@ interface Session {
   readonly pid: string | null;
 }
 
-export interface LockWatch {
+export interface CallWatch {
   isBlocked(): Promise<boolean>;
   end(): void;
 }
@@ -83,32 +80,40 @@ export async function endLostSessions(database: Runner): Promise<void> {
 }
 
 /**
- * Watches whether a call waits for another session's lock. `isBlocked` is for a call that has failed, and never rejects. Each lock of a
- * statement gets the whole `lock_timeout`, so `statement_timeout` can end a wait first. Therefore this also looks shortly before both.
+ * Keeps the socket of a worker's call open, and looks every second whether the call waits for another session's lock. Its error may not
+ * say so, because another timeout can end the wait, and the program can replace the error. `isBlocked` is for a call that has failed, and never rejects.
  */
-export function watchLocks(
+export function watchCall(
   database: Runner,
   clock: Clock,
   { pid, timeoutMs }: { readonly pid: string; readonly timeoutMs: number },
-): LockWatch {
-  const beganMs = clock.monotonicMs();
-  const look = (atAnyTable: boolean): Promise<boolean> =>
-    ask(database, IS_BLOCKED, [pid, `${atAnyTable}`]).then(Boolean, () => false);
-  let early: Promise<boolean> | undefined;
-  const lookEarly = (): void => void (early = look(false));
-  const timer =
-    timeoutMs < Infinity ? setDeadline(clock, timeoutMs * EARLY_SHARE, lookEarly) : undefined;
+): CallWatch {
+  const releaseSockets = keepSockets(clock, timeoutMs);
+  const look = (): Promise<boolean> => ask(database, IS_BLOCKED, [pid]).then(Boolean, () => false);
+  let last: Promise<boolean> | undefined;
+  let hasEnded = false;
+  const lookLater = (): Timer =>
+    setDeadline(clock, Math.min(LOOK_MS, timeoutMs / 2), () => {
+      last = look().then((isFound) => {
+        if (!isFound && !hasEnded) timer = lookLater();
+        return isFound;
+      });
+    });
+  let timer = lookLater();
   return {
-    end: () => timer?.cancel(),
-    async isBlocked() {
-      const tookMs = clock.monotonicMs() - beganMs;
-      // A program can replace the error of `lock_timeout`, so after that time any table that is locked against writes counts.
-      const mayHaveGivenUp = tookMs >= timeoutMs * LOCK_SHARE;
-      // A statement still waits after a timeout of the driver, until the rollback.
-      const late = (mayHaveGivenUp || tookMs >= BLOCKED_MS_MIN) && look(mayHaveGivenUp);
-      return (await early) === true || (await late);
+    end() {
+      hasEnded = true;
+      timer.cancel();
+      releaseSockets();
     },
+    // A statement still waits after a timeout of the driver, until the rollback.
+    isBlocked: async () => last !== undefined && (await Promise.all([last, look()])).includes(true),
   };
+}
+
+/** Whether a session keeps others from writing to a table, or waits to do so. */
+export async function hasLockedTable(database: Runner): Promise<boolean> {
+  return (await ask(database, HAS_LOCKED_TABLE)) !== undefined;
 }
 
 /** The process id of a session of the pool, or undefined if none answers. */
@@ -129,8 +134,8 @@ function faultOf(session: Session | undefined): DatabaseFault | undefined {
   return typeof session?.pid === "string" ? lockedBy(session.pid) : undefined;
 }
 
-/** Some databases hide the list of sessions, and the outbox must work there too. */
-async function ask<Row>(
+/** Some databases hide their sessions or catalogs, and the outbox must work there too. */
+export async function ask<Row>(
   database: Runner,
   statement: string,
   values?: Values,

@@ -1,10 +1,11 @@
 import { assert } from "../../../common/core/assert.ts";
-import { LOCK_SHARE } from "../tables/sessions.ts";
 import type { OpenTransaction } from "../writing/open-transaction.ts";
 import type { RecordId } from "./record-id.ts";
 
 /** How much longer than the worker's timeout a transaction may be idle, so that a live instance rolls back by itself. */
 const IDLE_GRACE_MS = 5_000;
+/** A wait for a lock ends after this part of a worker's timeout, so that the error names the lock. */
+const LOCK_SHARE = 0.9;
 const SETTING_MS_MAX = 2 ** 31 - 1;
 
 /**

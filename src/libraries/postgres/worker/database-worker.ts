@@ -5,8 +5,8 @@ import type { Around, Call, Given, Work } from "../../client/worker/engine/call.
 import type { WorkerExtension } from "../../client/worker/worker-extension.ts";
 import { OutboxError } from "../outbox-error.ts";
 import { errorsIn, reportable } from "../tables/database.ts";
-import { anySession, watchLocks } from "../tables/sessions.ts";
-import { keepSockets } from "../tables/silent-socket.ts";
+import { SchemaWatch } from "../tables/schema-watch.ts";
+import { anySession, watchCall, type CallWatch } from "../tables/sessions.ts";
 import type { OpenTransaction } from "../writing/open-transaction.ts";
 import { claim, type Claim } from "./claim.ts";
 import { GroupStart, type IdPlace } from "./group-start.ts";
@@ -32,6 +32,7 @@ export class DatabaseWorker implements WorkerExtension {
   readonly #options: OutboxWorkerOptions;
   readonly #timeoutMs: number;
   readonly #within: Within;
+  readonly #schema: SchemaWatch;
   /** For the first record of each delivery. */
   readonly #histories = new WeakMap<object, History>();
   /** The skipped records since the start, or infinity after a new record or the warning. */
@@ -49,19 +50,21 @@ export class DatabaseWorker implements WorkerExtension {
     this.#timeoutMs = outboxWorkerOptions.read(options).timeoutMs;
     this.readingRules = new GroupStart(context, selection, options);
     this.#within = within;
+    this.#schema = new SchemaWatch(context.database);
   }
 
   get isStandingBy(): boolean {
     return this.readingRules.isStandingBy;
   }
 
-  prepare(signal: AbortSignal, fail: (error: unknown) => void): Promise<void> {
-    const { relay } = this.#context;
+  async prepare(signal: AbortSignal, fail: (error: unknown) => void): Promise<void> {
+    const { hold, relay } = this.#context;
     this.#fail = fail;
     relay.listeners.add(fail);
     signal.addEventListener("abort", () => relay.listeners.delete(fail));
     relay.start();
-    return this.readingRules.wait(signal);
+    await this.readingRules.wait(signal);
+    await hold(signal, () => this.#schema.accept()).catch(() => undefined);
   }
 
   readonly around: Around = async (given, call, next) => {
@@ -82,38 +85,35 @@ export class DatabaseWorker implements WorkerExtension {
     const { offset } = delivery;
     const history = known?.offset === offset ? known : { offset, wasLost: false, freeRetries: 0 };
     let evidence: Evidence | undefined;
-    let releaseSockets: (() => void) | undefined;
+    let watch: CallWatch | undefined;
     try {
       const places = new Map<string, IdPlace>();
       for (const topic of new Set(records.map((record) => record.topic)))
         places.set(topic, await this.readingRules.placeOf(topic, signal));
       await transact(async (open) => {
         evidence = undefined;
-        releaseSockets?.();
+        watch?.end();
         const { fresh, transactionId, pid } = await this.#claimFresh(open, records, ids, places);
         if (fresh.length === 0) return this.#countSkips(records.length);
         this.#skipCount = Infinity;
         call.cancelIfLost();
         signal.throwIfAborted();
         call.restartTimeout();
-        releaseSockets = keepSockets(clock, this.#timeoutMs);
+        watch = watchCall(database, clock, { pid, timeoutMs: this.#timeoutMs });
         open.onLateCall = this.#onLateCall(fresh[0]!);
         const witness = history.wasLost ? anySession(database) : undefined;
         evidence = { transactionId, witness, isBatch: records.length > 1, state: "committing" };
         const passed = Array.isArray(given) ? fresh : given;
-        const locks = watchLocks(database, clock, { pid, timeoutMs: this.#timeoutMs });
         try {
           const run = (calls: OutboxCall): unknown => next(passed, { ...calls, signal });
           await open.complete(() => this.#within(open, run), signal);
         } catch (thrown) {
-          evidence.isBlocked = locks.isBlocked();
+          evidence.isBlocked = watch.isBlocked();
           evidence.timeout = signal.reason;
           evidence.state = await open.askState();
           throw thrown;
-        } finally {
-          locks.end();
         }
-      }).finally(() => releaseSockets?.());
+      }).finally(() => watch?.end());
     } catch (thrown) {
       const cause = reportable(thrown);
       const isFatal = errorsIn(thrown).some((error) => error instanceof OutboxError);
@@ -122,7 +122,7 @@ export class DatabaseWorker implements WorkerExtension {
       if (isFatal || evidence === undefined || call.isCancelled)
         throw later("the transaction has failed", cause);
       this.#histories.set(delivery, history);
-      throw await verdictOn(this.#context, cause, evidence, history).catch(() =>
+      throw await verdictOn(this.#context, cause, evidence, history, this.#schema).catch(() =>
         later("the database is unavailable", cause),
       );
     }

@@ -57,15 +57,17 @@ interface GroupRow {
 export class GroupRows {
   /** Each name with an id or a permanent row. */
   readonly names: readonly string[];
+  /** The names that only `isNew` has used. The table does not say which topics their ids are from. */
+  readonly ofIsNew: readonly string[];
   readonly #byTopic: ReadonlyMap<string, readonly GroupRow[]>;
-  readonly #ofWorkers: ReadonlySet<string>;
 
   private constructor(names: readonly string[], rows: readonly GroupRow[]) {
     this.names = names;
     this.#byTopic = Map.groupBy(rows, ({ topic }) => topic);
-    this.#ofWorkers = new Set(
+    const ofWorkers = new Set(
       rows.filter(({ kind }) => kind !== "plain").map(({ group }) => group),
     );
+    this.ofIsNew = names.filter((name) => !ofWorkers.has(name));
   }
 
   static async read(database: Database): Promise<GroupRows> {
@@ -79,11 +81,6 @@ export class GroupRows {
         return { group, kind, topic, value: rest.join(" ") };
       }),
     );
-  }
-
-  /** The names that only `isNew` has used. The table does not say which topics their ids are from. */
-  get ofIsNew(): string[] {
-    return this.names.filter((name) => !this.#ofWorkers.has(name));
   }
 
   /** The names under which the ids of a topic are stored. */
@@ -113,9 +110,7 @@ export class GroupRows {
 
   sinceMs(group: string, topic: string): number | undefined {
     const rows = this.#rows("since", topic).filter((row) => row.group === group);
-    return rows.length === 0
-      ? undefined
-      : rows.reduce((oldest, { value }) => Math.min(oldest, Number(value)), Infinity);
+    return rows.map(({ value }) => Number(value)).toSorted((a, b) => a - b)[0];
   }
 
   /** Whether the group has run as a worker of the outbox on this topic. */

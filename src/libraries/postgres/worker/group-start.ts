@@ -3,12 +3,13 @@ import { isKafkaError } from "../../client/errors.ts";
 import { RetryLater } from "../../client/failures/handler-errors.ts";
 import { loggable } from "../../client/failures/record-retries.ts";
 import type { TopicSelection } from "../../client/reading/topic-selection.ts";
+import { hasWorker } from "../../client/worker/running-workers.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
 import { OutboxError } from "../outbox-error.ts";
 import { reportable } from "../tables/database.ts";
 import { ADD_PLAIN, ADD_SINCE, ADD_SUCCESSOR, GroupRows } from "./group-rows.ts";
 import { problemOf, splitRemedy, type StartFacts, type StartProblem } from "./start-step.ts";
-import { copyOffsets, findRival, isToStore, lookUpFormer } from "./succession.ts";
+import { copyOffsets, findRival, isToStore, lookUpFormer, readersOf } from "./succession.ts";
 import type { Bounds, Positions } from "./succession.ts";
 import type { WorkerContext } from "./worker-context.ts";
 import type { OutboxWorkerOptions } from "./worker-options.ts";
@@ -131,11 +132,7 @@ export class GroupStart {
     });
     if (problems.some(({ waits }) => waits)) return problems.filter(({ waits }) => waits);
     // Outside a real transaction, a claim would commit without the record's rows.
-    await hold(signal, () =>
-      transact(async (open) => {
-        await open.complete(() => open.id());
-      }),
-    );
+    await hold(signal, () => transact((open) => open.complete(() => open.id())));
     const blocked = plans.find(({ rival }) => rival !== undefined);
     if (blocked?.rival !== undefined) {
       this.#logRival(blocked.topic, blocked.rival);
@@ -177,16 +174,21 @@ export class GroupStart {
     const plans: Plan[] = [];
     for (const [topic, bounds] of await this.#bounds(signal)) {
       const own = offsets.filter((one) => one.topic === topic);
+      const isAdded = offsets.length > 0 && own.length === 0 && !rows.knows(group, topic);
+      const effects = earlier.ofIsNew.includes(group) ? [] : earlier.ofIsNew;
+      // The ids of `isNew` name no topic, so the brokers say whose they may be.
+      const more = isAdded && effects.length > 0 ? await readersOf(kafka, topic, { signal }) : [];
+      const all = [...earlier.groupsOf(topic), ...more].map((one) => rows.latest(one, topic));
       const facts: StartFacts = {
         group,
         hasRecords: bounds.some(({ first, end }) => first < end),
         hasRow: rows.knows(group, topic),
         hasOffsets: own.length > 0,
-        isOld: offsets.length > 0,
+        isAdded,
         from: from === undefined ? "unset" : from === "latest" ? from : "earlier",
         former: undefined,
-        others: earlier.groupsOf(topic).map((other) => rows.latest(other, topic)),
-        effects: earlier.ofIsNew.includes(group) ? [] : earlier.ofIsNew,
+        others: all.filter((other) => !isAdded || !hasWorker(kafka.cluster, other, topic)),
+        effects,
       };
       const name = idsOf ?? group;
       // Several topics share one set of ids only if the program has named it, because an order's number may occur in each.

@@ -1,4 +1,3 @@
-import { clientError } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { checkArgument } from "../../client/options/options.ts";
 import { invalidOption } from "../../client/producer/records/producer-error.ts";
@@ -75,11 +74,6 @@ export class OutboxWorkers {
     const names = Object.keys(outboxWorkerOptions.fields);
     const options = { ...given };
     for (const name of names) Reflect.set(options, name, Reflect.get(given, name));
-    if (typeof kafka.extendedWorker !== "function") {
-      throw clientError("INVALID_ARGUMENT", "the client is older than the outbox's worker", {
-        remedy: "Install the same version of all packages of Moldau.",
-      });
-    }
     const extension = new DatabaseWorker(
       this.#context,
       new TopicSelection(topics),

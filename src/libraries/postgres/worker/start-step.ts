@@ -17,11 +17,11 @@ export interface StartFacts {
   readonly hasRecords: boolean;
   readonly hasRow: boolean;
   readonly hasOffsets: boolean;
-  /** Whether the group has offsets in any topic. */
-  readonly isOld: boolean;
+  /** Whether the topic is new to a group that has offsets in others. */
+  readonly isAdded: boolean;
   readonly from: "unset" | "latest" | "earlier";
   readonly former: Former | undefined;
-  /** Other groups that have processed the topic. */
+  /** Other groups that have processed the topic. One that this client still runs cannot be handing over an added topic. */
   readonly others: readonly string[];
   /** Names of `isNew` under which the group may have stored its ids before it became a worker of the outbox. */
   readonly effects: readonly string[];
@@ -39,8 +39,8 @@ export function problemOf(facts: StartFacts): StartProblem | undefined {
 }
 
 function ofNewGroup(facts: StartFacts): StartProblem | undefined {
-  const { hasRecords, hasRow, hasOffsets, from, others, effects } = facts;
-  if (!hasRecords || hasRow) return undefined;
+  const { hasRecords, hasRow, hasOffsets, isAdded, from, others, effects } = facts;
+  if (!hasRecords || hasRow || (isAdded && others.length === 0)) return undefined;
   const waits = from === "unset";
   if (hasOffsets) {
     if (effects.length === 0) return undefined;
@@ -52,8 +52,8 @@ function ofNewGroup(facts: StartFacts): StartProblem | undefined {
   }
   const names = [...others, ...effects];
   if (names.length === 0 || from === "latest") return undefined;
-  const who = facts.isOld ? "a group with an added topic" : "a new group";
-  const renamed = `If ${facts.isOld ? "it takes the topic over from another group, set idsOf to that" : "the group was renamed, set idsOf to its former"} name${others.length > 0 ? `, as in idsOf: ${quoted(others)}` : ""}.`;
+  const who = isAdded ? "a group with an added topic" : "a new group";
+  const renamed = `If ${isAdded ? "it takes the topic over from another group, set idsOf to that" : "the group was renamed, set idsOf to its former"} name${others.length > 0 ? `, as in idsOf: ${quoted(others)}` : ""}.`;
   // The option may be left from the start of a former group.
   if (!waits) {
     const message = `${who} processes old records, and could repeat the work of ${quoted(names)}`;
@@ -80,8 +80,7 @@ function ofSuccessor(facts: StartFacts, former: Former): StartProblem | undefine
       "Correct the name in idsOf. If that group has never run here, remove the option.";
     return waiting(`${name} has neither ids nor offsets`, remedy);
   }
-  if (hasOffsets) return undefined;
-  if (former.hasOffsets || !hasRecords) return undefined;
+  if (hasOffsets || former.hasOffsets || !hasRecords) return undefined;
   if (former.isDenied)
     return waiting(
       `it may not read the offsets of ${name}`,
@@ -118,5 +117,5 @@ export function copyingOffsets(former: string, group: string): string {
 }
 
 function quoted(names: readonly string[]): string {
-  return names.map((name) => JSON.stringify(name)).join(" or ");
+  return [...new Set(names)].map((name) => JSON.stringify(name)).join(" or ");
 }

@@ -1,6 +1,7 @@
 /** A renamed group takes over the ids and the offsets of its predecessor. */
 import type { GroupOffset } from "../../client/admin/group-offsets.ts";
 import { valuesOf } from "../../client/admin/outcome.ts";
+import type { CallOptions } from "../../client/cluster/cluster.ts";
 import { isKafkaError } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { hasWorker } from "../../client/worker/running-workers.ts";
@@ -74,6 +75,13 @@ export async function findRival(
         (one.type !== "Streams" &&
           one.members.some(({ assignment }) => assignment.some((at) => at.topic === topic)))),
   )?.group;
+}
+
+/** The groups with offsets in a topic, of those that the user may describe. */
+export async function readersOf(kafka: Kafka, topic: string, call: CallOptions): Promise<string[]> {
+  const groups = (await kafka.admin.listGroups(call)).map(({ group }) => group);
+  const outcomes = await kafka.admin.groupOffsetsOf(groups, call);
+  return groups.filter((_, at) => outcomes[at]?.value?.some((one) => one.topic === topic));
 }
 
 /** Describes the first of the relatives, with the offsets of all, the highest first. After a rollback, any of them can have those. */

@@ -3,15 +3,15 @@ import { MoldauError } from "../../../common/core/errors.ts";
 import { errorMessageOf } from "../../client/failures/cause.ts";
 import { RetryLater } from "../../client/failures/handler-errors.ts";
 import { POOL_LIMIT_REMEDY, transactionHasBegun } from "../tables/database-fault.ts";
-import { hasSqlState } from "../tables/database.ts";
-import { hasSession } from "../tables/sessions.ts";
-import type { TransactionState } from "../writing/open-transaction.ts";
+import { hasSqlState, sqlStatesOf } from "../tables/database.ts";
+import type { SchemaWatch } from "../tables/schema-watch.ts";
+import { hasLockedTable, hasSession } from "../tables/sessions.ts";
+import { ABORTED, type TransactionState } from "../writing/open-transaction.ts";
 import type { WorkerContext } from "./worker-context.ts";
 
 const LOCK_NOT_AVAILABLE = ["55P03"];
-/** A conflict with another transaction, or what a migration causes: a missing object or permission, a changed type, an outdated plan. */
-const OF_OTHER_SESSIONS =
-  "40001 40P01 3F000 42P01 42703 42883 42704 42P10 42501 42804 42725 55000 0A000".split(" ");
+/** With these two classes, PostgreSQL blames another transaction or the statement itself, and so not the record. */
+const NOT_OF_THE_DATA = /^4[02]/;
 const NEEDS_OWN_TRANSACTION = ["25001"];
 /** With the default delays, these take five minutes. */
 const FREE_RETRIES = 10;
@@ -50,21 +50,29 @@ export async function verdictOn(
   cause: unknown,
   { transactionId, isBatch, witness, state, isBlocked, timeout }: Evidence,
   history: History,
+  schema: SchemaWatch,
 ): Promise<unknown> {
-  if ((await isBlocked) === true || hasSqlState(cause, LOCK_NOT_AVAILABLE))
-    return later("another session holds a lock that the call needs", cause);
+  const { database } = context;
+  const isHidden = state === "aborted" && sqlStatesOf(cause).every((one) => ABORTED.includes(one));
+  const isLocked = hasSqlState(cause, LOCK_NOT_AVAILABLE) || (await isBlocked) === true;
+  if (isLocked || (isHidden && (await hasLockedTable(database))))
+    return later("another session holds a lock that the call may need", cause);
   if (hasSqlState(cause, NEEDS_OWN_TRANSACTION)) return transactionHasBegun(cause);
-  // If the transaction is still open, the code may be that of a gateway.
-  const isOfOthers = state !== "open" && hasSqlState(cause, OF_OTHER_SESSIONS);
-  if (isOfOthers && (isBatch || history.freeRetries++ < FREE_RETRIES))
-    return isBatch ? cause : later("another transaction or a migration may be the cause", cause);
+  // If the transaction is still open, no statement has failed, and a code may be that of a gateway.
+  const isRefused = state === "aborted" || state === "committing";
+  const isOfOthers = sqlStatesOf(cause).some((one) => NOT_OF_THE_DATA.test(one));
+  if (isRefused && !isBatch && (isOfOthers || (await schema.hasChanged()))) {
+    if (history.freeRetries++ < FREE_RETRIES)
+      return later("another transaction or a migration may be the cause", cause);
+    await schema.accept();
+  }
   const status = state === "open" ? undefined : await writeAndAsk(context, transactionId);
   if (state === "committing" && status !== "aborted")
     return later("the commit may have succeeded, so the next claim decides", cause);
   if (state === "lost" || state === "committing") {
     history.wasLost = true;
     const pid = await witness;
-    if (pid === undefined || !(await hasSession(context.database, pid)))
+    if (pid === undefined || !(await hasSession(database, pid)))
       return later("the transaction has failed, which an outage may have caused", cause);
   }
   // After its `query_timeout`, pg keeps the connection.

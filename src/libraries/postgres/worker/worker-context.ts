@@ -12,7 +12,7 @@ export interface WorkerContext {
   /** Runs `work` with one of the workers' connections. The signal ends only the wait, with its reason. */
   readonly hold: <T>(signal: AbortSignal, work: () => Promise<T>) => Promise<T>;
   readonly relay: SharedRelay;
-  readonly transact: (work: (open: OpenTransaction) => Promise<void>) => Promise<void>;
+  readonly transact: <T>(work: (open: OpenTransaction) => Promise<T>) => Promise<T>;
   /** The groups before the first worker of this outbox started. Workers that start together do not repeat each other's work. */
   readonly firstRows: () => Promise<GroupRows>;
 }
