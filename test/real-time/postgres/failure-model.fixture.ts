@@ -45,7 +45,8 @@ interface Stage {
 type Step = (stage: Stage) => unknown;
 
 interface Episode {
-  readonly isBatched?: true;
+  /** By default, the seed decides. The splits of a batch can outlast a disturbance. */
+  readonly isBatched?: boolean;
   readonly timeoutMs?: number;
   /** Precedes the insert in each call that has the first record. */
   readonly each?: Step;
@@ -145,6 +146,7 @@ export const EPISODES: Readonly<Record<string, Episode>> = {
     each: ({ sql }) => sql("INSERT INTO stock VALUES (1) ON CONFLICT (id) DO NOTHING"),
   },
   "a new column that the old code omits": {
+    isBatched: false,
     disturb: migration(
       "ALTER TABLE stock ADD note text NOT NULL DEFAULT ''; ALTER TABLE stock ALTER note DROP DEFAULT",
       "ALTER TABLE stock DROP note",
@@ -152,6 +154,7 @@ export const EPISODES: Readonly<Record<string, Episode>> = {
     each: ({ sql }) => sql("INSERT INTO stock VALUES (1) ON CONFLICT (id) DO NOTHING"),
   },
   "a missing enum value": {
+    isBatched: false,
     disturb: migration(
       "ALTER TYPE state RENAME VALUE 'paid' TO 'settled'",
       "ALTER TYPE state RENAME VALUE 'settled' TO 'paid'",
