@@ -10,6 +10,10 @@ export interface RouteOptions {
   /** The time from the answer to the snapshot. */
   readonly snapshotMs?: number;
   readonly bytes?: number;
+  /** A server of 0.6.0 does not tell the selection, and some routers refuse the method. */
+  readonly head?: "without a selection" | "refused";
+  /** The route selects the same rows for all users. */
+  readonly isPublic?: boolean;
 }
 
 /** A watch, and what has happened to it. */
@@ -17,7 +21,9 @@ export class Component {
   readonly route: RouteOptions;
   view: LiveRows | undefined;
   calls = 0;
+  /** The numbers of requests for a stream, and of `HEAD` requests. */
   requests = 0;
+  checks = 0;
   loadedMs = Infinity;
   wasStale = false;
   onChange: (() => void) | undefined;
@@ -28,6 +34,11 @@ export class Component {
 
   get user(): unknown {
     return this.view?.rows.get("user");
+  }
+
+  /** The value of `Browser.version` when the server sent the rows. */
+  get version(): number {
+    return Number(this.view?.rows.get("version") ?? 0);
   }
 }
 
@@ -41,15 +52,24 @@ interface Lock {
   readonly queue: (() => void)[];
 }
 
+function headersOf({ route }: Component, user: string): Headers {
+  const selection = route.head === "without a selection" ? "" : `; selection=${user}`;
+  return new Headers({ "content-type": `text/event-stream${selection}` });
+}
+
 export class Browser implements Disposable {
   readonly clock = new SimClock();
   user = "ann";
   isDown = false;
   hasStorage = true;
+  version = 0;
+  /** The greatest number of requests for a stream at one time. */
   mostConnections = 0;
+  longestCheckMs = 0;
+  readonly #streams = new Set<() => void>();
   readonly #startMs = this.clock.monotonicMs();
   readonly #connections = new Set<Connection>();
-  readonly #channels = new Set<EventTarget>();
+  readonly #channels = new Map<EventTarget, string>();
   readonly #locks = new Map<string, Lock>();
   readonly #components: Component[] = [];
   readonly #watches: LiveWatch[] = [];
@@ -66,8 +86,10 @@ export class Browser implements Disposable {
         getEntries: () => [{ name: "http://shop.test/", nextHopProtocol: protocol }],
       },
       Date: { now: () => clock.nowMs() },
-      fetch: (url: string, { signal }: RequestInit) =>
-        this.#fetch(this.#components[Number(url)]!, signal!),
+      fetch: (url: string, { signal, method }: RequestInit) =>
+        method === "HEAD"
+          ? this.#head(this.#components[Number(url)]!, signal!)
+          : this.#fetch(this.#components[Number(url)]!, signal!),
       globalThis: {
         document,
         location: { href: "http://shop.test/" },
@@ -94,12 +116,41 @@ export class Browser implements Disposable {
     return { watch, setHidden };
   }
 
+  /** Changes a row of each user. */
+  write(): void {
+    this.version++;
+    for (const sendChange of this.#streams) sendChange();
+  }
+
   [Symbol.dispose](): void {
     for (const watch of this.#watches) watch.stop();
   }
 
+  async #head(component: Component, signal: AbortSignal): Promise<unknown> {
+    const { clock } = this;
+    const { answerMs = 10, head } = component.route;
+    const headers = headersOf(component, this.#userOf(component));
+    const startMs = clock.monotonicMs();
+    component.checks++;
+    if (this.isDown) throw new TypeError("Failed to fetch");
+    await new Promise((resolve) => {
+      clock.setTimer(answerMs, () => resolve(undefined));
+      signal.addEventListener("abort", resolve);
+    });
+    this.longestCheckMs = Math.max(this.longestCheckMs, clock.monotonicMs() - startMs);
+    signal.throwIfAborted();
+    return head === "refused"
+      ? new Response(null, { status: 403 })
+      : new Response(null, { headers });
+  }
+
+  #userOf({ route }: Component): string {
+    return route.isPublic === true ? "all" : this.user;
+  }
+
   async #fetch(component: Component, signal: AbortSignal): Promise<unknown> {
-    const { clock, user } = this;
+    const { clock } = this;
+    const user = this.#userOf(component);
     const { answerMs = 10, snapshotMs = 10, bytes = 0 } = component.route;
     component.requests++;
     if (this.isDown) throw new TypeError("Failed to fetch");
@@ -109,28 +160,39 @@ export class Browser implements Disposable {
     const send = (frame: object): void => {
       if (signal.aborted) return;
       connection.write(`data: ${JSON.stringify({ time: clock.monotonicMs(), ...frame })}\n\n`);
-      if ("view" in frame) clock.setTimer(5_000, () => send({ view: "view", stale: false }));
     };
     await new Promise<void>((resolve) => void clock.setTimer(answerMs, resolve));
     signal.throwIfAborted();
     send({ views: [["view", user]] });
-    const set = Object.entries({ user, padding: "x".repeat(bytes) });
-    clock.setTimer(snapshotMs, () => send({ view: "view", stale: false, reset: true, set }));
-    const headers = new Headers({ "content-type": "text/event-stream" });
-    return { ok: true, status: 200, body: connection.body, headers };
+    const change = (more: object, rows: object = {}): void => {
+      const set = Object.entries({ user, version: this.version, ...rows });
+      send({ view: "view", stale: false, set, ...more });
+    };
+    clock.setTimer(snapshotMs, () => {
+      change({ reset: true }, { padding: "x".repeat(bytes) });
+      this.#streams.add(() => change({}));
+      const beat = (): void => {
+        send({ view: "view", stale: false });
+        if (!signal.aborted) clock.setTimer(5_000, beat);
+      };
+      clock.setTimer(5_000, beat);
+    });
+    return { ok: true, status: 200, body: connection.body, headers: headersOf(component, user) };
   }
 
   #channelClass(): unknown {
     const { clock } = this;
     const channels = this.#channels;
     return class extends EventTarget {
-      constructor() {
+      constructor(name: string) {
         super();
-        channels.add(this);
+        channels.set(this, name);
       }
 
       postMessage(data: unknown): void {
-        const others = [...channels].filter((one) => one !== this);
+        const others = [...channels.keys()].filter(
+          (one) => one !== this && channels.get(one) === channels.get(this),
+        );
         clock.setTimer(1, () => {
           for (const one of others)
             if (channels.has(one)) one.dispatchEvent(new MessageEvent("message", { data }));

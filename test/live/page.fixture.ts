@@ -1,7 +1,6 @@
 /** A page that runs the real `browser.ts` on the clock of a test, and whose requests go to a function. */
-import { readFileSync } from "node:fs";
 import { Writable } from "node:stream";
-import { stop, transform } from "esbuild";
+import { browserModule } from "../../scripts/build/browser-module.ts";
 import type {
   LiveEnd,
   LiveViews,
@@ -12,14 +11,8 @@ import type {
 import type { Clock, Timer } from "../../src/common/platform/clock.ts";
 import { SimRandom } from "../../src/common/platform/simulated/random.ts";
 
-const source = readFileSync(
-  new URL("../../src/libraries/live/browser.ts", import.meta.url),
-  "utf8",
-);
-const { code } = await transform(source, { loader: "ts" });
-await stop();
-/** An `import` would be a syntax error here. */
-const script = `${code.replace("export function", "function")}; return watchLive;`;
+/** A `require` would fail here. */
+const script = `const module = {}; ${browserModule("cjs")}; return module.exports.watchLive;`;
 
 export function loadScript(globals: Record<string, unknown>): typeof watchLive {
   // oxlint-disable-next-line typescript/no-implied-eval -- the browser's globals become parameters

@@ -300,7 +300,7 @@ for (const moment of ["at once", "while it reads", "during a pause"]) {
       else controller.abort();
       assert.deepEqual(await watch, { reason: "stopped" });
       assert.deepEqual(
-        [clock.nextAtMs, page.calls, page.connection.destroyed],
+        [clock.nextAtMs, page.calls, page.connections.every((one) => one.destroyed)],
         [undefined, calls, true],
       );
     });

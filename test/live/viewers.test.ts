@@ -142,8 +142,10 @@ test("a large snapshot is sent in slices as the socket drains, and the page gets
   await using scene = await Scene.open();
   const view = await openView(scene);
   await fill(scene, 400, 1);
-  const page = scene.page(view.all());
-  page.connection.stall();
+  const page = scene.page((connection) => {
+    connection.stall();
+    sendLive(connection, { view: view.all() });
+  });
   await scene.pause(500);
   const rows = await fill(scene, 400, 2);
   for (const key of ["0", "399"]) {
@@ -165,8 +167,10 @@ test("a snapshot ends although new keys arrive faster than the viewer reads", as
   await using scene = await Scene.open();
   const view = await openView(scene);
   await fill(scene, 150, 0);
-  const page = scene.page(view.all());
-  page.connection.stall();
+  const page = scene.page((connection) => {
+    connection.stall();
+    sendLive(connection, { view: view.all() });
+  });
   for (let round = 0; round < 6; round++) {
     await scene.pause(200);
     page.connection.step();

@@ -1,7 +1,5 @@
 /** Makes `moldau-client/browser`. It imports nothing, so a server can send the ES module to browsers as it is. */
-import * as fs from "node:fs";
-import { transformSync, type Format } from "esbuild";
-import { sourcePath } from "../../lib.ts";
+import { browserModule } from "../browser-module.ts";
 import type { Files } from "./code.ts";
 
 /** The module's path in `dist`, without an extension. */
@@ -17,13 +15,10 @@ export const BROWSER_EXPORT = {
 };
 
 export function browserFiles(): Files {
-  const source = fs.readFileSync(sourcePath(`${BROWSER_MODULE}.ts`), "utf8");
-  const codeAs = (format: Format): string =>
-    transformSync(source, { loader: "ts", format, platform: "node", target: "es2022" }).code;
   const types = `export * from "./types/moldau/${BROWSER_MODULE}.js";\n`;
   return {
-    "browser.mjs": codeAs("esm"),
-    "browser.js": codeAs("cjs"),
+    "browser.mjs": browserModule("esm"),
+    "browser.js": browserModule("cjs"),
     "browser.d.mts": types,
     "browser.d.ts": types,
   };

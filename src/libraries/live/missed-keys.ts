@@ -1,4 +1,4 @@
-/** What an entry costs in memory besides the text of its key. */
+/** The memory of an entry besides the text of its key. */
 const ENTRY_BYTES = 100;
 
 /**

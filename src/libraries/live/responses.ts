@@ -4,12 +4,11 @@ import { duration } from "../client/options/kinds.ts";
 import { declareOptions } from "../client/options/options.ts";
 import { helloFrame } from "./frames.ts";
 import type { LiveSelections } from "./selection.ts";
-import { isClosed, pageOf, Viewer, type Page } from "./viewer.ts";
+import { digestOfPage, isClosed, pageOf, Viewer, type Page } from "./viewer.ts";
 import { closingOf, currentServer, type WebServer } from "./web-servers.ts";
 
 /** Compression and nginx would hold frames back, and a shared cache would give them to another user. */
 const HEADERS = {
-  "content-type": "text/event-stream; charset=utf-8",
   "cache-control": "no-store, no-transform",
   "x-accel-buffering": "no",
 };
@@ -18,7 +17,7 @@ const CLOSED_HEADERS = { "cache-control": "no-store", "retry-after": "1" };
 const HTTP1_HEADERS = { connection: "close" };
 /** Without a tag, `etag()` of Hono 4 waits for the end of the body to compute one. */
 const ETAG = { etag: 'W/"live"' };
-/** How much may wait in a web stream. */
+/** The bytes that may wait in a web stream. */
 const QUEUE_BYTES = 64 * 1024;
 /** Frameworks log this error, and a stack would say nothing. */
 const STALLED = Object.assign(new Error("a browser has stopped reading its live views"), {
@@ -79,7 +78,7 @@ export function sendLive(
   const hasLeft = raw.destroyed === true || raw.stream?.destroyed === true;
   const status = isClosed(page) ? 503 : 200;
   const hasBody = status === 200 && !hasLeft && raw.req.method !== "HEAD";
-  const headers: Record<string, string> = { ...(status === 200 ? HEADERS : CLOSED_HEADERS) };
+  const headers: Record<string, string> = status === 200 ? headersOf(page) : { ...CLOSED_HEADERS };
   if (raw.req.httpVersionMajor === 1) {
     Object.assign(headers, HTTP1_HEADERS);
     // Then the body needs no chunks, and a frame is one write instead of four.
@@ -113,7 +112,7 @@ export function liveResponse(
   const common = { ...ETAG, ...(server !== undefined && HTTP1_HEADERS) };
   if (isClosed(page))
     return new Response(null, { status: 503, headers: { ...CLOSED_HEADERS, ...common } });
-  const headers = { ...HEADERS, ...common };
+  const headers = { ...headersOf(page), ...common };
   if (page.length === 0) return new Response(String(helloFrame(0, [])), { headers });
   const isServerClosing = closingOf(server);
   let viewer: Viewer | undefined;
@@ -143,6 +142,12 @@ export function liveResponse(
     { highWaterMark: 0, size: (frame) => frame.byteLength },
   );
   return new Response(body, { headers });
+}
+
+/** With a `HEAD` request, a page learns whether its stream still has the right rows. Pages of other origins can read the type, but no header of our own. */
+function headersOf(page: Page): Record<string, string> {
+  const type = `text/event-stream; charset=utf-8; selection=${digestOfPage(page)}`;
+  return { "content-type": type, ...HEADERS };
 }
 
 /** `send` runs the hooks of plugins, such as the one that sets cookies. They may be asynchronous. */

@@ -1,7 +1,7 @@
 import { DueHeap } from "./due-heap.ts";
 import { ALL, isChannelId } from "./selection.ts";
 
-/** What a row costs in memory besides its text. */
+/** The memory of a row besides its text. */
 const ROW_BYTES = 300;
 /** A deletion is remembered this long, because an older record of its key may still arrive from another partition. */
 const DELETION_MS = 60_000;
@@ -18,7 +18,7 @@ export class Row {
   channel: string | undefined = undefined;
   /** The JSON of the record's key, if the option `key` has chosen the id. */
   recordKey: string | undefined = undefined;
-  /** Set if the value is the result of a window. */
+  /** The start of the window, if the value is the result of one. */
   windowStart: number | undefined = undefined;
   /** The row of this key in another partition, which has lost to this one. */
   loser: Row | undefined = undefined;
@@ -65,7 +65,7 @@ export class Rows {
     return selection === ALL || selection === id || selection === row.channel ? row : undefined;
   }
 
-  /** Its keys include the ids of all rows of a selection. It changes with the rows, and new ids come last. */
+  /** A collection whose keys include the ids of all rows of a selection. It changes with the rows, and new ids come last. */
   ids(selection: string): Pick<ReadonlySet<string>, "size" | "keys"> {
     if (selection === ALL) return this.#winners;
     if (!isChannelId(selection)) return new Set([selection]);

@@ -8,7 +8,7 @@ export const SLICE_LENGTH = 64 * 1024;
 /** A viewer that has missed this many more keys than the view has rows gets a snapshot instead. */
 const MISSED_EXTRA_MAX = 1_000;
 
-/** What a subscription needs of its view. */
+/** The parts of its view that a subscription needs. */
 interface Feeds {
   readonly clock: Clock;
   readonly rows: Rows;
@@ -17,11 +17,11 @@ interface Feeds {
   delete(subscription: Subscription): void;
 }
 
-/** What a subscription needs of its stream. */
+/** The parts of its stream that a subscription needs. */
 interface Stream {
   readonly isFull: boolean;
   readonly writtenMs: number;
-  /** By how much the frame that has filled the socket exceeds a slice, which each connection may buffer. */
+  /** The bytes by which the frame that has filled the socket exceeds a slice, which each connection may buffer. */
   readonly unsentBytes: number;
   readonly isServerClosing: () => boolean;
   write(frame: Buffer): void;
@@ -49,7 +49,7 @@ export class Subscription {
   readonly selection: string;
   readonly requestedMs: number;
   #needsSnapshot = false;
-  /** Those of the selection, once the viewer is admitted. */
+  /** The missed keys of the selection, which are set when the viewer is admitted. */
   #missed!: MissedKeys;
   /** The position of the first missed key that no pass has taken yet. */
   #missedFrom: number | undefined;

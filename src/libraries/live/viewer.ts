@@ -14,7 +14,7 @@ const STALL_MS = 30_000;
 /** A stream ends earlier by up to this share of its time, so that pages which came together do not return together. */
 const LIFE_JITTER = 0.2;
 
-/** What a {@link LiveSelection} stands for. It is kept apart, so that a selection which is sent as JSON shows nothing. */
+/** The view and the rows that a {@link LiveSelection} stands for. They are kept apart, so that a selection which is sent as JSON shows nothing. */
 export interface Selected {
   /** The result of {@link identityOf}. */
   readonly view: string;
@@ -71,7 +71,7 @@ export class Viewer {
   readonly isServerClosing: () => boolean;
   readonly #sink: Sink;
   readonly #clock: Clock;
-  /** Empty after the end. */
+  /** The list is empty after the stream has ended. */
   #subscriptions: Subscription[] = [];
   #life: Timer | undefined;
   #stall: Timer | undefined;
@@ -91,8 +91,7 @@ export class Viewer {
     this.#life = this.#clock.setTimer(lifeMs - earlyMs, () => this.end());
     this.#subscriptions = page.map(([name, what]) => new Subscription(this, name, what));
     for (const one of this.#subscriptions) one.feeds.add(one);
-    const views = page.map(([name, what]) => [name, digestOf(what)] as const);
-    this.write(helloFrame(this.#clock.monotonicMs(), views));
+    this.write(helloFrame(this.#clock.monotonicMs(), digestsOf(page)));
   }
 
   write(frame: Buffer): void {
@@ -148,7 +147,16 @@ export function identityOf(topic: string, callbacks: readonly unknown[]): string
   return `${code} ${viewCounts.get(code)}`;
 }
 
-/** It is the same on all instances. A page that gets another digest after a reconnect drops its rows at once. */
-function digestOf({ view, id }: Selected): string {
-  return createHash("sha256").update(`${view} ${id}`).digest("base64url").slice(0, 22);
+/** A digest is the same on all instances. A page that gets another digest after a reconnect drops its rows at once. */
+function digestsOf(page: Page): [name: string, digest: string][] {
+  return page.map(([name, { view, id }]) => [name, digestOf(`${view} ${id}`)]);
+}
+
+/** One digest of all views and selections of a page. */
+export function digestOfPage(page: Page): string {
+  return digestOf(JSON.stringify(digestsOf(page)));
+}
+
+function digestOf(text: string): string {
+  return createHash("sha256").update(text).digest("base64url").slice(0, 22);
 }

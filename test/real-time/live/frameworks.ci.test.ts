@@ -56,6 +56,19 @@ for (const name of FRAMEWORKS) {
       assert.match(stream.text, /^data: .*"views":\[\]\}\n\n$/);
     });
 
+    test("a HEAD request tells whether the route still selects the rows of a stream", async () => {
+      const typeOf = async (user: string, method: string) => {
+        using stream = await server.open(name, user, method);
+        await until("the response begins", () => stream.status !== undefined);
+        return stream.headers["content-type"];
+      };
+      const type = await typeOf("anna", "GET");
+      assert.match(type ?? "", /; selection=[\w-]+$/);
+      assert.equal(await typeOf("anna", "HEAD"), type);
+      for (const user of ["ben", "guest"]) assert.notEqual(await typeOf(user, "HEAD"), type);
+      await untilViewers(0);
+    });
+
     test("neither a HEAD request nor a user who leaves during the login stays a viewer", async () => {
       {
         using _ = await server.open(name, "slow");

@@ -18,7 +18,7 @@ import { eventually } from "../../../src/common/platform/simulated/eventually.fi
 import { testBroker } from "../../../src/testing/index.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { borrowBrowser } from "../browser/shared-browser.fixture.ts";
-import { browserScript } from "./browser-script.fixture.ts";
+import { browserModule } from "../../../scripts/build/browser-module.ts";
 import { libraries } from "./frameworks.fixture.ts";
 
 interface Example {
@@ -54,7 +54,7 @@ function installMoldau(): void {
     "index.js": source("index.ts"),
     "live.js": source("live/index.ts"),
     "streams.js": source("streams/index.ts"),
-    "browser.js": browserScript(),
+    "browser.js": browserModule(),
   }))
     writeFileSync(join(folder, name), text);
 }

@@ -2,7 +2,7 @@
 import { createServer } from "node:http";
 import { connect } from "../../../src/libraries/client/index.ts";
 import { liveView, sendLive } from "../../../src/libraries/live/index.ts";
-import { browserScript } from "./browser-script.fixture.ts";
+import { browserModule } from "../../../scripts/build/browser-module.ts";
 import { declareTopics, type Selection, type Selections } from "./topics.fixture.ts";
 
 const [bootstrap = "", registry = "", port] = process.argv.slice(2);
@@ -27,7 +27,7 @@ const server = createServer((request, response) => {
     const selections = Object.entries(JSON.parse(searchParams.get("selections")!) as Selections);
     sendLive(response, Object.fromEntries(selections.map(([name, one]) => [name, select(one)])));
   } else if (pathname === "/browser.js") {
-    response.writeHead(200, { "content-type": "text/javascript" }).end(browserScript());
+    response.writeHead(200, { "content-type": "text/javascript" }).end(browserModule());
   } else {
     response
       .writeHead(200, { "content-type": "text/html" })

@@ -52,3 +52,17 @@ test("after a login in the same tab, a new watch makes the running ones change t
   );
   await server.untilCurrent(tabs, "bob");
 });
+
+test("a watch that starts leaves the stream of the same user open", async () => {
+  await using context = await borrowed.browser.newContext();
+  await logIn(context, origin, "ann");
+  const { requests } = server;
+  const tabs = await openTabs(context, `${origin}/?count=1`);
+  await server.write();
+  await server.untilCurrent(tabs);
+  await tabs[0]!.evaluate(`import("/browser.js").then(({ watchLive }) =>
+    new Promise((loaded) => void watchLive("/live/1", ({ note }) => note && loaded())))`);
+  await server.write();
+  await server.untilCurrent(tabs);
+  assert.equal(server.requests - requests, 2);
+});

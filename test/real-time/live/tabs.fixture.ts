@@ -8,7 +8,7 @@ import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
 import { topic, type Kafka } from "../../../src/libraries/client/index.ts";
 import { liveView, sendLive, type LiveView } from "../../../src/libraries/live/index.ts";
-import { browserScript } from "./browser-script.fixture.ts";
+import { browserModule } from "../../../scripts/build/browser-module.ts";
 
 /** Chromium maps this name to 127.0.0.1, and does not take it for a secure context. */
 export const INSECURE_HOST = "tools.example.test";
@@ -35,7 +35,7 @@ export class NotesServer implements AsyncDisposable {
   port = 0;
   readonly view: LiveView;
   readonly #kafka: Kafka;
-  readonly #script = browserScript();
+  readonly #script = browserModule();
   #server: Server | undefined;
   #version = 0;
 
@@ -44,11 +44,14 @@ export class NotesServer implements AsyncDisposable {
     this.view = liveView(kafka, notes);
   }
 
-  readonly answer = ({ url = "", headers }: IncomingMessage, response: ServerResponse): void => {
+  readonly answer = (
+    { url = "", method, headers }: IncomingMessage,
+    response: ServerResponse,
+  ): void => {
     const [, kind = "", component] = url.split(/[/?]/);
     const user = /user=(\w+)/.exec(headers.cookie ?? "")?.[1];
     if (kind === "live") {
-      this.requests++;
+      if (method === "GET") this.requests++;
       sendLive(response, { note: this.view.key(`${user}/${component}`) });
     } else if (kind === "browser.js")
       response.writeHead(200, { "content-type": "text/javascript" }).end(this.#script);

@@ -1,12 +1,9 @@
 /** Serves the real page with the states that a test chooses. Its live views never load. */
-import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { stripTypeScriptTypes } from "node:module";
 import type { AddressInfo } from "node:net";
 import { servePage } from "../../../examples/stream-store/page-files.ts";
 import type { ShopState } from "../../../examples/stream-store/shop-state.ts";
-
-const browserFile = new URL("../../../src/libraries/live/browser.ts", import.meta.url);
+import { browserModule } from "../../../scripts/build/browser-module.ts";
 
 export interface StagedShop extends AsyncDisposable {
   readonly address: string;
@@ -18,7 +15,7 @@ export async function stagedShop(stateAt: StagedShop["stateAt"]): Promise<Staged
   const server = createServer(({ url = "/" }, response) => {
     if (url === "/moldau-browser.js") {
       response.writeHead(200, { "content-type": "text/javascript" });
-      response.end(stripTypeScriptTypes(readFileSync(browserFile, "utf8")));
+      response.end(browserModule());
     } else if (url === "/api/state" && shop.stateAt !== undefined) {
       response.end(JSON.stringify(shop.stateAt(Date.now())));
     } else if (url === "/api/history") {
