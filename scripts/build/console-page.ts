@@ -9,7 +9,8 @@ const folder = join(root, "src", "tools", "console", "page");
 /** The source files of the page. */
 export function pageSources(): string[] {
   const shared = join(root, "src", "tools", "console", "shared");
-  const files = [folder, shared]
+  const slots = join(root, "src", "libraries", "live", "browser");
+  const files = [folder, shared, slots]
     .flatMap((path) => fs.readdirSync(path, { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name));

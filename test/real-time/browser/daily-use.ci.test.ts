@@ -25,11 +25,11 @@ async function prepare(): Promise<void> {
 
 const button = (name: string | RegExp) => page.getByRole("button", { name, exact: true });
 
-test("four windows follow a topic, and the first still gets answers", async (t) => {
+test("seven windows follow a topic, and the first still gets answers", async (t) => {
   await open("#/topics/orders/messages?tail=1");
   // Windows of one browser share six connections.
   const others: Page[] = [];
-  for (let index = 0; index < 3; index++) others.push(await page.context().newPage());
+  for (let index = 0; index < 6; index++) others.push(await page.context().newPage());
   t.after(() => Promise.all(others.map((view) => view.close())));
   for (const view of others) await open("#/topics/archive/messages?tail=1", view);
   for (const view of [page, ...others]) await view.getByText(/Live: 0 new records/).waitFor();

@@ -7,11 +7,8 @@ import type { HealthInfo } from "../../shared/health-api.ts";
 import type { LiveEvents, OverviewPoint, OverviewSample } from "../../shared/live-api.ts";
 import type { TopicRow, TopicRows } from "../../shared/topic-api.ts";
 import { ApiError, call } from "./api.ts";
-import { learnSession } from "./session.ts";
 import { reconnects, connection, trouble } from "./connection.ts";
-
-/** A hidden page closes its event streams after this time, and opens them again when it is visible. */
-const HIDDEN_MS = 5000;
+import { follow } from "./event-source.ts";
 
 export const cluster = signal<ClusterInfo | undefined>(undefined);
 export const overview = signal<OverviewSample | undefined>(undefined);
@@ -49,41 +46,6 @@ async function learnCluster(): Promise<void> {
     connection.value = "waiting";
     trouble.value = thrown.message;
   }
-}
-
-/** Keeps an event stream open while the page is visible, until the returned function is called. */
-function follow(path: () => string, begin: (source: EventSource) => void): () => void {
-  let source: EventSource | undefined;
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const open = (): void => {
-    clearTimeout(timer);
-    // Browsers do not reconnect a stream that the server refused.
-    if (source !== undefined && source.readyState !== EventSource.CLOSED) return;
-    source = new EventSource(path());
-    source.addEventListener("error", () => {
-      if (source?.readyState !== EventSource.CLOSED) return;
-      timer = setTimeout(open, HIDDEN_MS);
-      // The session may have ended.
-      void learnSession();
-    });
-    begin(source);
-  };
-  const close = (): void => {
-    clearTimeout(timer);
-    source?.close();
-  };
-  const onVisibility = (): void => {
-    if (document.hidden) timer = setTimeout(close, HIDDEN_MS);
-    else open();
-  };
-  document.addEventListener("visibilitychange", onVisibility);
-  open();
-  // A page opened in the background must not keep one of the few connections that a browser allows.
-  if (document.hidden) onVisibility();
-  return () => {
-    document.removeEventListener("visibilitychange", onVisibility);
-    close();
-  };
 }
 
 /** Events of one page in addition to those that all pages need. */
