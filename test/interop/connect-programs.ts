@@ -6,14 +6,21 @@ import { here } from "./cache.ts";
 import { QUICK_JVM } from "./jvm.ts";
 import { start, type Running } from "./processes.ts";
 
+interface ConnectProgramOptions {
+  readonly classPath: string;
+  readonly cwd: string;
+  /** Default: options for a quick start with a small heap. */
+  readonly jvmOptions?: readonly string[] | undefined;
+}
+
 /** Starts a main class of Kafka Connect in `cwd`, where its log is written too. */
 export function startConnectProgram(
   main: "cli.ConnectDistributed" | "cli.ConnectStandalone" | "mirror.MirrorMaker",
   settingsFiles: readonly string[],
-  { classPath, cwd }: { readonly classPath: string; readonly cwd: string },
+  { classPath, cwd, jvmOptions = [...QUICK_JVM, "-Xmx256M"] }: ConnectProgramOptions,
 ): Running {
   const logging = `-Dlog4j2.configurationFile=${join(here, "java", "tools", "log4j2.properties")}`;
-  const jvm = [...QUICK_JVM, "-Xmx256M", logging, "-cp", classPath];
+  const jvm = [...jvmOptions, logging, "-cp", classPath];
   const args = [...jvm, `org.apache.kafka.connect.${main}`, ...settingsFiles];
   return start("java", args, join(cwd, `${main}.log`), { cwd });
 }

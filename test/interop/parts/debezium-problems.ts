@@ -1,12 +1,13 @@
 /** Checks the reader and the common problems of `docs/develop/debezium.md`. */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { json, topic, type Kafka } from "../../../src/libraries/client/index.ts";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
+import { root } from "../cache.ts";
 import type { Postgres } from "../postgres.ts";
 
 const WAITING = { everyMs: 500, withinMs: 180_000 };
@@ -30,8 +31,8 @@ function waitForChanges(
   holds: (changes: readonly (Change | null)[]) => boolean,
 ): Promise<(Change | null)[]> {
   const changesOfTable = topic(`shop.public.${table}`, {
-    key: json<{ payload: { id: number } }>(),
-    value: json<{ payload: Change }>(),
+    key: json<{ id: number }>(),
+    value: json<Change>(),
     tombstones: true,
   });
   const read = async (): Promise<(Change | null)[]> => {
@@ -40,11 +41,33 @@ function waitForChanges(
       from: "earliest",
       until: "end",
     })) {
-      if (key?.payload.id === id) changes.push(value?.payload ?? null);
+      if (key?.id === id) changes.push(value);
     }
     return changes;
   };
   return eventually(nodeClock, `the changes of ${table} arrive`, read, { ...WAITING, holds });
+}
+
+export async function checkValues({ kafka, postgres }: Capture): Promise<void> {
+  const literals = {
+    "numeric(8, 2)": "11.73",
+    date: "2020-01-03",
+    timestamp: "2020-01-03 04:05:06.789012",
+    interval: "1 day 2 hours",
+  };
+  for (const [type, literal] of Object.entries(literals))
+    await postgres.query(`ALTER TABLE orders ADD "${type}" ${type} DEFAULT '${literal}'`);
+  await postgres.query("INSERT INTO orders (id) VALUES (1000)");
+  const [change] = await waitForChanges(
+    kafka,
+    { table: "orders", id: 1000 },
+    ({ length }) => length > 0,
+  );
+  const page = readFileSync(join(root, "docs", "develop", "debezium.md"), "utf8");
+  for (const type of Object.keys(literals)) {
+    const row = `| \`${type}\` | \`${JSON.stringify(change?.after?.[type])}\` |`;
+    assert.ok(page.includes(row), `the manual must have the row ${row}`);
+  }
 }
 
 export async function checkTombstones({ kafka, postgres }: Capture): Promise<void> {

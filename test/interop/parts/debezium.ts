@@ -11,10 +11,9 @@ import {
   type Running,
   type Table,
 } from "../../../src/libraries/streams/index.ts";
-import { reservePort } from "../../real-time/ports.fixture.ts";
 import { untilStarted } from "../broker.ts";
-import { here, jarsOf } from "../cache.ts";
-import { startConnectProgram, writeDocumentedSettings } from "../connect-programs.ts";
+import { writeDocumentedSettings } from "../connect-programs.ts";
+import { startDebezium } from "../debezium.ts";
 import type { Context, Part } from "../part.ts";
 import { startPostgres, type Postgres } from "../postgres.ts";
 import type { Running as Process } from "../processes.ts";
@@ -24,6 +23,7 @@ import {
   checkLargeValues,
   checkReader,
   checkTombstones,
+  checkValues,
 } from "./debezium-problems.ts";
 
 const name = "debezium";
@@ -39,7 +39,7 @@ const SNAPSHOT = `
   INSERT INTO profiles SELECT ${FIRST_ID} + n, n % 4 FROM generate_series(11, 70) n;
   INSERT INTO orders SELECT n, ${FIRST_ID} + nullif(n % 65, 0) FROM generate_series(1, 300) n;`;
 
-/** The new type changes the schema in the keys of orders, and with it their partitions. */
+/** The new type changes the schema in the wrapped keys of orders, and with it their partitions. */
 const CHANGES = `
   UPDATE customers SET city = 'Brno' WHERE id % 3 = 0;
   DELETE FROM customers WHERE id % 7 = 0;
@@ -55,61 +55,70 @@ const JOIN = `
   SELECT orders.id, customer, city, tier
   FROM orders LEFT JOIN (customers JOIN profiles USING (id)) known ON known.id = customer`;
 
-interface Key {
-  readonly payload: { readonly id: number | bigint };
+/**
+ * The prefixes of the topics. `shop` has the settings of the manual. `wrapped` has the defaults of the converters, which put each key
+ * and value beside its schema, whose name differs from table to table.
+ */
+const PREFIXES = ["shop", "wrapped"] as const;
+const WITH_SCHEMAS = `
+slot.name=wrapped
+key.converter=org.apache.kafka.connect.json.JsonConverter
+value.converter=org.apache.kafka.connect.json.JsonConverter`;
+
+type Prefix = (typeof PREFIXES)[number];
+type Sent<T> = T | { readonly payload: T };
+type Key = Sent<{ readonly id: number | bigint }>;
+
+function unwrap<T extends object>(sent: Sent<T>): T {
+  return "payload" in sent ? sent.payload : sent;
 }
 
-/** Each key also has its schema, whose name differs from table to table. */
-function captured<Row>(table: string) {
-  return topic(`shop.public.${table}`, {
+function captured<Row>(prefix: Prefix, table: string) {
+  return topic(`${prefix}.public.${table}`, {
     key: json<Key>({ bigint: true }),
-    value: json<{ payload: { after: Row | null } }>({ bigint: true }),
+    value: json<Sent<{ after: Row | null }>>({ bigint: true }),
     partitions: 3,
     tombstones: true,
   });
 }
 
-const customers = captured<{ city: string }>("customers");
-const profiles = captured<{ tier: number }>("profiles");
-const orders = captured<{ customer: bigint | null }>("orders");
+const TOPICS = PREFIXES.flatMap((prefix) =>
+  ["customers", "profiles", "orders"].map((table) => captured(prefix, table).name),
+);
 
-function declareJoin(app: App, repartition: boolean): Table<Key, string> {
-  const known = app
-    .table(customers, { repartition })
-    .map(({ payload }) => payload.after)
-    .join(
-      "known",
-      app.table(profiles, { repartition }).map(({ payload }) => payload.after),
-    );
-  return app
-    .table(orders, { repartition })
-    .map(({ payload }) => payload.after)
+function declareJoin(app: App, prefix: Prefix, repartition: boolean): Table<Key, string> {
+  const tableOf = <Row>(table: string) => app.table(captured<Row>(prefix, table), { repartition });
+  const keyOf = (id: bigint): Key => (prefix === "wrapped" ? { payload: { id } } : { id });
+  const known = tableOf<{ city: string }>("customers")
+    .map((sent) => unwrap(sent).after)
+    .join("known", tableOf<{ tier: number }>("profiles").map((sent) => unwrap(sent).after));
+  return tableOf<{ customer: bigint | null }>("orders")
+    .map((sent) => unwrap(sent).after)
     .leftJoin("joined", known, {
-      by: ({ customer: id }) => (id === null ? null : { payload: { id } }),
+      by: ({ customer }) => (customer === null ? null : keyOf(customer)),
     })
     .map(([order, pair], { key }) =>
-      [key.payload.id, order.customer, pair?.[0].city, pair?.[1].tier].join("|"),
+      [unwrap(key).id, order.customer, pair?.[0].city, pair?.[1].tier].join("|"),
     );
 }
 
-async function startDebezium({ broker, scratch }: Context, { port }: Postgres): Promise<Process> {
-  const classPath = await jarsOf(name, join(here, "java", name, "pom.xml"));
-  mkdirSync(join(scratch, "plugins"), { recursive: true });
-  const worker = writeDocumentedSettings(scratch, "debezium-worker", {
-    "localhost:9092": broker.bootstrap,
-    // The second line saves a slow search of the class path for plugins.
-    ":8083": `:${await reservePort()}\nplugin.discovery=service_load`,
+async function startConnectors({ broker, scratch }: Context, { port }: Postgres): Promise<Process> {
+  const connectors = PREFIXES.map((prefix) => {
+    const folder = join(scratch, prefix);
+    mkdirSync(folder, { recursive: true });
+    return writeDocumentedSettings(folder, "debezium-connector", {
+      "=5432": `=${port}`,
+      "name=shop": `name=${prefix}${prefix === "wrapped" ? WITH_SCHEMAS : ""}`,
+      "prefix=shop": `prefix=${prefix}`,
+    });
   });
-  const connector = writeDocumentedSettings(scratch, "debezium-connector", { "=5432": `=${port}` });
-  return startConnectProgram("cli.ConnectStandalone", [worker, connector], {
-    classPath,
-    cwd: scratch,
-  });
+  return (await startDebezium({ bootstrap: broker.bootstrap, folder: scratch, connectors }))
+    .process;
 }
 
 async function hasAllTopics(kafka: Kafka): Promise<boolean> {
   const names = (await kafka.admin.listTopics()).map((listed) => listed.name);
-  return [customers, profiles, orders].every((table) => names.includes(table.name));
+  return TOPICS.every((wanted) => names.includes(wanted));
 }
 
 async function readRows(running: Running, table: Table<Key, string>): Promise<string[]> {
@@ -118,13 +127,17 @@ async function readRows(running: Running, table: Table<Key, string>): Promise<st
   return rows.sort();
 }
 
-/** Starts or continues a program with declared repartitions and one without, and waits until each join equals that of PostgreSQL. */
+/** Starts or continues programs with and without declared repartitions, and waits until each join equals that of PostgreSQL. */
 async function compareJoins(kafka: Kafka, postgres: Postgres, rows: number): Promise<void> {
   const expected = (await postgres.query(JOIN)).sort();
   assert.equal(expected.length, rows);
-  for (const repartition of [true, false]) {
-    const app = streams(repartition ? "debezium-declared" : "debezium-automatic");
-    const joined = declareJoin(app, repartition);
+  for (const [prefix, repartition] of [
+    ["shop", false],
+    ["wrapped", true],
+    ["wrapped", false],
+  ] as const) {
+    const app = streams(`${prefix}-${repartition ? "declared" : "automatic"}`);
+    const joined = declareJoin(app, prefix, repartition);
     await using running = await app.start(kafka);
     const isEqual = async (): Promise<true> => {
       assert.deepEqual(await readRows(running, joined), expected);
@@ -147,19 +160,19 @@ export const debeziumPart: Part = {
     await postgres.query(SNAPSHOT);
     // ALTER SYSTEM cannot share a transaction with other statements.
     for (const line of markedBlock("debezium-sql").split("\n")) await postgres.query(line);
-    let debezium = await startDebezium(context, postgres);
+    let debezium = await startConnectors(context, postgres);
     const crash = async (meanwhile: () => Promise<unknown>): Promise<void> => {
       await debezium.stop("SIGKILL");
       await meanwhile();
-      debezium = await startDebezium(context, postgres);
+      debezium = await startConnectors(context, postgres);
     };
     try {
       await untilStarted(debezium, () => hasAllTopics(kafka));
       await report.test(name, "the topics are compacted and have three partitions", async () => {
-        for (const table of [customers, profiles, orders]) {
-          const settings = await kafka.admin.describeConfigs({ type: "topic", name: table.name });
+        for (const table of TOPICS) {
+          const settings = await kafka.admin.describeConfigs({ type: "topic", name: table });
           assert.partialDeepStrictEqual(settings, [{ name: "cleanup.policy", value: "compact" }]);
-          assert.equal((await kafka.admin.describeTopic(table.name)).partitions.length, 3);
+          assert.equal((await kafka.admin.describeTopic(table)).partitions.length, 3);
         }
       });
       await report.test(name, "the join of a snapshot equals PostgreSQL's", () =>
@@ -171,6 +184,7 @@ export const debeziumPart: Part = {
       );
       const capture = { kafka, postgres, scratch };
       for (const [behaviour, check] of Object.entries({
+        "amounts and times arrive as the manual shows them": checkValues,
         "a delete and a new primary key each give an event and a tombstone": checkTombstones,
         "an update has an unchanged large value only with REPLICA IDENTITY FULL": checkLargeValues,
         "the slot releases the log while only other tables change": checkIdleSlot,
