@@ -45,8 +45,17 @@ function cpuSecondsIn(path: string): number {
 
 /** Resident memory in megabytes (10^6 bytes), from `/proc/PID/status`. */
 export function residentMegabytes(pid: number): number {
+  return statusMegabytes(pid, /^VmRSS:\s+(\d+) kB/m);
+}
+
+/** The highest value of {@link residentMegabytes} since the start of the process. */
+export function peakMegabytes(pid: number): number {
+  return statusMegabytes(pid, /^VmHWM:\s+(\d+) kB/m);
+}
+
+function statusMegabytes(pid: number, line: RegExp): number {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
-  const kilobytes = Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? Number.NaN);
+  const kilobytes = Number(line.exec(status)?.[1] ?? Number.NaN);
   return (kilobytes * 1024) / 1e6;
 }
 

@@ -60,6 +60,10 @@ if (process.argv[2] === "client") {
   await bundleBroker();
   const { compareOutboxWorker } = await import("./outbox/worker.ts");
   await compareOutboxWorker(process.argv.slice(3));
+} else if (process.argv[2] === "capture") {
+  buildMoldau();
+  const { compareCapture } = await import("./capture/compare.ts");
+  await compareCapture(process.argv.slice(3));
 } else if (process.argv[2] === "jobs") {
   await bundleBroker();
   const { compareJobs } = await import("./jobs/compare.ts");
