@@ -7,6 +7,7 @@ import { ownerOfRerunGroup } from "../../../libraries/client/admin/dead-letters/
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { kafkaError } from "../../../libraries/client/errors.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
+import { captureReportOf } from "../../admin/capture-health.ts";
 import { difference, openChanges, ownSubject, UNCHANGED, type Plan } from "../plan.ts";
 import { internalTopicsOfGroup, withInternalTopics } from "./internal-topics.ts";
 import {
@@ -63,7 +64,12 @@ export async function planGroupDeletion(
         difference("state", description?.state, null),
         difference("members", description?.members.length, null),
       ],
-      warnings: [...effects, ...rerunWarnings(name), ...memberWarnings(group)],
+      warnings: [
+        ...effects,
+        ...rerunWarnings(name),
+        ...captureWarnings(group),
+        ...memberWarnings(group),
+      ],
     };
   });
   const deleted = openChanges({ changes }).map(({ name }) => name);
@@ -103,6 +109,14 @@ function rerunWarnings(group: string): string[] {
   if (owner === undefined) return [];
   return [
     `If the share group ${owner} starts again without ${group}, it repeats all its earlier reruns of dead letters.`,
+  ];
+}
+
+function captureWarnings({ name, positions }: FoundGroup): string[] {
+  const capture = captureReportOf(name, positions);
+  if (capture === undefined) return [];
+  return [
+    `The capture ${capture.name} stores its position in ${name}. Without it, the capture starts only after you have dropped its replication slot, which retains the database's log until then.`,
   ];
 }
 

@@ -21,3 +21,8 @@ export function escapeData(stream: { readonly isTTY?: boolean }, data: Buffer): 
   if (stream.isTTY !== true) return data;
   return Buffer.from(data.toString("utf8").replace(CONTROLS, escapeCharacter));
 }
+
+/** A message may quote a record, whose control characters must not reach the terminal. */
+export function formatLines(lines: readonly string[]): string {
+  return lines.map((line) => `${line.replaceAll(/\p{Cc}/gu, " ")}\n`).join("");
+}

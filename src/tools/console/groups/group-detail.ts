@@ -243,6 +243,7 @@ function progressOf(
   | "isLate"
   | "failure"
   | "program"
+  | "capture"
 > {
   return {
     ...(row?.lagTrend === undefined ? {} : { lagTrend: row.lagTrend }),
@@ -253,6 +254,7 @@ function progressOf(
     isLate: row?.isLate ?? false,
     ...(row?.failure && { failure: row.failure }),
     ...(row?.program && { program: row.program }),
+    ...(row?.capture && { capture: row.capture }),
   };
 }
 

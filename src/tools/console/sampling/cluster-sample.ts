@@ -2,6 +2,7 @@ import type { RecordCounts } from "../../../common/core/counts/record-counts.ts"
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { GroupFailure, GroupRow } from "../shared/group-api.ts";
 import type { StreamHealth } from "../../../libraries/client/admin/stream-programs/program-types.ts";
+import type { NamedCaptureReport } from "../../admin/capture-health.ts";
 import type { ClientAddress } from "./broker-insight.ts";
 
 /** State of a partition at the time of a sample. */
@@ -55,6 +56,7 @@ export interface GroupSample {
   /** Set if the reruns of a share group cannot be read, so that its lag is unknown. */
   readonly lacksReruns?: true;
   readonly failure?: GroupFailure;
+  readonly capture?: NamedCaptureReport;
   /** For a worker with `order: "key"`: how many keys wait, and the sum of the offsets that the other keys have reached. */
   readonly waiting?: { readonly keys: number; readonly doneSum: number };
   /** Why the offsets are missing: the coordinator has not told them yet, or not for this user. */

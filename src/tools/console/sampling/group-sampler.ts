@@ -8,6 +8,7 @@ import type { GroupListing } from "../../../libraries/client/admin/groups.ts";
 import type { GroupFailure } from "../shared/group-api.ts";
 import type { GroupSample } from "./cluster-sample.ts";
 import type { RecentChanges } from "./recent-changes.ts";
+import { captureReportOf } from "../../admin/capture-health.ts";
 import type { GroupPosition } from "../../changes/groups/read-groups.ts";
 
 /** Groups described per sample. The others follow in later samples. */
@@ -34,6 +35,7 @@ interface Known {
   lacksReruns?: boolean;
   failure: GroupFailure | undefined;
   waiting?: GroupSample["waiting"];
+  capture?: GroupSample["capture"];
   missing: GroupSample["missing"];
   starts: number;
   /** The epoch of an empty group. It grows with members that come and go between two samples. */
@@ -223,7 +225,9 @@ function learnPositions(
   const deadLetterTopics = deadLetterTopicsOf(positions);
   const failure = oldestFailureOf(positions);
   const waiting = waitingKeysOf(positions);
+  const capture = captureReportOf(known.listing.group, positions);
   const isKnown =
+    JSON.stringify(known.capture) === JSON.stringify(capture) &&
     JSON.stringify(known.waiting) === JSON.stringify(waiting) &&
     JSON.stringify(known.failure) === JSON.stringify(failure) &&
     JSON.stringify(known.unstarted) === JSON.stringify(unstarted) &&
@@ -239,6 +243,7 @@ function learnPositions(
   known.lacksReruns = rerunTopics === null;
   known.failure = failure;
   known.waiting = waiting;
+  known.capture = capture;
   known.missing = missing;
   known.sample = undefined;
 }
@@ -290,6 +295,7 @@ function sampleOf(name: string, known: Known): GroupSample {
     ...(deadLetterTopics.length === 0 ? {} : { deadLetterTopics }),
     ...(known.lacksReruns && { lacksReruns: true }),
     ...(known.failure && { failure: known.failure }),
+    ...(known.capture && { capture: known.capture }),
     ...(known.waiting && { waiting: known.waiting }),
     ...(missing === undefined ? {} : { missing }),
   };

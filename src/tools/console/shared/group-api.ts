@@ -4,6 +4,7 @@ import type { FailureNote } from "../../../libraries/client/failures/commit-note
 import type { MessageRow } from "./message-api.ts";
 import type { Counted } from "./upper-bounds.ts";
 import type { StreamHealth } from "../../../libraries/client/admin/stream-programs/program-types.ts";
+import type { CaptureHealth } from "../../admin/capture-health.ts";
 import type { Warned } from "./warned.ts";
 
 export interface GroupRow extends Counted {
@@ -38,6 +39,8 @@ export interface GroupRow extends Counted {
   readonly waitingKeys?: number;
   /** Present if this is the group of a program of `moldau/streams`. */
   readonly program?: StreamHealth;
+  /** Present if this is the group of a capture of `moldau/postgres`, which has neither members nor lag. */
+  readonly capture?: CaptureHealth;
 }
 export interface GroupFailure extends FailureNote {
   readonly topic: string;

@@ -14,7 +14,7 @@ import { withoutRerunGroups } from "../../../libraries/client/admin/dead-letters
 import { countOf, unread } from "./group-lag.ts";
 import { LagHistory } from "./lag-history.ts";
 import { ProcessFigures } from "./process-figures.ts";
-import { groupWarnings, healthInfoOf, programWarnings } from "./warnings.ts";
+import { captureWarnings, groupWarnings, healthInfoOf, programWarnings } from "./warnings.ts";
 import { TopicDamage } from "../../admin/health/topic-damage.ts";
 
 interface KnownNodes {
@@ -123,6 +123,7 @@ export class ClusterFigures {
       ...(health === undefined ? {} : { health }),
       warnings: [
         ...(health?.warnings ?? []),
+        ...captureWarnings(this.view),
         ...programWarnings(this.view),
         ...groupWarnings(this.view),
       ],

@@ -29,6 +29,7 @@ import type { TopicOwners } from "../../admin/stream-programs/topic-owners.ts";
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import type { Count } from "../../../common/core/counts/record-counts.ts";
 import { LagGrowth } from "./lag-growth.ts";
+import { captureHealthOf } from "../../admin/capture-health.ts";
 import { TopicDamage } from "../../admin/health/topic-damage.ts";
 
 /** Facts that are fetched less often, because they cost more and change less. */
@@ -361,6 +362,8 @@ export class ClusterView {
         before?.sample === group &&
         // Its lag can be the same although members have finished new records.
         !(group.type === "share" && hasRecords) &&
+        // The health of a capture changes with the time.
+        group.capture === undefined &&
         before.row.program === program &&
         before.row.lag === lag &&
         before.hasRecords === hasRecords &&
@@ -389,6 +392,11 @@ export class ClusterView {
         isAfterGap: sample.isAfterGap === true,
       });
       if (program !== undefined) next.row = { ...next.row, program };
+      if (group.capture !== undefined) {
+        const error = group.capture.error && (this.#hiddenError.message ?? group.capture.error);
+        const capture = captureHealthOf({ ...group.capture, ...(error && { error }) }, atMs);
+        next.row = { ...next.row, capture };
+      }
       if (group.failure !== undefined) {
         const kept = isSameFailure ? row?.failure : undefined;
         next.row = { ...next.row, failure: kept ?? { ...group.failure, ...this.#hiddenError } };

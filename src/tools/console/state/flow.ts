@@ -128,6 +128,7 @@ export class Flow {
    */
   #findTrouble(rows: readonly GroupRow[]): GroupRow[] {
     const found = rows.filter((row) => {
+      if (row.capture !== undefined) return !row.capture.isHealthy;
       const {
         name,
         lag = 0,

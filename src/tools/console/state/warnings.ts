@@ -67,6 +67,17 @@ export function programWarnings({ groupRows, sample }: Cluster): Warning[] {
     .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
 }
 
+export function captureWarnings({ groupRows }: Cluster): Warning[] {
+  return groupRows.flatMap((row): Warning[] => {
+    if (row.capture === undefined || row.capture.isHealthy) return [];
+    const { name, state, reason = "", error, remedy = "" } = row.capture;
+    const why = error === undefined ? reason : `${reason} Last error: ${error}`;
+    return [
+      { severity: "error", title: `Capture ${name} is ${state}`, why, remedy, link: linkTo(row) },
+    ];
+  });
+}
+
 /** The advice for consumers could destroy the state of a stream program. Only that for a slow group fits both. */
 function takesGroupAdvice({ program, members, isStuck }: KnownGroup): boolean {
   if (program === undefined) return true;

@@ -16,6 +16,7 @@ import { nestedListing } from "../../output/nested-listing.ts";
 import { renderTable, type Column } from "../../output/table.ts";
 import { isCsvFormat } from "../../parsing/choices.ts";
 import { parsePartitions } from "../../parsing/name-patterns.ts";
+import { capturesOf, captureText } from "../../resources/captures.ts";
 import { stateColor } from "../../resources/group-filter.ts";
 import { lagNote, totalLag } from "../../resources/group-lag.ts";
 import { groupNames, groupsWithLag, type GroupWithLag } from "../../resources/groups.ts";
@@ -101,8 +102,13 @@ async function groupItems(
   options: Options<typeof groupDescribe>,
   wanted: readonly ReturnType<typeof parsePartitions>[],
 ): Promise<GroupDescriptionItem[]> {
-  const groups = await groupsWithLag(cluster, await groupNames(cluster, args, options));
-  return groups.map((group) => itemOf(group, wanted));
+  const names = await groupNames(cluster, args, options);
+  const groups = await groupsWithLag(cluster, names);
+  const captures = await capturesOf(cluster, names);
+  return groups.map((group) => {
+    const capture = captures.get(group.description.group);
+    return { ...itemOf(group, wanted), ...(capture && { capture }) };
+  });
 }
 
 export function itemOf(
@@ -328,6 +334,7 @@ function inWords(
   asMembers: boolean,
   wide: boolean,
 ): string {
+  if (item.capture !== undefined) return captureText(terminal, item.group, item.capture);
   const paint = paintFor(terminal, terminal.stdout);
   const { group, type, state, assignor, coordinator, members, partitions, lag } = item;
   const color = stateColor(state);

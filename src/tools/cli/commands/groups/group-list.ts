@@ -8,6 +8,7 @@ import { field, nullable, optional, shape, type ItemOf } from "../../output/shap
 import type { Column } from "../../output/table.ts";
 import { GROUP_STATES, GROUP_TYPES } from "../../parsing/choices.ts";
 import { matching, noMatch } from "../../parsing/name-patterns.ts";
+import { captureColor, captureField, capturesOf } from "../../resources/captures.ts";
 import { groupFilter, healthColor, stateColor } from "../../resources/group-filter.ts";
 import { lagNote, lagsOf, totalLag, type CountedLag } from "../../resources/group-lag.ts";
 import type { ListedGroup } from "../../resources/stream-programs.ts";
@@ -27,6 +28,7 @@ const groupShape = shape("Group", "one group of moldau group list", {
   lag: nullable(field.integer("uncommitted records of all partitions")),
   lagIsUpperBound,
   health: optional(streamHealth),
+  capture: captureField,
 });
 
 type GroupRow = ItemOf<typeof groupShape>;
@@ -84,8 +86,13 @@ export async function printGroups(
       if (value !== undefined) details.set(name, value);
     }
   }
+  const captures = await capturesOf(
+    cluster,
+    listed.map(({ group }) => group),
+  );
   const rows = listed.map(({ group, type, state, protocolType, health }): GroupRow => {
     const found = details.get(group);
+    const capture = captures.get(group);
     const members = found?.description?.members.length ?? null;
     return {
       group,
@@ -95,6 +102,7 @@ export async function printGroups(
       members,
       ...(found === undefined ? { lag: null } : totalLag(found.partitions, found.lacksReruns)),
       ...(health && { health }),
+      ...(capture && { capture }),
     };
   });
   let empty = noMatch("group", patterns);
@@ -119,6 +127,13 @@ const healthColumns: readonly Column<GroupRow>[] = [
   },
   { title: "reason", of: ({ health }) => health?.reason, shrinks: true, peopleOnly: true },
 ];
+
+const captureColumn: Column<GroupRow> = {
+  title: "capture",
+  of: ({ capture }) => capture?.state,
+  color: ({ capture }) => capture && captureColor(capture),
+  peopleOnly: true,
+};
 
 function groupListing(
   items: readonly GroupRow[],
@@ -146,6 +161,7 @@ function groupListing(
         wide: true,
       },
       ...(items.some(({ health }) => health !== undefined) ? healthColumns : []),
+      ...(items.some(({ capture }) => capture !== undefined) ? [captureColumn] : []),
     ],
   };
 }

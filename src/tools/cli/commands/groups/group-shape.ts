@@ -1,4 +1,5 @@
 import { field, nullable, optional, shape, type ItemOf } from "../../output/shape.ts";
+import { captureField } from "../../resources/captures.ts";
 import { streamProgram } from "./program-fields.ts";
 
 export const lagIsUpperBound = optional(
@@ -87,6 +88,7 @@ export const groupDescriptionShape = shape("GroupDescription", "one group in det
     ),
   ),
   program: optional(streamProgram),
+  capture: captureField,
 });
 
 export type GroupDescriptionItem = ItemOf<typeof groupDescriptionShape>;

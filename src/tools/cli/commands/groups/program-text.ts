@@ -8,6 +8,7 @@ import { sumOf } from "../../../../libraries/client/admin/stream-programs/progra
 import { bytesText } from "../../../../common/core/quantity-text.ts";
 import { renderTable, type Column } from "../../output/table.ts";
 import type { GroupDescriptionItem } from "./group-shape.ts";
+import { formatLines } from "../../terminal/control-characters.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import {
   formatStreamTime,
@@ -102,11 +103,6 @@ function formatFailure({ atMs, code, message, remedy }: StreamFailure): string {
     `  ${message}`,
     ...(remedy === undefined ? [] : [`  ${remedy}`]),
   ]);
-}
-
-/** A message may quote a record, whose control characters must not reach the terminal. */
-function formatLines(lines: readonly string[]): string {
-  return lines.map((line) => `${line.replaceAll(/\p{Cc}/gu, " ")}\n`).join("");
 }
 
 /** The steps and instances of a program of `moldau/streams`, below its group. */

@@ -6,6 +6,7 @@ import { Button } from "../parts/common/button.tsx";
 import { FormDialog } from "../parts/common/form-dialog.tsx";
 import { Table } from "../parts/common/table.tsx";
 import { DeadLetters } from "../parts/dead-letters/cause-list.tsx";
+import { Capture } from "../parts/groups/capture.tsx";
 import { LagChart } from "../parts/groups/lag-chart.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
 import { PayloadView } from "../parts/messages/payload.tsx";
@@ -47,6 +48,10 @@ export function Group({ name }: { name: string }): JSX.Element {
     <Page
       title={name}
       crumbs={<a href="#/groups">Groups</a>}
+      about={
+        live?.capture &&
+        `The capture ${live.capture.name} copies tables of PostgreSQL into topics, and stores its position in this group.`
+      }
       badge={live === undefined ? null : <GroupBadge group={live} />}
       actions={
         isGone ? undefined : (
@@ -56,9 +61,11 @@ export function Group({ name }: { name: string }): JSX.Element {
                 Open the program
               </a>
             )}
-            <Button data-changes onClick={() => setDialog("reset")}>
-              Reset offsets
-            </Button>
+            {live?.capture === undefined ? (
+              <Button data-changes onClick={() => setDialog("reset")}>
+                Reset offsets
+              </Button>
+            ) : null}
             <AsCode of={groupSnippets(name)} />
             <Button data-changes kind="danger" onClick={() => setDialog("delete")}>
               Delete
@@ -72,6 +79,8 @@ export function Group({ name }: { name: string }): JSX.Element {
         problem === undefined ? (
           <Waiting what="the group" />
         ) : null
+      ) : live.capture !== undefined ? (
+        <Capture of={live.capture} />
       ) : (
         <>
           <Facts

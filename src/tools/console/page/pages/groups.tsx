@@ -44,8 +44,8 @@ const columns: readonly Column<GroupRow>[] = [
     title: "Type",
     width: "90px",
     isOptional: true,
-    order: (group) => group.type,
-    cell: (group) => group.type,
+    order: typeOf,
+    cell: typeOf,
   },
   {
     key: "topics",
@@ -61,9 +61,12 @@ const columns: readonly Column<GroupRow>[] = [
     isNumber: true,
     isOptional: true,
     order: (group) => group.members ?? -1,
-    cell: (group) => (
-      <Figure of={group.members} as={format.count} isNotAllowed={group.isNotAllowed} />
-    ),
+    cell: (group) =>
+      group.capture ? (
+        "–"
+      ) : (
+        <Figure of={group.members} as={format.count} isNotAllowed={group.isNotAllowed} />
+      ),
   },
   {
     key: "lag",
@@ -71,7 +74,8 @@ const columns: readonly Column<GroupRow>[] = [
     width: "72px",
     isNumber: true,
     order: (group) => group.lag ?? -1,
-    cell: (group) => <RecordFigure row={group} name="lag" as={format.short} />,
+    cell: (group) =>
+      group.capture ? "–" : <RecordFigure row={group} name="lag" as={format.short} />,
   },
   {
     key: "behind",
@@ -93,11 +97,15 @@ const columns: readonly Column<GroupRow>[] = [
   },
 ];
 
+function typeOf({ type, capture }: GroupRow): string {
+  return capture === undefined ? type : "capture";
+}
+
 /** A lag below this is normal for a group that keeps up. */
 const LAG_OF_NOTE = 100;
 
-function Trend({ group: { lag, lagTrend } }: { group: GroupRow }): JSX.Element {
-  if (lag === undefined) return <span class="muted">–</span>;
+function Trend({ group: { lag, lagTrend, capture } }: { group: GroupRow }): JSX.Element {
+  if (lag === undefined || capture !== undefined) return <span class="muted">–</span>;
   if (lagTrend === undefined) return <Unmeasured />;
   if (Math.abs(lagTrend) < 0.05) return <span class="muted">steady</span>;
   const text = `${lagTrend > 0 ? "↑" : "↓"} ${format.rate(Math.abs(lagTrend))}/s`;
@@ -120,8 +128,8 @@ export function Groups(): JSX.Element {
   const [isDeleting, setDeleting] = useState(false);
   const all = groupList.value;
   const found = all.filter(
-    ({ name, topics, members, isRestarting }) =>
-      (!onlyUnused || (members === 0 && !isRestarting)) &&
+    ({ name, topics, members, isRestarting, capture }) =>
+      (!onlyUnused || (members === 0 && !isRestarting && capture === undefined)) &&
       (name.toLowerCase().includes(search) ||
         topics.some((topic) => topic.toLowerCase().includes(search))),
   );

@@ -14,6 +14,7 @@ import { connection } from "../state/connection.ts";
 import { cluster, groupList, health, history, overview, topicList } from "../state/live.ts";
 import { isNarrow } from "../state/narrow.ts";
 import { linkTo } from "../state/router.ts";
+import { Captures } from "../parts/groups/capture.tsx";
 import { GroupBadge, UnusualStateBadge } from "../parts/groups/state-badge.tsx";
 import {
   Figure,
@@ -62,6 +63,7 @@ export function Overview(): JSX.Element {
         of={(connection.value === "waiting" ? health.value?.warnings : undefined) ?? now.warnings}
       />
       <Figures now={now} />
+      <Captures />
       {isEmpty ? (
         <Lazy
           load={() => import("../parts/topics/getting-started.tsx")}
@@ -245,7 +247,8 @@ function Busiest(): JSX.Element {
     .filter((topic) => !topic.isInternal)
     .sort((a, b) => (b.inRecords ?? 0) - (a.inRecords ?? 0) || (b.records ?? 0) - (a.records ?? 0))
     .slice(0, LIST_MAX);
-  const groups = [...groupList.value]
+  const groups = groupList.value
+    .filter(({ capture }) => capture === undefined)
     .sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1))
     .slice(0, LIST_MAX);
   return (

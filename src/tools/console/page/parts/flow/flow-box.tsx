@@ -3,6 +3,7 @@ import { groups } from "../../state/live.ts";
 import { setQuery } from "../../state/router.ts";
 import type { Point, Size } from "../common/curve.ts";
 import type { Box } from "./flow-graph.ts";
+import { CaptureBadge } from "../groups/capture.tsx";
 import { HealthBadge } from "../streams/health.tsx";
 
 /** These sizes match the style sheet. */
@@ -57,7 +58,7 @@ export function FlowBox({
   const isFailing = group?.failure !== undefined && group.members !== 0;
   const isStuck =
     isFailing || (group?.isStuck === true && (group.members !== 0 || group.isRestarting));
-  const program = group?.program;
+  const { program, capture } = group ?? {};
   const warning = isFailing ? "failing" : isStuck ? "stuck" : box.warning;
   const isSelected = highlight?.id === box.id;
   const isDimmed = highlight?.connected.has(box.id) === false;
@@ -82,10 +83,11 @@ export function FlowBox({
       {namespace === "" ? null : <span class="about">{namespace}</span>}
       <strong>{rest}</strong>
       {program === undefined || program.state === "running" ? null : <HealthBadge of={program} />}
-      {warning === undefined || program !== undefined ? null : (
+      {capture === undefined ? null : <CaptureBadge of={capture} />}
+      {warning === undefined || (program ?? capture) !== undefined ? null : (
         <span class={isStuck ? "badge bad" : "badge warn"}>{warning}</span>
       )}
-      <span>{box.figure}</span>
+      <span>{capture === undefined ? box.figure : "capture"}</span>
     </button>
   );
 }

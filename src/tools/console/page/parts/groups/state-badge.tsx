@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import type { GroupRow } from "../../../shared/group-api.ts";
 import { HealthBadge } from "../streams/health.tsx";
+import { CaptureBadge } from "./capture.tsx";
 import { groups } from "../../state/live.ts";
 
 const REBALANCING = ["rebalancing", "warn"] as const;
@@ -17,9 +18,10 @@ const states: Readonly<Record<string, readonly [word: string, color: string]>> =
   NotReady: ["not ready", "warn"],
 };
 
-/** The state of a group, or that of its stream program. The colour shows whether it needs attention. */
+/** The state of a group, or that of its stream program or capture. The colour shows whether it needs attention. */
 export function StateBadge({ name, state }: Pick<GroupRow, "name" | "state">): JSX.Element {
-  const program = groups.value.get(name)?.program;
+  const { program, capture } = groups.value.get(name) ?? {};
+  if (capture !== undefined) return <CaptureBadge of={capture} />;
   if (program !== undefined) return <HealthBadge of={program} />;
   const [word, color] = states[state] ?? [state.toLowerCase() || "unknown", ""];
   return (
@@ -67,6 +69,7 @@ export function GroupBadge({
 
 /** Follows the name of a group in a list that has no room for a column of states. */
 export function UnusualStateBadge({ group }: { group: GroupRow }): JSX.Element | null {
+  if (group.capture?.state === "streaming") return null;
   if (group.program !== undefined)
     return group.program.state === "running" ? null : <HealthBadge of={group.program} />;
   const isHealthy = group.state === "Stable" && !group.isStuck && !group.isStalled && !group.isLate;
