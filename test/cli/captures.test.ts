@@ -31,7 +31,7 @@ crm.capture  silent, not healthy  capture crm of moldau/postgres
 Retained log: unknown
 Last error: no [31m route
 No instance has reported for 60 minutes. The database retains its log meanwhile.
-Start the program, or read its log if it runs. To remove the capture, drop its replication slot and delete its group.
+Start the program, or read its log if it runs. To remove the capture, drop its publication and its replication slot, and delete its group.
 `,
   );
 });

@@ -73,11 +73,11 @@ function problemOf(
       state: "silent",
       reason: `No instance has reported for ${durationText(nowMs - timeMs)}. The database retains its log meanwhile.`,
       remedy:
-        "Start the program, or read its log if it runs. To remove the capture, drop its replication slot and delete its group.",
+        "Start the program, or read its log if it runs. To remove the capture, drop its publication and its replication slot, and delete its group.",
     };
   }
   if (error !== undefined) {
-    const reason = "An error keeps it from its work.";
+    const reason = "It cannot continue because of an error.";
     return {
       state: "failing",
       reason,

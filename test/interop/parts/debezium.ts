@@ -91,7 +91,10 @@ function declareJoin(app: App, prefix: Prefix, repartition: boolean): Table<Key,
   const keyOf = (id: bigint): Key => (prefix === "wrapped" ? { payload: { id } } : { id });
   const known = tableOf<{ city: string }>("customers")
     .map((sent) => unwrap(sent).after)
-    .join("known", tableOf<{ tier: number }>("profiles").map((sent) => unwrap(sent).after));
+    .join(
+      "known",
+      tableOf<{ tier: number }>("profiles").map((sent) => unwrap(sent).after),
+    );
   return tableOf<{ customer: bigint | null }>("orders")
     .map((sent) => unwrap(sent).after)
     .leftJoin("joined", known, {

@@ -87,7 +87,7 @@ export function FlowBox({
       {warning === undefined || (program ?? capture) !== undefined ? null : (
         <span class={isStuck ? "badge bad" : "badge warn"}>{warning}</span>
       )}
-      <span>{capture === undefined ? box.figure : "capture"}</span>
+      <span>{capture === undefined ? box.figure : "PostgreSQL"}</span>
     </button>
   );
 }

@@ -44,7 +44,11 @@ export function Capture({ of }: { of: CaptureHealth }): JSX.Element {
       <Facts
         facts={[
           { name: "Health", value: of.isHealthy ? "healthy" : "not healthy" },
-          { name: "Retained log", value: <Figure of={of.retainedBytes} as={format.bytes} /> },
+          {
+            name: "Retained log",
+            value: <Figure of={of.retainedBytes} as={format.bytes} />,
+            note: of.state === "silent" ? "at the last report" : undefined,
+          },
           { name: "Last report", value: ago(of.timeMs) },
         ]}
       />
@@ -94,6 +98,7 @@ export function Captures(): JSX.Element | null {
           {
             title: "Copy",
             class: "hide-narrow",
+            cellProps: () => ({ style: { whiteSpace: "nowrap" } }),
             cell: ({ capture: { copy } }) => (copy ? `${copy.topic}: ${rowsText(copy)}` : "–"),
           },
           {
