@@ -15,7 +15,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   benchmarks: "--save --segments --rounds --warm-up",
   "Confluent's registry": "findTags validateRules metadata.sensitive",
   Debezium:
-    "plugin.name topic.prefix heartbeat.action.query topic.creation.default.partitions topic.creation.default.replication.factor topic.creation.default.cleanup.policy",
+    "plugin.name topic.prefix interval.handling.mode poll.interval.ms heartbeat.action.query topic.creation.default.partitions topic.creation.default.replication.factor topic.creation.default.cleanup.policy",
   Deno: "--allow-net --allow-env --allow-read --allow-ffi",
   "Docker, Helm and Kubernetes":
     "--cap-drop --no-hooks --force-conflicts --rollback-on-failure --cascade nativeSidecar readinessProbe startupProbe maxUnavailable emptyDir --set-file volumeBindingMode dnsCacheSeconds auth.users apply.file apply.schemas",
@@ -24,7 +24,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   Fastify: "handlerTimeout",
   Jest: "useFakeTimers doNotFake nextTick queueMicrotask",
   "Kafka Connect":
-    "errors.deadletterqueue.context.headers.enable plugin.path key.converter offset.flush.interval.ms offset.storage.file.filename config.storage.replication.factor offset.storage.replication.factor",
+    "errors.deadletterqueue.context.headers.enable plugin.path key.converter key.converter.schemas.enable offset.flush.interval.ms offset.storage.file.filename config.storage.replication.factor offset.storage.replication.factor",
   kafkajs: "resolveOffset fromBeginning requestQueue",
   MirrorMaker: "config.properties.exclude replication.policy.class offset.lag.max",
   NestJS: "enableShutdownHooks",
