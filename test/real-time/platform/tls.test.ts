@@ -217,6 +217,23 @@ test("certificate alerts of the peer have their own error code", () => {
   assert.equal(tlsErrorOf("kafka:9093", "kafka", reset), undefined);
 });
 
+test("in TLS 1.2, a missing certificate is told from a missing cipher, although their alert is the same", async () => {
+  const ca = authority.cert;
+  const server = {
+    requestCert: true,
+    rejectUnauthorized: true,
+    ca,
+    maxVersion: "TLSv1.2",
+  } as const;
+  await assert.rejects(open(await startEcho(server), { ca }), { code: "TLS_CERTIFICATE_REFUSED" });
+  await assert.rejects(
+    open(await startEcho({ ...server, ciphers: "PSK-AES128-GCM-SHA256" }), { ca }),
+    {
+      message: /no version or cipher/,
+    },
+  );
+});
+
 test("a TLS version that the peer does not offer is named in the error", async () => {
   const port = await startEcho({ maxVersion: "TLSv1.2" });
   await assert.rejects(open(port, { ca: authority.cert, minVersion: "TLSv1.3" }), {

@@ -107,7 +107,14 @@ function wrongHost(where: string, name: string, thrown: unknown): TlsError {
 }
 
 /** The error of a TLS connection; undefined if it is not about TLS, such as a reset of an open connection. */
-export function tlsErrorOf(where: string, name: string, thrown: unknown): TlsError | undefined {
+export function tlsErrorOf(
+  where: string,
+  name: string,
+  thrown: unknown,
+  hasAgreedOnCipher = false,
+): TlsError | undefined {
+  // In TLS 1.2, handshake_failure is also the answer to a missing certificate.
+  if (hasAgreedOnCipher && alertOf(thrown) === "40") return explained(where, refused, thrown);
   const nodeCode = nodeCodeOf(thrown);
   if (nodeCode === "ERR_TLS_CERT_ALTNAME_INVALID") return wrongHost(where, name, thrown);
   const known = alerts[alertOf(thrown)] ?? explanations[nodeCode];

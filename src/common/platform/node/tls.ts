@@ -230,9 +230,11 @@ export function openTls(address: ConnectAddress, options: TlsOptions): Promise<C
       socket.destroy();
       reject(timedOut(where, stage === "handshake", address.timeoutMs));
     }, address.timeoutMs);
+    let hasAgreedOnCipher = false;
+    socket.once("keylog", () => (hasAgreedOnCipher = true));
     socket.on("error", (error) => {
       clearTimeout(deadline);
-      const failure = tlsErrorOf(where, name, error);
+      const failure = tlsErrorOf(where, name, error, hasAgreedOnCipher);
       inbox.error = failure ?? error;
       if (stage === "open") return;
       if (failure !== undefined) reject(failure);
