@@ -1,5 +1,6 @@
 import { assert } from "../../../common/core/assert.ts";
 import type { OutboxQuery, OutboxTransaction } from "../outbox-options.ts";
+import { refuseUnsafeDriver } from "../writing/handle-guard.ts";
 
 /** The options of {@link postgresOutbox} that depend on the driver or ORM. Spread them into the other options. */
 export interface OutboxAdapter<Tx> {
@@ -23,6 +24,7 @@ export function adapter<Database extends object, Tx>(parts: {
   readonly poolSize?: unknown;
 }): OutboxAdapter<Tx> {
   const { database, query, begin, poolSize } = parts;
+  refuseUnsafeDriver(database);
   // The size may be text from the environment, or Infinity.
   const size = Number(poolSize);
   return {
