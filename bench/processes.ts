@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 
@@ -15,20 +16,24 @@ export function mainThreadCpuSeconds(pid: number): number {
 
 /** The part of {@link cpuSeconds} that the JIT compilers of a JVM have used. For other processes it is 0. */
 export function compilerCpuSeconds(pid: number): number {
-  return threadCpuSeconds(pid, /^C\d Compiler/);
+  return threadCpuSeconds(pid, /^C\d Compiler/) ?? 0;
 }
 
 /** The same for the threads in which V8 compiles. They also help to collect garbage. */
 export function v8WorkerCpuSeconds(pid: number): number {
-  return threadCpuSeconds(pid, /^V8Worker/);
+  const seconds = threadCpuSeconds(pid, /V8Worker/);
+  assert(seconds !== undefined, "the process must have threads named V8Worker");
+  return seconds;
 }
 
-function threadCpuSeconds(pid: number, name: RegExp): number {
-  let seconds = 0;
+/** `undefined` if no thread has that name. */
+function threadCpuSeconds(pid: number, name: RegExp): number | undefined {
+  let seconds: number | undefined;
   for (const thread of readdirSync(`/proc/${pid}/task`)) {
     const path = `/proc/${pid}/task/${thread}`;
     try {
-      if (name.test(readFileSync(`${path}/comm`, "utf8"))) seconds += cpuSecondsIn(`${path}/stat`);
+      if (name.test(readFileSync(`${path}/comm`, "utf8")))
+        seconds = (seconds ?? 0) + cpuSecondsIn(`${path}/stat`);
     } catch {
       // The thread has exited since it was listed.
     }
