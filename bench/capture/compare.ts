@@ -16,9 +16,9 @@ import { Loads, type Servers } from "./loads.ts";
 
 const NAMES = ["moldau", "debezium"] as const;
 const LOADS = ["copy", "backlog", "steady", "memory"] as const;
-const ROWS = 100_000;
+const ROWS = 50_000;
 const STEADY_CHANGES = 500;
-const WARM_UP_MS_MAX = { moldau: 10_000, debezium: 90_000 } as const;
+const WARM_UP_MS_MAX = { moldau: 10_000, debezium: 75_000 } as const;
 
 type Name = (typeof NAMES)[number];
 type Options = ReturnType<typeof readOptions>;
@@ -62,7 +62,11 @@ export async function compareCapture(args: string[]): Promise<void> {
   printConditions();
   await using cleanup = new AsyncDisposableStack();
   const all = await startAll(cleanup, options);
-  if (!options.quick) for (const [name, loads] of all) await warmUp(name, loads, options);
+  let caveat = "";
+  for (const [name, loads] of options.quick ? [] : all) {
+    const isWarm = await warmUp(name, loads, options);
+    if (!isWarm && name === "debezium") caveat = ", at whose end Debezium was still compiling";
+  }
   const table = [
     ["figure", "Moldau", "Debezium", "ratio"],
     ...Array.from(await measure(all, options), ([row, { moldau, debezium }]) => [
@@ -73,7 +77,8 @@ export async function compareCapture(args: string[]): Promise<void> {
     ]),
   ];
   printTable(table);
-  const method = `Medians of ${options.rounds} rounds in alternating order, after a warm-up.`;
+  const method = `Medians of ${options.rounds} rounds in alternating order, after a warm-up${caveat}.`;
+  if (!options.quick) console.log(`# ${method}`);
   if (options.save) saveTable("capture", table, { method });
 }
 
@@ -110,9 +115,14 @@ async function startAll(
   return all;
 }
 
-async function warmUp(name: Name, loads: Loads, { rows, loads: chosen }: Options): Promise<void> {
+async function warmUp(
+  name: Name,
+  loads: Loads,
+  { rows, loads: chosen }: Options,
+): Promise<boolean> {
   const { pid } = loads;
-  const compiling = (): number => compilerCpuSeconds(pid) + v8WorkerCpuSeconds(pid);
+  const compiling = (): number =>
+    (name === "moldau" ? v8WorkerCpuSeconds : compilerCpuSeconds)(pid);
   const isWarm = await untilCompiled(async () => {
     const before = compiling();
     const { seconds, cpu } = await costOf(pid, async () => {
@@ -123,8 +133,8 @@ async function warmUp(name: Name, loads: Loads, { rows, loads: chosen }: Options
     console.log(`# ${name} warms up: compilers ${Math.round(100 * compilerShare)} %`);
     return { tookMs: 1000 * seconds, compilerShare };
   }, WARM_UP_MS_MAX[name]);
-  if (!isWarm && name === "debezium") console.log("# Debezium is still compiling");
   if (chosen.includes("steady")) await loads.steady(STEADY_CHANGES);
+  return isWarm;
 }
 
 async function measure(all: ReadonlyMap<Name, Loads>, options: Options): Promise<Figures> {
