@@ -40,8 +40,14 @@ test("a fingerprint stays the same, because another one would repair every table
     { file: "16391", attachment: "731", logsKey: true },
   ];
   const facts = { id: "16384", membership: "16413/740", key: ["id"], parts, columns: [column] };
-  const topic = { topicId: "5Fp1Zk0cRzK3n0GQ1kq8Vw", partitions: [{}, {}] };
-  assert.equal(fingerprinted(orders, facts as never, topic as never).fingerprint, "RxVT7JvqtU");
+  const ranges = [0, 1].map((partition) => ({
+    topic: "orders",
+    partition,
+    earliest: 0,
+    latest: 9,
+  }));
+  const { fingerprint } = fingerprinted(orders, facts as never, "5Fp1Zk0cRzK3n0GQ1kq8Vw", ranges);
+  assert.equal(fingerprint, "xgKsOZZyuG");
 });
 
 test("the offsets of a consumer and the note of a newer version are refused", () => {

@@ -64,7 +64,7 @@ test("the page equals SQL after changes, a crash of the database and a lost slot
     createServer: withPage,
   };
   const code = PROGRAM.replace("listen(3000)", `listen(${port}, "127.0.0.1")`).replace(
-    "await shop.done;",
+    /^await Promise.all.*/m,
     "return shop;",
   );
   const shop = (await runWith({ ...NAMES, ...given }, code)) as ReturnType<typeof capture>;

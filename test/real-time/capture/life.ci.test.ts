@@ -40,7 +40,7 @@ test("a row above the topic's limit makes the capture unhealthy until the limit 
   await running.caughtUp();
   await scene.run("INSERT INTO orders VALUES (1, repeat('x', 2000000))");
   await until("the capture has started again", async () => (await scene.report())?.error);
-  assert.match(running.status().error!, /orders[^]*max\.message\.bytes/);
+  assert.match(running.status().error!, /moldau topic alter orders -c max\.message\.bytes/);
   assert.equal(running.status().isHealthy, false);
   const resource = { type: "topic", name: "orders" } as const;
   await scene.kafka.admin.alterConfigs(resource, { "max.message.bytes": 3_000_000 });
@@ -164,6 +164,41 @@ test("a topic that was deleted is filled again", async () => {
     [await scene.records("orders"), scene.warnings],
     [['copy 1 {"id":1,"body":"a"}'], []],
   );
+});
+
+test("a topic that was emptied is filled again", async () => {
+  await using scene = await CaptureScene.open(
+    postgres,
+    `${ORDERS} INSERT INTO orders VALUES (1, 'a')`,
+  );
+  await scene.once([orders]);
+  await scene.moldau("topic alter orders -c cleanup.policy=delete");
+  await scene.moldau("topic empty orders");
+  await scene.moldau("topic alter orders -c cleanup.policy=compact");
+  await scene.once([orders]);
+  assert.deepEqual(await scene.records("orders"), ['copy 1 {"id":1,"body":"a"}']);
+});
+
+test("the records of another producer are undone, and give no large value to an update", async () => {
+  await using scene = await CaptureScene.open(
+    postgres,
+    `${ORDERS} INSERT INTO orders VALUES (1, '${large}'), (2, 'b')`,
+  );
+  await using running = scene.start([anyTable("orders", ["id", "body"], { partitions: 1 })]);
+  await running.caughtUp();
+  const producer = scene.kafka.producer();
+  const written = async (...records: { key: string; value: string | null }[]): Promise<number> =>
+    (await producer.sendAll("orders", records), await scene.records("orders")).length;
+  const since = async (count: number): Promise<string[]> => {
+    await running.caughtUp();
+    return (await scene.records("orders")).slice(count).map((one) => one.replace(large, "LARGE"));
+  };
+  const first = await written({ key: "2", value: null }, { key: "3", value: "{}" });
+  assert.deepEqual(await since(first), ['copy 2 {"id":2,"body":"b"}', "copy 3 null"]);
+  assert.match(scene.warnings.join(), /another producer seems to have written to orders/);
+  const second = await written({ key: "1", value: '{"id":1,"body":"foreign"}' });
+  await scene.run("UPDATE orders SET id = id WHERE id = 1");
+  assert.deepEqual(await since(second), ['copy 1 {"id":1,"body":"LARGE"}']);
 });
 
 test("the metrics follow the status, and keep showing a refusal", async (t) => {

@@ -55,7 +55,7 @@ test("a new server and a role without rights need one round of statements", asyn
   await using scene = await CaptureScene.open(
     server,
     `CREATE ROLE "the app" LOGIN; CREATE SCHEMA shop; SET search_path = shop; ${ORDERS}
-    ALTER TABLE orders ENABLE ROW LEVEL SECURITY, REPLICA IDENTITY NOTHING, SET UNLOGGED`,
+    ALTER TABLE orders ENABLE ROW LEVEL SECURITY, REPLICA IDENTITY NOTHING, SET UNLOGGED, ADD secret text`,
   );
   const tables = [anyTable("shop.orders", ["id", "total"])];
   const options = {
@@ -74,6 +74,9 @@ test("a new server and a role without rights need one round of statements", asyn
   assert.deepEqual(await scene.records("shop.orders"), [COPY]);
 
   const admin = await scene.session();
+  const secret = "SELECT WHERE has_column_privilege('the app', 'shop.orders', 'secret', 'SELECT')";
+  assert.equal((await admin.query(secret)).rowCount, 0);
+  assert.ok(refusal.stack!.includes(refusal.remedy!));
   await admin.query("CREATE TABLE shop.more (id int PRIMARY KEY)");
   tables.push(anyTable("shop.more", ["id"]));
   await admin.query((await refusalOf(scene.start(tables, options))).remedy!.split("run:\n")[1]!);
@@ -169,10 +172,13 @@ test("a topic with foreign records, more partitions or another policy is refused
   await scene.kafka.admin.ensure(orders);
   await scene.kafka.producer().send("orders", { key: "1", value: "{}" });
   const foreign = await refusalOf(scene.start([orders]));
-  assert.match(foreign.message, /records that this capture has not written/);
+  assert.match(foreign.message, /records that no capture has written/);
   assert.deepEqual(await scene.run("TABLE pg_publication"), []);
   await follow(scene, foreign);
   await scene.once([orders]);
+
+  const renamed = await refusalOf(scene.start([orders], { name: "renamed" }));
+  assert.ok(renamed.message.endsWith(`has records of the capture ${scene.name}`));
 
   await scene.moldau("topic alter orders -p 7");
   const grown = await refusalOf(scene.start([orders]));

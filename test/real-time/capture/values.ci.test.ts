@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import pg from "pg";
 import { z } from "zod";
-import { table } from "../../../src/libraries/postgres/index.ts";
+import { table, type TableTopic } from "../../../src/libraries/postgres/index.ts";
 import { postgresForFile } from "../postgres/server.fixture.ts";
 import { anyTable, CAPTURE_SERVER, CaptureScene } from "./capture-scene.fixture.ts";
 
@@ -137,5 +137,27 @@ test("a record has the time of its commit, and a reader validates each column an
   await assert.rejects(
     Array.fromAsync(scene.kafka.consume(table("orders", { id: z.number() }), options)),
     /id: Invalid input: expected number, received string/,
+  );
+});
+
+test("a schema of a string reads the records from before and after a change to bigint", async () => {
+  await using scene = await CaptureScene.open(
+    postgres,
+    "CREATE TABLE orders (id int PRIMARY KEY); INSERT INTO orders VALUES (1)",
+  );
+  const orders = table("orders", { id: z.string() });
+  await scene.once([orders]);
+  await scene.run("ALTER TABLE orders ALTER id TYPE bigint");
+  await scene.once([orders]);
+  assert.deepEqual(await scene.records("orders"), ['copy 1 {"id":1}', 'copy 1 {"id":"1"}']);
+  const read = (declared: TableTopic) =>
+    Array.fromAsync(
+      scene.kafka.consume(declared, { from: "earliest", until: "end" }),
+      ({ value }) => value,
+    );
+  assert.deepEqual(await read(orders as never), [{ id: "1" }, { id: "1" }]);
+  await assert.rejects(
+    read(table("orders", { id: z.boolean() }) as never),
+    /expected boolean, received number/,
   );
 });

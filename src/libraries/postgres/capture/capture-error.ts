@@ -8,6 +8,8 @@ export class CaptureError extends MoldauError {
 
   constructor(message: string, details: { remedy: string; cause?: unknown }) {
     super(message, { code: "CAPTURE_REFUSED", ...details });
+    // Node would print the lines of an uncaught error's remedy in quotes.
+    this.stack = `${this.name}: ${message}\n${details.remedy}\n`;
   }
 }
 
@@ -28,7 +30,10 @@ export function refuse(obstacles: readonly (Obstacle | false)[]): void {
     ...new Set(found.flatMap((obstacle) => obstacle[part] ?? [])),
   ];
   const statements = all("sql").map((sql) => `\n${sql};`);
-  const run = statements.length > 0 ? [`As an administrator, run:${statements.join("")}`] : [];
+  const run =
+    statements.length > 0
+      ? [`As an administrator of the database, and one by one, run:${statements.join("")}`]
+      : [];
   throw new CaptureError(all("message").join("; "), {
     remedy: [...all("advice"), ...run].join(" "),
   });

@@ -17,8 +17,7 @@ import { Comparison } from "./comparison.ts";
 import { Connection } from "./database/connection.ts";
 import { PERMISSION_DENIED } from "./database/server-checks.ts";
 import { ValueForms } from "./database/value-forms.ts";
-import { checkFingerprints } from "./fingerprints.ts";
-import { identifyDatabase, Recovery, type Recovered } from "./recovery.ts";
+import { identifyDatabase, Recovery } from "./recovery.ts";
 import { ChangeStream } from "./stream/change-stream.ts";
 
 const FIRST_RETRY_MS = 100;
@@ -145,8 +144,8 @@ export class Capture implements AsyncDisposable {
       const forms = new ValueForms(database);
       const stream = new ChangeStream(attempt, recovered, forms);
       const comparison = new Comparison(attempt, database, forms, stream);
-      this.#catchUp(attempt, recovered, stream, comparison).catch(attempt.end);
-      attempt.repeat(TICK_MS, () => checkFingerprints(attempt, database, recovered.tables));
+      this.#catchUp(attempt, stream, comparison).catch(attempt.end);
+      attempt.repeat(TICK_MS, () => stream.checkTables());
       return await stream.run();
     } finally {
       await producer.close();
@@ -154,12 +153,7 @@ export class Capture implements AsyncDisposable {
   }
 
   /** Runs the comparison whenever a table needs it, and answers `caughtUp`. */
-  async #catchUp(
-    attempt: Attempt,
-    { database, tables }: Recovered,
-    stream: ChangeStream,
-    comparison: Comparison,
-  ): Promise<never> {
+  async #catchUp(attempt: Attempt, stream: ChangeStream, comparison: Comparison): Promise<never> {
     for (let isFirst = true; ; isFirst = false) {
       await comparison.run();
       const waiters = [...this.#waiters];
@@ -167,7 +161,7 @@ export class Capture implements AsyncDisposable {
         await attempt.pause(TICK_MS, (this.#newWaiter = new AbortController()).signal);
         continue;
       }
-      await checkFingerprints(attempt, database, tables);
+      await stream.checkTables();
       await stream.flush();
       this.#progress.recovered();
       for (const waiter of comparison.isDone ? waiters : []) {

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
-import type { TopicDescription } from "../../client/admin/describe-topics.ts";
-import { valueOf } from "../../client/admin/outcome.ts";
+import type { PartitionRange } from "../../client/admin/offsets.ts";
+import { valueOf, valuesOf } from "../../client/admin/outcome.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import { TableChanged, type Attempt } from "./attempt.ts";
 import { describeTables, type TableFacts } from "./database/catalog.ts";
@@ -11,6 +11,8 @@ export interface DescribedTable {
   readonly declared: AnyTable;
   readonly facts: TableFacts;
   readonly partitions: number;
+  /** The sum of the topic's end offsets. */
+  readonly offsets: number;
   /** Changes with everything that can make the table and its topic differ without a change in the log. It is a stored format. */
   readonly fingerprint: string;
   /** The same, except for the publication. */
@@ -31,34 +33,45 @@ export async function withFingerprints(
       !found.has(name) || topics[at]?.error?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   );
   if (gone !== undefined) throw new TableChanged(gone);
-  return tables.map((one, at) => fingerprinted(one, found.get(one.name)!, valueOf(topics[at]!)));
+  const ranges = valuesOf(await kafka.admin.topicOffsetsOf(names, { signal }));
+  const offline = ranges
+    .flat()
+    .find(({ earliest, latest }) => earliest === null || latest === null);
+  if (offline !== undefined)
+    throw new Error(`the partition ${offline.partition} of ${offline.topic} has no leader`);
+  return tables.map((table, at) =>
+    fingerprinted(table, found.get(table.name)!, valueOf(topics[at]!).topicId, ranges[at]!),
+  );
 }
 
 export function fingerprinted(
   declared: AnyTable,
   facts: TableFacts,
-  { topicId, partitions }: TopicDescription,
+  topicId: string,
+  partitions: readonly PartitionRange[],
 ): DescribedTable {
   const shape = JSON.stringify([
     topicId,
-    partitions.length,
+    partitions.map(({ earliest }) => earliest),
     facts.id,
     facts.parts.map(({ file, attachment, logsKey }) => [file, attachment, logsKey]),
     facts.key,
     facts.columns.map(({ name, number, type }) => [name, number, type]),
   ]);
   const fingerprint = hash("sha256", shape + facts.membership, "base64url").slice(0, 10);
-  return { declared, facts, partitions: partitions.length, fingerprint, shape };
+  const offsets = partitions.reduce((sum, { latest }) => sum + latest!, 0);
+  return { declared, facts, partitions: partitions.length, offsets, fingerprint, shape };
 }
 
-/** Rejects with `TableChanged` if one of the fingerprints is no longer right. */
+/** Resolves with the present facts. Rejects with `TableChanged` if one of the fingerprints is no longer right. */
 export async function checkFingerprints(
   attempt: Attempt,
   database: Connection,
   known: readonly DescribedTable[],
-): Promise<void> {
+): Promise<DescribedTable[]> {
   const declared = known.map((table) => table.declared);
   const present = await withFingerprints(attempt, database, declared);
   const changed = present.find(({ fingerprint }, at) => fingerprint !== known[at]!.fingerprint);
   if (changed !== undefined) throw new TableChanged(changed.declared.name);
+  return present;
 }

@@ -1,4 +1,4 @@
-/** Reads the topics of a capture, and refuses those that somebody else has written. */
+/** Reads the topics of a capture, and refuses those that a repair cannot put right. */
 import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
@@ -10,9 +10,19 @@ import type { DescribedTable } from "./fingerprints.ts";
 
 const STALLED_MS = 30_000;
 
+/** Stands for the value of a record that the capture has not written. It equals no row. */
+const FOREIGN = "";
+
 interface OwnRecord {
   readonly key: string;
   readonly value: string | null;
+  readonly isOwn: boolean;
+}
+
+function refusal(name: string, fault: string): CaptureError {
+  return new CaptureError(`the topic ${name} has ${fault}`, {
+    remedy: `Give the table another topic with the option topic. If nobody needs the records, run:\n${commandFor("topic delete", name, [])}`,
+  });
 }
 
 /** Yields the committed records in batches. It waits for the markers of the last commit. */
@@ -20,16 +30,17 @@ export async function* readTopic(
   { kafka, clock, settings, signal, end }: Attempt,
   { declared: { name }, partitions }: DescribedTable,
 ): AsyncGenerator<readonly OwnRecord[]> {
-  const refusal = (fault: string): CaptureError =>
-    new CaptureError(`the topic ${name} has ${fault}`, {
-      remedy: `Give the table another topic with the option topic. If nobody needs the records, run:\n${commandFor("topic delete", name, [])}`,
-    });
   const own = ({ key, value, headers, partition }: RawRecord): OwnRecord => {
-    if (key === null || headers.text("capture") !== settings.name)
-      throw refusal("records that this capture has not written");
-    if (partitionOfKey(key, partitions) !== partition)
-      throw refusal("keys in the wrong partition, because it has got more partitions");
-    return { key: key.toString(), value: value?.toString() ?? null };
+    const writer = headers.text("capture");
+    if (writer !== undefined && writer !== settings.name)
+      throw refusal(name, `records of the capture ${writer}`);
+    if (key === null || partitionOfKey(key, partitions) !== partition)
+      throw refusal(
+        name,
+        "keys in the wrong partition, from another producer or from before it got more partitions",
+      );
+    const isOwn = writer !== undefined;
+    return { key: key.toString(), value: value && (isOwn ? value.toString() : FOREIGN), isOwn };
   };
   const options = { ...READ_LARGE_BATCHES, from: "earliest", until: "end", signal } as const;
   const consumer = kafka.consume(topic(name, { tombstones: true }), options);
@@ -51,7 +62,11 @@ export async function* readTopic(
 
 type RawRecord = ConsumerRecord<Buffer | null, Buffer | null>;
 
+/** Refuses a topic that has another purpose, because a repair would delete its rows. */
 export async function isEmpty(attempt: Attempt, table: DescribedTable): Promise<boolean> {
-  for await (const records of readTopic(attempt, table)) if (records.length > 0) return false;
+  for await (const records of readTopic(attempt, table)) {
+    if (records.some(({ isOwn }) => isOwn)) return false;
+    throw refusal(table.declared.name, "records that no capture has written");
+  }
   return true;
 }

@@ -198,14 +198,10 @@ export class Recovery {
   ): Promise<Recovered["note"]> {
     const { kafka, settings, progress, signal } = this.#attempt;
     if (stored?.lsn !== undefined)
-      kafka.cluster.logger.warn(
-        "the capture has lost its place in the log, and compares all tables",
-        {
-          capture: settings.name,
-          remedy:
-            "Single changes are missing, but not their result. If this repeats, raise max_slot_wal_keep_size.",
-        },
-      );
+      kafka.cluster.logger.warn("the capture has a gap in its log, and compares all tables", {
+        capture: settings.name,
+        remedy: slot?.isLost ? "If this repeats, raise max_slot_wal_keep_size." : undefined,
+      });
     const empty = { database: this.#databaseId, tables: {} };
     await this.#producer.commit(noteText(empty, progress.report()), signal);
     if (slot !== undefined) await replication.run(`DROP_REPLICATION_SLOT ${settings.slot}`);

@@ -4,6 +4,7 @@ import { isObject, mapOf, settings, text, whole, wrongType } from "../../client/
 import { checkArgument, declareOptions } from "../../client/options/options.ts";
 import { invalidOption } from "../../client/producer/records/producer-error.ts";
 import { json } from "../../client/topics/codec.ts";
+import { afterward } from "../../client/topics/json-validation.ts";
 import { topic, type AnyTopic, type Topic } from "../../client/topics/topic.ts";
 
 /** A part of a name is taken as it is, or is in double quotes as in SQL. */
@@ -100,9 +101,19 @@ function unquoted(part: string): string {
   return part.startsWith('"') ? part.slice(1, -1).replaceAll('""', '"') : part;
 }
 
+type Result = StandardSchemaV1.Result<unknown>;
+
+/** A schema that refuses an integer gets its digits, because older records keep the number after a column has become a `bigint`. */
+function validateCell(schema: StandardSchemaV1, cell: unknown): Result | Promise<Result> {
+  const { validate } = schema["~standard"];
+  return afterward(validate(cell), (first) => {
+    if (first.issues === undefined || !Number.isSafeInteger(cell)) return first;
+    return afterward(validate(String(cell)), (second) => (second.issues ? first : second));
+  });
+}
+
 /** A record lacks the columns that joined the list after it was written. They are read as null. */
 function rowSchema(columns: TableColumns): StandardSchemaV1 & { readonly columns: TableColumns } {
-  type Result = StandardSchemaV1.Result<unknown>;
   const names = Object.keys(columns);
   const schemas = Object.values(columns);
   const combine = (results: readonly Result[]): Result => {
@@ -119,7 +130,7 @@ function rowSchema(columns: TableColumns): StandardSchemaV1 & { readonly columns
   const validate = (row: unknown): Result | Promise<Result> => {
     if (!isObject(row)) return { issues: [{ message: "expected a row" }] };
     const results = names.map((name, at) =>
-      schemas[at]!["~standard"].validate(Object.hasOwn(row, name) ? row[name] : null),
+      validateCell(schemas[at]!, Object.hasOwn(row, name) ? row[name] : null),
     );
     return results.some((result) => result instanceof Promise)
       ? Promise.all(results.map(async (result) => await result)).then(combine)

@@ -1,5 +1,6 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { isKafkaError } from "../../client/errors.ts";
+import { commandFor } from "../../../common/core/shell-word.ts";
 
 const WARN_EVERY_MS = 60_000;
 
@@ -34,14 +35,16 @@ const FENCED =
 
 /** The client's remedies for these errors name options of a producer, which the users of an outbox or a capture do not have. */
 const REMEDIES: Readonly<Record<string, string>> = {
-  MESSAGE_TOO_LARGE: "Raise the topic's max.message.bytes.",
   INVALID_PRODUCER_EPOCH: FENCED,
   PRODUCER_FENCED: FENCED,
   TIMED_OUT: "Check the brokers with: moldau cluster health",
 };
 
 export function kafkaRemedyOf(error: unknown): string | undefined {
-  return isKafkaError(error) ? (REMEDIES[error.code] ?? error.remedy) : undefined;
+  if (!isKafkaError(error)) return undefined;
+  if (error.code !== "MESSAGE_TOO_LARGE") return REMEDIES[error.code] ?? error.remedy;
+  const flags = ["-c", "max.message.bytes=BYTES"];
+  return `Raise the topic's max.message.bytes with: ${commandFor("topic alter", error.context.topic ?? "TOPIC", flags)}`;
 }
 
 /** The error that has broken a transaction. */

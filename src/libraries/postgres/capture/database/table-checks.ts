@@ -38,10 +38,10 @@ function obstaclesOf(
     const message = `${sqlName} is a view, a partition or a parent of inheritance`;
     return [{ message, advice: "List an ordinary or a partitioned table." }];
   }
-  const wrongColumns = (names: readonly string[], fault: string): Obstacle[] =>
+  const wrongColumns = (names: readonly string[], fault: string, advice: string): Obstacle[] =>
     names.map((name) => ({
       message: `the column ${name} of ${sqlName} ${fault}`,
-      advice: "List all columns of the key, and only columns that exist and are not generated.",
+      advice,
     }));
   const missing = table.columns.filter((name) => !columns.some((one) => one.name === name));
   const generated = columns.filter(({ isGenerated }) => isGenerated).map(({ name }) => name);
@@ -51,9 +51,13 @@ function obstaclesOf(
       message: `${sqlName} has no primary key, or a deferrable one`,
       advice: `Give it one, as with ALTER TABLE ${sqlName} ADD PRIMARY KEY (id).`,
     },
-    ...wrongColumns(missing, "does not exist"),
-    ...wrongColumns(generated, "is generated"),
-    ...wrongColumns(unlisted, "belongs to the key, but is not listed"),
+    ...wrongColumns(missing, "does not exist", "Correct the list of columns."),
+    ...wrongColumns(generated, "is generated", "Leave generated columns out."),
+    ...wrongColumns(
+      unlisted,
+      "belongs to the key, but is not listed",
+      "List all columns of the key.",
+    ),
     ...parts.flatMap((part) => [
       !part.isLogged && {
         message: `${sqlName} is unlogged`,
@@ -70,7 +74,7 @@ function obstaclesOf(
     },
     columns.some(({ isReadable }) => !isReadable) && {
       message: `the role ${role} may not read ${sqlName}`,
-      sql: `GRANT SELECT ON ${sqlName} TO ${role}`,
+      sql: `GRANT SELECT (${columns.map((one) => one.sqlName).join(", ")}) ON ${sqlName} TO ${role}`,
     },
     facts.hidesRows && {
       message: `row security hides rows of ${sqlName} from the role ${role}`,

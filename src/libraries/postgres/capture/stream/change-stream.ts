@@ -94,6 +94,20 @@ export class ChangeStream {
     return this.atMark(() => this.#publisher.commit());
   }
 
+  /** Ends the attempt if a table or its topic has changed in a way that the log does not show. */
+  async checkTables(): Promise<void> {
+    const { database, tables } = this.#recovered;
+    const present = await checkFingerprints(this.#attempt, database, tables);
+    const changed = this.writers.filter((writer, at) => writer.hasForeignRecords(present[at]!));
+    if (changed.length === 0) return;
+    await this.atMark(() => {
+      for (const writer of changed) writer.needRepair();
+      return this.#publisher.commit();
+    });
+    const topics = changed.map(({ table }) => table.declared.name).join(", ");
+    throw new Error(`another producer seems to have written to ${topics}, so a repair follows`);
+  }
+
   #note(): CaptureNote {
     const { database, publication } = this.#recovered.note;
     if (this.#hasDiverged) return { database, tables: {} };

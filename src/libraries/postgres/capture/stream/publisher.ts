@@ -21,6 +21,8 @@ export type Op = (typeof OPS)[number];
 export class Publisher {
   /** The timestamp of the next records. */
   timestamp = 0;
+  /** The number of the running transaction. */
+  transaction = 0;
   readonly #attempt: Attempt;
   readonly #producer: NotedProducer<CaptureNote>;
   readonly #log: LogReader;
@@ -48,8 +50,14 @@ export class Publisher {
     });
   }
 
-  post(topic: string, op: Op, key: string, value: string | null): void {
-    const record = { key, value, headers: this.#headers.get(op), timestamp: this.timestamp };
+  post(topic: string, partition: number, op: Op, key: string, value: string | null): void {
+    const record = {
+      partition,
+      key,
+      value,
+      headers: this.#headers.get(op),
+      timestamp: this.timestamp,
+    };
     this.#producer.transaction.post(topic, record);
     this.#bytes += RECORD_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
     this.#isWanted = true;
@@ -78,6 +86,7 @@ export class Publisher {
     const { clock, progress, signal } = this.#attempt;
     signal.throwIfAborted();
     this.#committedMs = clock.monotonicMs();
+    this.transaction++;
     this.#bytes = 0;
     this.#isWanted = false;
     progress.advanced();

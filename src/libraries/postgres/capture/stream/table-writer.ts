@@ -1,3 +1,4 @@
+import { partitionOfKey } from "../../../client/producer/batches/partitioner.ts";
 import type { Attempt } from "../attempt.ts";
 import type { TableState } from "../capture-note.ts";
 import type { Form } from "../database/value-forms.ts";
@@ -31,6 +32,9 @@ export class TableWriter {
   #isComparing = false;
   #hasLargeValues = false;
   #mirror: Mirror | undefined;
+  /** The offsets that this writer has used, and its last transaction in each partition. */
+  #offsets = 0;
+  readonly #transactions: number[] = [];
 
   constructor(attempt: Attempt, publisher: Publisher, table: DescribedTable, state: TableState) {
     this.table = table;
@@ -106,7 +110,21 @@ export class TableWriter {
   #publish(op: Op, key: string, value: string | null): void {
     if (value === null && this.isDone) this.#mirror?.delete(key);
     else this.#mirror?.set(key, value, true);
-    this.#publisher.post(this.table.declared.name, op, key, value);
+    this.#post(op, key, value);
+  }
+
+  #post(op: Op, key: string, value: string | null): void {
+    const { declared, partitions } = this.table;
+    const partition = partitionOfKey(key, partitions);
+    // Each transaction ends with a marker in each of its partitions.
+    this.#offsets += this.#transactions[partition] === this.#publisher.transaction ? 1 : 2;
+    this.#transactions[partition] = this.#publisher.transaction;
+    this.#publisher.post(declared.name, partition, op, key, value);
+  }
+
+  /** Whether the topic is longer than this writer has made it. */
+  hasForeignRecords(present: DescribedTable): boolean {
+    return present.offsets > this.table.offsets + this.#offsets;
   }
 
   /** Reads the topic, and from now on flags each key that the stream publishes. Resolves with the number of rows, roughly. */
@@ -153,7 +171,7 @@ export class TableWriter {
       if (known.partial) row = partialRow(known.partial).map((cell, place) => cell ?? row[place]);
       const value = this.format.valueOf(row);
       if (known.value === null || known.value !== mirror.kept(value))
-        this.#publisher.post(this.table.declared.name, "copy", key, value);
+        this.#post("copy", key, value);
       if (known.value !== null || mirror.hasValues) mirror.set(key, value, true);
     }
     pass.rows += rows.length;
@@ -163,7 +181,7 @@ export class TableWriter {
 
   async #endPass(mirror: Mirror): Promise<void> {
     for (const key of this.#phase === "repair" ? mirror.takeUnseen() : []) {
-      this.#publisher.post(this.table.declared.name, "copy", key, null);
+      this.#post("copy", key, null);
       if (this.#publisher.isFull(false)) await this.#publisher.commit();
     }
     this.#phase = this.#missesRows ? "first" : "done";
