@@ -26,7 +26,7 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
   "ktable, globalktable": "table",
   "kstream, ksql, ksqldb": "stream",
   rocksdb: "state store",
-  "cdc, change data capture": "debezium",
+  "cdc, change data capture": "capture",
   "mirror, mm2, datacenter, two clusters, another cluster, between clusters": "mirrormaker",
   "ttl, expire, expiry, lifetime, retain, old data, old message": "retention",
   "isr, in sync": "insync isr",

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { createServer, type RequestListener } from "node:http";
 import { test } from "node:test";
 import { z } from "zod";
+import { browserModule } from "../../../scripts/build/browser-module.ts";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { json, topic } from "../../../src/libraries/client/index.ts";
 import { liveView, sendLive } from "../../../src/libraries/live/index.ts";
@@ -10,7 +11,6 @@ import { capture, table } from "../../../src/libraries/postgres/index.ts";
 import { streams, testStreams, tumbling } from "../../../src/libraries/streams/index.ts";
 import { runWith } from "../../client/documented-program.fixture.ts";
 import { borrowBrowser } from "../browser/shared-browser.fixture.ts";
-import { browserScript } from "../live/browser-script.fixture.ts";
 import { reservePort } from "../ports.fixture.ts";
 import { postgresForFile } from "../postgres/server.fixture.ts";
 import { CaptureScene, until } from "./capture-scene.fixture.ts";
@@ -47,7 +47,7 @@ test("the page equals SQL after changes, a crash of the database and a lost slot
   const port = await reservePort();
   const files: Record<string, readonly [string, string]> = {
     "/": ["text/html", markedBlock("live-page")],
-    "/moldau-browser.js": ["text/javascript", browserScript()],
+    "/moldau-browser.js": ["text/javascript", browserModule()],
   };
   const withPage = (live: RequestListener) =>
     cleanup.adopt(

@@ -47,7 +47,7 @@ export async function withFingerprints(
 export function fingerprinted(
   declared: AnyTable,
   facts: TableFacts,
-  topicId: string,
+  topicId: string | null,
   partitions: readonly PartitionRange[],
 ): DescribedTable {
   const shape = JSON.stringify([
