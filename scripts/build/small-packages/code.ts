@@ -1,7 +1,6 @@
 /**
  * Bundles the code of a small package with its libraries. It is CommonJS alone, which every loader and bundler takes,
- * so `import` and `require` get the same classes. Moldau's own files are not minified, because Node prints
- * the whole line of an uncaught error.
+ * so `import` and `require` get the same classes.
  */
 import { transformSync } from "esbuild";
 import { rolldown, type OutputChunk, type OutputOptions, type Plugin } from "rolldown";
@@ -112,15 +111,17 @@ export async function bundleCode({
   }
 }
 
-/** Files that consist mostly of dependencies are minified, with short lines. Stack traces keep the names of functions. */
+/**
+ * Moldau's own files lose only their white space, and those that consist mostly of dependencies are minified. Stack traces keep the names
+ * of functions. Lines stay short, because Node prints the whole line of an uncaught error.
+ */
 function fileOf({ code, modules }: OutputChunk): string {
   const foreignLength = Object.entries(modules)
     .filter(([id]) => id.includes("node_modules"))
     .reduce((sum, [, { renderedLength }]) => sum + renderedLength, 0);
-  const linked = linkedFile(code);
-  if (foreignLength < code.length / 2) return linked;
-  return transformSync(linked, { minify: true, keepNames: true, lineLimit: 160, target: TARGET })
-    .code;
+  const isForeign = foreignLength >= code.length / 2;
+  const shrink = isForeign ? { minify: true, keepNames: true } : { minifyWhitespace: true };
+  return transformSync(linkedFile(code), { ...shrink, lineLimit: 160, target: TARGET }).code;
 }
 
 /**
