@@ -5,7 +5,7 @@ import { noteText, type CaptureNote } from "../capture-note.ts";
 import type { LogReader } from "./log-reader.ts";
 
 /** A transaction costs far more than a record, so changes are collected for this long after a commit. */
-const COMMIT_GAP_MS = 50;
+const COMMIT_GAP_MS = 70;
 const COMMIT_BYTES = 1 << 20;
 /** A transaction of the database is split only if it is larger or slower than this. */
 const SPLIT_BYTES = 4 << 20;
