@@ -29,6 +29,8 @@ const UPGRADE_TESTS = ["streams", "copies"]
   .map((name) => `test/real-time/upgrades/${name}.release.test.ts`)
   .join(" ");
 
+const CAPTURE_TEST = "test/real-time/capture/histories/histories.release.test.ts";
+
 const row = (weight: number, about: string, command: string): Generator => ({
   weight,
   about,
@@ -69,6 +71,11 @@ export const generators: ReadonlyMap<string, Generator> = new Map(
     upgrades: onRealNodes(
       row(2, "upgrades of stream programs and copied nodes", `test --jobs 1 ${UPGRADE_TESTS}`),
     ),
+    capture: onRealNodes({
+      weight: 2,
+      about: "change capture under faults of PostgreSQL, the broker and itself",
+      command: () => ["test", CAPTURE_TEST, "-t", "PostgreSQL 18 and Moldau"],
+    }),
     chaos: onRealNodes(
       row(
         2,

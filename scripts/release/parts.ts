@@ -151,6 +151,12 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx", prometheus: "prometheus" },
       condaForge: { duckdb: "duckdb-cli" },
     },
+    capture: {
+      about:
+        "generated histories of change capture, with PostgreSQL 14 to 18 and Apache Kafka; needs micromamba",
+      tests: ["test/real-time/capture/histories"],
+      debian: { kcat: "kcat" },
+    },
     package: {
       about: "the packed packages on two versions of Node, under Bun and Deno, and with bundlers",
       preparation: PACK,

@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { reservePort } from "../real-time/ports.fixture.ts";
 import { untilStarted } from "./broker.ts";
-import { Missing, which } from "./cache.ts";
+import { cached, Missing, must, which } from "./cache.ts";
 import { run, start, type Running } from "./processes.ts";
 
 const STOP_MS = 10_000;
@@ -23,6 +23,8 @@ export interface PostgresOptions {
   readonly settings?: Readonly<Record<string, string | undefined>>;
   /** The server begins as a copy of this one, and follows it. */
   readonly standbyOf?: Postgres;
+  /** A major version, which is installed from conda-forge. Default: the server of this machine. */
+  readonly version?: number | undefined;
 }
 
 /** A server of the suite's own, with logical replication. Its user `postgres` needs no password. */
@@ -46,6 +48,17 @@ export function postgresProgram(name: string): string {
   throw new Missing("PostgreSQL is missing; install it (on Debian: apt-get install postgresql)");
 }
 
+async function programOf(version: number | undefined, name: string): Promise<string> {
+  if (version === undefined) return postgresProgram(name);
+  const folder = await cached(`postgresql-${version}`, [], async (into) => {
+    if (which("micromamba") === undefined)
+      throw new Missing(`micromamba is missing, which would install PostgreSQL ${version}`);
+    const source = ["--override-channels", "-c", "conda-forge", `postgresql=${version}`];
+    await must("micromamba", ["create", "-y", "-q", "-p", join(into, "prefix"), ...source], {});
+  });
+  return join(folder, "prefix", "bin", name);
+}
+
 /** PostgreSQL and PgBouncer refuse to run as root. */
 function unprivileged(program: string, args: readonly string[]): [string, readonly string[]] {
   if (process.getuid?.() !== 0) return [program, args];
@@ -63,13 +76,16 @@ function urlOf(port: number): string {
   return `postgresql://postgres@127.0.0.1:${port}/postgres`;
 }
 
-async function createData(cwd: string, primary: Postgres | undefined): Promise<void> {
+async function createData(
+  cwd: string,
+  { standbyOf: primary, version }: PostgresOptions,
+): Promise<void> {
   const [name, ...args] =
     primary === undefined
       ? ["initdb", "--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C"]
       : ["pg_basebackup", `--dbname=${primary.url}`, "--write-recovery-conf", "--checkpoint=fast"];
   const created = await run(
-    ...unprivileged(postgresProgram(name), ["--pgdata=data", "--no-sync", ...args]),
+    ...unprivileged(await programOf(version, name), ["--pgdata=data", "--no-sync", ...args]),
     { cwd },
   );
   assert.equal(created.code, 0, created.stderr);
@@ -77,11 +93,12 @@ async function createData(cwd: string, primary: Postgres | undefined): Promise<v
 
 export async function startPostgres(
   logPath: string,
-  { settings, standbyOf }: PostgresOptions = {},
+  options: PostgresOptions = {},
 ): Promise<Postgres> {
   await using cleanup = new AsyncDisposableStack();
   const cwd = unprivilegedFolder(cleanup);
-  await createData(cwd, standbyOf);
+  await createData(cwd, options);
+  const program = await programOf(options.version, "postgres");
 
   let port = await reservePort();
   let server: Running | undefined;
@@ -97,7 +114,7 @@ export async function startPostgres(
       unix_socket_directories: "",
       wal_level: "logical",
       fsync: "off",
-      ...settings,
+      ...options.settings,
     };
     const args = [
       "-D",
@@ -107,7 +124,7 @@ export async function startPostgres(
       ),
     ];
     const seen = server?.output().length;
-    const running = start(...unprivileged(postgresProgram("postgres"), args), logPath, { cwd });
+    const running = start(...unprivileged(program, args), logPath, { cwd });
     server = running;
     await untilStarted(running, () => running.output().includes("ready to accept", seen));
   };

@@ -8,16 +8,20 @@ const SYNC = Buffer.from("S\0\0\0\x04", "latin1");
 export const MOMENTS = ["request", "commit", "answer"] as const;
 export type Moment = (typeof MOMENTS)[number];
 
-/** A proxy in front of PostgreSQL. A stalled connection passes nothing and is not closed, as on a network that drops packets. */
+/** A proxy in front of PostgreSQL or a broker. A stalled connection passes nothing and is not closed, as on a network that drops packets. */
 export class StallingProxy implements AsyncDisposable {
   readonly #server = createServer((client) => this.#accept(client));
   readonly #sockets = new Set<Socket>();
   readonly #forgotten = new Set<Socket>();
+  /** The other side of each of these has failed during the stall. */
+  readonly #toClose: Socket[] = [];
   #trap: { readonly text: string; readonly moment: Moment } | undefined;
   #heldBack: (() => void) | undefined;
   /** The port to which new connections go. */
   target: number;
   isStalled = false;
+  /** Is called when bytes have passed. */
+  onData: ((from: "client" | "server", bytes: number) => void) | undefined;
 
   private constructor(target: number) {
     this.target = target;
@@ -29,8 +33,18 @@ export class StallingProxy implements AsyncDisposable {
     return proxy;
   }
 
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
+  }
+
   get url(): string {
-    return `postgresql://postgres@127.0.0.1:${(this.#server.address() as AddressInfo).port}/postgres`;
+    return `postgresql://postgres@127.0.0.1:${this.port}/postgres`;
+  }
+
+  /** All connections stall, also new ones. */
+  stall(): void {
+    this.isStalled = true;
+    for (const socket of this.#sockets) socket.pause();
   }
 
   /** All connections stall, also new ones, once a client sends this text. */
@@ -42,12 +56,17 @@ export class StallingProxy implements AsyncDisposable {
   heal(): void {
     this.isStalled = false;
     this.#heldBack?.();
+    for (const socket of this.#toClose.splice(0)) socket.end();
     for (const socket of this.#sockets) if (!this.#forgotten.has(socket)) socket.resume();
   }
 
-  /** The open connections stall for ever, and new ones work, as behind a NAT that has lost its table. */
-  forget(): void {
-    for (const socket of this.#sockets) this.#forgotten.add(socket.pause());
+  /** The open connections stall, and new ones work, as behind a NAT that has lost its table. Only the result heals them. */
+  forget(): () => void {
+    const sockets = [...this.#sockets.difference(this.#forgotten)];
+    for (const socket of sockets) this.#forgotten.add(socket.pause());
+    return () => {
+      for (const socket of sockets) this.#forgotten.delete(socket.resume());
+    };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -64,7 +83,15 @@ export class StallingProxy implements AsyncDisposable {
       [server, client],
     ] as const) {
       this.#sockets.add(socket.setNoDelay());
-      socket.on("error", () => undefined).on("end", () => other.end());
+      socket.on("data", ({ length }) =>
+        this.onData?.(socket === client ? "client" : "server", length),
+      );
+      socket.on("end", () => other.end());
+      socket.on("error", () => {
+        if (this.#forgotten.has(socket)) return;
+        if (this.isStalled) this.#toClose.push(other);
+        else other.end();
+      });
       if (this.isStalled) socket.pause();
     }
   }
@@ -77,7 +104,6 @@ export class StallingProxy implements AsyncDisposable {
     server.write(bytes.subarray(0, end));
     this.#heldBack = () => server.write(bytes.subarray(end));
     this.#trap = undefined;
-    this.isStalled = true;
-    for (const socket of this.#sockets) socket.pause();
+    this.stall();
   }
 }
