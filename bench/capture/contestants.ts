@@ -113,7 +113,6 @@ export async function openDebezium(
         "topic.prefix": name,
         // Only an idle table needs the heartbeat.
         "heartbeat.interval.ms": 0,
-        "producer.override.compression.type": "lz4",
         "producer.override.batch.size": 256 * 1024,
         ...parseSettings(settings),
       });
