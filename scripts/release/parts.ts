@@ -148,14 +148,19 @@ export const parts: ReadonlyMap<string, Part> = new Map(
     "real-time": {
       about: "the release tests with real processes that no other part runs",
       tests: ["test/real-time"],
-      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx", prometheus: "prometheus" },
+      debian: {
+        ...CLIENT_PROGRAMS,
+        "/usr/sbin/nginx": "nginx",
+        "/usr/sbin/pgbouncer": "pgbouncer",
+        prometheus: "prometheus",
+      },
       condaForge: { duckdb: "duckdb-cli" },
     },
     capture: {
       about:
         "generated histories of change capture, with PostgreSQL 14 to 18 and Apache Kafka; needs micromamba",
-      tests: ["test/real-time/capture/histories"],
-      debian: { kcat: "kcat" },
+      tests: ["test/real-time/capture"],
+      debian: { kcat: "kcat", pg_ctlcluster: "postgresql", "/usr/sbin/pgbouncer": "pgbouncer" },
     },
     package: {
       about: "the packed packages on two versions of Node, under Bun and Deno, and with bundlers",
