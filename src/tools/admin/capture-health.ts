@@ -65,9 +65,13 @@ export function captureHealthOf(report: NamedCaptureReport, nowMs: number): Capt
 }
 
 function problemOf(
-  { timeMs, progressMs, error }: CaptureReport,
+  { timeMs, progressMs, state, error }: CaptureReport,
   nowMs: number,
 ): Required<Pick<CaptureHealth, "state" | "reason" | "remedy">> {
+  if (state === "stopped") {
+    const reason = "It has stopped because of an error. The database retains its log meanwhile.";
+    return { state: "failing", reason, remedy: "Fix the cause, and start the program again." };
+  }
   if (nowMs - timeMs > SILENT_MS) {
     return {
       state: "silent",

@@ -100,10 +100,17 @@ export class CaptureScene implements AsyncDisposable {
     await until("the slot is free", async () => (await this.run(active)).length === 0);
   }
 
-  async moldau(command: string, flags: readonly string[] = []): Promise<void> {
-    const args = [...command.split(" "), "--yes", "-b", this.broker.bootstrap, ...flags];
-    const { code, stderr } = await moldauHere(args, { platform: nodeHostPlatform });
+  async moldau(command: string, flags: readonly string[] = []): Promise<string> {
+    const args = [
+      ...command.split(" "),
+      ...(command.includes(" describe ") ? [] : ["--yes"]),
+      "-b",
+      this.broker.bootstrap,
+      ...flags,
+    ];
+    const { code, stdout, stderr } = await moldauHere(args, { platform: nodeHostPlatform });
     assert.equal(code, 0, stderr);
+    return stdout;
   }
 
   /** Each record as `op key value`. */

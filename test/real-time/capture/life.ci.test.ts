@@ -199,6 +199,31 @@ test("the records of another producer are undone, and give no large value to an 
   const second = await written({ key: "1", value: '{"id":1,"body":"foreign"}' });
   await scene.run("UPDATE orders SET id = id WHERE id = 1");
   assert.deepEqual(await since(second), ['copy 1 {"id":1,"body":"LARGE"}']);
+  await running.stop();
+  const third = await written({ key: "2", value: "{}" });
+  await scene.once([orders]);
+  assert.deepEqual((await scene.records("orders")).slice(third), ['copy 2 {"id":2,"body":"b"}']);
+});
+
+test("a topic that begins to expire rows is refused, and the commands show the reason", async () => {
+  await using scene = await CaptureScene.open(postgres, ORDERS);
+  const running = scene.start([orders]);
+  await running.caughtUp();
+  await scene.moldau("topic alter orders -c cleanup.policy=delete");
+  await assert.rejects(running.caughtUp(), { code: "CAPTURE_REFUSED" });
+  const shown = await scene.moldau(`group describe ${scene.name}.capture`, ["-o", "table"]);
+  assert.match(shown, /failing[^]*cleanup.policy delete instead of compact/);
+  assert.match(shown, /start the program again/);
+});
+
+test("a refused standby leaves the active instance and its report alone", async () => {
+  await using scene = await CaptureScene.open(postgres, ORDERS);
+  await using running = scene.start([orders]);
+  await running.caughtUp();
+  await assert.rejects(scene.once([anyTable("orders", ["id", "gone"])]), /gone/);
+  assert.equal((await scene.report())!.error, undefined);
+  await running.caughtUp();
+  assert.deepEqual(scene.warnings, []);
 });
 
 test("the metrics follow the status, and keep showing a refusal", async (t) => {

@@ -57,3 +57,18 @@ test("a query_timeout in the URL does not end the stream", async () => {
   );
   assert.deepEqual(scene.warnings, []);
 });
+
+test("a lock that keeps a new table out of the publication is named in the report", async () => {
+  await using scene = await CaptureScene.open(
+    postgres,
+    `${ORDERS}; CREATE TABLE more (id int PRIMARY KEY)`,
+  );
+  await scene.once([orders]);
+  const session = await scene.session();
+  await session.query("BEGIN; LOCK more IN SHARE UPDATE EXCLUSIVE MODE");
+  await using running = scene.start([orders, anyTable("more", ["id"])]);
+  await until("the report has an error", async () => (await scene.report())!.error);
+  assert.match((await scene.report())!.error!, /^another session locks public.more/);
+  await session.query("COMMIT");
+  await running.caughtUp();
+});

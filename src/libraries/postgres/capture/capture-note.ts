@@ -37,6 +37,8 @@ export interface CaptureNote {
   readonly last?: LastTransaction | undefined;
   /** The states by fingerprint. */
   readonly tables: Readonly<Record<string, TableState>>;
+  /** Only a note that was read has this. */
+  readonly report?: CaptureReport | undefined;
 }
 
 export function parseLsn(text: string): bigint {

@@ -22,6 +22,7 @@ import { ChangeStream } from "./stream/change-stream.ts";
 
 const FIRST_RETRY_MS = 100;
 const RETRY_MS_MAX = 5_000;
+const REPORT_MS = 5_000;
 /** An attempt that has run for this long has overcome the error before it, even if it has not caught up. */
 const RECOVERED_MS = 60_000;
 
@@ -113,7 +114,7 @@ export class Capture implements AsyncDisposable {
     for (let pauseMs = 0; !stop.aborted; await sleep(platform.clock, pauseMs, stop)) {
       this.#gauges.register();
       const attempt = (this.#attempt = new Attempt(this.#kafka, this.#settings, this.#progress));
-      await this.#run(attempt).catch(attempt.end);
+      await this.#run(attempt, (recovery) => this.#publish(attempt, recovery)).catch(attempt.end);
       const error = causeOfAbort(attempt.signal.reason);
       if (stop.aborted || (isKafkaError(error) && error.code === "CLOSED")) return;
       this.#progress.enter("waiting");
@@ -126,30 +127,43 @@ export class Capture implements AsyncDisposable {
       }
       this.#refusal = refusalOf(error, this.#settings);
       this.#progress.failed(this.#refusal ?? error, this.#refusal !== undefined);
-      if (this.#refusal !== undefined) return;
+      if (this.#refusal !== undefined) return await this.#reportRefusal();
     }
   }
 
-  async #run(attempt: Attempt): Promise<never> {
+  async #run(attempt: Attempt, work: (recovery: Recovery) => Promise<void>): Promise<void> {
     attempt.repeat(TICK_MS, () => this.#gauges.register());
     const database = await Connection.open(attempt, "ordinary");
     const databaseId = await identifyDatabase(database);
-    attempt.repeat(RECOVERED_MS, () => this.#progress.recovered());
     const readNote = noteReader(this.#settings, databaseId);
     // A commit sends the records, so until then they only fill their batches.
     const options = { lingerMs: 1_000 };
     const producer = new NotedProducer(this.#kafka, this.#settings.group, readNote, options);
     try {
-      const recovered = await new Recovery(attempt, database, databaseId, producer).run();
-      const forms = new ValueForms(database);
-      const stream = new ChangeStream(attempt, recovered, forms);
-      const comparison = new Comparison(attempt, database, forms, stream);
-      this.#catchUp(attempt, stream, comparison).catch(attempt.end);
-      attempt.repeat(TICK_MS, () => stream.checkTables());
-      return await stream.run();
+      await work(new Recovery(attempt, database, databaseId, producer));
     } finally {
       await producer.close();
     }
+  }
+
+  async #publish(attempt: Attempt, recovery: Recovery): Promise<never> {
+    attempt.repeat(RECOVERED_MS, () => this.#progress.recovered());
+    const recovered = await recovery.run();
+    const forms = new ValueForms(recovered.database);
+    const stream = new ChangeStream(attempt, recovered, forms);
+    const comparison = new Comparison(attempt, recovered.database, forms, stream);
+    this.#catchUp(attempt, stream, comparison).catch(attempt.end);
+    attempt.repeat(TICK_MS, () => stream.checkTables());
+    return await stream.run();
+  }
+
+  /** The program gets the refusal in any case, so a failure of the report is ignored. */
+  async #reportRefusal(): Promise<void> {
+    this.#progress.enter("stopped");
+    const attempt = (this.#attempt = new Attempt(this.#kafka, this.#settings, this.#progress));
+    attempt.repeat(REPORT_MS, () => attempt.end(undefined));
+    await this.#run(attempt, (recovery) => recovery.reportRefusal()).catch(() => undefined);
+    attempt.end(undefined);
   }
 
   /** Runs the comparison whenever a table needs it, and answers `caughtUp`. */

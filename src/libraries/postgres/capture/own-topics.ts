@@ -29,6 +29,7 @@ function refusal(name: string, fault: string): CaptureError {
 export async function* readTopic(
   { kafka, clock, settings, signal, end }: Attempt,
   { declared: { name }, partitions }: DescribedTable,
+  from: "earliest" | { readonly time: number } = "earliest",
 ): AsyncGenerator<readonly OwnRecord[]> {
   const own = ({ key, value, headers, partition }: RawRecord): OwnRecord => {
     const writer = headers.text("capture");
@@ -42,7 +43,7 @@ export async function* readTopic(
     const isOwn = writer !== undefined;
     return { key: key.toString(), value: value && (isOwn ? value.toString() : FOREIGN), isOwn };
   };
-  const options = { ...READ_LARGE_BATCHES, from: "earliest", until: "end", signal } as const;
+  const options = { ...READ_LARGE_BATCHES, from, until: "end", signal } as const;
   const consumer = kafka.consume(topic(name, { tombstones: true }), options);
   // After a restore of the cluster, the end that the consumer waits for may no longer exist.
   const stalled = (): void => end(new Error(`the topic ${name} cannot be read to its end`));
@@ -69,4 +70,14 @@ export async function isEmpty(attempt: Attempt, table: DescribedTable): Promise<
     throw refusal(table.declared.name, "records that no capture has written");
   }
   return true;
+}
+
+export async function hasForeignRecordsSince(
+  attempt: Attempt,
+  table: DescribedTable,
+  time: number,
+): Promise<boolean> {
+  for await (const records of readTopic(attempt, table, { time }))
+    if (records.some(({ isOwn }) => !isOwn)) return true;
+  return false;
 }

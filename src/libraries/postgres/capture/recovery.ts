@@ -1,6 +1,7 @@
 /** Every start and every error runs this recovery. The order of its steps is essential. */
 import { topic } from "../../client/topics/topic.ts";
 import type { NotedProducer } from "../notes/noted-producer.ts";
+import { hasSqlState } from "../tables/database.ts";
 import { TableChanged, TICK_MS, type Attempt } from "./attempt.ts";
 import { refuse } from "./capture-error.ts";
 import { noteText, parseLsn, type CaptureNote, type TableState } from "./capture-note.ts";
@@ -9,9 +10,10 @@ import { Connection } from "./database/connection.ts";
 import { oldestTransaction, serverObstacles } from "./database/server-checks.ts";
 import { tableObstacles } from "./database/table-checks.ts";
 import { withFingerprints, type DescribedTable } from "./fingerprints.ts";
-import { isEmpty } from "./own-topics.ts";
+import { hasForeignRecordsSince, isEmpty } from "./own-topics.ts";
 
 const STANDBY_POLL_MS = 1_000;
+const LOCK_NOT_AVAILABLE = "55P03";
 
 export interface Recovered {
   readonly database: Connection;
@@ -71,7 +73,8 @@ export class Recovery {
     const topics = [topic(settings.group, { partitions: 1 }), ...settings.tables];
     await kafka.admin.ensure(topics, { signal });
     const stored = await this.#producer.recover(signal);
-    const empty = await this.#findEmptyTopics(stored);
+    if (attempt.progress.hasFailed) await this.#storeReport(stored);
+    const { empty, disturbed } = await this.#inspectTopics(stored);
     const publication = await this.#publish();
     const slot = await this.#awaitFreeSlot();
     this.#checkOwner(slot, stored);
@@ -88,6 +91,7 @@ export class Recovery {
       shape,
     }: DescribedTable): [string, TableState] => {
       if (facts.membership === null) throw new TableChanged(declared.name);
+      if (disturbed.has(declared.name)) return [fingerprint, {}];
       // A change from before the fingerprint could publish a row that TRUNCATE has removed since.
       const before = empty.get(declared.name);
       const isFirst = before?.shape === shape && (!hasBacklog || before.facts.membership === null);
@@ -101,6 +105,23 @@ export class Recovery {
       tables,
       note: { ...note, tables: Object.fromEntries(tables.map(stateOf)) },
     };
+  }
+
+  /** Leaves the reason of a refusal for the console, unless another instance is active. */
+  async reportRefusal(): Promise<void> {
+    const { settings, signal } = this.#attempt;
+    if ((await this.#producer.read({ signal, requireStable: false })) === undefined) return;
+    // The server may not yet have noticed the end of this instance's last connection.
+    await this.#database.run("SET lock_timeout = '500ms'");
+    await this.#database.run("SELECT pg_advisory_lock(hashtextextended($1, 0))", [settings.slot]);
+    await this.#storeReport(await this.#producer.recover(signal));
+  }
+
+  async #storeReport(stored: CaptureNote | undefined): Promise<void> {
+    if (stored === undefined) return;
+    const { progress, signal } = this.#attempt;
+    const report = { ...progress.report(), progressMs: stored.report?.progressMs ?? 0 };
+    await this.#producer.commit(noteText(stored, report), signal);
   }
 
   /** A standby checks too, so that a mistake shows at the deployment and not at the takeover. Nothing is created before this. */
@@ -149,16 +170,22 @@ export class Recovery {
     return hasWaited;
   }
 
-  /** Also refuses a foreign topic, before the stream can write to it. */
-  async #findEmptyTopics(
-    stored: CaptureNote | undefined,
-  ): Promise<ReadonlyMap<string, DescribedTable>> {
+  /** Finds the empty topics, and those that another producer has disturbed. It refuses a foreign topic before the stream can write to it. */
+  async #inspectTopics(stored: CaptureNote | undefined): Promise<{
+    empty: ReadonlyMap<string, DescribedTable>;
+    disturbed: ReadonlySet<string>;
+  }> {
     const attempt = this.#attempt;
-    const empty = new Map<string, DescribedTable>();
-    for (const table of await withFingerprints(attempt, this.#database, attempt.settings.tables))
-      if (stored?.tables[table.fingerprint] === undefined && (await isEmpty(attempt, table)))
-        empty.set(table.declared.name, table);
-    return empty;
+    const [empty, disturbed] = [new Map<string, DescribedTable>(), new Set<string>()];
+    // The last attempt has counted the records up to its last check.
+    const checkedMs = Math.max(0, (stored?.report?.progressMs ?? 0) - 2 * TICK_MS);
+    for (const table of await withFingerprints(attempt, this.#database, attempt.settings.tables)) {
+      const { name } = table.declared;
+      if (stored?.tables[table.fingerprint] === undefined) {
+        if (await isEmpty(attempt, table)) empty.set(name, table);
+      } else if (await hasForeignRecordsSince(attempt, table, checkedMs)) disturbed.add(name);
+    }
+    return { empty, disturbed };
   }
 
   /** Adds the missing tables to the publication, and resolves with its id. */
@@ -168,8 +195,14 @@ export class Recovery {
     const publication = await describePublication(this.#database, settings);
     refuse(tableObstacles(settings, tables, publication));
     const missing = [...tables.values()].filter(({ membership }) => membership === null);
-    if (missing.length > 0)
-      await this.#database.run(publishingSql(settings, missing, publication.id === null));
+    try {
+      if (missing.length > 0)
+        await this.#database.run(publishingSql(settings, missing, publication.id === null));
+    } catch (cause) {
+      if (!hasSqlState(cause, [LOCK_NOT_AVAILABLE])) throw cause;
+      const names = missing.map(({ sqlName }) => sqlName).join(" or ");
+      throw new Error(`another session locks ${names}, which must join the publication`, { cause });
+    }
     return publication.id ?? (await describePublication(this.#database, settings)).id ?? undefined;
   }
 

@@ -1,6 +1,7 @@
+import { readRetentions } from "../../../client/admin/topic-retention.ts";
 import { newUuid } from "../../../../common/platform/uuid-v4.ts";
 import { untilAborted } from "../../../../common/platform/waiting.ts";
-import type { Attempt } from "../attempt.ts";
+import { TableChanged, type Attempt } from "../attempt.ts";
 import type { CaptureNote, LastTransaction } from "../capture-note.ts";
 import type { ValueForms } from "../database/value-forms.ts";
 import { checkFingerprints } from "../fingerprints.ts";
@@ -98,6 +99,10 @@ export class ChangeStream {
   async checkTables(): Promise<void> {
     const { database, tables } = this.#recovered;
     const present = await checkFingerprints(this.#attempt, database, tables);
+    const { kafka, settings, signal } = this.#attempt;
+    const names = settings.tables.map(({ name }) => name);
+    for (const [name, { ms, bytes }] of await readRetentions(kafka.cluster, names, { signal }))
+      if (Math.min(ms, bytes) < Infinity) throw new TableChanged(name);
     const changed = this.writers.filter((writer, at) => writer.hasForeignRecords(present[at]!));
     if (changed.length === 0) return;
     await this.atMark(() => {
