@@ -35,6 +35,7 @@ export async function openDatabase(url: string | undefined): Promise<Database> {
     stream: (): Socket => closeWhenSilent(new Socket()),
     statement_timeout: 18_000,
     lock_timeout: 18_000,
+    idle_in_transaction_session_timeout: 30_000,
   };
   const pool =
     url === undefined

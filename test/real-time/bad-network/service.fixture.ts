@@ -92,6 +92,7 @@ const pool = new pg.Pool({
   stream: () => closeWhenSilent(new Socket()),
   statement_timeout: 18_000,
   lock_timeout: 18_000,
+  idle_in_transaction_session_timeout: 30_000,
 });
 pool.on("error", () => undefined);
 pool.on("connect", (client) => client.on("error", () => undefined));
