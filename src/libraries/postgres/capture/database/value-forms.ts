@@ -36,6 +36,8 @@ const float: Form = (text) => (Number.isFinite(Number(text)) ? text : quoted(tex
 
 /** ISO 8601 has a year 0, and gives a sign to years outside 0 to 9999. */
 const time: Form = (text) => {
+  if (text[10] === " " && text.endsWith("+00"))
+    return `"${text.slice(0, 10)}T${text.slice(11, -3)}Z"`;
   const [, digits, day, clock, zone, era] = TIME.exec(text) ?? [];
   if (digits === undefined) return quoted(text);
   const year = era === undefined ? Number(digits) : 1 - Number(digits);

@@ -6,7 +6,10 @@ import type { LogReader } from "./log-reader.ts";
 
 /** A transaction costs far more than a record, so changes are collected for this long after a commit. */
 const COMMIT_GAP_MS = 70;
-const COMMIT_BYTES = 1 << 20;
+/** With more bytes than this, as in a copy or a backlog, throughput matters more than the delay. */
+const BULK_BYTES = 256 << 10;
+const BULK_GAP_MS = 250;
+const COMMIT_BYTES = 3 << 20;
 /** A transaction of the database is split only if it is larger or slower than this. */
 const SPLIT_BYTES = 4 << 20;
 const SPLIT_MS = 1.5 * TICK_MS;
@@ -78,7 +81,8 @@ export class Publisher {
 
   /** An idle capture commits too. That moves its slot, renews its report, and keeps its note from expiring. */
   dueInMs(splitsTransaction: boolean): number {
-    const gapMs = splitsTransaction ? SPLIT_MS : this.#isWanted ? COMMIT_GAP_MS : TICK_MS;
+    const wantedMs = this.#bytes > BULK_BYTES ? BULK_GAP_MS : COMMIT_GAP_MS;
+    const gapMs = splitsTransaction ? SPLIT_MS : this.#isWanted ? wantedMs : TICK_MS;
     return this.#committedMs + gapMs - this.#attempt.clock.monotonicMs();
   }
 

@@ -50,5 +50,6 @@ export class RowFormat {
 
 function keyText(cell: string | undefined): string | undefined {
   if (cell === undefined || cell === NO_COLUMN) return undefined;
-  return cell.startsWith('"') ? (JSON.parse(cell) as string) : cell;
+  if (!cell.startsWith('"')) return cell;
+  return cell.includes("\\") ? (JSON.parse(cell) as string) : cell.slice(1, -1);
 }
