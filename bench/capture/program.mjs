@@ -47,8 +47,7 @@ const steps = {
 };
 
 process.on("disconnect", () => process.exit());
-process.on("message", async (message) => {
-  await steps[message.step](message);
-  process.send("done");
+process.on("message", (message) => {
+  void Promise.resolve(steps[message.step](message)).then(() => process.send("done"));
 });
 process.send("ready");
