@@ -6,6 +6,7 @@ import { reservePort } from "../../ports.fixture.ts";
 import { SCHEMA } from "./schema.fixture.ts";
 
 const SETTINGS = {
+  track_commit_timestamp: "on",
   deadlock_timeout: "50ms",
   logical_decoding_work_mem: "1MB",
   shared_buffers: "32MB",

@@ -30,6 +30,7 @@ interface AuditRow {
   readonly is_present: boolean;
   readonly image: Row;
   readonly keeps_large: boolean;
+  readonly committed_at: Date | null;
 }
 
 function keyOf({ key }: Table, row: Row): string {
@@ -42,6 +43,7 @@ export class Ledger {
   readonly #changes = new Map(TABLES.map(({ name }) => [name, new Map<string, Change[]>()]));
   readonly excuses: Excuse[] = [];
   #batch = 0;
+  #excusesEnd = { timeMs: 0, batch: 0 };
   /** The capture has said that it has published all batches before this one. */
   firstOpenBatch = 0;
 
@@ -58,15 +60,17 @@ export class Ledger {
   async collect(): Promise<number> {
     const batch = this.#batch++;
     const rows = await this.#database.rows<AuditRow>(
-      "WITH taken AS (DELETE FROM audit RETURNING *) SELECT * FROM taken ORDER BY number",
+      "WITH taken AS (DELETE FROM audit RETURNING *, pg_xact_commit_timestamp(xmin) AS committed_at) SELECT * FROM taken ORDER BY number",
     );
-    for (const { name, op, is_present, image, keeps_large } of rows) {
+    for (const { name, op, is_present, image, keeps_large, committed_at } of rows) {
+      // A commit is in the log before it is visible, so the last batch of an excuse can lack one that it covers.
+      const isLate = committed_at !== null && +committed_at < this.#excusesEnd.timeMs;
       const table = TABLES.find((one) => one.name === name)!;
       this.#add(table, keyOf(table, image), {
         op,
         row: is_present ? image : null,
         keepsLarge: keeps_large,
-        batch,
+        batch: isLate ? this.#excusesEnd.batch : batch,
       });
     }
     return batch;
@@ -102,7 +106,9 @@ export class Ledger {
   }
 
   async endExcuses(): Promise<void> {
+    const timeMs = Date.now();
     const batch = await this.collect();
+    this.#excusesEnd = { timeMs, batch };
     for (const excuse of this.excuses) excuse.to = Math.min(excuse.to, batch);
   }
 
