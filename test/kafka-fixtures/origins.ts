@@ -65,6 +65,7 @@ export const otherOrigins: Readonly<Record<string, readonly string[]>> = {
     "test/fixtures/*/{format,commit}-*/**",
     "test/fixtures/backup/*.txt",
     "test/fixtures/{inventory-basis,inventory-snapshots,quorum-checkpoint-last-change}.txt",
+    "test/fixtures/capture/note-1.txt",
     "test/fixtures/outbox/worker-rows.sql",
     "test/fixtures/registry/earlier-topic.json",
   ],
