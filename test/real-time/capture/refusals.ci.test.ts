@@ -50,7 +50,7 @@ async function assertNothingCreated(scene: CaptureScene, publications = 0): Prom
   assert.deepEqual([found, await scene.kafka.admin.listTopics()], [[0, publications], []]);
 }
 
-test("a new server and a role without rights need one round of statements", async () => {
+test("a new server and a role without permissions need one round of statements", async () => {
   const server = await postgresForFile({ settings: { wal_level: undefined } });
   await using scene = await CaptureScene.open(
     server,
@@ -84,6 +84,15 @@ test("a new server and a role without rights need one round of statements", asyn
   await admin.query("ALTER SYSTEM SET synchronous_standby_names = '*'");
   await server.restart();
   assert.match((await refusalOf(scene.start(tables, options))).remedy!, /standbys by name/);
+});
+
+test("a first login that the server refuses ends the capture", async () => {
+  await using scene = await CaptureScene.open(postgres, ORDERS);
+  const login = { host: "127.0.0.1", port: postgres.port, user: "postgres", database: scene.name };
+  for (const typo of [{ user: "typo" }, { database: "typo" }]) {
+    const refusal = await refusalOf(scene.start([orders], { database: { ...login, ...typo } }));
+    assert.match(refusal.message, /"typo" does not exist/);
+  }
 });
 
 test("tables and columns that cannot be captured are named together, and stay writable", async () => {

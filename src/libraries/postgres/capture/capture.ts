@@ -4,10 +4,11 @@ import { clientError, isKafkaError } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
+import { backoffMs } from "../../../common/wire/backoff.ts";
 import { causeOfAbort } from "../notes/failure-log.ts";
 import { NotedProducer } from "../notes/noted-producer.ts";
 import { checkClient } from "../outbox-options.ts";
-import { hasSqlState } from "../tables/database.ts";
+import { hasSqlState, PERMISSION_DENIED } from "../tables/database.ts";
 import { Attempt, TableChanged, TICK_MS } from "./attempt.ts";
 import { CaptureError } from "./capture-error.ts";
 import { noteReader } from "./capture-note.ts";
@@ -15,13 +16,13 @@ import { captureSettingsOf, type CaptureOptions, type CaptureSettings } from "./
 import { captureGauges, Progress, type CaptureStatus } from "./capture-status.ts";
 import { Comparison } from "./comparison.ts";
 import { Connection } from "./database/connection.ts";
-import { PERMISSION_DENIED } from "./database/server-checks.ts";
 import { ValueForms } from "./database/value-forms.ts";
 import { identifyDatabase, Recovery } from "./recovery.ts";
 import { ChangeStream } from "./stream/change-stream.ts";
 
-const FIRST_RETRY_MS = 100;
-const RETRY_MS_MAX = 5_000;
+const RETRIES = { firstMs: 100, maxMs: 5_000 };
+/** An unknown role, a wrong password, or an unknown database. */
+const LOGIN_REFUSED = ["28000", "28P01", "3D000"];
 const REPORT_MS = 5_000;
 /** An attempt that has run for this long has overcome the error before it, even if it has not caught up. */
 const RECOVERED_MS = 60_000;
@@ -50,6 +51,7 @@ export class Capture implements AsyncDisposable {
   #newWaiter = new AbortController();
   #attempt: Attempt | undefined;
   #refusal: CaptureError | undefined;
+  #hasConnected = false;
 
   /** Use {@link capture}. */
   constructor(kafka: Kafka, settings: CaptureSettings) {
@@ -111,29 +113,30 @@ export class Capture implements AsyncDisposable {
   async #repeatAttempts(): Promise<void> {
     const { logger, platform } = this.#kafka.cluster;
     const stop = this.#stop.signal;
-    for (let pauseMs = 0; !stop.aborted; await sleep(platform.clock, pauseMs, stop)) {
+    for (let failures = 0; !stop.aborted;) {
       this.#gauges.register();
       const attempt = (this.#attempt = new Attempt(this.#kafka, this.#settings, this.#progress));
       await this.#run(attempt, (recovery) => this.#publish(attempt, recovery)).catch(attempt.end);
       const error = causeOfAbort(attempt.signal.reason);
       if (stop.aborted || (isKafkaError(error) && error.code === "CLOSED")) return;
       this.#progress.enter("waiting");
-      const longerMs = this.#progress.hasFailed ? Math.min(2 * pauseMs, RETRY_MS_MAX) : 0;
-      pauseMs = Math.max(longerMs, FIRST_RETRY_MS);
+      failures = this.#progress.hasFailed ? failures + 1 : 1;
       if (error instanceof TableChanged) {
         const fields = { capture: this.#settings.name, topic: error.message };
         logger.info("the capture starts again, because a table or its topic has changed", fields);
-        continue;
+      } else {
+        this.#refusal = refusalOf(error, this.#settings, this.#hasConnected);
+        this.#progress.failed(this.#refusal ?? error, this.#refusal !== undefined);
+        if (this.#refusal !== undefined) return await this.#reportRefusal();
       }
-      this.#refusal = refusalOf(error, this.#settings);
-      this.#progress.failed(this.#refusal ?? error, this.#refusal !== undefined);
-      if (this.#refusal !== undefined) return await this.#reportRefusal();
+      await sleep(platform.clock, backoffMs(platform.random, failures, RETRIES), stop);
     }
   }
 
   async #run(attempt: Attempt, work: (recovery: Recovery) => Promise<void>): Promise<void> {
     attempt.repeat(TICK_MS, () => this.#gauges.register());
     const database = await Connection.open(attempt, "ordinary");
+    this.#hasConnected = true;
     const databaseId = await identifyDatabase(database);
     const readNote = noteReader(this.#settings, databaseId);
     // A commit sends the records, so until then they only fill their batches.
@@ -187,11 +190,18 @@ export class Capture implements AsyncDisposable {
 }
 
 /** Returns `undefined` for an error that may pass. */
-function refusalOf(error: unknown, { group, tables }: CaptureSettings): CaptureError | undefined {
+function refusalOf(
+  error: unknown,
+  { group, tables }: CaptureSettings,
+  hasConnected: boolean,
+): CaptureError | undefined {
   if (error instanceof CaptureError) return error;
   const refusal = (remedy: string): CaptureError =>
     new CaptureError(messageOf(error), { remedy, cause: error });
-  if (hasSqlState(error, [PERMISSION_DENIED])) return refusal("Grant this right to the role.");
+  if (hasSqlState(error, PERMISSION_DENIED)) return refusal("Grant this permission to the role.");
+  // Later, a password may be in the middle of its rotation, or the database in that of a restore.
+  if (!hasConnected && hasSqlState(error, LOGIN_REFUSED))
+    return refusal("Correct the option database, or allow the login in pg_hba.conf.");
   if (error instanceof TopicMismatch)
     return refusal(
       "Declare the topic as it is, or change it with moldau topic alter. If it has another purpose, set the table's option topic.",

@@ -1,4 +1,4 @@
-/** Reads the topics of a capture, and refuses those that a repair cannot put right. */
+/** Reads the topics of a capture, and refuses those that a repair cannot correct. */
 import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
@@ -21,7 +21,7 @@ interface OwnRecord {
 
 function refusal(name: string, fault: string): CaptureError {
   return new CaptureError(`the topic ${name} has ${fault}`, {
-    remedy: `Give the table another topic with the option topic. If nobody needs the records, run:\n${commandFor("topic delete", name, [])}`,
+    remedy: `Give the table another topic with the option topic. If the records are not needed, run:\n${commandFor("topic delete", name, [])}`,
   });
 }
 

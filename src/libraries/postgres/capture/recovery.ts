@@ -1,7 +1,7 @@
 /** Every start and every error runs this recovery. The order of its steps is essential. */
 import { topic } from "../../client/topics/topic.ts";
 import type { NotedProducer } from "../notes/noted-producer.ts";
-import { hasSqlState } from "../tables/database.ts";
+import { hasSqlState, LOCK_NOT_AVAILABLE } from "../tables/database.ts";
 import { TableChanged, TICK_MS, type Attempt } from "./attempt.ts";
 import { refuse } from "./capture-error.ts";
 import { noteText, parseLsn, type CaptureNote, type TableState } from "./capture-note.ts";
@@ -13,7 +13,6 @@ import { withFingerprints, type DescribedTable } from "./fingerprints.ts";
 import { hasForeignRecordsSince, isEmpty } from "./own-topics.ts";
 
 const STANDBY_POLL_MS = 1_000;
-const LOCK_NOT_AVAILABLE = "55P03";
 
 export interface Recovered {
   readonly database: Connection;
@@ -148,7 +147,7 @@ export class Recovery {
           ? `the slot ${name} exists, but this cluster has no group ${group} for it`
           : `the slot ${name} belongs to another database or program`,
         advice:
-          "If somebody else uses the slot, give this capture another name. Otherwise drop the slot, and the capture compares all tables.",
+          "If another program uses the slot, give this capture another name. Otherwise drop the slot, and the capture compares all tables.",
         sql: `SELECT pg_drop_replication_slot('${name}')`,
       },
     ]);
@@ -199,7 +198,7 @@ export class Recovery {
       if (missing.length > 0)
         await this.#database.run(publishingSql(settings, missing, publication.id === null));
     } catch (cause) {
-      if (!hasSqlState(cause, [LOCK_NOT_AVAILABLE])) throw cause;
+      if (!hasSqlState(cause, LOCK_NOT_AVAILABLE)) throw cause;
       const names = missing.map(({ sqlName }) => sqlName).join(" or ");
       throw new Error(`another session locks ${names}, which must join the publication`, { cause });
     }

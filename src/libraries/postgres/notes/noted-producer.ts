@@ -13,7 +13,7 @@ import { untilAborted } from "../../../common/platform/waiting.ts";
 /** Long enough for the election of a leader. For this time, a partition without one delays all topics. */
 export const STEP_TIMEOUT_MS = 15_000;
 
-/** Reads the text of a note. It returns `undefined` if there is none, and throws if the name belongs to somebody else. */
+/** Reads the text of a note. It returns `undefined` if there is none, and throws if the name belongs to another program. */
 export type NoteReader<Note> = (text: string, committedOffset: number) => Note | undefined;
 
 /**

@@ -6,7 +6,12 @@ import { FailureLog, kafkaRemedyOf } from "../notes/failure-log.ts";
 import type { OutboxError } from "../outbox-error.ts";
 import type { OutboxSettings } from "../outbox-options.ts";
 import { DatabaseFault, READ_ONLY_REMEDY, TIMEOUTS_REMEDY } from "../tables/database-fault.ts";
-import { hasSqlState, reportable } from "../tables/database.ts";
+import {
+  hasSqlState,
+  LOCK_NOT_AVAILABLE,
+  PERMISSION_DENIED,
+  reportable,
+} from "../tables/database.ts";
 import type { EventRow } from "./batch.ts";
 
 const LAST_ERROR_LENGTH_MAX = 2_000;
@@ -96,12 +101,12 @@ export class RelayProblems {
     if (error instanceof MoldauError) return undefined;
     if (hasSqlState(error, ["25006"])) return READ_ONLY_REMEDY;
     const { schema } = this.#settings;
-    if (hasSqlState(error, ["55P03"]))
+    if (hasSqlState(error, LOCK_NOT_AVAILABLE))
       return (
         "Another session locks the outbox's tables or rows, so let its transaction end. To find it, run: SELECT pid, mode FROM pg_locks " +
         `JOIN pg_class ON oid = relation WHERE granted AND relnamespace = '${schema}'::regnamespace`
       );
-    if (!hasSqlState(error, ["42501"]))
+    if (!hasSqlState(error, PERMISSION_DENIED))
       return /timeout/i.test(messageWithCausesOf(reportable(error)))
         ? DRIVER_TIMED_OUT
         : CHECK_DATABASE;

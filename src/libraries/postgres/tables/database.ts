@@ -93,6 +93,9 @@ export function sqlStatesOf(thrown: unknown): string[] {
     .filter((code): code is string => typeof code === "string" && SQLSTATE.test(code));
 }
 
+export const PERMISSION_DENIED: readonly string[] = ["42501"];
+export const LOCK_NOT_AVAILABLE: readonly string[] = ["55P03"];
+
 export function hasSqlState(thrown: unknown, states: readonly string[]): boolean {
   return sqlStatesOf(thrown).some((state) => states.includes(state));
 }

@@ -1,13 +1,12 @@
 /** What PostgreSQL's list of sessions says about the relays and workers of all instances. It has details only for the sessions of the same role. */
 import { setDeadline, type Clock, type Timer } from "../../../common/platform/clock.ts";
 import { lockedBy, missingStandby, type DatabaseFault } from "./database-fault.ts";
-import { hasSqlState, type Database, type Values } from "./database.ts";
+import { hasSqlState, PERMISSION_DENIED, type Database, type Values } from "./database.ts";
 import { keepSockets } from "./silent-socket.ts";
 
 /** Precedes the statements that the outbox runs on the pool, so that they can be told from those of the service. */
 export const MARK = "/* moldau_outbox */";
 /** The SQLSTATE of a missing permission. */
-const DENIED = ["42501"];
 const LOOK_MS = 1_000;
 
 /** Relays of version 0.5.0 mark no statement. */
@@ -143,7 +142,7 @@ export async function ask<Row>(
   try {
     return (await database.run<Row>(statement, values))[0];
   } catch (error) {
-    if (hasSqlState(error, DENIED)) return undefined;
+    if (hasSqlState(error, PERMISSION_DENIED)) return undefined;
     throw error;
   }
 }

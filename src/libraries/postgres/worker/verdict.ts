@@ -3,13 +3,12 @@ import { MoldauError } from "../../../common/core/errors.ts";
 import { errorMessageOf } from "../../client/failures/cause.ts";
 import { RetryLater } from "../../client/failures/handler-errors.ts";
 import { POOL_LIMIT_REMEDY, transactionHasBegun } from "../tables/database-fault.ts";
-import { hasSqlState, sqlStatesOf } from "../tables/database.ts";
+import { hasSqlState, LOCK_NOT_AVAILABLE, sqlStatesOf } from "../tables/database.ts";
 import type { SchemaWatch } from "../tables/schema-watch.ts";
 import { hasLockedTable, hasSession } from "../tables/sessions.ts";
 import { ABORTED, type TransactionState } from "../writing/open-transaction.ts";
 import type { WorkerContext } from "./worker-context.ts";
 
-const LOCK_NOT_AVAILABLE = ["55P03"];
 /** With these two classes, PostgreSQL blames another transaction or the statement itself, and so not the record. */
 const NOT_OF_THE_DATA = /^4[02]/;
 const NEEDS_OWN_TRANSACTION = ["25001"];

@@ -1,9 +1,7 @@
-import { hasSqlState } from "../../tables/database.ts";
+import { hasSqlState, PERMISSION_DENIED } from "../../tables/database.ts";
 import type { Attempt } from "../attempt.ts";
 import type { Obstacle } from "../capture-error.ts";
 import { Connection } from "./connection.ts";
-
-export const PERMISSION_DENIED = "42501";
 
 interface Server {
   readonly walLevel: string;
@@ -20,7 +18,7 @@ const SERVER = `
     to_regrole('rds_replication') IS NOT NULL AS "isRds", rolsuper OR rolreplication AS "hasReplication"
   FROM pg_roles WHERE rolname = session_user`;
 
-/** The settings and the rights that a capture lacks, whichever tables it has. */
+/** The settings and the permissions that a capture lacks, whichever tables it has. */
 export async function serverObstacles(
   attempt: Attempt,
   database: Connection,
@@ -51,13 +49,13 @@ export async function serverObstacles(
   ];
 }
 
-/** Providers grant this right through roles of their own, so only a connection can tell. */
+/** Providers grant this permission through roles of their own, so only a connection can tell. */
 async function mayReplicate(attempt: Attempt): Promise<boolean> {
   try {
     await (await Connection.open(attempt, "replication")).client.end();
     return true;
   } catch (error) {
-    if (hasSqlState(error, [PERMISSION_DENIED])) return false;
+    if (hasSqlState(error, PERMISSION_DENIED)) return false;
     throw error;
   }
 }
