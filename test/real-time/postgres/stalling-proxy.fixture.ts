@@ -20,8 +20,8 @@ export class StallingProxy implements AsyncDisposable {
   /** The port to which new connections go. */
   target: number;
   isStalled = false;
-  /** Is called when bytes have passed. */
-  onData: ((from: "client" | "server", bytes: number) => void) | undefined;
+  /** Is called when bytes have passed. It may pause their source until `heal`. */
+  onData: ((from: "client" | "server", bytes: number, source: Socket) => void) | undefined;
 
   private constructor(target: number) {
     this.target = target;
@@ -84,7 +84,7 @@ export class StallingProxy implements AsyncDisposable {
     ] as const) {
       this.#sockets.add(socket.setNoDelay());
       socket.on("data", ({ length }) =>
-        this.onData?.(socket === client ? "client" : "server", length),
+        this.onData?.(socket === client ? "client" : "server", length, socket),
       );
       socket.on("end", () => other.end());
       socket.on("error", () => {

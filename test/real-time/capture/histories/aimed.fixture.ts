@@ -11,15 +11,18 @@ export const AIMED = {
   "a kill in the middle of a huge transaction": async (site, random) => {
     const { broker, databaseProxy, instances } = site;
     const before = await broker.stableOffsets(DOCUMENTS.name);
-    let bytes = random.between(6_000_000, 8_000_000);
-    databaseProxy.onData = (from, size) => {
-      if (from === "server" && (bytes -= size) <= 0) databaseProxy.stall();
+    const bytesMax = random.between(6_000_000, 8_000_000);
+    const passed = new Map<object, number>();
+    // Only the stream stalls, because the capture may need the catalog before it can publish.
+    databaseProxy.onData = (_from, size, source) => {
+      passed.set(source, (passed.get(source) ?? 0) + size);
+      if (passed.get(source)! >= bytesMax) source.pause();
     };
     await insist(site, insertInto(DOCUMENTS, OWN_ROWS, random.below(1_000_000)));
     await site.until(
       "the first part of the transaction is published",
       async () =>
-        databaseProxy.isStalled &&
+        passed.values().some((bytes) => bytes >= bytesMax) &&
         (await broker.stableOffsets(DOCUMENTS.name)) > before + OWN_COUNT / 4,
     );
     await instances.end("SIGKILL");
