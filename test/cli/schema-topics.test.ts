@@ -65,6 +65,28 @@ test("--key-is and templates know keys and values with a schema", async () => {
   );
 });
 
+test("with a registry, text is printed as without one, and other bytes have the reason", async () => {
+  await using features = await Features.start({ schemas: true });
+  const { encode } = await features.register("orders-value", ORDER);
+  const [withRegistry, without] = [commandsOf(features, { schemas: true }), commandsOf(features)];
+  await features.write(["", '\ufeff"é"\n', '{"id":1}'].map((text) => Buffer.from(text)));
+  for (const format of ["ndjson", "json", "csv", "raw", "wide"]) {
+    const line = `consume orders -e -o ${format}`;
+    assert.equal(await withRegistry.ok(line), await without.ok(line));
+  }
+  // No number of unknown ids keeps a later schema from being looked up.
+  const unknown = Array.from({ length: 30 }, (_, n) => Buffer.of(0, 0, 0, 1, n, 2));
+  await features.write([Buffer.of(0xff), Buffer.of(0xfe), ...unknown, encode({ id: 1 })]);
+  const line = "consume orders -e --from 3";
+  const errors = await withRegistry.field(line, "valueError");
+  for (const [index, error] of errors.slice(0, -1).entries())
+    assert.match(
+      String(error),
+      index < 2 ? /does not begin with a schema id/ : new RegExp(`${254 + index}`),
+    );
+  assert.deepEqual((await withRegistry.field(line, "value")).at(-1), { id: 1 });
+});
+
 test("a registry that is away is said; nothing is written, and no filter misses a record", async () => {
   await using features = await Features.start({ schemas: true });
   const { encode } = await features.register("orders-value", ORDER);

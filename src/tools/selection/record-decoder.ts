@@ -113,13 +113,29 @@ export class RecordDecoder {
   decoded(record: SelectableRecord, part: Part): unknown {
     if (this.schemaOf(record, part) === undefined) return undefined;
     try {
-      const json = jsonForm(this.#decode(record, part));
-      const mask = this.#masks?.of(record);
-      return mask === undefined ? json : mask.json(part, json);
+      return this.read(record, part);
     } catch (thrown) {
       if (thrown instanceof SchemaProblem) return undefined;
       throw thrown;
     }
+  }
+
+  /** Whether a part or its header has the name of a schema, which need not exist. */
+  namesSchema(record: SelectableRecord, part: Part): boolean {
+    return this.#schemaState(record, part) !== undefined;
+  }
+
+  /**
+   * The JSON form of a part with a schema. Returns a promise only if it must load the schema.
+   *
+   * @throws SchemaProblem that says why the part cannot be decoded
+   */
+  read(record: SelectableRecord, part: Part): unknown {
+    const bytes = record[part];
+    const subject = this.#subjectOf(record, part);
+    const value = bytes && this.#serde?.decode(bytes, schemaHeaderIn(record, part), { subject });
+    if (value instanceof Promise) return value.then((late) => this.#jsonOf(record, part, late));
+    return this.#jsonOf(record, part, value);
   }
 
   /** The record's bytes without its hidden fields. It is the record itself if no mask applies. */
@@ -187,7 +203,7 @@ export class RecordDecoder {
 
   async #loadSchema(record: SelectableRecord, part: Part, id: string): Promise<void> {
     try {
-      await this.#decode(record, part);
+      await this.read(record, part);
     } catch (thrown) {
       if (!(thrown instanceof SchemaProblem) || isRegistryOutage(thrown)) throw thrown;
     }
@@ -203,10 +219,10 @@ export class RecordDecoder {
     this.#hasKeySubject.set(record.topic, (await versions.catch(() => [])) !== undefined);
   }
 
-  #decode(record: SelectableRecord, part: Part): unknown {
-    const bytes = record[part];
-    const subject = this.#subjectOf(record, part);
-    return bytes && this.#serde?.decode(bytes, schemaHeaderIn(record, part), { subject });
+  #jsonOf(record: SelectableRecord, part: Part, value: unknown): unknown {
+    const json = jsonForm(value);
+    const mask = this.#masks?.of(record);
+    return mask === undefined ? json : mask.json(part, json);
   }
 
   #schemaState(record: SelectableRecord, part: Part): MessageSchema | "not loaded" | undefined {
@@ -238,7 +254,8 @@ export function partsOf(fields: readonly (Field | undefined)[]): Part[] {
 
 const SCHEMA_HEADERS = { key: schemaHeaderOf("key"), value: schemaHeaderOf("value") };
 
-function schemaHeaderIn({ headers }: RecordContent, part: Part): Buffer | null | undefined {
+/** The header that names the schema of a part. */
+export function schemaHeaderIn({ headers }: RecordContent, part: Part): Buffer | null | undefined {
   let found: Buffer | null | undefined;
   for (const { key, value } of headers) if (key === SCHEMA_HEADERS[part]) found = value;
   return found;

@@ -1,4 +1,5 @@
-import { messageOf, unlessThrown } from "../../../common/core/errors.ts";
+import { isUtf8 } from "node:buffer";
+import { messageOf } from "../../../common/core/errors.ts";
 import type { PrintableRecord } from "./printable.ts";
 import type { Decoder } from "./types.ts";
 import type { SchemaLabel } from "../../console/shared/schema-api.ts";
@@ -76,11 +77,11 @@ export interface HeaderJson {
 type BytesJson<Name extends "key" | "value"> = Partial<Record<Name, unknown>> &
   Partial<Record<`${Name}Base64` | `${Name}Error`, string>>;
 
-const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Decodes UTF-8; `undefined` if the bytes are not valid. */
 export function utf8Text(bytes: Uint8Array): string | undefined {
-  return unlessThrown(() => utf8.decode(bytes));
+  return isUtf8(bytes) ? utf8.decode(bytes) : undefined;
 }
 
 /** Decoders for keys and values, from `--decode`. */
@@ -120,12 +121,14 @@ function bytesToJson<Name extends "key" | "value">(
     const text = bytes === null ? null : decoder === undefined ? utf8Text(bytes) : undefined;
     if (text !== undefined) entry[name] = text;
     else if (bytes !== null && decoder !== undefined) {
-      const { json, schema } = decoder(bytes);
+      const { json, schema, text: printed } = decoder(bytes);
       entry[name] = json;
       if (schema !== undefined) {
         entry[`${name}Schema`] = schema;
         entry[`${name}Base64`] = bytes.toString("base64");
-        entry[`${name}Checksum`] = jsonChecksum(JSON.stringify(json));
+        entry[`${name}Checksum`] = jsonChecksum(
+          typeof json === "string" ? JSON.stringify(json) : printed,
+        );
       }
     } else entry[`${name}Base64`] = bytes?.toString("base64");
   } catch (thrown) {

@@ -1,5 +1,4 @@
 import { messageOf } from "../../../common/core/errors.ts";
-import { stringifyJson } from "../output/listing.ts";
 import type { RECORD_FORMATS } from "../parsing/choices.ts";
 import { BYTE_ORDER_MARK, csvField, spreadsheetField } from "../../../common/core/csv.ts";
 import { paintFor, type Terminal } from "../terminal/terminal.ts";
@@ -21,10 +20,10 @@ export type RecordFormat = (typeof RECORD_FORMATS)[number];
 export interface RecordPrinter {
   readonly begin: string;
   /** Called with records before their texts are made, for decoders that have to wait. */
-  readonly prepare?: (records: readonly PrintableRecord[]) => Promise<readonly PrintableRecord[]>;
+  readonly prepare?: (records: readonly PrintableRecord[]) => Promise<void>;
   /** The text of one record; `index` counts from 0. */
   readonly text: (record: PrintableRecord, index: number) => string | Buffer;
-  /** A quicker way to the bytes of `text`: writes them at `start` and returns their end, or `undefined` if they might not fit. */
+  /** A quicker way to the bytes of `text`: writes them at `start` and returns their end, or `undefined` if `text` must make them. */
   readonly write?: (record: PrintableRecord, out: Buffer, start: number) => number | undefined;
   readonly end: string;
   /** The text has escape sequences of its own, and those of the records are already escaped. */
@@ -63,14 +62,17 @@ export async function makePrinter(
       return {
         begin: "[",
         text: (record, index) =>
-          `${index === 0 ? "" : ","}\n${stringifyJson(recordToJson(record, decoders), 2)}`,
+          `${index === 0 ? "" : ","}\n${JSON.stringify(recordToJson(record, decoders), undefined, 2)}`,
         end: "\n]\n",
       };
     case "ndjson": {
-      const printer = plain((record) => `${stringifyJson(recordToJson(record, decoders))}\n`);
-      if ((decoders.key ?? decoders.value) !== undefined) return printer;
+      const printer = plain((record) => `${JSON.stringify(recordToJson(record, decoders))}\n`);
       const line = new NdjsonLine();
-      return { ...printer, write: (record, out, start) => line.write(record, out, start) };
+      const write: RecordPrinter["write"] = (record, out, start) =>
+        isAsIs(record.key, decoders.key) && isAsIs(record.value, decoders.value)
+          ? line.write(record, out, start)
+          : undefined;
+      return { ...printer, write };
     }
     case "yaml": {
       const { stringifyYaml } = await import("../output/yaml.ts");
@@ -90,11 +92,17 @@ export async function makePrinter(
   }
 }
 
+/** Whether bytes are printed as they would be without a decoder. */
+function isAsIs(bytes: Buffer | null, decoder: Decoder | undefined): boolean {
+  return bytes === null || decoder === undefined || decoder.isText?.(bytes) === true;
+}
+
 function makeRaw(decoder: Decoder | undefined): RecordPrinter["text"] {
-  if (decoder === undefined) {
-    return ({ value }) => (value === null ? NEWLINE : Buffer.concat([value, NEWLINE]));
-  }
-  return ({ value }) => `${value === null ? "" : decodedText(value, decoder)}\n`;
+  return ({ value }) => {
+    if (value === null) return NEWLINE;
+    if (decoder === undefined || isAsIs(value, decoder)) return Buffer.concat([value, NEWLINE]);
+    return `${decodedText(value, decoder)}\n`;
+  };
 }
 
 function decodedText(bytes: Buffer, decoder: Decoder): string {

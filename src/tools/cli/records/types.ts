@@ -17,7 +17,11 @@ export interface Decoded {
 }
 
 /** Decodes bytes; throws an error that explains why they are invalid. */
-export type Decoder = (bytes: Buffer) => Decoded;
+export interface Decoder {
+  (bytes: Buffer): Decoded;
+  /** Whether the result is just the UTF-8 text of the bytes, as without a decoder. */
+  readonly isText?: (bytes: Buffer) => boolean;
+}
 
 /** The schema that a decoder finds for a key or value. */
 export function schemaOf(

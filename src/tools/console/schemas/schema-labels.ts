@@ -4,6 +4,7 @@ import { subjectName } from "../../../common/schemas/subject-names.ts";
 import {
   readFrame,
   readMessageIndexes,
+  type FramedMessage,
   type SchemaName,
 } from "../../../common/schemas/wire-format.ts";
 import type { SchemaLabel } from "../shared/schema-api.ts";
@@ -27,38 +28,32 @@ interface Uses {
   readonly versions: readonly { readonly subject: string; readonly version: number }[];
 }
 
+interface KeptUses {
+  readonly atMs: number;
+  uses: Uses | Promise<Uses>;
+}
+
 /** Finds subject and version of the schemas that messages name. The command line uses it too. */
 export class SchemaLabels {
   readonly #client: RegistryClient;
   readonly #clock: Clock;
-  readonly #kept = new Map<string, { atMs: number; uses: Promise<Uses> }>();
+  readonly #kept = new Map<string, KeptUses>();
 
   constructor(client: RegistryClient, clock: Clock) {
     this.#client = client;
     this.#clock = clock;
   }
 
-  /** Does not reject: if the registry does not name a version, the label has only the id. */
-  async of({ topic, part, bytes, header, format }: DecodedPart): Promise<SchemaLabel> {
-    const frame = readFrame(bytes, header);
-    const own = subjectName("topic", { topic, part });
-    const { id, versions } = await this.#usesOf(frame.schema, own);
-    const version =
-      versions.findLast(({ subject }) => subject === own) ??
-      versions.findLast(({ subject }) => subject.startsWith(`${topic}-`)) ??
-      versions[0];
-    const path = frame.indexes === "header" ? frame.headerRest : frame.payload;
-    const indexes = format === "PROTOBUF" ? readMessageIndexes(path).indexes : [0];
-    return {
-      format,
-      ...frame.schema,
-      ...(id === undefined ? {} : { id }),
-      ...version,
-      ...(indexes.length === 1 && indexes[0] === 0 ? {} : { messageIndexes: indexes }),
-    };
+  /** Returns a promise only while it asks the registry. If that does not name a version, the label has only the id. */
+  of(decoded: DecodedPart): SchemaLabel | Promise<SchemaLabel> {
+    const frame = readFrame(decoded.bytes, decoded.header);
+    const own = subjectName("topic", decoded);
+    const uses = this.#usesOf(frame.schema, own);
+    if (uses instanceof Promise) return uses.then((found) => labelOf(decoded, frame, own, found));
+    return labelOf(decoded, frame, own, uses);
   }
 
-  #usesOf(name: SchemaName, subject: string): Promise<Uses> {
+  #usesOf(name: SchemaName, subject: string): Uses | Promise<Uses> {
     // In another context the same id is another schema.
     const key = `${"id" in name ? name.id : name.guid} ${subject}`;
     const atMs = this.#clock.monotonicMs();
@@ -66,8 +61,9 @@ export class SchemaLabels {
     if (kept !== undefined && atMs - kept.atMs < KEPT_MS) return kept.uses;
     if (this.#kept.size >= KEPT_MAX) this.#kept.clear();
     const uses = this.#ask(name, subject).catch(() => kept?.uses ?? { versions: [] });
-    this.#kept.set(key, { atMs, uses });
-    return uses;
+    const entry: KeptUses = { atMs, uses };
+    this.#kept.set(key, entry);
+    return uses.then((found) => (entry.uses = found));
   }
 
   async #ask(name: SchemaName, own: string): Promise<Uses> {
@@ -90,4 +86,25 @@ export class SchemaLabels {
     const items: readonly unknown[] = Array.isArray(answer) ? answer : [];
     return items.map((item) => new Map<string, unknown>(Object.entries(item ?? {})));
   }
+}
+
+function labelOf(
+  { topic, format }: DecodedPart,
+  frame: FramedMessage,
+  own: string,
+  { id, versions }: Uses,
+): SchemaLabel {
+  const version =
+    versions.findLast(({ subject }) => subject === own) ??
+    versions.findLast(({ subject }) => subject.startsWith(`${topic}-`)) ??
+    versions[0];
+  const path = frame.indexes === "header" ? frame.headerRest : frame.payload;
+  const indexes = format === "PROTOBUF" ? readMessageIndexes(path).indexes : [0];
+  return {
+    format,
+    ...frame.schema,
+    ...(id === undefined ? {} : { id }),
+    ...version,
+    ...(indexes.length === 1 && indexes[0] === 0 ? {} : { messageIndexes: indexes }),
+  };
 }

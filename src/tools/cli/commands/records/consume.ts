@@ -1,5 +1,4 @@
 import { pushAll } from "../../../../common/core/lists.ts";
-import type { SchemaSerde } from "../../../../common/schemas/schema-serde.ts";
 import { RecordDecoder } from "../../../selection/record-decoder.ts";
 import { hasConditions } from "../../../selection/selection.ts";
 import { command, alias, type Options } from "../../command-line/command.ts";
@@ -22,7 +21,6 @@ import { read, type RecordSink } from "../../records/reader.ts";
 import type { Reading } from "../../records/reading.ts";
 import { choiceOf, type RecordChoice } from "../../records/record-choice.ts";
 import { makePrinter, type RecordPrinter } from "../../records/record-printer.ts";
-import type { SchemaDecoder } from "../../records/schema-decoder.ts";
 import { decoderOf, typesOf } from "../../records/types.ts";
 import { recordShape, type Decoders } from "../../records/record-json.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
@@ -240,7 +238,10 @@ async function choiceAndPrinterOf(
   const conditions = conditionsOf(options);
   const types: Decoders = typesOf([...options.decode, ...options.serdes], decoderOf);
   const serde = await serdeOf(terminal, options);
-  const schemas = serde && (await schemaDecoderOf(terminal, serde));
+  const decoder = new RecordDecoder(serde);
+  const schemas =
+    serde &&
+    new (await import("../../records/printed-schemas.ts")).PrintedSchemas(terminal, serde, decoder);
   const format = options.output ?? (terminal.stdout.isTTY === true ? "table" : "ndjson");
   const template = options.template ?? options.format;
   const hasOnlyText = template !== undefined || format === "raw" || isCsvFormat(format);
@@ -254,14 +255,9 @@ async function choiceAndPrinterOf(
     highlight: conditions.pattern && new RegExp(conditions.pattern.source, "gu"),
   });
   return {
-    choice: choiceOf(conditions, new RecordDecoder(serde), types),
+    choice: choiceOf(conditions, decoder, types),
     printer: schemas === undefined ? printer : { ...printer, prepare: schemas.prepare },
   };
-}
-
-async function schemaDecoderOf(terminal: Terminal, serde: SchemaSerde): Promise<SchemaDecoder> {
-  const { SchemaDecoder: Loaded } = await import("../../records/schema-decoder.ts");
-  return new Loaded(terminal, serde);
 }
 
 /**
@@ -311,8 +307,8 @@ class RecordOutput {
     this.#printer = printer;
   }
 
-  async print(received: readonly PrintableRecord[]): Promise<void> {
-    const records = (await this.#printer.prepare?.(received)) ?? received;
+  async print(records: readonly PrintableRecord[]): Promise<void> {
+    await this.#printer.prepare?.(records);
     const writeChunks = this.#printer.isEscaped === true ? writeUnescaped : write;
     const { stdout } = this.#terminal;
     let chunk = Buffer.allocUnsafe(CHUNK_BYTES);

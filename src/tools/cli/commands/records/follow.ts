@@ -32,7 +32,7 @@ import type { PrintableRecord } from "../../records/printable.ts";
 import { throwUndecodable } from "../../records/record-choice.ts";
 import { recordShape, recordToJson, type RecordJson } from "../../records/record-json.ts";
 import { timeText } from "../../records/record-printer.ts";
-import { SchemaDecoder } from "../../records/schema-decoder.ts";
+import { PrintedSchemas } from "../../records/printed-schemas.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { write } from "../../terminal/terminal.ts";
@@ -110,10 +110,10 @@ export const follow = queryCommand({
     const until = givenUntil ?? dayAfter(start?.timestamp ?? nowMs, nowMs);
     const from = givenFrom ?? dayBefore(start?.timestamp ?? nowMs, until);
     const request = { ...named, ...start?.marks, from, until };
-    const schemas = serde && new SchemaDecoder(terminal, serde);
+    const schemas = serde && new PrintedSchemas(terminal, serde, decoder);
     const show = async (record: PrintableRecord): Promise<RecordJson> => {
-      const [decoded = record] = (await schemas?.prepare([record])) ?? [];
-      return recordToJson(decoded, { key: schemas?.decoder, value: schemas?.decoder });
+      await schemas?.prepare([record]);
+      return recordToJson(record, { key: schemas?.decoder, value: schemas?.decoder });
     };
     const label = (at: LogPosition, given: string = at.kind): string =>
       at.kind === "time" ? timeText(at.timestampMs, false, nowMs) : given;
