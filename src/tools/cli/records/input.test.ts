@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { recordRunsIn } from "./input.ts";
+import { checkFiles, InputPosition, recordRunsIn, type HeldFiles } from "./input.ts";
 import { PLAIN_INPUT as plain, RecordMaker, type InputOptions } from "./record-maker.ts";
 import { encoderOf } from "./types.ts";
 
@@ -73,3 +77,71 @@ test("a folder is refused as a file of records", async () => {
     { code: "MLD1002", message: `cannot read ${folder}: it is a folder` },
   );
 });
+
+/** They fill more than one block of held records. */
+const LINES = 7_000;
+const INPUTS: readonly (readonly [Partial<InputOptions>, (number: number) => string])[] = [
+  [
+    { keySeparator: ":", lenient: true, nullMarker: "-" },
+    (n) => ["", `k${n}:`, `-:${n}`, `${n}:-`][n % 4]!,
+  ],
+  [
+    { format: "csv", fromLine: 5 },
+    (n) => (n === 0 ? `id,${"long name ".repeat(40)}` : `${n},"two\nlines"`),
+  ],
+  [
+    { format: "ndjson" },
+    (n) =>
+      JSON.stringify({
+        value: n === 7 ? "large".repeat(100_000) : { n },
+        ...(n % 2 === 0 && { key: "é", partition: n % 3, timestamp: 1_700_000_000_000 + n }),
+        ...(n % 3 === 0 && {
+          headers: [
+            { key: "a", value: null },
+            { key: "a", value: `${n}` },
+          ],
+        }),
+      }),
+  ],
+];
+
+for (const [options, lineOf] of INPUTS) {
+  const input = { ...plain, ...options };
+  test(`checked files of ${input.format} give the same records and lines, also if only some are held`, async () => {
+    using folder = fs.mkdtempDisposableSync(join(tmpdir(), "moldau-input-"));
+    const file = join(folder.path, "input");
+    const text = Array.from({ length: LINES }, (_, n) => `${lineOf(n)}\n`).join("");
+    fs.writeFileSync(file, text);
+    const files = [file, "-", file];
+    const read = async (held?: HeldFiles): Promise<string> => {
+      const position = new InputPosition();
+      const stdin = Readable.from([`${lineOf(0)}\n${lineOf(1)}\n`]);
+      const hash = createHash("sha256");
+      for await (const run of recordRunsIn({ stdin }, files, input, position, held))
+        for (const { key, value, headers = [], partition, timestamp } of run) {
+          const numbers = [position.files.length, position.line, partition, timestamp];
+          hash.update(
+            JSON.stringify([
+              numbers,
+              ...[key, value, headers].flat(2).map((one) => one?.toString()),
+            ]),
+          );
+        }
+      return hash.digest("hex");
+    };
+    const expected = await read();
+    for (const heldBytesMax of [1, Infinity]) {
+      const held: HeldFiles = new Map();
+      await checkFiles(
+        files,
+        input,
+        { count: Infinity, check: () => undefined, heldBytesMax },
+        held,
+      );
+      assert.ok(held.get(0)!.sizeBytes <= 1.25 * text.length + 8 * LINES);
+      // Nothing is read twice.
+      if (heldBytesMax === Infinity) fs.rmSync(file);
+      assert.equal(await read(held), expected);
+    }
+  });
+}

@@ -1,11 +1,13 @@
 import * as fs from "node:fs";
+import { setImmediate } from "node:timers/promises";
 import type { RawRecord } from "../../../libraries/client/producer/records/producer-record.ts";
 import { asBuffer, decodeText, utf8Chunks } from "../../../common/core/text-encoding.ts";
 import { unescapeText } from "../parsing/escapes.ts";
 import { unreadable } from "../files/read-file.ts";
 import type { Terminal } from "../terminal/terminal.ts";
+import { HeldRecords } from "./held-records.ts";
 import { LineSplitter } from "./lines.ts";
-import { isBlank, RecordMaker, type InputOptions } from "./record-maker.ts";
+import { isBlank, RecordMaker, type InputOptions, type MadeRecord } from "./record-maker.ts";
 
 /** The records of an input, in runs: one per chunk of bytes, created while they are iterated. */
 export type RecordRuns = AsyncIterable<Iterable<RawRecord>>;
@@ -20,12 +22,16 @@ export class InputPosition {
   isFile = false;
 }
 
-/** Reads the records of files, or of stdin without any. */
+/** The first records of files, by the index of the file. */
+export type HeldFiles = Map<number, HeldRecords>;
+
+/** Reads the records of files, or of stdin without any. A file is read only after its `held` records. */
 export async function* recordRunsIn(
   terminal: Pick<Terminal, "stdin">,
   files: readonly string[],
   options: InputOptions,
   position = new InputPosition(),
+  held?: HeldFiles,
 ): AsyncGenerator<Iterable<RawRecord>> {
   const isRedirected = terminal.stdin instanceof fs.ReadStream;
   if (files.length === 0) {
@@ -35,9 +41,21 @@ export async function* recordRunsIn(
   }
   for (const [index, file] of files.entries()) {
     position.files = files.slice(index);
-    position.isFile = file === "-" ? isRedirected : isPlainFile(file);
+    position.line = 0;
+    const records = held?.get(index);
+    position.isFile = records !== undefined || (file === "-" ? isRedirected : isPlainFile(file));
+    for (const run of records?.take(position) ?? []) {
+      yield run;
+      // Responses and signals get their turn, as they do while a file is read.
+      await setImmediate();
+    }
+    if (records?.isComplete === true) continue;
     const bytes = file === "-" ? terminal.stdin : fs.createReadStream(file);
-    const own = index === 0 ? options : { ...options, fromLine: undefined };
+    const firstLine = index === 0 ? options.fromLine : undefined;
+    const own = {
+      ...options,
+      fromLine: records?.lastLine === undefined ? firstLine : records.lastLine + 1,
+    };
     try {
       yield* runsOf(bytes, file === "-" ? "stdin" : file, own, position);
     } catch (thrown) {
@@ -71,8 +89,7 @@ async function* runsOf(
   name: string,
   options: InputOptions,
   position: InputPosition,
-): AsyncGenerator<Iterable<RawRecord>> {
-  position.line = 0;
+): AsyncGenerator<Iterable<MadeRecord>> {
   if (options.format === "whole") {
     const all = await allOf(bytes);
     const isText = options.encodeValue !== undefined;
@@ -120,15 +137,15 @@ class LineReader {
     this.#fromLine = options.fromLine ?? 1;
   }
 
-  push(chunk: Buffer): Generator<RawRecord> {
+  push(chunk: Buffer): Generator<MadeRecord> {
     return this.#records(this.#splitter.push(chunk));
   }
 
-  end(): Generator<RawRecord> {
+  end(): Generator<MadeRecord> {
     return this.#records(this.#splitter.end());
   }
 
-  *#records(lines: readonly Buffer[]): Generator<RawRecord> {
+  *#records(lines: readonly Buffer[]): Generator<MadeRecord> {
     const isLines = this.#options.format === "lines";
     for (const line of lines) {
       this.#line++;
@@ -146,7 +163,7 @@ class LineReader {
     }
   }
 
-  #record(content: Buffer, number: number): RawRecord | undefined {
+  #record(content: Buffer, number: number): MadeRecord | undefined {
     this.#position.line = number;
     const line = withoutMark(content);
     const where = `line ${number} of ${this.#name}`;
@@ -164,17 +181,21 @@ function withoutMark(line: Buffer): Buffer {
 /** At most this much of the input is checked before the first record is written: more would take too long. */
 export const CHECKED_BYTES_MAX = 256 * 1024 * 1024;
 
+/** Checked records are held up to this size. Later ones are read a second time. */
+const HELD_BYTES_MAX = 256 * 1024 * 1024;
+
 /**
  * Checks files before an import: reads them as {@link recordRunsIn} does and throws the same problems. Pipes are skipped,
- * because they can be read only once.
+ * because they can be read only once. Puts the records into `held`, so that they need not be parsed and encoded again.
  */
 export async function checkFiles(
   files: readonly string[],
   options: InputOptions,
-  limits: { readonly count: number; readonly check: RecordCheck },
+  limits: { readonly count: number; readonly check: RecordCheck; readonly heldBytesMax?: number },
+  held: HeldFiles,
 ): Promise<void> {
   const position = new InputPosition();
-  let left = limits.count;
+  let { count: left, heldBytesMax: room = HELD_BYTES_MAX } = limits;
   let bytes = 0;
   for (const [index, file] of files.entries()) {
     if (file === "-" || !isPlainFile(file) || !canFail(options)) continue;
@@ -182,14 +203,20 @@ export async function checkFiles(
     const own = index === 0 ? options : { ...options, fromLine: undefined };
     position.isFile = true;
     const source = fs.createReadStream(file);
+    const bytesRead = (): number => source.bytesRead - source.readableLength;
+    const records = new HeldRecords(bytesRead);
+    held.set(index, records);
     for await (const run of runsOf(source, file, own, position)) {
       for (const record of run) {
         limits.check(record, position);
+        if (records.sizeBytes < room) records.add(record, position.line);
         if (--left <= 0) return;
       }
-      if (bytes + source.bytesRead - source.readableLength >= CHECKED_BYTES_MAX) return;
+      if (bytes + bytesRead() >= CHECKED_BYTES_MAX) return;
     }
     bytes += source.bytesRead;
+    room -= records.sizeBytes;
+    records.isComplete = room > 0;
   }
 }
 

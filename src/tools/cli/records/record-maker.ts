@@ -65,6 +65,13 @@ export interface FixedParts {
   readonly headers: readonly (readonly [name: string, value: HeaderValue])[];
 }
 
+/** A record of an input. */
+export interface MadeRecord extends RawRecord {
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+  readonly headers?: FixedParts["headers"];
+}
+
 /** Creates records from lines. */
 export class RecordMaker {
   readonly #options: InputOptions;
@@ -79,7 +86,7 @@ export class RecordMaker {
   }
 
   /** A record with only a value, and the key of all records. */
-  value(bytes: Buffer): RawRecord {
+  value(bytes: Buffer): MadeRecord {
     const { fixed, encodeValue } = this.#options;
     return this.#record(fixed.key ?? null, this.#part(bytes, encodeValue, "the value"), []);
   }
@@ -88,7 +95,7 @@ export class RecordMaker {
    * A record from a line: headers if there is a syntax for them, a key if there is a separator, and a value. `undefined`
    * for a blank line where a key is required.
    */
-  line(bytes: Buffer, where: string): RawRecord | undefined {
+  line(bytes: Buffer, where: string): MadeRecord | undefined {
     const { headers: syntax, fixed, encodeKey, encodeValue, lenient } = this.#options;
     let rest = bytes;
     let headers: readonly (readonly [string, HeaderValue])[] = [];
@@ -116,12 +123,12 @@ export class RecordMaker {
   }
 
   /** A record with a key and a value that are already encoded. */
-  encoded({ key, value }: { readonly key: Buffer | null; readonly value: Buffer }): RawRecord {
+  encoded({ key, value }: { readonly key: Buffer | null; readonly value: Buffer }): MadeRecord {
     return this.#record(key, value, []);
   }
 
   /** A record from a line of ndjson. */
-  json(line: Buffer, where: string): RawRecord {
+  json(line: Buffer, where: string): MadeRecord {
     const { fixed, keepPartitions = false, encodeKey, encodeValue } = this.#options;
     const parsed = parseRecordJson(line, where, { encodeKey, encodeValue });
     const { key, value, headers, wasRead } = parsed;
@@ -148,7 +155,7 @@ export class RecordMaker {
     key: Buffer | null,
     value: Buffer | null,
     headers: readonly (readonly [string, HeaderValue])[],
-  ): RawRecord {
+  ): MadeRecord {
     const { fixed } = this.#options;
     const all = headers.length === 0 ? fixed.headers : [...headers, ...fixed.headers];
     return {

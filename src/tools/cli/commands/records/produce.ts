@@ -37,6 +37,7 @@ import {
   hasInput,
   InputPosition,
   recordRunsIn,
+  type HeldFiles,
   type RecordCheck,
   type RecordRuns,
 } from "../../records/input.ts";
@@ -282,13 +283,14 @@ export const produceCommand = command({
         "give -f csv to read its columns, or -f lines to send each line",
       );
     }
+    const held: HeldFiles = new Map();
     return produce(terminal, topic, options, {
-      runs: given ?? recordRunsIn(terminal, files, input, position),
+      runs: given ?? recordRunsIn(terminal, files, input, position, held),
       position,
       count,
       hasTimestamps: options.format === "ndjson" || options.timestamp !== undefined,
       check: (check) =>
-        given === undefined ? checkFiles(files, input, { count, check }) : Promise.resolve(),
+        given === undefined ? checkFiles(files, input, { count, check }, held) : Promise.resolve(),
       howToContinue: (line, rest) =>
         `continue with line ${line}: ${rest.map((file) => `-l ${file} `).join("")}--from-line ${line}`,
     });

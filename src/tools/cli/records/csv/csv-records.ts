@@ -1,16 +1,15 @@
 /** Turns CSV with a header into records. This folder and its library load only for CSV. */
 
-import type { RawRecord } from "../../../../libraries/client/producer/records/producer-record.ts";
 import { messageOf } from "../../../../common/core/errors.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { utf8Text } from "../record-json.ts";
-import { RecordMaker, type InputOptions } from "../record-maker.ts";
+import { RecordMaker, type InputOptions, type MadeRecord } from "../record-maker.ts";
 import { csvRows, type CsvRun } from "./csv-rows.ts";
 import { isFilled } from "./csv-syntax.ts";
 import { findKeyColumn, keyEncoder, valueEncoder, type Column } from "./row-encoders.ts";
 
-type RowReader = (cells: readonly string[]) => RawRecord;
+type RowReader = (cells: readonly string[]) => MadeRecord;
 
 const TITLE_REMEDY = "if the file begins with a title, name the header with --header-line";
 
@@ -20,10 +19,10 @@ export async function* csvRecordRuns(
   name: string,
   options: InputOptions,
   position: { line: number },
-): AsyncGenerator<Iterable<RawRecord>> {
+): AsyncGenerator<Iterable<MadeRecord>> {
   const { fromLine = 1, csv = {} } = options;
   let readRow: RowReader | undefined;
-  function* records({ rows, separator }: CsvRun): Generator<RawRecord> {
+  function* records({ rows, separator }: CsvRun): Generator<MadeRecord> {
     for (const { line, cells } of rows) {
       position.line = Math.max(line, fromLine);
       try {
