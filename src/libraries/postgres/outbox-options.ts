@@ -80,7 +80,8 @@ export const outboxOptions = declareOptions({
   keepIdsMs: timeout().or(30 * DAY_MS),
   /**
    * How long an idle relay pauses between two looks for events. After a batch, it collects events for twice as long. With 10, an event
-   * arrives after about 20 ms, for more CPU time. Default 100.
+   * arrives after about 20 ms, for more CPU time. At up to one event per pause, a commit of `outbox.transaction` or of a worker wakes the
+   * relay of its own process at once. Default 100.
    */
   pollEveryMs: duration({ min: 1, max: 10_000 }).or(100),
   /** Compression of the relay's batches. Default `none`. */

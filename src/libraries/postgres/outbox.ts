@@ -27,6 +27,7 @@ import {
   type ScheduleOptions,
 } from "./outbox-options.ts";
 import { outboxGauges, metricReader, statusReader, type OutboxStatus } from "./outbox-status.ts";
+import { LocalCommits } from "./relay/local-commits.ts";
 import { RelayWatch } from "./relay/relay-watch.ts";
 import { Relay } from "./relay/relay.ts";
 import { claimTables } from "./tables/claim-tables.ts";
@@ -86,6 +87,7 @@ export class Outbox<Tx = unknown> {
   readonly #writer: TransactionWriter;
   readonly #gauges: Gauges<OutboxStatus | undefined>;
   readonly #watch: RelayWatch;
+  readonly #commits: LocalCommits;
   readonly #relay = new SharedRelay((signal) => this.#runRelay(signal));
   readonly #workers: OutboxWorkers;
   #hasWarnedOfIds = false;
@@ -110,6 +112,7 @@ export class Outbox<Tx = unknown> {
     this.#gauges = new Gauges(outboxGauges, attributes, metricReader(this.#share));
     this.#gauges.register();
     this.#watch = new RelayWatch(kafka.cluster, settings.name, this.#readStatus);
+    this.#commits = new LocalCommits(kafka.cluster.platform.clock);
     const parts = { kafka, database: this.#database, relay: this.#relay };
     this.#workers = new OutboxWorkers(this, settings, parts);
     kafka.cluster.dependents.add({ close: () => Promise.resolve(this.#relay.close()) });
@@ -172,6 +175,7 @@ export class Outbox<Tx = unknown> {
     const id = await this.#encoder.store(topic, record, (event) =>
       this.#writer.send(transaction, event),
     );
+    OpenTransaction.of(transaction)?.afterCommit.add(this.#commits.add);
     this.#watch.stored({ isScheduled: false });
     return id;
   }
@@ -266,7 +270,8 @@ export class Outbox<Tx = unknown> {
     warnUnlessLazy(cluster);
     const closing = new AbortController();
     const stop = signal === undefined ? closing.signal : AbortSignal.any([signal, closing.signal]);
-    const running = new Relay(this.#kafka, this.#share, this.#settings, stop).run();
+    const parts = { share: this.#share, commits: this.#commits };
+    const running = new Relay(this.#kafka, parts, this.#settings, stop).run();
     const dependent = {
       close(): Promise<void> {
         closing.abort();

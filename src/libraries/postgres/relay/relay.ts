@@ -11,6 +11,7 @@ import { createMissingTopics } from "./create-topics.ts";
 import { HeldTopics } from "./held-topics.ts";
 import { idlePause } from "./idle-pause.ts";
 import { Lease, type TakenLease } from "./lease.ts";
+import type { LocalCommits } from "./local-commits.ts";
 import { PollPause } from "./poll-pause.ts";
 import { RelayProblems } from "./relay-problems.ts";
 
@@ -33,9 +34,16 @@ export class Relay {
   readonly #held: HeldTopics;
   readonly #problems: RelayProblems;
   readonly #pause: PollPause;
+  readonly #commits: LocalCommits;
   #deleteIdsAtMs = -Infinity;
 
-  constructor(kafka: Kafka, share: PoolShare, settings: OutboxSettings, stop: AbortSignal) {
+  constructor(
+    kafka: Kafka,
+    { share, commits }: { readonly share: PoolShare; readonly commits: LocalCommits },
+    settings: OutboxSettings,
+    stop: AbortSignal,
+  ) {
+    this.#commits = commits;
     this.#kafka = kafka;
     this.#clock = kafka.cluster.platform.clock;
     this.#settings = settings;
@@ -138,6 +146,7 @@ export class Relay {
     let sentId = recoveredId;
     while (!over.aborted) {
       const choice = this.#held.choose();
+      const commitCount = this.#commits.count;
       const beganMs = this.#clock.monotonicMs();
       const batch = await this.#lease.nextBatch(sentId, choice);
       const polledMs = this.#clock.monotonicMs();
@@ -157,8 +166,8 @@ export class Relay {
       this.#problems.solved(choice.onlyTopic);
       if (choice.onlyTopic !== undefined) this.#held.succeeded(choice.onlyTopic, hasMore);
       else if (!hasMore) {
-        const pauseMs = this.#pause.after(polledMs - beganMs, first !== undefined);
-        await idlePause(this.#clock, pauseMs, over);
+        const poll = { tookMs: polledMs - beganMs, events: batch.events.length, atMs: polledMs };
+        await this.#commits.pause(this.#pause.after(poll), commitCount, over);
       }
     }
     // The last batch is deleted now, because its note may expire before the next start.

@@ -30,6 +30,8 @@ export class OpenTransaction {
   readonly claimed = new Map<string, Set<string>>();
   /** Gets the error of a call that came after the function had returned. */
   onLateCall: (error: Error) => void = () => undefined;
+  /** These functions are called once the transaction has committed. They must not throw. */
+  readonly afterCommit = new Set<() => void>();
   readonly #calls: Promise<unknown>[] = [];
   #id: Promise<IdRows> | undefined;
   #state: "running" | "returned" | "failed" = "running";
@@ -52,11 +54,13 @@ export class OpenTransaction {
   ): Promise<T> {
     let working: Promise<T> | undefined;
     let hasEnded = false;
+    let afterCommit: Iterable<() => void> = [];
     const begin = async (tx: unknown): Promise<T> => {
       if (Object(tx) !== tx || tx === database.pool) throw noTransaction();
       const guarded = guardHandle(tx as object, database.pool);
       const open = new OpenTransaction(guarded.tx, database);
       byHandle.set(open.tx, open);
+      ({ afterCommit } = open);
       try {
         const result = await work(open);
         guarded.end(false);
@@ -78,6 +82,7 @@ export class OpenTransaction {
     const wasAwaited = hasEnded;
     const result = await working;
     if (!wasAwaited) throw noTransaction();
+    for (const call of afterCommit) call();
     return result as T;
   }
 
