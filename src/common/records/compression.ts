@@ -6,6 +6,7 @@ import { inflate, ZLIB_CHUNK_BYTES } from "./inflate.ts";
 import { decompressLz4Frame } from "./lz4.ts";
 import { portableLz4Frame } from "./portable-compression.ts";
 import { compressXerial, decompressSnappy } from "./snappy.ts";
+import { compressZstd } from "./zstd-encoder.ts";
 import { checkZstdWindows, decompressZstd } from "./zstd.ts";
 
 /** Codecs of record batches, named as in `compression.type`. */
@@ -59,11 +60,7 @@ export function compress(codec: CompressionCodec, bytes: Buffer, level?: number)
     case "lz4":
       return loadLz4().compressFrameSync(bytes);
     case "zstd":
-      return zlib.zstdCompressSync(bytes, {
-        params: {
-          [zlib.constants.ZSTD_c_compressionLevel]: level ?? compressionLevels.zstd.default,
-        },
-      });
+      return compressZstd(bytes, level ?? compressionLevels.zstd.default);
   }
 }
 

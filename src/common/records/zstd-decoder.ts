@@ -10,15 +10,17 @@ import { ZLIB_CHUNK_BYTES } from "./inflate.ts";
 
 type Range = [bytes: Buffer, at: number, length: number];
 
-interface PrivateParts {
+export interface PrivateParts {
   readonly _handle?: { writeSync(flush: number, ...inAndOut: [...Range, ...Range]): void };
   /** After a write: the bytes that are left of the output, and of the input. */
   readonly _writeState?: Uint32Array;
 }
 
-let kept: (ZstdDecompress & PrivateParts) | undefined;
 /** These runtimes imitate the private parts, but not exactly. */
-let isUsable = "Bun" in globalThis || "Deno" in globalThis ? false : undefined;
+export const HAS_PRIVATE_PARTS = !("Bun" in globalThis || "Deno" in globalThis);
+
+let kept: (ZstdDecompress & PrivateParts) | undefined;
+let isUsable = HAS_PRIVATE_PARTS ? undefined : false;
 
 /** Decodes exactly one whole frame. Returns its size, or `undefined` after a failure of any kind. */
 export function decodeInto(frame: Buffer, output: Buffer): number | undefined {

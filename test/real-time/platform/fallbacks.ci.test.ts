@@ -16,6 +16,7 @@ import { loadSendfile, sendfile, Sendfile } from "../../../src/common/platform/n
 import { proveReuse } from "../../../src/common/platform/node/tls-reads.ts";
 import { WriteQueue } from "../../../src/common/platform/write-queue.ts";
 import { decodeInto, proveDecoder } from "../../../src/common/records/zstd-decoder.ts";
+import { compressZstd, proveEncoder } from "../../../src/common/records/zstd-encoder.ts";
 import { openPath } from "../connections/paths.fixture.ts";
 import { checkRequests, endsDuringPauses } from "../connections/requests.fixture.ts";
 import { checkWrites, writeCases } from "../connections/writes.fixture.ts";
@@ -66,6 +67,17 @@ test("a zstd decoder is reused only if it gives the right bytes and refuses dama
   ];
   assert.deepEqual(decoders.map(proveDecoder), [true, false, false, false]);
   assert.equal(warnings.length, 3);
+});
+
+test("a zstd encoder is reused only if it gives the right bytes", (t) => {
+  const warnings = warningsOf(t);
+  const encoders: (typeof compressZstd)[] = [
+    compressZstd,
+    () => assert.fail("a method is missing"),
+    (bytes, level) => compressZstd(bytes.subarray(1), level),
+  ];
+  assert.deepEqual(encoders.map(proveEncoder), [true, false, false]);
+  assert.equal(warnings.length, 2);
 });
 
 test("a connection keeps its promises if Node's sockets ignore or refuse private options", async (t) => {
