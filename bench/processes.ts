@@ -41,11 +41,16 @@ function threadCpuSeconds(pid: number, name: RegExp): number | undefined {
   return seconds;
 }
 
-function cpuSecondsIn(path: string): number {
+/** The CPU seconds of this process's children that have exited. */
+export function endedChildrenCpuSeconds(): number {
+  return cpuSecondsIn("/proc/self/stat", 13);
+}
+
+function cpuSecondsIn(path: string, userField = 11): number {
   const stat = readFileSync(path, "utf8");
   // The name in parentheses may contain spaces, so fields 14 and 15 are counted after it.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
+  return (Number(fields[userField]) + Number(fields[userField + 1])) / ticksPerSecond;
 }
 
 /** Resident memory in megabytes (10^6 bytes), from `/proc/PID/status`. */

@@ -60,6 +60,10 @@ if (process.argv[2] === "client") {
   await bundleBroker();
   const { compareOutboxWorker } = await import("./outbox/worker.ts");
   await compareOutboxWorker(process.argv.slice(3));
+} else if (process.argv[2] === "commands") {
+  await bundleBroker();
+  const { measureCommands } = await import("./commands.ts");
+  await measureCommands(process.argv.slice(3));
 } else if (process.argv[2] === "capture") {
   buildMoldau();
   const { compareCapture } = await import("./capture/compare.ts");

@@ -25,7 +25,15 @@ export interface BenchClient {
   readonly command: readonly string[];
 }
 
-export type Load = "batches" | "fire" | "single" | "consume" | "consume-json" | "memory";
+export type Load =
+  | "batches"
+  | "fire"
+  | "single"
+  | "consume"
+  | "consume-json"
+  | "memory"
+  | "gzip"
+  | "zstd";
 
 /** A client that may not be installable on this machine. */
 export interface Candidate {
@@ -37,6 +45,7 @@ export interface Candidate {
 }
 
 const all: readonly Load[] = ["batches", "fire", "single", "consume", "consume-json", "memory"];
+const withCompression: readonly Load[] = [...all, "gzip", "zstd"];
 const programs = join(root, "bench", "client", "programs");
 
 /** Writes `moldau-client` outside the clone, where it finds none of its optional native packages. */
@@ -53,14 +62,14 @@ export const candidates: readonly Candidate[] = [
   {
     name: "moldau",
     kind: "own",
-    loads: all,
+    loads: withCompression,
     command: () => Promise.resolve([process.execPath, join(programs, "moldau.mjs")]),
   },
   { name: "moldau-client", kind: "small", loads: all, command: smallPackageCommand },
   {
     name: "platformatic",
     kind: "javascript",
-    loads: all,
+    loads: withCompression,
     command: async () => [process.execPath, join(await benchClients(), "platformatic.mjs")],
   },
   {

@@ -5,6 +5,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import type { Broker, Product } from "../../test/interop/broker.ts";
 import { root } from "../../test/interop/cache.ts";
@@ -137,6 +138,7 @@ class Comparison {
       warmSeconds: quick ? 1 : 3,
       rate: MEMORY_RATE,
       moldau: moldauModule(),
+      shipments: pathToFileURL(join(root, "bench", "shipments.ts")).href,
     };
     const [program = "", ...args] = client.command;
     const timeoutMs = (job.seconds + 60) * 1000;

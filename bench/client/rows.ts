@@ -93,6 +93,18 @@ export const rows: readonly Row[] = [
       },
     ],
   },
+  ...(["gzip", "zstd"] as const).map((load): Row => {
+    const name = `produce JSON with ${load}: CPU`;
+    const goal = { ofJavaScript: 1.11 };
+    const measure = {
+      name,
+      unit: "CPU-s/million",
+      better: "less",
+      goal,
+      read: cpuPerMillion,
+    } as const;
+    return { load, valueBytes: 400, measures: [measure] };
+  }),
   ...sizes("consume", "consume", high),
   ...sizes("consume-json", "consume JSON", { ofJavaScript: 2 }),
 ];

@@ -21,6 +21,7 @@ export async function compareOutbox(args: string[]): Promise<void> {
     quick: flag,
     save: flag,
     "without-pg-boss": flag,
+    "same-process": flag,
     baseline: { type: "string" },
   } as const;
   const given = parseArgs({ args, options }).values;
@@ -36,7 +37,8 @@ export async function compareOutbox(args: string[]): Promise<void> {
   );
   printConditions();
   await using cleanup = new AsyncDisposableStack();
-  const figures = await measure(await startAll(cleanup, names, baseline), quick);
+  const all = await startAll(cleanup, names, baseline);
+  const figures = await (given["same-process"] ? measureSameProcess : measure)(all, quick);
   const tableOf = (columns: readonly Name[]): string[][] => [
     ["figure", ...columns],
     ...[...figures].map(([row, values]) => [
@@ -46,9 +48,15 @@ export async function compareOutbox(args: string[]): Promise<void> {
   ];
   printTable(tableOf(names));
   if (save && !quick)
-    saveTable("outbox", tableOf(names.filter((name) => name !== "baseline")), {
-      method: "Medians of three rounds after a warm-up; the larger sizes ran once.",
-    });
+    saveTable(
+      given["same-process"] ? "outbox-same-process" : "outbox",
+      tableOf(names.filter((name) => name !== "baseline")),
+      {
+        method: given["same-process"]
+          ? "One round after a warm-up."
+          : "Medians of three rounds after a warm-up; the larger sizes ran once.",
+      },
+    );
 }
 
 async function startAll(
@@ -111,12 +119,40 @@ async function receive(consumer: Consumer<typeof TOPIC>, count: number): Promise
 
 type Figures = Map<string, Partial<Record<Name, number[]>>>;
 
+function noteIn(figures: Figures, name: Name, row: string, value: number): void {
+  const values = figures.get(row) ?? {};
+  figures.set(row, { ...values, [name]: [...(values[name] ?? []), value] });
+}
+
+async function measureSameProcess(
+  all: ReadonlyMap<Name, Loads>,
+  isQuick: boolean,
+): Promise<Figures> {
+  const figures: Figures = new Map();
+  const seconds = isQuick ? 5 : 15;
+  for (const loads of all.values()) await loads.sameProcess(isQuick ? 100 : 300, 50);
+  for (const perSecond of [5, 50]) {
+    for (const [name, loads] of all) {
+      console.log(`# ${name}, ${perSecond} events a second`);
+      const { micros, delaysMs } = await loads.sameProcess(seconds * perSecond, perSecond);
+      const load = `${perSecond} events a second`;
+      noteIn(
+        figures,
+        name,
+        `${load}: from the commit to the consumer, median ms`,
+        median(delaysMs),
+      );
+      const p90Ms = delaysMs.toSorted((a, b) => a - b)[Math.floor(0.9 * delaysMs.length)]!;
+      noteIn(figures, name, `${load}: p90 ms`, p90Ms);
+      noteIn(figures, name, `${load}: CPU µs per event`, micros);
+    }
+  }
+  return figures;
+}
+
 async function measure(all: ReadonlyMap<Name, Loads>, isQuick: boolean): Promise<Figures> {
   const figures: Figures = new Map();
-  const note = (name: Name, row: string, value: number): void => {
-    const values = figures.get(row) ?? {};
-    figures.set(row, { ...values, [name]: [...(values[name] ?? []), value] });
-  };
+  const note = noteIn.bind(undefined, figures);
   const noteCost = (name: Name, load: string, { micros, megabytes }: Cost): void => {
     note(name, `${load}: CPU µs per event`, micros);
     note(name, `${load}: relay's peak MB`, megabytes);

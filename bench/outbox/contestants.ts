@@ -42,6 +42,8 @@ export interface Event {
 export interface Contestant {
   send(tx: pg.ClientBase, event: Event): Promise<unknown>;
   sendMany(tx: pg.ClientBase, events: readonly Event[]): Promise<unknown>;
+  /** Sends an event in a transaction of its own, which the contestant opens if it can. */
+  readonly commit?: (event: Event) => Promise<unknown>;
   relay(signal: AbortSignal): Promise<void>;
   close(): Promise<void>;
 }
@@ -69,7 +71,7 @@ export async function openContestant(
 
 async function openOutbox(
   name: Name,
-  { postgresOutbox }: typeof Postgres,
+  { postgresOutbox, fromPg }: typeof Postgres,
   kafka: Client.Kafka,
   pool: pg.Pool,
 ): Promise<Contestant> {
@@ -78,8 +80,7 @@ async function openOutbox(
     name: `${schema}.outbox`,
     schema,
     ...(name === "outbox, pollEveryMs 10" && { pollEveryMs: 10 }),
-    database: pool,
-    query: async (db, text, values) => (await db.query<object>(text, values)).rows,
+    ...fromPg(pool),
   });
   await outbox.install();
   const insert = `INSERT INTO ${schema}.events (topic, key, value)
@@ -87,6 +88,7 @@ async function openOutbox(
   return {
     send: (tx, event) => outbox.send(tx, TOPIC, event),
     sendMany: (tx, events) => tx.query(insert, [TOPIC, JSON.stringify(events)]),
+    commit: (event) => outbox.transaction(({ send }) => send(TOPIC, event)),
     relay: (signal) => outbox.relay({ signal }),
     close: () => kafka.close(),
   };

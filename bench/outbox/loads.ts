@@ -8,6 +8,7 @@ import { cpuSeconds, familyCpuSeconds, residentMegabytes } from "../processes.ts
 import type { Contestant, Event } from "./contestants.ts";
 
 const STEADY_EVERY_MS = 20;
+const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 const TRANSACTIONS = 1_000;
 
 /** The processes that all contestants share. */
@@ -57,18 +58,54 @@ export class Loads {
     let delaysMs: number[] = [];
     await this.#tidy();
     const cost = await this.#relayed(count, async () => {
-      const receiving = this.#servers.receive(count);
-      const committedMs: number[] = [];
-      const beganMs = performance.now();
-      for (let number = 0; number < count; number++) {
-        await sleep(Math.max(0, beganMs + number * STEADY_EVERY_MS - performance.now()));
-        await this.#commit((tx) => this.#contestant.send(tx, eventOf(number)));
-        committedMs.push(performance.now());
-      }
-      delaysMs = (await receiving).map((receivedMs, number) => receivedMs - committedMs[number]!);
+      delaysMs = await this.#flow(count, (number) => number * STEADY_EVERY_MS, this.#commitEvent);
     });
     return { ...cost, delaysMs };
   }
+
+  /** The relay runs in the process that commits. The CPU time is that of all processes, with the transactions and the consumer. */
+  async sameProcess(
+    count: number,
+    perSecond: number,
+  ): Promise<{ readonly micros: number; readonly delaysMs: number[] }> {
+    const { brokerPid, postgresPid } = this.#servers;
+    const seconds = (): number =>
+      cpuSeconds(process.pid) + familyCpuSeconds(postgresPid) + cpuSeconds(brokerPid);
+    const { commit = this.#commitEvent } = this.#contestant;
+    const stop = new AbortController();
+    const relaying = this.#contestant.relay(stop.signal);
+    await this.#flow(1, () => 0, commit);
+    const before = seconds();
+    // Each event has its own place within its period, so that the events do not keep step with the polls.
+    const dueMs = (number: number): number =>
+      (1_000 / perSecond) * (number + ((number * number * GOLDEN_RATIO) % 1));
+    const delaysMs = await this.#flow(count, dueMs, commit);
+    const micros = (1e6 * (seconds() - before)) / count;
+    stop.abort();
+    await relaying;
+    this.#triggerSeconds = 0;
+    return { micros, delaysMs };
+  }
+
+  /** Resolves with the time of each event from its commit to the consumer. */
+  async #flow(
+    count: number,
+    dueMs: (number: number) => number,
+    commit: (event: Event) => Promise<unknown>,
+  ): Promise<number[]> {
+    const receiving = this.#servers.receive(count);
+    const committedMs: number[] = [];
+    const beganMs = performance.now();
+    for (let number = 0; number < count; number++) {
+      await sleep(Math.max(0, beganMs + dueMs(number) - performance.now()));
+      await commit(eventOf(number));
+      committedMs.push(performance.now());
+    }
+    return (await receiving).map((receivedMs, number) => receivedMs - committedMs[number]!);
+  }
+
+  readonly #commitEvent = (event: Event): Promise<void> =>
+    this.#commit((tx) => this.#contestant.send(tx, event));
 
   /** Schedules events, of which the first `due` are due. */
   async scheduled(schema: string, { count, due }: Record<"count" | "due", number>): Promise<Cost> {

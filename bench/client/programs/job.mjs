@@ -54,6 +54,19 @@ export function produceInBatches(send) {
   });
 }
 
+/** `send` takes a list of 500 records with keys and different values in JSON. One call follows the other. */
+export async function produceShipments(send) {
+  const { shipmentOf } = await import(job.shipments);
+  const values = Array.from({ length: 500 }, (_, n) => Buffer.from(JSON.stringify(shipmentOf(n))));
+  const { topic } = job;
+  return timed(async (untilMs) => {
+    let records = 0;
+    while (performance.now() < untilMs)
+      await send(values.map((value) => ({ topic, key: `k${records++}`, value })));
+    return records;
+  });
+}
+
 /** One send after the other, each awaited. */
 export async function produceSingly(send) {
   const value = payload();

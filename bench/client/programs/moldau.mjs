@@ -4,6 +4,7 @@ import {
   holdRate,
   payload,
   produceInBatches,
+  produceShipments,
   produceSingly,
   SingleArrivals,
   tellMemory,
@@ -46,7 +47,14 @@ async function memory() {
   await reading;
 }
 
+function compressed() {
+  const producer = kafka.producer({ compression: job.load });
+  return produceShipments((records) => producer.sendAll(job.topic, records));
+}
+
 const loads = {
+  gzip: compressed,
+  zstd: compressed,
   batches() {
     const producer = kafka.producer();
     return produceInBatches((value, count) => producer.sendAll(job.topic, batchOf(value, count)));

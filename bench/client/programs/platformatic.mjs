@@ -1,12 +1,13 @@
 // @platformatic/kafka.
 import { once } from "node:events";
-import { Consumer, Producer } from "@platformatic/kafka";
+import { Consumer, Producer, stringSerializer } from "@platformatic/kafka";
 import {
   batchRecords,
   job,
   holdRate,
   payload,
   produceInBatches,
+  produceShipments,
   produceSingly,
   SingleArrivals,
   tellMemory,
@@ -58,7 +59,14 @@ async function consume() {
   await arrivals.done;
 }
 
+function compressed() {
+  const producer = new Producer({ ...base, serializers: { key: stringSerializer } });
+  return produceShipments((messages) => producer.send({ compression: job.load, messages }));
+}
+
 const loads = {
+  gzip: compressed,
+  zstd: compressed,
   batches: () => produceInBatches(open().send),
   fire() {
     const { producer } = open();

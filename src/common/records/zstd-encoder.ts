@@ -19,7 +19,8 @@ let isUsable = HAS_PRIVATE_PARTS ? undefined : false;
 
 export function compressZstd(bytes: Buffer, level: number): Buffer {
   // An encoder that has finished a frame begins no new one without input.
-  const mayKeep = bytes.length > 0 && bytes.length <= KEPT_INPUT_BYTES_MAX && level <= KEPT_LEVEL_MAX;
+  const mayKeep =
+    bytes.length > 0 && bytes.length <= KEPT_INPUT_BYTES_MAX && level <= KEPT_LEVEL_MAX;
   const frame = mayKeep && (isUsable ??= proveEncoder(encode)) ? encode(bytes, level) : undefined;
   return frame ?? zstdCompressSync(bytes, optionsOf(level));
 }
