@@ -38,6 +38,46 @@ export function withoutErrorMessages(value: unknown, text: string): string | und
   return other === text ? undefined : other;
 }
 
+/**
+ * What `JSON.parse` would return for the text of a usual value, without writing that text. Only the objects that have a `Date` or
+ * `undefined` are copied. Returns `undefined` for other values.
+ */
+export function asParsed(value: unknown, depth = 0): unknown {
+  if (typeof value !== "object" || value === null)
+    return isJsonPrimitive(value) ? value : undefined;
+  if (depth > UNCHECKED_DEPTH_MAX || hasOriginalDigits()) return undefined;
+  if (hasToJson(value))
+    return value.toJSON === Date.prototype.toJSON ? (value.toJSON("") ?? undefined) : undefined;
+  if (Object.getPrototypeOf(value) === Object.prototype)
+    return fieldsAsParsed(value as JsonObject, depth + 1);
+  if (!Array.isArray(value) || Object.getPrototypeOf(value) !== Array.prototype) return undefined;
+  let copy: unknown[] | undefined;
+  for (let index = 0; index < value.length; index++) {
+    const item: unknown = value[index];
+    const parsed = asParsed(item, depth + 1);
+    if (parsed === undefined) return undefined;
+    if (parsed !== item) (copy ??= [...value])[index] = parsed;
+  }
+  return copy ?? value;
+}
+
+function fieldsAsParsed(object: JsonObject, depth: number): unknown {
+  let copy: Record<string, unknown> | undefined;
+  let count = 0;
+  for (const name in object) {
+    if (!Object.prototype.hasOwnProperty.call(object, name)) return undefined;
+    count++;
+    const field = object[name];
+    if (typeof field === "string" || isJsonPrimitive(field)) continue;
+    const parsed = asParsed(field, depth);
+    if (field === undefined) Reflect.deleteProperty((copy ??= { ...object }), name);
+    else if (parsed === undefined) return undefined;
+    else if (parsed !== field) define((copy ??= { ...object }), name, parsed);
+  }
+  // The text lacks the properties that are not enumerable.
+  return copy ?? (Object.getOwnPropertyNames(object).length === count ? object : undefined);
+}
+
 /** A quick check for the usual values, which need no conversion. */
 function isPlainData(value: unknown, depth: number): boolean {
   if (typeof value !== "object" || value === null)

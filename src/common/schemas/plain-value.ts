@@ -118,8 +118,12 @@ export function asObject(value: unknown, fields?: Fields): JsonObject | undefine
   );
 }
 
+export function isPlainObject(value: unknown): value is JsonObject {
+  return typeof value === "object" && value?.constructor === Object;
+}
+
 /** Only own properties are written, so an object from `Object.create(defaults)` would lose fields. */
-function withoutInheritedData(object: JsonObject): JsonObject {
+export function withoutInheritedData(object: JsonObject): JsonObject {
   if (Reflect.getPrototypeOf(object) === Object.prototype) return object;
   for (const name in object) {
     if (Object.hasOwn(object, name) || name in Object.prototype) continue;

@@ -16,6 +16,7 @@ import {
   readMessageIndexes,
   schemaNameOf,
   writeFrame,
+  type FramedMessage,
   type SchemaName,
 } from "./wire-format.ts";
 
@@ -56,14 +57,10 @@ export class SchemaSerde {
   decode(bytes: Buffer, header?: Uint8Array | null, { subject, reading } = NO_DECODING): unknown {
     const frame = readFrame(bytes, header);
     const known = this.#cache.get(frame.schema, subject);
-    const decode = (schema: MessageSchema): unknown => {
-      if (schema.schemaType !== "PROTOBUF") return schema.decode(frame.payload, undefined, reading);
-      const isInHeader = frame.indexes === "header";
-      const { indexes, rest } = readMessageIndexes(isInHeader ? frame.headerRest : frame.payload);
-      return schema.decode(isInHeader ? frame.payload : rest, indexes, reading);
-    };
-    if (known !== undefined) return decode(known);
-    return this.#cache.load(frame.schema, subject).then(decode);
+    if (known !== undefined) return decodeFrame(known, frame, reading);
+    return this.#cache
+      .load(frame.schema, subject)
+      .then((schema) => decodeFrame(schema, frame, reading));
   }
 
   /** The schema that a message names; `undefined` if it names none. */
@@ -143,6 +140,17 @@ export class SchemaSerde {
     const text = await this.client.schema(name, subject);
     return this.parse(subject === undefined ? text : { subject, ...text });
   }
+}
+
+function decodeFrame(
+  schema: MessageSchema,
+  frame: FramedMessage,
+  reading: Reading | undefined,
+): unknown {
+  if (schema.schemaType !== "PROTOBUF") return schema.decode(frame.payload, undefined, reading);
+  const isInHeader = frame.indexes === "header";
+  const { indexes, rest } = readMessageIndexes(isInHeader ? frame.headerRest : frame.payload);
+  return schema.decode(isInHeader ? frame.payload : rest, indexes, reading);
 }
 
 /** The references of a schema. Those that name no context are in the context of its subject, such as `:.stage:`. */

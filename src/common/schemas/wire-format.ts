@@ -19,6 +19,7 @@ const MAGIC_GUID = 1;
 const ID_END = 5;
 const GUID_END = 17;
 const NOTHING = Buffer.alloc(0);
+const FIRST_MESSAGE = Buffer.of(0);
 
 /** The header with the name of a key's or value's schema (`HeaderSchemaIdSerializer`). */
 export function schemaHeaderOf(part: "key" | "value"): string {
@@ -72,13 +73,13 @@ function nameIn(bytes: Buffer): { readonly schema: SchemaName; readonly rest: Bu
 
 /** Prefixes a message with its schema id and, for Protobuf, the message indexes. */
 export function writeFrame(id: number, payload: Buffer, indexes?: readonly number[]): Buffer {
-  const prefix = Buffer.alloc(ID_END);
-  prefix.writeInt32BE(id, 1);
-  return Buffer.concat([
-    prefix,
-    ...(indexes === undefined ? [] : [writeMessageIndexes(indexes)]),
-    payload,
-  ]);
+  const path = indexes === undefined ? NOTHING : writeMessageIndexes(indexes);
+  const frame = Buffer.allocUnsafe(ID_END + path.length + payload.length);
+  frame[0] = MAGIC_ID;
+  frame.writeInt32BE(id, 1);
+  for (let at = 0; at < path.length; at++) frame[ID_END + at] = path[at]!;
+  frame.set(payload, ID_END + path.length);
+  return frame;
 }
 
 /** Deepest nesting of a message type. */
@@ -108,7 +109,7 @@ export function readMessageIndexes(bytes: Buffer): {
 }
 
 export function writeMessageIndexes(indexes: readonly number[]): Buffer {
-  if (indexes.length === 1 && indexes[0] === 0) return Buffer.of(0);
+  if (indexes.length === 1 && indexes[0] === 0) return FIRST_MESSAGE;
   const bytes: number[] = [];
   for (const value of [indexes.length, ...indexes]) {
     let rest = value * 2;

@@ -1,7 +1,7 @@
 import { define } from "../json-text.ts";
-import { mismatch, SchemaProblem } from "../schema-problem.ts";
-import { utf8Text } from "../utf8.ts";
-import { exactNumber } from "./avro-json.ts";
+import { objectMaker } from "../object-fields.ts";
+import { SchemaProblem } from "../schema-problem.ts";
+import { AvroInput, unfit } from "./avro-input.ts";
 import { decimalText, inUnits, logicalOf } from "./avro-logical.ts";
 import {
   branchName,
@@ -10,247 +10,223 @@ import {
   type AvroNode,
   type AvroRecord,
 } from "./avro-node.ts";
-import { VARINT_BYTES_MAX } from "./avro-output.ts";
 import { branchFor, isPromoted, matchFields, namesMatch, symbolFor } from "./avro-resolution.ts";
 import { defaultBytes } from "./default-bytes.ts";
 
-/** Records and items of a message that take no bytes, such as nulls in an array. */
-const EMPTY_VALUES_MAX = 100_000;
-const DEPTH_MAX = 1000;
+/** Types and fields whose functions are kept. Messages choose among branches, so they could bring ever new pairs of types. */
+const STEPS_KEPT_MAX = 200_000;
+
+type Read = (input: AvroInput) => unknown;
 
 /**
- * Reads a message that was written with one schema as a value of another, which may be the same. It stops at the end of the
- * bytes: with the wrong schema a message may claim billions of items.
+ * Reads messages that were written with one schema as values of another, which may be the same. Each pair of types is resolved
+ * to a function when a message first has it. So a type that the reader cannot read fails only the messages that have it.
  */
 export class AvroReader {
-  readonly #bytes: Buffer;
-  #dates: boolean;
-  #at = 0;
-  #depth = 0;
-  #emptyValues = 0;
+  readonly #writer: AvroNode;
+  readonly #reader: AvroNode;
+  #root: Read | undefined;
+  /** By the writer's record, and then by the reader's. */
+  readonly #records = new Map<AvroRecord, Map<AvroRecord, Read>>();
+  #steps = 0;
 
-  /** With `dates`, timestamps are read as `Date`. */
-  constructor(bytes: Buffer, dates: boolean) {
-    this.#bytes = bytes;
-    this.#dates = dates;
+  constructor(schemas: { readonly writer: AvroNode; readonly reader: AvroNode }) {
+    this.#writer = schemas.writer;
+    this.#reader = schemas.reader;
   }
 
-  /** A topic may have several types of records. One that the reader does not know is read as it was written. */
-  whole(writer: AvroNode, reader: AvroNode): unknown {
-    const written = writer.kind === "union" ? this.#choice(writer.branches) : writer;
-    const value = this.#value(written, isOtherRecord(reader, written) ? writer : reader);
-    const rest = this.#bytes.length - this.#at;
+  /** With `dates`, timestamps are read as `Date`. */
+  read(bytes: Buffer, dates: boolean): unknown {
+    const input = new AvroInput(bytes, dates);
+    const value = (this.#root ??= this.#message())(input);
+    const rest = bytes.length - input.at;
     if (rest > 0) throw unfit(`${rest} bytes are left after its last field`);
     return value;
   }
 
-  /** Each level of a message takes only a few small frames, so that the stack has room for `DEPTH_MAX` levels. */
-  #value(written: AvroNode, wanted: AvroNode): unknown {
-    const writer = written.kind === "union" ? this.#choice(written.branches) : written;
+  /** A topic may have several types of records. One that the reader does not know is read as it was written. */
+  #message(): Read {
+    const [writer, reader] = [this.#writer, this.#reader];
+    return byBranch(writer, (type) =>
+      this.#branch(type, isOtherRecord(reader, type) ? writer : reader),
+    );
+  }
+
+  #value(written: AvroNode, wanted: AvroNode): Read {
+    return byBranch(written, (type) => this.#branch(type, wanted));
+  }
+
+  #branch(writer: AvroNode, wanted: AvroNode): Read {
     const reader = wanted.kind === "union" ? branchFor(wanted, writer) : wanted;
     if (reader === undefined) throw unread(`its union has no type for ${describeType(writer)}`);
     if (writer !== reader) checkMatch(reader, writer);
-    let value: unknown;
-    if (writer.kind === "record" || writer.kind === "array" || writer.kind === "map") {
-      if (++this.#depth > DEPTH_MAX) throw unfit(`it is nested deeper than ${DEPTH_MAX} levels`);
-      value = this.#compound(writer, reader);
-      this.#depth--;
-    } else {
-      value = this.#scalar(writer, reader);
+    if (++this.#steps > STEPS_KEPT_MAX) {
+      this.#steps = 0;
+      this.#root = undefined;
+      this.#records.clear();
     }
-    const isWrapped = wanted.kind === "union" && wanted.isAmbiguous && value !== null;
-    return isWrapped ? { [branchName(reader)]: value } : value;
+    const read = this.#compound(writer, reader) ?? scalarReader(writer, reader);
+    if (wanted.kind !== "union" || !wanted.isAmbiguous || reader.kind === "null") return read;
+    const wrap = objectMaker([branchName(reader)]);
+    return (input) => wrap([read(input)]);
   }
 
-  #scalar(writer: AvroNode, reader: AvroNode): unknown {
-    switch (writer.kind) {
-      case "boolean":
-        return this.#byte() !== 0;
-      case "int":
-      case "long":
-        return this.#wholeNumber(writer, reader);
-      case "float":
-        return this.#bytes.readFloatLE(this.#skip(4));
-      case "double":
-        return this.#bytes.readDoubleLE(this.#skip(8));
-      case "string":
-      case "bytes":
-        if (reader.kind === "string") return this.#text();
-        return bytesValue(this.#raw(this.#length()), writer, reader);
-      case "fixed":
-        return bytesValue(this.#raw(writer.size), writer, reader);
-      case "enum": {
-        const written = this.#choice(writer.symbols);
-        const symbol = reader.kind === "enum" ? symbolFor(reader, written) : undefined;
-        if (symbol === undefined) throw unread(`${describeType(reader)} lacks ${written}`);
-        return symbol;
-      }
-      default:
-        return null;
-    }
+  #compound(writer: AvroNode, reader: AvroNode): Read | undefined {
+    if (writer.kind === "array" && reader.kind === "array")
+      return this.#array(writer.items, reader.items);
+    if (writer.kind === "map" && reader.kind === "map")
+      return this.#map(writer.values, reader.values);
+    if (writer.kind !== "record" || reader.kind !== "record") return undefined;
+    const byReader = this.#records.get(writer) ?? new Map<AvroRecord, Read>();
+    const read = byReader.get(reader) ?? this.#record(writer, reader);
+    this.#records.set(writer, byReader.set(reader, read));
+    return read;
   }
 
-  #wholeNumber(writer: AvroNode, reader: AvroNode): unknown {
-    const number = this.#long();
-    if (reader.kind === "float") return Math.fround(Number(number));
-    if (reader.kind === "double") return Number(number);
-    const wanted = logicalOf(reader);
-    if (wanted === undefined || !("perMs" in wanted)) return number;
-    const written = logicalOf(writer);
-    // The time stays the same if the reader has another unit.
-    const perMs = written?.name === wanted.name ? written.perMs : wanted.perMs;
-    if (!this.#dates || wanted.name !== "timestamp") return inUnits(number, perMs, wanted.perMs);
-    const date = new Date(Number(inUnits(number, perMs, 1)));
-    if (Number.isNaN(date.getTime())) throw unfit(`no Date can hold the timestamp ${number}`);
-    return date;
-  }
-
-  #compound(writer: AvroNode, reader: AvroNode): unknown {
-    if (writer.kind === "array" && reader.kind === "array") {
+  #array(written: AvroNode, wanted: AvroNode): Read {
+    let readItem: Read | undefined;
+    return (input) => {
+      input.enter();
       const items: unknown[] = [];
-      this.#blocks(() => items.push(this.#value(writer.items, reader.items)));
+      for (let count = input.blockCount(); count > 0; count = count - 1 || input.blockCount()) {
+        const start = input.at;
+        items.push((readItem ??= this.#value(written, wanted))(input));
+        input.countIfEmpty(start);
+      }
+      input.leave();
       return items;
-    }
-    if (writer.kind === "map" && reader.kind === "map") {
-      const map: Record<string, unknown> = {};
-      this.#blocks(() => define(map, this.#text(), this.#value(writer.values, reader.values)));
-      return map;
-    }
-    const before = this.#at;
-    const record = this.#record(writer as AvroRecord, reader as AvroRecord);
-    // Records of empty records can double on each level.
-    if (this.#at === before) this.#countEmpty();
-    return record;
+    };
   }
 
-  #record(writer: AvroRecord, reader: AvroRecord): unknown {
-    const record: Record<string, unknown> = {};
-    if (writer === reader) {
-      for (const { name, type } of writer.fields) define(record, name, this.#value(type, type));
-      return record;
-    }
+  #map(written: AvroNode, wanted: AvroNode): Read {
+    let readValue: Read | undefined;
+    return (input) => {
+      input.enter();
+      const map: Record<string, unknown> = {};
+      for (let count = input.blockCount(); count > 0; count = count - 1 || input.blockCount()) {
+        define(map, input.text(), (readValue ??= this.#value(written, wanted))(input));
+      }
+      input.leave();
+      return map;
+    };
+  }
+
+  /** Each level of a message takes only a few small frames, so that the stack has room for the deepest message. */
+  #record(writer: AvroRecord, reader: AvroRecord): Read {
     const { targets, sources } = matchFields(reader, writer);
-    const values: unknown[] = [];
-    for (let index = 0; index < targets.length; index++) {
-      const { type } = writer.fields[index]!;
-      const target = targets[index];
-      if (target === undefined) this.#skipValue(type);
-      else values[target] = this.#value(type, reader.fields[target]!.type);
-    }
-    for (let index = 0; index < sources.length; index++) {
-      const field = reader.fields[index]!;
-      define(
-        record,
-        field.name,
-        sources[index] === undefined ? this.#default(field) : values[index],
-      );
-    }
-    return record;
+    const { length } = reader.fields;
+    // First come the writer's fields, of which those that the reader lacks go to a spare position, and then the defaults.
+    const positions = targets.map((target) => target ?? length);
+    for (const [at, source] of sources.entries()) if (source === undefined) positions.push(at);
+    const resolve = (step: number): Read => {
+      const [written, wanted] = [writer.fields[step], reader.fields[positions[step]!]];
+      if (written === undefined) return this.#default(wanted!);
+      return wanted === undefined
+        ? this.#skipped(written.type)
+        : this.#value(written.type, wanted.type);
+    };
+    const reads = positions.map((): Read | undefined => undefined);
+    const make = objectMaker(reader.fields.map(({ name }) => name));
+    this.#steps += positions.length;
+    return (input) => {
+      input.enter();
+      const start = input.at;
+      const values = new Array<unknown>(length + 1);
+      for (let step = 0; step < positions.length; step++) {
+        values[positions[step]!] = (reads[step] ??= resolve(step))(input);
+      }
+      // Records of empty records can double on each level.
+      input.countIfEmpty(start);
+      input.leave();
+      return make(values);
+    };
   }
 
   /** A timestamp that the reader does not want need not fit a Date. */
-  #skipValue(type: AvroNode): void {
-    const dates = this.#dates;
-    this.#dates = false;
-    this.#value(type, type);
-    this.#dates = dates;
+  #skipped(type: AvroNode): Read {
+    const read = this.#value(type, type);
+    return (input) => {
+      const { dates } = input;
+      input.dates = false;
+      read(input);
+      input.dates = dates;
+    };
   }
 
-  /** Each record gets a value of its own, which the program may change. */
-  #default(field: AvroField): unknown {
+  /** Each record gets an object of its own, which the program may change. */
+  #default(field: AvroField): Read {
     const bytes = defaultBytes(field);
     if (bytes === undefined) {
       throw unread(`its field "${field.name}" has no default, and the message does not have it`);
     }
-    return new AvroReader(Buffer.from(bytes), this.#dates).#value(field.type, field.type);
-  }
-
-  #countEmpty(): void {
-    // Real messages have an empty record for each byte at most, as the branch of a union.
-    if (++this.#emptyValues > EMPTY_VALUES_MAX + this.#at) {
-      throw unfit(`it has more than ${EMPTY_VALUES_MAX} empty items`);
-    }
-  }
-
-  /** Items come in blocks with their number; a negative one is followed by the size in bytes. */
-  #blocks(readItem: () => void): void {
-    for (;;) {
-      let count = Number(this.#long());
-      if (count === 0) return;
-      if (count < 0) {
-        count = -count;
-        this.#long();
-      }
-      for (; count > 0; count--) {
-        const before = this.#at;
-        readItem();
-        if (this.#at === before) this.#countEmpty();
-      }
-    }
-  }
-
-  #choice<T>(from: readonly T[]): T {
-    const index = this.#long();
-    const chosen = from[Number(index)];
-    if (chosen === undefined) throw unfit(`it has choice ${index} of ${from.length}`);
-    return chosen;
-  }
-
-  #length(): number {
-    const length = Number(this.#long());
-    if (length < 0) throw unfit(`it has a string or bytes of length ${length}`);
-    return length;
-  }
-
-  #byte(): number {
-    const byte = this.#bytes[this.#at];
-    if (byte === undefined) throw unfit("it ends too early");
-    this.#at++;
-    return byte;
-  }
-
-  #text(): string {
-    const start = this.#skip(this.#length());
-    const text = utf8Text(this.#bytes, start, this.#at);
-    if (text === undefined) throw mismatch("", "a string is not UTF-8");
-    return text;
-  }
-
-  #raw(size: number): Buffer {
-    const start = this.#skip(size);
-    return this.#bytes.subarray(start, this.#at);
-  }
-
-  /** Moves behind the next bytes and returns where they begin. */
-  #skip(size: number): number {
-    const start = this.#at;
-    if (start + size > this.#bytes.length) throw unfit("it ends too early");
-    this.#at = start + size;
-    return start;
-  }
-
-  #long(): number | bigint {
-    let small = 0;
-    let factor = 1;
-    // Up to 42 bits are exact in numbers, which are faster.
-    for (let read = 0; read < 6; read++) {
-      const byte = this.#byte();
-      small += (byte & 0x7f) * factor;
-      factor *= 0x80;
-      if (byte < 0x80) return small % 2 === 0 ? small / 2 : -(small + 1) / 2;
-    }
-    let value = BigInt(small);
-    for (let read = 6; read < VARINT_BYTES_MAX; read++) {
-      const byte = this.#byte();
-      value |= BigInt(byte & 0x7f) << BigInt(7 * read);
-      if (byte < 0x80) return exactNumber(BigInt.asIntN(64, (value >> 1n) ^ -(value & 1n)));
-    }
-    throw unfit("it has a number of more than 64 bits");
+    const read = this.#value(field.type, field.type);
+    // A number may be a timestamp, whose form depends on `dates`.
+    const primitives: unknown[] = [];
+    return ({ dates }) => {
+      const known = primitives[dates ? 1 : 0];
+      if (known !== undefined) return known;
+      const value = read(new AvroInput(Buffer.from(bytes), dates));
+      if (typeof value !== "object" || value === null) primitives[dates ? 1 : 0] = value;
+      return value;
+    };
   }
 }
 
-function unfit(reason: string): SchemaProblem {
-  return new SchemaProblem("SCHEMA_MISMATCH", `it does not fit the schema: ${reason}`);
+/** Reads the branch that a message has chosen, if the writer's type is a union. */
+function byBranch(written: AvroNode, resolve: (type: AvroNode) => Read): Read {
+  if (written.kind !== "union") return resolve(written);
+  const { branches } = written;
+  const reads: Read[] = [];
+  return (input) => {
+    const index = input.choice(branches.length);
+    return (reads[index] ??= resolve(branches[index]!))(input);
+  };
+}
+
+function scalarReader(writer: AvroNode, reader: AvroNode): Read {
+  switch (writer.kind) {
+    case "boolean":
+      return (input) => input.byte() !== 0;
+    case "int":
+    case "long":
+      return wholeNumberReader(writer, reader);
+    case "float":
+      return (input) => input.bytes.readFloatLE(input.skip(4));
+    case "double":
+      return (input) => input.bytes.readDoubleLE(input.skip(8));
+    case "string":
+    case "bytes":
+      if (reader.kind === "string") return (input) => input.text();
+      return (input) => bytesValue(input.raw(input.length()), writer, reader);
+    case "fixed":
+      return (input) => bytesValue(input.raw(writer.size), writer, reader);
+    case "enum":
+      return (input) => {
+        const written = writer.symbols[input.choice(writer.symbols.length)]!;
+        const symbol = reader.kind === "enum" ? symbolFor(reader, written) : undefined;
+        if (symbol === undefined) throw unread(`${describeType(reader)} lacks ${written}`);
+        return symbol;
+      };
+    default:
+      return () => null;
+  }
+}
+
+function wholeNumberReader(writer: AvroNode, reader: AvroNode): Read {
+  if (reader.kind === "float") return (input) => Math.fround(Number(input.long()));
+  if (reader.kind === "double") return (input) => Number(input.long());
+  const wanted = logicalOf(reader);
+  if (wanted === undefined || !("perMs" in wanted)) return (input) => input.long();
+  const written = logicalOf(writer);
+  // The time stays the same if the reader has another unit.
+  const perMs = written?.name === wanted.name ? written.perMs : wanted.perMs;
+  return (input) => {
+    const number = input.long();
+    if (!input.dates || wanted.name !== "timestamp") return inUnits(number, perMs, wanted.perMs);
+    const date = new Date(Number(inUnits(number, perMs, 1)));
+    if (Number.isNaN(date.getTime())) throw unfit(`no Date can hold the timestamp ${number}`);
+    return date;
+  };
 }
 
 function unread(reason: string): SchemaProblem {

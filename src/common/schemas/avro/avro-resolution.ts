@@ -82,18 +82,8 @@ export interface FieldMatches {
   readonly sources: readonly (AvroField | undefined)[];
 }
 
-const fieldMatches = new WeakMap<AvroRecord, WeakMap<AvroRecord, FieldMatches>>();
-
-export function matchFields(reader: AvroRecord, writer: AvroRecord): FieldMatches {
-  let byWriter = fieldMatches.get(reader);
-  if (byWriter === undefined) fieldMatches.set(reader, (byWriter = new WeakMap()));
-  let matches = byWriter.get(writer);
-  if (matches === undefined) byWriter.set(writer, (matches = findMatches(reader, writer)));
-  return matches;
-}
-
 /** As in Java, an alias renames the writer's field, so no other field of the reader gets its value. */
-function findMatches(reader: AvroRecord, writer: AvroRecord): FieldMatches {
+export function matchFields(reader: AvroRecord, writer: AvroRecord): FieldMatches {
   const written = new Map(writer.fields.map(({ name }, index) => [name, index]));
   const targets: (number | undefined)[] = writer.fields.map(() => undefined);
   const sources: (AvroField | undefined)[] = reader.fields.map(() => undefined);

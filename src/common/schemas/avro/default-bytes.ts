@@ -1,9 +1,9 @@
+import { ByteOutput } from "../byte-output.ts";
 import type { JsonObject } from "../json-text.ts";
 import { SchemaProblem } from "../schema-problem.ts";
 import { defaultBranch, floatingDefault, hasUsableDefault } from "./avro-defaults.ts";
 import { plainNumber } from "./avro-json.ts";
 import type { AvroField, AvroNode } from "./avro-node.ts";
-import { AvroOutput } from "./avro-output.ts";
 
 /** Values and bytes of one default. Defaults of records contain those of their fields, so they can double on each level. */
 const SIZE_MAX = 1024 * 1024;
@@ -16,7 +16,7 @@ export function defaultBytes(field: AvroField): Buffer | undefined {
   if (bytes === undefined && hasUsableDefault(field)) {
     const writer = new DefaultWriter(field.name);
     writer.write(field.type, field.default);
-    bytes = Buffer.from(writer.output.bytes);
+    bytes = writer.output.copyFrom(0);
     known.set(field, bytes);
   }
   return bytes;
@@ -24,7 +24,7 @@ export function defaultBytes(field: AvroField): Buffer | undefined {
 
 /** Writes a default that fits its type. A default has the form of the underlying type, not of the logical one. */
 class DefaultWriter {
-  readonly output = new AvroOutput();
+  readonly output = new ByteOutput();
   readonly #name: string;
   #values = 0;
 
@@ -44,16 +44,16 @@ class DefaultWriter {
         return output.byte(value === true ? 1 : 0);
       case "int":
       case "long":
-        return output.long(plainNumber(value) as number | bigint);
+        return output.zigzag(plainNumber(value) as number | bigint);
       case "float":
       case "double":
         return output.floating(type.kind, floatingDefault(value)!);
       case "string":
         return output.text(value as string);
       case "enum":
-        return output.long(type.indexes.get(value as string)!);
+        return output.zigzag(type.indexes.get(value as string)!);
       case "bytes":
-        output.long((value as string).length);
+        output.zigzag((value as string).length);
         return output.raw(Buffer.from(value as string, "latin1"));
       case "fixed":
         // Java cuts or fills a default of another length too.
@@ -67,7 +67,7 @@ class DefaultWriter {
     const { output } = this;
     if (type.kind === "union") {
       const index = defaultBranch(type, value);
-      output.long(index);
+      output.zigzag(index);
       this.write(type.branches[index]!, value);
     } else if (type.kind === "record") {
       const given = value as JsonObject;
@@ -76,12 +76,12 @@ class DefaultWriter {
       }
     } else if (type.kind === "array" || type.kind === "map") {
       const entries = Object.entries(value as object);
-      if (entries.length > 0) output.long(entries.length);
+      if (entries.length > 0) output.zigzag(entries.length);
       for (const [key, item] of entries) {
         if (type.kind === "map") output.text(key);
         this.write(type.kind === "map" ? type.values : type.items, item);
       }
-      output.long(0);
+      output.zigzag(0);
     }
   }
 }

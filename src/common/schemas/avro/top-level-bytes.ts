@@ -1,6 +1,6 @@
+import { writtenBytes } from "../byte-output.ts";
 import type { MessageSchema, TopLevelBytes } from "../schema-format.ts";
 import { SchemaProblem } from "../schema-problem.ts";
-import { AvroOutput } from "./avro-output.ts";
 
 /** The schema for writing in this form. There is no default, because the form of a key decides its partition. */
 export function inBytesForm(schema: MessageSchema, form?: TopLevelBytes): MessageSchema {
@@ -30,8 +30,8 @@ export function withLength(message: Buffer, form: TopLevelBytes | undefined): Bu
 }
 
 function prefixed(bytes: Buffer): Buffer {
-  const output = new AvroOutput();
-  output.long(bytes.length);
-  output.raw(bytes);
-  return output.bytes;
+  return writtenBytes((output) => {
+    output.zigzag(bytes.length);
+    output.raw(bytes);
+  });
 }

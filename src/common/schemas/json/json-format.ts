@@ -1,7 +1,7 @@
 import type { ValidateFunction } from "ajv";
 import { parseExactJson } from "../../core/exact-json.ts";
 import { parseJson, withBigint, withRawJson } from "../json-parse.ts";
-import { stringifyJson, withoutErrorMessages } from "../json-writer.ts";
+import { asParsed, stringifyJson, withoutErrorMessages } from "../json-writer.ts";
 import { UnfitValue } from "../plain-value.ts";
 import {
   readerIn,
@@ -27,6 +27,7 @@ export function parseJsonSchema(
 ): MessageSchema {
   const document = jsonDocument(text, references);
   let validate: ValidateFunction | undefined;
+  let validatePlain: ValidateFunction | undefined;
   const schema: MessageSchema = {
     schemaType: "JSON",
     decode(bytes, _indexes, reading) {
@@ -38,6 +39,13 @@ export function parseJsonSchema(
     addsWord: () => false,
     outline: () => jsonOutline(document.root),
     encode(value) {
+      const parsed = asParsed(value);
+      if (
+        parsed !== undefined &&
+        (validatePlain ??= compileValidator(document, { inheritsOnlyUsual: true }))(parsed)
+      ) {
+        return Buffer.from(JSON.stringify(parsed));
+      }
       const json = messageText(value);
       if (json === undefined) throw mismatch("", `${typeof value} has no JSON form`);
       // The text that is sent, so that dates and numbers are checked in the form that consumers get.

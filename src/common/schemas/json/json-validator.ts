@@ -22,9 +22,12 @@ const regExp = Object.assign(
 
 /**
  * Compiles the check of values. The library gets the parsed schema written out again, so that it meets one draft, no
- * annotations, and each target of a `$ref` once.
+ * annotations, and each target of a `$ref` once. The check is faster if it is told that objects inherit only the usual members.
  */
-export function compileValidator(document: JsonDocument): ValidateFunction {
+export function compileValidator(
+  document: JsonDocument,
+  { inheritsOnlyUsual = false } = {},
+): ValidateFunction {
   checkResolved(document);
   const { root, nodes } = document;
   const keywords = (node: JsonNode): unknown => {
@@ -38,23 +41,31 @@ export function compileValidator(document: JsonDocument): ValidateFunction {
     return node.name === undefined ? keywords(node) : { $ref: `#/$defs/n${node.id}` };
   };
   const targets = nodes.filter(({ name }) => name !== undefined);
-  const ajv = new Ajv2020({
-    strict: false,
-    meta: false,
-    validateSchema: false,
-    logger: false,
-    inlineRefs: false,
-    ownProperties: true,
-    allErrors: nodes.some(({ properties }) => (properties?.size ?? 0) > NESTED_PROPERTIES_MAX),
-    formats: STRING_FORMATS,
-    code: { regExp },
-  });
   try {
     const $defs = Object.fromEntries(targets.map((node) => [`n${node.id}`, keywords(node)]));
-    return ajv.compile({ allOf: [inner(root)], $defs });
+    const schema = { allOf: [inner(root)], $defs };
+    return new Ajv2020({
+      strict: false,
+      meta: false,
+      validateSchema: false,
+      logger: false,
+      inlineRefs: false,
+      ownProperties: !inheritsOnlyUsual || namesUsualMember(schema),
+      allErrors: nodes.some(({ properties }) => (properties?.size ?? 0) > NESTED_PROPERTIES_MAX),
+      formats: STRING_FORMATS,
+      code: { regExp },
+    }).compile(schema);
   } catch (thrown) {
     throw invalidJson(messageOf(thrown));
   }
+}
+
+/** Whether a schema has a name such as `toString`, which every object inherits. */
+function namesUsualMember(schema: JsonObject): boolean {
+  const text = JSON.stringify(schema);
+  return Object.getOwnPropertyNames(Object.prototype).some((name) =>
+    text.includes(JSON.stringify(name)),
+  );
 }
 
 /** Ajv 8.20 skips these keywords for an array that is shorter than its `prefixItems`, and `contains` for an empty one. */

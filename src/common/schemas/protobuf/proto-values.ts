@@ -12,15 +12,17 @@ import {
 } from "@bufbuild/protobuf";
 import { hasCustomJsonRepresentation } from "@bufbuild/protobuf/wkt";
 import { messageOf } from "../../core/errors.ts";
+import { writtenBytes } from "../byte-output.ts";
 import { define, isObject, type JsonObject } from "../json-text.ts";
 import { asArray, asObject, isErrorWithProperties, UnfitValue } from "../plain-value.ts";
 import { shortText } from "../schema-problem.ts";
+import { DirectReader } from "./direct-reader.ts";
+import { DirectWriter } from "./direct-writer.ts";
+import { PLAIN_ANY, planOf } from "./field-plans.ts";
 import { scalarJson, wellKnownJson } from "./proto-scalars.ts";
 
 const TIMESTAMP = "google.protobuf.Timestamp";
 const ANY = "google.protobuf.Any";
-/** The library fails for an `Any` of an unknown type. Under this name it treats `Any` as a plain message. */
-const PLAIN_ANY = "Any (google.protobuf)";
 /** As deep as the library reads messages; an `Any` in an `Any` starts its count anew. */
 const DEPTH_MAX = 100;
 
@@ -37,6 +39,13 @@ export class ProtoValues {
   readonly #registry: Registry;
   readonly #hasAny: boolean;
   readonly #keys = new Map<DescMessage, ReadonlyMap<string, DescField>>();
+  readonly #writer = new DirectWriter((type, value, depth) => {
+    const json = this.#prepared(type, value, depth) as JsonValue;
+    return toBinary(
+      type,
+      fromJson(type, json, { registry: this.#registry, recursionLimit: DEPTH_MAX - depth }),
+    );
+  });
 
   constructor(registry: Registry) {
     this.#registry = registry;
@@ -45,14 +54,42 @@ export class ProtoValues {
     if (any !== undefined) Object.assign(any, { typeName: PLAIN_ANY });
   }
 
-  read(type: DescMessage, bytes: Uint8Array, reading: ValueReading, depth = 0): unknown {
-    const options = { registry: this.#registry, useProtoFieldName: true, alwaysEmitImplicit: true };
-    const json = toJson(type, fromBinary(type, bytes), options);
-    return this.#hasAny || reading.dates ? this.#finished(type, json, reading, depth) : json;
+  read(type: DescMessage, bytes: Buffer, reading: ValueReading): unknown {
+    try {
+      const reader = new DirectReader(bytes, (inner, part, depth) =>
+        this.#read(inner, part, reading, depth, DEPTH_MAX - depth),
+      );
+      const value = reader.message(planOf(type), bytes.length, 0);
+      if (value !== undefined) return value;
+    } catch {
+      // The library says what is wrong with the whole message.
+    }
+    return this.#read(type, bytes, reading, 0);
   }
 
   /** Takes the JSON form, and in it `bigint` and the objects of `plain-value.ts`. */
-  write(type: DescMessage, value: unknown, depth = 0): Uint8Array {
+  write(type: DescMessage, value: unknown): Buffer {
+    try {
+      return writtenBytes((output) => this.#writer.message(output, planOf(type), value, 0));
+    } catch {
+      // This finds the path to the problem.
+      return Buffer.from(this.#write(type, value, 0));
+    }
+  }
+
+  #read(
+    type: DescMessage,
+    bytes: Uint8Array,
+    reading: ValueReading,
+    depth: number,
+    recursionLimit = DEPTH_MAX,
+  ): unknown {
+    const options = { registry: this.#registry, useProtoFieldName: true, alwaysEmitImplicit: true };
+    const json = toJson(type, fromBinary(type, bytes, { recursionLimit }), options);
+    return this.#hasAny || reading.dates ? this.#finished(type, json, reading, depth) : json;
+  }
+
+  #write(type: DescMessage, value: unknown, depth: number): Uint8Array {
     const json = this.#prepared(type, value, depth) as JsonValue;
     try {
       return toBinary(type, fromJson(type, json, { registry: this.#registry }));
@@ -97,7 +134,7 @@ export class ProtoValues {
     const owner = this.#packedType(url) === undefined ? (reading.fallback ?? this) : this;
     const type = owner.#packedType(url);
     if (type === undefined) return { value, "@type": url };
-    const inner = owner.read(type, Buffer.from(value as string, "base64"), reading, depth + 1);
+    const inner = owner.#read(type, Buffer.from(value as string, "base64"), reading, depth + 1);
     return { ...(isWrapped(type) ? { value: inner } : (inner as object)), "@type": url };
   }
 
@@ -119,7 +156,7 @@ export class ProtoValues {
     if (typeof url !== "string") throw new UnfitValue(`cannot encode ${ANY}: it has no "@type"`);
     const type = this.#packedType(url);
     if (type !== undefined) {
-      const bytes = this.write(type, isWrapped(type) ? fields["value"] : fields, depth + 1);
+      const bytes = this.#write(type, isWrapped(type) ? fields["value"] : fields, depth + 1);
       return { type_url: url, value: scalarJson(ScalarType.BYTES, bytes) };
     }
     if (names.join() === "value")

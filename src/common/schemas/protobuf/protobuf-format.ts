@@ -30,19 +30,24 @@ export function parseProtobuf(
 ): MessageSchema {
   const files = protobufFiles(text, references);
   const own = { files, values: new ProtoValues(files.registry) };
+  let first: DescMessage | undefined;
+  const messageOfIndexes = (indexes: readonly number[]): DescMessage =>
+    indexes.length === 1 && indexes[0] === 0
+      ? (first ??= messageAt(files, indexes))
+      : messageAt(files, indexes);
   const texts = [text, ...references.map((reference) => reference.schema)];
   const schema: MessageSchema = {
     schemaType: "PROTOBUF",
     decode(bytes, indexes = [0], reading) {
       const reader = readerIn(parsedSchemas, schema, reading);
-      return decode(own, messageAt(files, indexes), reader, bytes, reading);
+      return decode(own, messageOfIndexes(indexes), reader, bytes, reading);
     },
     typeAt: () => ({ name: "protobuf" }),
     addsWord: hasOtherWords(texts) ? () => true : addedWords(texts),
     encode(value, indexes = [0]) {
-      const message = messageAt(files, indexes);
+      const message = messageOfIndexes(indexes);
       try {
-        return Buffer.from(own.values.write(message, value));
+        return own.values.write(message, value);
       } catch (thrown) {
         throw new SchemaProblem("SCHEMA_MISMATCH", messageOf(thrown), { cause: thrown });
       }

@@ -136,13 +136,6 @@ export function decodeAtOf(codec: Codec<never, unknown>): DecodeAt {
   return inPlace.get(codec) ?? ((bytes, start, end) => codec.decode(bytes.subarray(start, end)));
 }
 
-/** Up to this length, as in most keys, a loop decodes faster than a call of native code. */
-const SHORT_TEXT_BYTES = 24;
-/** For each short length, the arguments of `String.fromCharCode`. */
-const SHORT_CODES = Array.from({ length: SHORT_TEXT_BYTES + 1 }, (_, length) =>
-  Array.from({ length }, () => 0),
-);
-
 const stringCodec: Codec<string> = inPlaceCodec(
   "string",
   (value) => {
@@ -150,7 +143,7 @@ const stringCodec: Codec<string> = inPlaceCodec(
     if (Array.isArray(value)) throw new MalformedError("expected a string, not an array");
     return Buffer.from(typeof value === "string" ? wellFormed(value) : value, "utf8");
   },
-  (bytes, start, end) => shortAscii(bytes, start, end) ?? textOf(bytes, start, end),
+  textOf,
 );
 
 const bytesCodec: Codec<Uint8Array | string, Buffer> = {
@@ -368,17 +361,6 @@ function textOf(bytes: Buffer, start: number, end: number): string {
   const text = utf8Text(bytes, start, end);
   if (text === undefined) throw new MalformedError("it is not UTF-8");
   return text;
-}
-
-function shortAscii(bytes: Buffer, start: number, end: number): string | undefined {
-  if (end - start > SHORT_TEXT_BYTES) return undefined;
-  const codes = SHORT_CODES[end - start]!;
-  for (let at = 0; at < codes.length; at++) {
-    const code = bytes[start + at]!;
-    if (code > 0x7f) return undefined;
-    codes[at] = code;
-  }
-  return String.fromCharCode.apply(null, codes);
 }
 
 function sized(bytes: Buffer, length: number, name: string): Buffer {
