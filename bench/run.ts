@@ -82,8 +82,12 @@ if (process.argv[2] === "client") {
   const { compareWithKafkajs } = await import("./kafkajs/compare.ts");
   await compareWithKafkajs(process.argv.slice(3));
 } else if (process.argv[2] === "codecs") {
-  const { measureCodecs } = await import("./codecs.ts");
+  const { measureCodecs } = await import("./codecs/compare.ts");
   await measureCodecs(process.argv.slice(3));
+} else if (process.argv[2] === "registry") {
+  await bundleBroker();
+  const { compareWithRegistry } = await import("./codecs/registry.ts");
+  await compareWithRegistry(process.argv.slice(3));
 } else if (process.argv[2] === "console") {
   const { measureConsole } = await import("./console/run.ts");
   await measureConsole(process.argv.slice(3));
