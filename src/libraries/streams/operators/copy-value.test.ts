@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { copyValue } from "./copy-value.ts";
+import { copyIfFlat, copyValue } from "./copy-value.ts";
 
 test("a copy equals its original, and shares only instances of classes with it", () => {
   const inner = { n: 1 };
@@ -14,6 +14,7 @@ test("a copy equals its original, and shares only instances of classes with it",
   for (const value of [...holders, new Date(5), Buffer.of(1), Uint8Array.of(1)]) {
     const copy = copyValue(value);
     assert.deepEqual(copy, value);
+    assert.equal(copyIfFlat(value), undefined);
     assert.notEqual(copy, value);
     inner.n++;
     if (holders.includes(value)) assert.notDeepEqual(copy, value);
@@ -23,4 +24,6 @@ test("a copy equals its original, and shares only instances of classes with it",
   })();
   assert.equal(copyValue(instance), instance);
   assert.equal(instance.inner, inner);
+  assert.deepEqual(copyIfFlat(inner), inner);
+  assert.notEqual(copyIfFlat(inner), inner);
 });

@@ -10,6 +10,15 @@ export function copyValue(value: unknown, copies?: Map<object, object>): unknown
   return copies?.get(value) ?? copyObject(value, copies ?? new Map());
 }
 
+/** Copies a plain object that contains no other objects, which needs no record of the visited ones. */
+export function copyIfFlat(value: object): object | undefined {
+  if (Object.getPrototypeOf(value) !== Object.prototype) return undefined;
+  const copy: Record<string, unknown> = { ...value };
+  for (const name in copy)
+    if (typeof copy[name] === "object" && copy[name] !== null) return undefined;
+  return shareDigits(value, copy);
+}
+
 /** Finds an object that `copyValue` could not copy, and that is not frozen. */
 export function findSharedInstance(copies: ReadonlyMap<object, object>): object | undefined {
   for (const [original, copy] of copies)

@@ -33,8 +33,9 @@ export class Item {
   /** The time to which the item advances stream time. It is below `time` if that may come from a wrong clock. */
   clock: number;
   readonly origin: Origin | undefined;
-  #path = "";
-  /** The last part of the path. It is appended on demand, because few programs read an id. */
+  /** The path is built on demand, because few programs read an id. */
+  #path: string | (() => string) = "";
+  /** The last part of the path. */
   #label: string | number | undefined = undefined;
   /** If the item is a change of a table, returns the previous value or null. */
   old: (() => unknown) | undefined = undefined;
@@ -57,10 +58,11 @@ export class Item {
 
   /** Distinguishes the items of one origin. If it begins with "(", it is the whole id. */
   get path(): string {
+    if (typeof this.#path !== "string") this.#path = this.#path();
     return this.#label === undefined ? this.#path : `${this.#path}/${this.#label}`;
   }
 
-  set path(path: string) {
+  set path(path: string | (() => string)) {
     this.#path = path;
     this.#label = undefined;
   }

@@ -12,7 +12,7 @@ import {
   type UpdatedRow,
 } from "../task/contract.ts";
 import type { StepOrder } from "../topology/step-order.ts";
-import { copyValue, findSharedInstance } from "./copy-value.ts";
+import { copyIfFlat, copyValue, findSharedInstance } from "./copy-value.ts";
 import { isMissing, type Item, type KeyedItem, type Origin } from "./item.ts";
 import type { AnyCodec } from "./row-codec.ts";
 import { isTriggered } from "./sort-time.ts";
@@ -191,7 +191,9 @@ export class Operator {
    * of a private field, or one in an asynchronous call, cannot be detected.
    */
   protected copy(value: unknown): unknown {
-    if (typeof value !== "object" || this.#hasWarnedOfSharing) return copyValue(value);
+    if (typeof value !== "object" || value === null) return value;
+    const flat = copyIfFlat(value);
+    if (flat !== undefined || this.#hasWarnedOfSharing) return flat ?? copyValue(value);
     const copies = new Map<object, object>();
     const copy = copyValue(value, copies);
     const shared = findSharedInstance(copies);

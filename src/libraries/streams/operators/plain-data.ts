@@ -35,7 +35,12 @@ export function encodeUtf8(text: string): ByteString {
 }
 
 export function decodeUtf8(bytes: ByteString): string {
-  return NOT_ASCII.test(bytes) ? bytesOf(bytes).toString() : bytes;
+  return fieldOf(bytes).toString();
+}
+
+/** The key or value of a record with these bytes. ASCII stays a string, which saves a `Buffer`. */
+export function fieldOf(bytes: ByteString): string | Buffer {
+  return NOT_ASCII.test(bytes) ? bytesOf(bytes) : bytes;
 }
 
 function isJsonScalar(value: unknown): boolean {

@@ -184,13 +184,13 @@ export class Process extends TimedOperator {
   protected itemOf(row: Row): Item | undefined {
     if (isGarbageSlot(row.slot)) return undefined;
     if (row.slot === STREAM_TIMER)
-      return this.newItem(row, `${row.time}-${row.due / 2}`, null, row.due / 2);
+      return this.newItem(row, () => `${row.time}-${row.due / 2}`, null, row.due / 2);
     if (row.slot !== WALL_TIMER) return this.storedItem(row, this.#shared.input).at(row.due / 2);
     const due = Number.parseInt(row.value) || row.due;
     const time = Math.max(row.time, this.passedTime, row.value.endsWith(EVENT_TIME) ? due : 0);
     // The clock stays at stream time, because the wall clock would close the windows of records that lag.
     const clock = Math.max(0, this.passedTime, Math.min(row.due, this.time.closedUpTo));
-    return this.newItem(row, `${row.time}-w${due}`, null, time).at(clock);
+    return this.newItem(row, () => `${row.time}-w${due}`, null, time).at(clock);
   }
 
   protected override retire(row: Row): void {

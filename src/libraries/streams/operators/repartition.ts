@@ -1,11 +1,11 @@
 import { codecOf } from "../../client/topics/codec.ts";
 import { keyText } from "../keys/key-text.ts";
-import { bytesOf, type ByteString } from "../state/byte-string.ts";
+import type { ByteString } from "../state/byte-string.ts";
 import type { Output, SenderTime } from "../task/contract.ts";
 import { sync, type RowCallback } from "./callback.ts";
 import { isMissing, type Item } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
-import { encodeUtf8 } from "./plain-data.ts";
+import { encodeUtf8, fieldOf } from "./plain-data.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
 import { inheritedHeaders } from "./sink.ts";
 import {
@@ -74,8 +74,8 @@ export abstract class Sender extends Operator {
     this.observe(item);
     this.task.send({
       topic: this.topic,
-      key: key === null ? null : bytesOf(key),
-      value: value === null ? null : bytesOf(this.#codec.encode(value)),
+      key: key === null ? null : fieldOf(key),
+      value: value === null ? null : fieldOf(this.#codec.encode(value)),
       timestamp: item.time,
       headers: this.headersOf(item),
     });

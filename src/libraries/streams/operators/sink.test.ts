@@ -68,3 +68,14 @@ test("the result of a window, and any value that resembles one, has the JSON of 
     }
   }
 });
+
+test("the results of overlapping windows have their own JSON, however many windows alternate", () => {
+  const json = new WindowJson();
+  for (let windows = 1; windows < 40; windows++) {
+    for (let turn = 0; turn < 4 * windows; turn++) {
+      const at = turn % windows;
+      const result = { start: at >> 1, end: 100 + (at & 1), value: turn % 3 };
+      assert.equal(json.stringify(result) ?? stringifyJson(result), JSON.stringify(result));
+    }
+  }
+});

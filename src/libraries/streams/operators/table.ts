@@ -53,6 +53,8 @@ export interface Folding {
   readonly codec: RowCodec;
   readonly start: () => unknown;
   readonly add: FoldStep;
+  /** Whether `add` does not look at the record, as in a count. */
+  readonly ignoresValues?: boolean;
   readonly remove?: FoldStep | undefined;
   readonly merge?: FoldStep | undefined;
 }

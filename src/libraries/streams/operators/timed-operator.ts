@@ -158,10 +158,11 @@ export abstract class TimedOperator extends Operator {
   }
 
   /** Creates an item that does not derive from a single record. */
-  protected newItem(row: Row, label: string, value: unknown, time = row.time): Item {
+  protected newItem(row: Row, label: () => string, value: unknown, time = row.time): Item {
     const key = this.task.decodeKey(this.place.keyCodec, row.key);
     const item = new Item(row.key, key, value, time, undefined);
-    item.path = `${this.#stateId ?? this.place.id}/${bytesOf(row.key).toString("base64url")}/${label}`;
+    item.path = () =>
+      `${this.#stateId ?? this.place.id}/${bytesOf(row.key).toString("base64url")}/${label()}`;
     return item;
   }
 }

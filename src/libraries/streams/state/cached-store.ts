@@ -401,13 +401,12 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   }
 
   setRow(cell: Cell, row: Row | undefined): void {
-    const hasNewDue = row !== undefined && row.due !== cell.row?.due;
+    this.#dueIndex?.replace(cell.row, row);
     const { parent } = cell;
     const before = cell.memoryBytes + (parent.decoded ? flatBytesOf(parent.decoded)! : 0);
     cell.row = row;
     parent.decoded = undefined;
     this.#cache.resize(parent, cell.memoryBytes - before);
-    if (hasNewDue) this.#dueIndex?.add(row);
   }
 
   /**

@@ -30,3 +30,30 @@ test("timers that are replaced again and again come out once each, with few sear
   assert.ok(pages.callCount() <= 10);
   assert.equal(store.firstDue(Infinity), undefined);
 });
+
+test("the first due row follows each change, and is read only once between changes", (t) => {
+  const { store } = openStore();
+  const first = (): unknown => {
+    const row = store.firstDue(Infinity);
+    return row && `${row.key} ${row.value} ${row.due}`;
+  };
+  store.put("b", "", "old", 0, 5);
+  assert.equal(first(), "b old 5");
+  const reads = t.mock.method(store, "get").mock;
+  store.put("c", "", "later", 0, 6);
+  assert.equal(first(), "b old 5");
+  assert.equal(store.firstDue(4), undefined);
+  assert.equal(reads.callCount(), 0);
+  const changes: [change: () => void, expected: string | undefined][] = [
+    [() => store.put("b", "", "new", 0, 5), "b new 5"],
+    [() => store.put("a", "", "tie", 0, 5), "a tie 5"],
+    [() => store.put("c", "", "earlier", 0, 4), "c earlier 4"],
+    [() => store.put("c", "", "never", 0), "a tie 5"],
+    [() => store.delete("a", ""), "b new 5"],
+    [() => store.abort(), undefined],
+  ];
+  for (const [change, expected] of changes) {
+    change();
+    assert.equal(first(), expected);
+  }
+});

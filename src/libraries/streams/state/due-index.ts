@@ -39,15 +39,20 @@ export class DueIndex {
   #firstLeftOut = -Infinity;
   #lastRead: DueEntry | undefined;
   #hasReadAll = false;
+  /** The row that is due first, if it is known. Steps ask for it several times in each job. */
+  #first: Row | undefined;
 
   constructor(store: IndexedStore, stored: StoredRows) {
     this.#store = store;
     this.#stored = stored;
   }
 
-  /** Call it when a row gets a new due time. */
-  add(row: DueEntry): void {
-    if (row.due === NEVER) return;
+  /** Call it when a row is written or deleted. */
+  replace(old: Row | undefined, row: Row | undefined): void {
+    const first = this.#first;
+    if (first !== undefined && (old?.due === first.due || (row?.due ?? NEVER) <= first.due))
+      this.#first = undefined;
+    if (row === undefined || row.due === old?.due || row.due === NEVER) return;
     if (row.due <= this.#bound && this.#heap.length >= this.#entriesMax) this.#emptyHeap();
     if (row.due <= this.#bound) this.#push(row);
     else if (row.due < this.#firstLeftOut) this.#firstLeftOut = row.due;
@@ -62,6 +67,7 @@ export class DueIndex {
   }
 
   first(upTo: number): Row | undefined {
+    if (this.#first !== undefined) return this.#first.due <= upTo ? this.#first : undefined;
     for (;;) {
       while (this.#needsPage(upTo)) this.#readPage();
       const top = this.#heap[0];
@@ -72,7 +78,7 @@ export class DueIndex {
       }
       if (top === undefined || due > upTo) return undefined;
       const row = this.#store.get(top.key, top.slot);
-      if (row?.due === due) return row;
+      if (row?.due === due) return (this.#first = row);
       this.#removeTop();
     }
   }
@@ -119,9 +125,11 @@ export class DueIndex {
 
   #push({ key, slot, due }: DueEntry): void {
     // Copy the fields, so that the entry does not keep the row's value alive.
-    const entry = { key, slot, due };
+    this.#siftUp({ key, slot, due }, this.#heap.length);
+  }
+
+  #siftUp(entry: DueEntry, at: number): void {
     const heap = this.#heap;
-    let at = heap.length;
     while (at > 0 && byDue(entry, heap[(at - 1) >> 1]!) < 0) {
       heap[at] = heap[(at - 1) >> 1]!;
       at = (at - 1) >> 1;
@@ -146,13 +154,13 @@ export class DueIndex {
     const heap = this.#heap;
     const last = heap.pop()!;
     if (heap.length === 0) return;
+    // The last entry usually belongs near the bottom, so it is compared only on the way back up.
     let at = 0;
     for (let child = 1; child < heap.length; child = 2 * at + 1) {
       if (child + 1 < heap.length && byDue(heap[child + 1]!, heap[child]!) < 0) child++;
-      if (byDue(last, heap[child]!) <= 0) break;
       heap[at] = heap[child]!;
       at = child;
     }
-    heap[at] = last;
+    this.#siftUp(last, at);
   }
 }

@@ -132,6 +132,7 @@ export const counting: Folding = {
   codec: countCodec,
   start: () => 0,
   add: (count) => Number(count) + 1,
+  ignoresValues: true,
   merge: (earlier, later) => Number(earlier) + Number(later),
 };
 

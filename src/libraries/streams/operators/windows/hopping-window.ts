@@ -1,3 +1,4 @@
+import type { ByteString } from "../../state/byte-string.ts";
 import type { HoppingWindows } from "../../topology/windows.ts";
 import { folded } from "../callback.ts";
 import type { KeyedItem } from "../item.ts";
@@ -6,28 +7,28 @@ import { windowSlot, WindowOperator } from "./window.ts";
 
 /** Tumbling and hopping windows. */
 export class HoppingWindow extends WindowOperator<HoppingWindows> {
-  /**
-   * The last window's start and slot, cached because most records are in the same window as the previous one.
-   */
-  #start = -1;
-  #slot = "";
+  /** The slots of the windows from `#firstStart` on, cached because most records have the windows of the previous one. */
+  #slots: ByteString[] = [];
+  #firstStart = -1;
 
   protected add(item: KeyedItem, closedUpTo: number): boolean {
     const { windows, fold } = this;
     const first = firstWindowEndingAfter(windows, Math.max(item.time, closedUpTo));
     const isLate = first > item.time;
     if (isLate) return false;
-    for (let start = first; start <= item.time; start += windows.everyMs) {
+    if (first !== this.#firstStart) {
+      this.#firstStart = first;
+      this.#slots = [];
+    }
+    for (let start = first, at = 0; start <= item.time; start += windows.everyMs, at++) {
       const end = start + windows.sizeMs;
-      if (start !== this.#start) {
-        this.#start = start;
-        this.#slot = windowSlot(windows, start, end);
-      }
-      const row = this.store.get(item.rawKey, this.#slot);
+      const slot = (this.#slots[at] ??= windowSlot(windows, start, end));
+      const row = this.store.get(item.rawKey, slot);
       // The fold or a later step may change the value, which the next window still needs.
-      const added = start + windows.everyMs > item.time ? item.value : this.copy(item.value);
+      const needsCopy = start + windows.everyMs <= item.time && fold.ignoresValues !== true;
+      const added = needsCopy ? this.copy(item.value) : item.value;
       const value = folded(fold.add(aggregateIn(fold, row), added, item));
-      this.write(item, this.#slot, end, value, Math.max(item.time, row?.time ?? 0));
+      this.write(item, slot, end, value, Math.max(item.time, row?.time ?? 0));
     }
     return true;
   }

@@ -3,31 +3,35 @@ import { stringifyJson } from "../../../../common/schemas/json-writer.ts";
 
 const FIELDS = ["start", "end", "value"];
 const COUNT_MAX = 255;
+const WINDOWS_MAX = 16;
 
 /**
- * Remembers the JSON of the small counts of one window. Many keys have the same result, and `JSON.stringify`
+ * Remembers the JSON of the small counts of the last windows. Many keys have the same result, and `JSON.stringify`
  * is slow with the digits of the two times.
  */
 export class WindowJson {
-  #start = NaN;
-  #end = NaN;
-  readonly #texts = new Map<number, string>();
+  readonly #starts = new Float64Array(WINDOWS_MAX).fill(NaN);
+  readonly #ends = new Float64Array(WINDOWS_MAX);
+  /** For each window, its texts by count. */
+  readonly #texts: (string[] | undefined)[] = [];
+  #newest = 0;
 
-  /** Returns `undefined` for any other value, and if the previous result had another window. */
+  /** Returns `undefined` for any other value, and for the first result of a window. */
   stringify(result: unknown): string | undefined {
     if (!hasWindowFields(result)) return undefined;
     const { start, end, value } = result;
     if (!isSmallCount(value) || typeof start !== "number" || typeof end !== "number")
       return undefined;
-    if (start !== this.#start || end !== this.#end) {
-      this.#start = start;
-      this.#end = end;
-      if (this.#texts.size > 0) this.#texts.clear();
-      return undefined;
+    for (let age = 0; age < WINDOWS_MAX; age++) {
+      const at = (this.#newest + WINDOWS_MAX - age) % WINDOWS_MAX;
+      if (this.#starts[at] === start && this.#ends[at] === end)
+        return ((this.#texts[at] ??= [])[value] ??= stringifyJson({ start, end, value })!);
     }
-    let text = this.#texts.get(value);
-    if (text === undefined) this.#texts.set(value, (text = stringifyJson({ start, end, value })!));
-    return text;
+    this.#newest = (this.#newest + 1) % WINDOWS_MAX;
+    this.#starts[this.#newest] = start;
+    this.#ends[this.#newest] = end;
+    this.#texts[this.#newest] = undefined;
+    return undefined;
   }
 }
 

@@ -156,7 +156,7 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
     if (this.#finalEdges.length === 0 || !this.awaitsClosing(row)) return undefined;
     const { start, end } = windowExtent(this.windows, row.slot);
     if (start < this.#firstStart) return undefined;
-    return this.newItem(row, `${start}-${end}`, {
+    return this.newItem(row, () => `${start}-${end}`, {
       start,
       end,
       value: this.fold.codec.decode(row.value),
