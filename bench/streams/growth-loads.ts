@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { json, topic, type Kafka } from "../../src/libraries/client/index.ts";
 import {
+  hopping,
   sliding,
   streams,
   tumbling,
@@ -14,6 +15,7 @@ import {
 
 const POLL_MS = 50;
 const QUERIES = 300;
+const RECORDS_PER_KEY = 10;
 const MINUTE_MS = 60_000;
 /** The records have consecutive milliseconds as their times, from this one on. */
 const FIRST_MS = Date.now() - 10 * MINUTE_MS;
@@ -39,6 +41,8 @@ export const GROWTH_LOADS: readonly Load[] = [
   { title: "N distinct visitors in a map, ms of CPU", size: 5_000, measure: distinctVisitors },
   { title: "sliding count of N records of one key, ms of CPU", size: 200, measure: slidingCount },
   { title: "sliding count of N records in a list, ms of CPU", size: 5_000, measure: listCount },
+  { title: "N records in five hopping windows, ms of CPU", size: 30_000, measure: hoppingCount },
+  { title: "N rows joined by a foreign key, ms of CPU", size: 10_000, measure: foreignKeyJoin },
   { title: "`windows()` of one key among N, µs of CPU", size: 5_000, measure: oneWindow },
   {
     title: "`windows({ from })` for N / 300 of N windows, µs of CPU",
@@ -54,7 +58,7 @@ export const GROWTH_LOADS: readonly Load[] = [
 ];
 
 function distinctVisitors(run: Run): Promise<number> {
-  return runProgram(run, "one key", (input) => {
+  return runProgram(run, 1, (input) => {
     const counts = input
       .process<never, number>("visitors", {
         onRecord(index, page) {
@@ -69,7 +73,7 @@ function distinctVisitors(run: Run): Promise<number> {
 }
 
 function slidingCount(run: Run): Promise<number> {
-  return runProgram(run, "one key", (input) => {
+  return runProgram(run, 1, (input) => {
     const counts = input.window(sliding({ sizeMs: MINUTE_MS, graceMs: 0 })).count("counts");
     const end = FIRST_MS + run.count - 1;
     const window = { key: "0", start: end - MINUTE_MS, end };
@@ -79,7 +83,7 @@ function slidingCount(run: Run): Promise<number> {
 
 function listCount(run: Run): Promise<number> {
   const sizeMs = run.count / 2;
-  return runProgram(run, "one key", (input) => {
+  return runProgram(run, 1, (input) => {
     const counts = input
       .process<never, number>("recent", {
         onRecord(_, page) {
@@ -97,19 +101,52 @@ function listCount(run: Run): Promise<number> {
   });
 }
 
+/** The keys and the windows grow with the input, so that most records open five windows. */
+function hoppingCount(run: Run): Promise<number> {
+  const keys = run.count / RECORDS_PER_KEY;
+  const everyMs = run.count / 60;
+  const sizeMs = 5 * everyMs;
+  let expected = 0;
+  for (let time = FIRST_MS; time < FIRST_MS + run.count; time += keys) {
+    for (let end = time - (time % everyMs) + sizeMs; end > time; end -= everyMs)
+      if (end < FIRST_MS + run.count) expected++;
+  }
+  return runProgram(run, keys, (input) => {
+    const totals = input
+      .window(hopping({ sizeMs, everyMs, graceMs: 0 }))
+      .count("counts")
+      .final()
+      .aggregate("totals", { start: () => 0, add: (total, { value }) => total + value });
+    return async (running) => assert.equal(await running.get(totals, "0"), expected);
+  });
+}
+
+function foreignKeyJoin(run: Run): Promise<number> {
+  const parents = run.count / RECORDS_PER_KEY;
+  return runProgram(run, run.count, (input) => {
+    const right = input.filter((index) => index < parents).toTable("parents");
+    const pairs = input.toTable("rows").join("pairs", right, { by: (row) => `${row % parents}` });
+    const last = run.count - 1;
+    return async (running) => {
+      while ((await running.get(pairs, `${last}`)) === undefined) await sleep(POLL_MS);
+      assert.deepEqual(await running.get(pairs, `${last}`), [last, last % parents]);
+    };
+  });
+}
+
 function oneWindow(run: Run): Promise<number> {
-  return queryWindows(run, "many keys", { from: 0, expected: 1 });
+  return queryWindows(run, run.count, { from: 0, expected: 1 });
 }
 
 function lastWindows(run: Run): Promise<number> {
   const expected = run.count / 300;
-  return queryWindows(run, "one key", { from: FIRST_MS + run.count - expected, expected });
+  return queryWindows(run, 1, { from: FIRST_MS + run.count - expected, expected });
 }
 
 /** Returns the microseconds of CPU time for one query. */
 async function queryWindows(
   run: Run,
-  keys: "one key" | "many keys",
+  keys: number,
   { from, expected }: Record<"from" | "expected", number>,
 ): Promise<number> {
   let queriesMs = 0;
@@ -127,7 +164,7 @@ async function queryWindows(
 
 async function folderSize(run: Run, rowBytes: number): Promise<number> {
   const value = "x".repeat(rowBytes);
-  await runProgram(run, "many keys", (input) => {
+  await runProgram(run, run.count, (input) => {
     const rows = input.map(() => value).toTable("rows");
     return async (running) => assert.equal(await running.get(rows, "0"), value);
   });
@@ -136,18 +173,14 @@ async function folderSize(run: Run, rowBytes: number): Promise<number> {
 }
 
 /** Returns the milliseconds of CPU time from the start of the program to its close. */
-async function runProgram(
-  run: Run,
-  keys: "one key" | "many keys",
-  program: Program,
-): Promise<number> {
+async function runProgram(run: Run, keys: number, program: Program): Promise<number> {
   const { kafka, folder, name, count } = run;
   const input = topic(name, { key: "string", value: json<number>(), partitions: 1 });
   await kafka.admin.ensure(input);
   const producer = kafka.producer({});
   for (let value = 0; value < count; value++) {
     const record = {
-      key: keys === "one key" ? "0" : `${value}`,
+      key: `${value % keys}`,
       value,
       timestamp: FIRST_MS + value,
     };

@@ -1,6 +1,6 @@
 import type { Input } from "./input.ts";
 
-export const LOADS = ["count", "join", "sessions"] as const;
+export const LOADS = ["count", "join", "sessions", "hopping", "foreign-key"] as const;
 export type Load = (typeof LOADS)[number];
 
 /** About an eighth of the default. */

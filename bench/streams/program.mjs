@@ -4,10 +4,10 @@
  */
 const built = (entry) => import(new URL(`../../dist/${entry}/index.js`, import.meta.url).href);
 const { connect, topic } = await built("client");
-const { session, streams, tumbling } = await built("streams");
+const { hopping, session, streams, tumbling } = await built("streams");
 
 const job = JSON.parse(process.argv[2]);
-const { graceMs, gapMs, windowMs } = job;
+const { graceMs, gapMs, hopMs, windowMs } = job;
 const jsonTopic = (name) => topic(name, { key: "string", value: "json" });
 let records = 0;
 
@@ -21,11 +21,17 @@ const clicks = app.stream(jsonTopic(job.clicks)).filter((click) => {
   if (++records % job.reportEvery === 0) report();
   return click.page !== undefined;
 });
-// The cache of Kafka Streams also sends one update of a window per commit.
+// The cache of Kafka Streams also sends one update of a window per commit. A table does so by default.
 const countIn = (windows) => clicks.window(windows).count("clicks").updates({ coalesce: true });
 const loads = {
   count: () => countIn(tumbling({ sizeMs: windowMs, graceMs })),
   sessions: () => countIn(session({ gapMs, graceMs })),
+  hopping: () => countIn(hopping({ sizeMs: windowMs, everyMs: hopMs, graceMs })),
+  "foreign-key": () =>
+    clicks
+      .toTable("last-clicks")
+      .join("views", app.table(jsonTopic(job.pages)), { by: (click) => click.page })
+      .map(([click, page]) => ({ page: click.page, title: page.title })),
   join: () =>
     clicks
       .lookup(app.table(jsonTopic(job.users)), { orFirstRow: false })

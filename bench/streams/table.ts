@@ -10,6 +10,8 @@ const TITLES: Record<Load, string> = {
   count: "windowed count",
   join: "stream-table join",
   sessions: "sessions",
+  hopping: "hopping windows",
+  "foreign-key": "foreign-key join",
 };
 
 /** The last column has the goals. */

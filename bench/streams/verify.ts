@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import type { Kafka } from "../../src/libraries/client/index.ts";
-import { planOf, WINDOWS } from "./input.ts";
+import { planOf, titleOf, WINDOWS } from "./input.ts";
 import type { Job } from "./job.ts";
+
+/** A program must have processed this share of its repartition topics, or its figure would be of unfinished work. */
+const REPARTITIONED_SHARE_MIN = 0.8;
 
 interface Sampled {
   readonly user: string;
@@ -28,6 +31,14 @@ export async function verifyResults(kafka: Kafka, job: Job): Promise<void> {
     partition: furthest.partition,
     offset: Infinity,
   });
+  if (job.load === "foreign-key") {
+    const repartitions = offsets.filter(({ topic }) => topic.startsWith(job.name));
+    for (const { topic, partition, offset } of repartitions) {
+      const end = (await kafka.admin.topicOffsets(topic))[partition]?.latest ?? Infinity;
+      assert.ok(offset >= REPARTITIONED_SHARE_MIN * end, `${topic} is at ${offset} of ${end}`);
+    }
+    return verifyViews(clicks, results);
+  }
   if (job.load === "join") {
     const expected = clicks.map(({ user, text }) =>
       JSON.stringify({ page: JSON.parse(text).page, plan: planOf(user) }),
@@ -45,6 +56,27 @@ export async function verifyResults(kafka: Kafka, job: Job): Promise<void> {
     else latest.set(`${user} ${start} ${end}`, value);
   }
   assert.deepEqual(latest, countsOf(clicks, job));
+}
+
+/**
+ * Each result must be that of a click, with its time, and later than the user's previous result. A click may lack its result,
+ * because a join drops the response for a row that has changed again.
+ */
+function verifyViews(clicks: readonly Sampled[], results: readonly Sampled[]): void {
+  const views = new Map(
+    clicks.map(({ user, time, text }, index) => {
+      const { page } = JSON.parse(text);
+      return [`${user} ${time} ${JSON.stringify({ page, title: titleOf(page) })}`, index];
+    }),
+  );
+  const latest = new Map<string, number>();
+  for (const { user, time, text } of results) {
+    const index = views.get(`${user} ${time} ${text}`) ?? -1;
+    assert.ok(index > (latest.get(user) ?? -1), `${user} has the wrong result ${text} at ${time}`);
+    latest.set(user, index);
+  }
+  assert.ok(results.length > 0, "the join must have results");
+  console.log(`# ${results.length} of ${clicks.length} sampled records have a result`);
 }
 
 /** The records before an offset, of every hundredth user. */
@@ -66,26 +98,31 @@ async function sample(
 }
 
 function countsOf(clicks: readonly Sampled[], { load }: Job): Map<string, number> {
-  const { windowMs, gapMs } = WINDOWS;
-  const windows: { user: string; start: number; end: number; clicks: number }[] = [];
-  const latest = new Map<string, (typeof windows)[number]>();
+  if (load === "sessions") return sessionsOf(clicks);
+  const { windowMs, hopMs } = WINDOWS;
+  const everyMs = load === "hopping" ? hopMs : windowMs;
+  const counts = new Map<string, number>();
   for (const { user, time } of clicks) {
-    let window = latest.get(user);
-    if (
-      window === undefined ||
-      (load === "count" ? time >= window.end : time > window.end + gapMs)
-    ) {
-      window = {
-        user,
-        start: load === "count" ? time - (time % windowMs) : time,
-        end: 0,
-        clicks: 0,
-      };
-      windows.push(window);
-      latest.set(user, window);
+    for (let start = time - (time % everyMs); start + windowMs > time; start -= everyMs) {
+      const window = `${user} ${start} ${start + windowMs}`;
+      counts.set(window, (counts.get(window) ?? 0) + 1);
     }
-    window.end = load === "count" ? window.start + windowMs : time;
-    window.clicks++;
   }
-  return new Map(windows.map((one) => [`${one.user} ${one.start} ${one.end}`, one.clicks]));
+  return counts;
+}
+
+function sessionsOf(clicks: readonly Sampled[]): Map<string, number> {
+  const sessions: { user: string; start: number; end: number; clicks: number }[] = [];
+  const latest = new Map<string, (typeof sessions)[number]>();
+  for (const { user, time } of clicks) {
+    let session = latest.get(user);
+    if (session === undefined || time > session.end + WINDOWS.gapMs) {
+      session = { user, start: time, end: 0, clicks: 0 };
+      sessions.push(session);
+      latest.set(user, session);
+    }
+    session.end = time;
+    session.clicks++;
+  }
+  return new Map(sessions.map((one) => [`${one.user} ${one.start} ${one.end}`, one.clicks]));
 }

@@ -18,6 +18,10 @@ public class StreamsLoads {
 
   public record Visit(String page, String plan) {}
 
+  public record Page(String title) {}
+
+  public record View(String page, String title) {}
+
   public record Count(long start, long end, Long value) {}
 
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -28,6 +32,7 @@ public class StreamsLoads {
     var name = job.get("name").asText();
     var grace = Duration.ofMillis(job.get("graceMs").asLong());
     var size = Duration.ofMillis(job.get("windowMs").asLong());
+    var hop = Duration.ofMillis(job.get("hopMs").asLong());
     var gap = Duration.ofMillis(job.get("gapMs").asLong());
     var reportEvery = job.get("reportEvery").asLong();
 
@@ -41,6 +46,16 @@ public class StreamsLoads {
       case "count" -> write(clicks.groupByKey().windowedBy(TimeWindows.ofSizeAndGrace(size, grace)).count(), name);
       case "sessions" ->
           write(clicks.groupByKey().windowedBy(SessionWindows.ofInactivityGapAndGrace(gap, grace)).count(), name);
+      case "hopping" ->
+          write(clicks.groupByKey().windowedBy(TimeWindows.ofSizeAndGrace(size, grace).advanceBy(hop)).count(), name);
+      case "foreign-key" -> clicks
+          .toTable(Materialized.with(Serdes.String(), json(Click.class)))
+          .join(
+              builder.table(job.get("pages").asText(), Consumed.with(Serdes.String(), json(Page.class))),
+              (Click click) -> click.page(),
+              (click, page) -> new View(click.page(), page.title()))
+          .toStream()
+          .to(name, Produced.with(Serdes.String(), json(View.class)));
       default -> clicks
           .leftJoin(
               builder.table(job.get("users").asText(), Consumed.with(Serdes.String(), json(User.class))),
