@@ -173,7 +173,7 @@ export function indexAfter(cells: readonly Cell[], slot: ByteString): number {
 function findCell(cells: readonly Cell[], slot: ByteString): Cell | undefined {
   if (cells.length < FEW_CELLS) {
     // Most calls pass the same string instance that the cell has, so no characters are compared.
-    for (let at = cells.length - 1; at >= 0; at--) if (cells[at]!.slot === slot) return cells[at];
+    for (const cell of cells) if (cell.slot === slot) return cell;
     return undefined;
   }
   const cell = cells[indexFrom(cells, slot)];

@@ -196,16 +196,18 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     return this.#dueIndex.first(upTo);
   }
 
-  offerDueRows(rows: DueRows): number {
+  offerDueRows(rows: DueRows, stride: number): number {
     const lists = [this.#changed, this.#taken, this.#unwritten.cells];
     // A cell can be in all three lists. It is offered only from the first list that has it.
     const earlier = [0, CHANGED, CHANGED | TAKEN];
     lists.forEach((cells, list) => {
-      for (const { row, flags } of cells)
+      for (let at = 0; at < cells.length; at += stride) {
+        const { row, flags } = cells[at]!;
         if (row !== undefined && (flags & earlier[list]!) === 0 && rows.wants(row.due))
           rows.take(row);
+      }
     });
-    this.#packed.offerDueRows(rows);
+    this.#packed.offerDueRows(rows, stride);
     return lists.reduce((sum, { length }) => sum + length, this.#packed.size);
   }
 

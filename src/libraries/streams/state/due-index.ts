@@ -1,3 +1,4 @@
+import { DueQueue } from "./due-queue.ts";
 import { byDue } from "./row-order.ts";
 import type { DueEntry, StoredRows } from "./state-folder.ts";
 import { NEVER, type Row, type Store } from "./state.ts";
@@ -5,11 +6,11 @@ import { NEVER, type Row, type Store } from "./state.ts";
 export const DUE_PAGE_ENTRIES = 256;
 
 /**
- * A search moves about this share of the rows into the heap, so that its amortised cost per row is constant.
+ * A search moves about this share of the rows into the queue, so that its amortised cost per row is constant.
  */
 const SEARCH_SHARE = 1 / 8;
-/** One in this many due times is sampled to find the earliest ones. */
-const SAMPLE_STRIDE = 16;
+/** One in this many rows is sampled to find the earliest ones. It is a prime, because the rows of a key repeat a pattern. */
+const SAMPLE_STRIDE = 17;
 
 /** Chooses among rows by their due times. */
 export interface DueRows {
@@ -18,22 +19,22 @@ export interface DueRows {
 }
 
 export interface IndexedStore extends Pick<Store, "get"> {
-  /** Offers each row that may differ from the file. Returns about how many rows or keys it has visited. */
-  offerDueRows(rows: DueRows): number;
+  /** Offers one in `stride` of the rows that may differ from the file. Returns about how many rows or keys there are. */
+  offerDueRows(rows: DueRows, stride: number): number;
 }
 
 /**
- * Finds the next due row of a store. Only the earliest rows are in its heap, because most sessions and timers are
+ * Finds the next due row of a store. Only the earliest rows are in its queue, because most sessions and timers are
  * replaced before they are due. Each row with a due time is in one of three places:
  *
- * - in the heap. An entry whose row has changed stays there until it comes to the top;
+ * - in the queue. An entry whose row has changed stays there until it comes to the top;
  * - in the file, after the pages that were read;
  * - among the rows that differ from the file, with a due time above `#bound` and at least `#firstLeftOut`.
  */
 export class DueIndex {
   readonly #store: IndexedStore;
   readonly #stored: StoredRows;
-  #heap: DueEntry[] = [];
+  #queue = new DueQueue();
   #entriesMax = 2 * DUE_PAGE_ENTRIES;
   #bound = -Infinity;
   #firstLeftOut = -Infinity;
@@ -53,8 +54,8 @@ export class DueIndex {
     if (first !== undefined && (old?.due === first.due || (row?.due ?? NEVER) <= first.due))
       this.#first = undefined;
     if (row === undefined || row.due === old?.due || row.due === NEVER) return;
-    if (row.due <= this.#bound && this.#heap.length >= this.#entriesMax) this.#emptyHeap();
-    if (row.due <= this.#bound) this.#push(row);
+    if (row.due <= this.#bound && this.#queue.size >= this.#entriesMax) this.#emptyQueue();
+    if (row.due <= this.#bound) this.#queue.add(row);
     else if (row.due < this.#firstLeftOut) this.#firstLeftOut = row.due;
   }
 
@@ -63,14 +64,14 @@ export class DueIndex {
     if (due <= this.#bound || due === NEVER) return;
     this.#readAgainFrom(due);
     // Pages that are read again add their entries again.
-    if (this.#heap.length >= this.#entriesMax) this.#emptyHeap();
+    if (this.#queue.size >= this.#entriesMax) this.#emptyQueue();
   }
 
   first(upTo: number): Row | undefined {
     if (this.#first !== undefined) return this.#first.due <= upTo ? this.#first : undefined;
     for (;;) {
       while (this.#needsPage(upTo)) this.#readPage();
-      const top = this.#heap[0];
+      const top = this.#queue.top;
       const due = top?.due ?? NEVER;
       if (this.#firstLeftOut <= Math.min(due, upTo) && this.#firstLeftOut !== NEVER) {
         this.#search();
@@ -79,39 +80,42 @@ export class DueIndex {
       if (top === undefined || due > upTo) return undefined;
       const row = this.#store.get(top.key, top.slot);
       if (row?.due === due) return (this.#first = row);
-      this.#removeTop();
+      this.#queue.removeTop();
     }
   }
 
-  /** Raises the bound, and adds the rows below it to the heap. */
+  /** Raises the bound, and adds the rows below it to the queue. */
   #search(): void {
     const above = this.#bound;
     const samples: number[] = [];
-    let count = 0;
-    const passed = this.#store.offerDueRows({
+    const sampler: DueRows = {
       wants(due) {
-        if (due > above && due !== NEVER && count++ % SAMPLE_STRIDE === 0) samples.push(due);
+        if (due > above && due !== NEVER) samples.push(due);
         return false;
       },
       take() {},
-    });
+    };
+    const passed = this.#store.offerDueRows(sampler, SAMPLE_STRIDE);
     const wanted = Math.max(DUE_PAGE_ENTRIES, passed * SEARCH_SHARE);
     const bound = Float64Array.from(samples).sort()[Math.floor(wanted / SAMPLE_STRIDE)] ?? NEVER;
     this.#bound = bound;
     this.#firstLeftOut = NEVER;
-    this.#store.offerDueRows({
+    const found: DueEntry[] = [];
+    const collector: DueRows = {
       wants: (due) => {
         if (due > bound && due < this.#firstLeftOut) this.#firstLeftOut = due;
         return due > above && due <= bound && due !== NEVER;
       },
-      take: (row) => this.#push(row),
-    });
-    this.#entriesMax = 2 * (this.#heap.length + wanted);
+      take: (row) => found.push(row),
+    };
+    this.#store.offerDueRows(collector, 1);
+    this.#queue.addAll(found);
+    this.#entriesMax = 2 * (this.#queue.size + wanted);
   }
 
-  #emptyHeap(): void {
-    const { due } = this.#heap[0]!;
-    this.#heap = [];
+  #emptyQueue(): void {
+    const { due } = this.#queue.top!;
+    this.#queue = new DueQueue();
     this.#bound = -Infinity;
     this.#firstLeftOut = Math.min(this.#firstLeftOut, due);
     this.#readAgainFrom(due);
@@ -123,44 +127,16 @@ export class DueIndex {
       this.#lastRead = { due: due - 1, key: "", slot: "" };
   }
 
-  #push({ key, slot, due }: DueEntry): void {
-    // Copy the fields, so that the entry does not keep the row's value alive.
-    this.#siftUp({ key, slot, due }, this.#heap.length);
-  }
-
-  #siftUp(entry: DueEntry, at: number): void {
-    const heap = this.#heap;
-    while (at > 0 && byDue(entry, heap[(at - 1) >> 1]!) < 0) {
-      heap[at] = heap[(at - 1) >> 1]!;
-      at = (at - 1) >> 1;
-    }
-    heap[at] = entry;
-  }
-
   #needsPage(upTo: number): boolean {
     if (this.#hasReadAll || (this.#lastRead?.due ?? upTo) > upTo) return false;
-    const top = this.#heap[0];
+    const top = this.#queue.top;
     return top === undefined || this.#lastRead === undefined || byDue(top, this.#lastRead) > 0;
   }
 
   #readPage(): void {
     const page = this.#stored.dueAfter(this.#lastRead, DUE_PAGE_ENTRIES);
-    for (const entry of page) this.#push(entry);
+    for (const entry of page) this.#queue.add(entry);
     this.#lastRead = page.at(-1) ?? this.#lastRead;
     this.#hasReadAll = page.length < DUE_PAGE_ENTRIES;
-  }
-
-  #removeTop(): void {
-    const heap = this.#heap;
-    const last = heap.pop()!;
-    if (heap.length === 0) return;
-    // The last entry usually belongs near the bottom, so it is compared only on the way back up.
-    let at = 0;
-    for (let child = 1; child < heap.length; child = 2 * at + 1) {
-      if (child + 1 < heap.length && byDue(heap[child + 1]!, heap[child]!) < 0) child++;
-      heap[at] = heap[child]!;
-      at = child;
-    }
-    this.#siftUp(last, at);
   }
 }

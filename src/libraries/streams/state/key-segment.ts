@@ -132,24 +132,25 @@ export class KeySegment {
 
   unwrittenRows(): UnwrittenRow[] {
     const rows: UnwrittenRow[] = [];
-    this.#forEachUnwritten((entry, at) => {
+    this.#forEachUnwritten(1, (entry, at) => {
       const [key, slot] = [this.#keyAt(entry), this.#slotAt(at)];
       rows.push({ key, slot, committed: this.#rowAt(at, key, slot) });
     });
     return rows;
   }
 
-  offerDueRows(rows: DueRows): void {
-    this.#forEachUnwritten((entry, at) => {
+  offerDueRows(rows: DueRows, stride: number): void {
+    this.#forEachUnwritten(stride, (entry, at) => {
       const due = this.#dueAt(at);
       if (rows.wants(due)) rows.take({ key: this.#keyAt(entry), slot: this.#slotAt(at), due });
     });
   }
 
-  #forEachUnwritten(visit: (entry: number, cell: number) => void): void {
-    for (let entry = 0, end = 0; entry < this.end; entry = end) {
+  #forEachUnwritten(stride: number, visit: (entry: number, cell: number) => void): void {
+    for (let entry = 0, end = 0, count = 0; entry < this.end; entry = end) {
       end = entry + this.sizeAt(entry);
-      if (this.has(entry, REMOVED) || !this.has(entry, UNWRITTEN)) continue;
+      if (this.has(entry, REMOVED) || !this.has(entry, UNWRITTEN) || count++ % stride !== 0)
+        continue;
       for (let at = this.#firstCell(entry); at < end; at += this.sizeAt(at))
         if (this.has(at, UNWRITTEN)) visit(entry, at);
     }

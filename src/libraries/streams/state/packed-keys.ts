@@ -109,9 +109,9 @@ export class PackedKeys {
     if (this.hasUnwritten) for (const segment of this.#segments) yield* segment.unwrittenRows();
   }
 
-  /** Offers the rows that the file lacks. */
-  offerDueRows(rows: DueRows): void {
-    if (this.hasUnwritten) for (const segment of this.#segments) segment.offerDueRows(rows);
+  /** Offers the rows that the file lacks, of one in `stride` keys. */
+  offerDueRows(rows: DueRows, stride: number): void {
+    if (this.hasUnwritten) for (const segment of this.#segments) segment.offerDueRows(rows, stride);
   }
 
   /** Frees the oldest segment. Keys are evicted only if there are too few removed entries. */
