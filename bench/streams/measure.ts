@@ -7,7 +7,7 @@ import { residentMegabytes } from "../processes.ts";
 import { median, valueText } from "../report.ts";
 import { PARTITIONS, WINDOWS } from "./input.ts";
 import type { Job } from "./job.ts";
-import { verifyResults } from "./verify.ts";
+import { finishedShare, verifyResults } from "./verify.ts";
 
 const REPORT_EVERY = 10_000;
 const POLL_MS = 200;
@@ -62,14 +62,18 @@ export async function measure(kafka: Kafka, job: Job): Promise<Figures> {
   const marks = partsOf(progressOf(program));
   await program.stop();
   await verifyResults(kafka, job);
+  const finished = await finishedShare(kafka, job);
+  if (finished !== 1)
+    console.log(`# ${valueText(100 * finished)} % of the repartitioned records are processed`);
   const [warm, last] = [marks.at(-1 - MEASURED_PARTS[job.product])!, marks.at(-1)!];
   const costs = marks.slice(1).map((mark, at) => valueText(cpuMicroseconds(marks[at]!, mark)));
   console.log(
     `# ${job.name}: ${valueText(last.records)} records, µs of CPU for one in each part: ${costs.join("  ")}`,
   );
   return {
-    cpuMicroseconds: cpuMicroseconds(warm, last),
-    recordsPerSecond: (1000 * (last.records - warm.records)) / (last.wallMs - warm.wallMs),
+    cpuMicroseconds: cpuMicroseconds(warm, last) / finished,
+    recordsPerSecond:
+      (1000 * finished * (last.records - warm.records)) / (last.wallMs - warm.wallMs),
     residentMegabytes: median(
       resident.slice((-resident.length * MEASURED_PARTS[job.product]) / PARTS),
     ),

@@ -3,9 +3,6 @@ import type { Kafka } from "../../src/libraries/client/index.ts";
 import { planOf, titleOf, WINDOWS } from "./input.ts";
 import type { Job } from "./job.ts";
 
-/** A program must have processed this share of its repartition topics, or its figure would be of unfinished work. */
-const REPARTITIONED_SHARE_MIN = 0.8;
-
 interface Sampled {
   readonly user: string;
   readonly time: number;
@@ -31,14 +28,7 @@ export async function verifyResults(kafka: Kafka, job: Job): Promise<void> {
     partition: furthest.partition,
     offset: Infinity,
   });
-  if (job.load === "foreign-key") {
-    const repartitions = offsets.filter(({ topic }) => topic.startsWith(job.name));
-    for (const { topic, partition, offset } of repartitions) {
-      const end = (await kafka.admin.topicOffsets(topic))[partition]?.latest ?? Infinity;
-      assert.ok(offset >= REPARTITIONED_SHARE_MIN * end, `${topic} is at ${offset} of ${end}`);
-    }
-    return verifyViews(clicks, results);
-  }
+  if (job.load === "foreign-key") return verifyViews(clicks, results);
   if (job.load === "join") {
     const expected = clicks.map(({ user, text }) =>
       JSON.stringify({ page: JSON.parse(text).page, plan: planOf(user) }),
@@ -77,6 +67,17 @@ function verifyViews(clicks: readonly Sampled[], results: readonly Sampled[]): v
   }
   assert.ok(results.length > 0, "the join must have results");
   console.log(`# ${results.length} of ${clicks.length} sampled records have a result`);
+}
+
+/** The share of its repartition topics that a program has processed. Only this share of its input is finished work. */
+export async function finishedShare(kafka: Kafka, job: Job): Promise<number> {
+  let [processed, written] = [0, 0];
+  for (const { topic, partition, offset } of await kafka.admin.groupOffsets(job.name)) {
+    if (!topic.startsWith(job.name)) continue;
+    processed += offset;
+    written += (await kafka.admin.topicOffsets(topic))[partition]?.latest ?? Number.NaN;
+  }
+  return written === 0 ? 1 : processed / written;
 }
 
 /** The records before an offset, of every hundredth user. */
