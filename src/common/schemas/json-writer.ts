@@ -46,11 +46,8 @@ export function asParsed(value: unknown, depth = 0): unknown {
   if (typeof value !== "object" || value === null)
     return isJsonPrimitive(value) ? value : undefined;
   if (depth > UNCHECKED_DEPTH_MAX || hasOriginalDigits()) return undefined;
-  if (hasToJson(value))
-    return value.toJSON === Date.prototype.toJSON ? (value.toJSON("") ?? undefined) : undefined;
-  if (Object.getPrototypeOf(value) === Object.prototype)
-    return fieldsAsParsed(value as JsonObject, depth + 1);
-  if (!Array.isArray(value) || Object.getPrototypeOf(value) !== Array.prototype) return undefined;
+  if (!Array.isArray(value)) return objectAsParsed(value as JsonObject, depth + 1);
+  if ("toJSON" in value || Object.getPrototypeOf(value) !== Array.prototype) return undefined;
   let copy: unknown[] | undefined;
   for (let index = 0; index < value.length; index++) {
     const item: unknown = value[index];
@@ -61,7 +58,13 @@ export function asParsed(value: unknown, depth = 0): unknown {
   return copy ?? value;
 }
 
-function fieldsAsParsed(object: JsonObject, depth: number): unknown {
+function objectAsParsed(object: JsonObject, depth: number): unknown {
+  if (typeof object["toJSON"] === "function") {
+    return object["toJSON"] === Date.prototype.toJSON
+      ? (Date.prototype.toJSON.call(object) ?? undefined)
+      : undefined;
+  }
+  if (Reflect.getPrototypeOf(object) !== Object.prototype) return undefined;
   let copy: Record<string, unknown> | undefined;
   let count = 0;
   for (const name in object) {
