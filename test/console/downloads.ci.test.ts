@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { MessageReader } from "../../src/tools/console/messages/message-reader.ts";
+import { readCursor } from "../../src/tools/console/shared/message-cursor.ts";
 import { jsonLines } from "../cli/moldau.fixture.ts";
 import { Features, jobs } from "./pairs/features.fixture.ts";
 
@@ -38,6 +40,39 @@ test("a download has each message once, even if timestamps go back", async () =>
     lines.map(({ value }) => Number(value)).sort((a, b) => a - b),
     range(0, 5200),
   );
+});
+
+test("a page of a download keeps all records that no unread one can precede", async () => {
+  await using features = await Features.start({ partitions: 3 });
+  const nowMs = Math.round(features.cluster.clock.nowMs());
+  const partitions = Array.from("012012012012" + "00000" + "12121", Number);
+  await features.kafka.producer().sendAll(
+    "orders",
+    partitions.map((partition, index) => ({
+      value: String(index),
+      partition,
+      timestamp: nowMs + index,
+    })),
+  );
+  const reader = new MessageReader(features.kafka);
+  const pages: number[][] = [];
+  let newer: string | undefined;
+  do {
+    const page = await reader.page({
+      topic: "orders",
+      partitions: undefined,
+      beginning: { kind: "oldest" },
+      before: undefined,
+      after: newer === undefined ? undefined : readCursor(newer),
+      limit: 4,
+      mayExceedLimit: true,
+      bytesMax: 100,
+      signal: new AbortController().signal,
+    });
+    pages.push(page.messages.map(({ value }) => Number(value.text)));
+    ({ newer } = page);
+  } while (newer !== undefined);
+  assert.deepEqual(pages, [range(0, 10), range(10, 16), range(16, 22)]);
 });
 
 test("a download without parameters has all records", async () => {

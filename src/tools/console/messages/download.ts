@@ -64,6 +64,7 @@ async function* allPages(
       after,
       until,
       limit: PAGE_MESSAGES,
+      mayExceedLimit: true,
     });
     yield inTimeOrder(page.messages);
     after = page.newer === undefined ? undefined : readCursor(page.newer);

@@ -48,6 +48,8 @@ export interface PageRequest extends RecordChoice {
    * overlap in time. Otherwise only the first or last `limit` of them are returned, and the others are read again.
    */
   readonly isAnyOrder?: boolean;
+  /** Reading forwards, returns more than `limit` records if no unread record can precede them, so that they are not read again. */
+  readonly mayExceedLimit?: boolean;
   /** Limit for each key, value and header in the response. */
   readonly bytesMax: number;
   /** Gets each row of the page once, while the row still has its record. */
@@ -244,12 +246,13 @@ export class MessageReader {
       rows,
       needed,
     });
-    const kept = inTimeOrder([...found.values()].flat())
-      .slice(0, inPage)
-      .sort(byTime);
+    const merged = inTimeOrder([...found.values()].flat());
+    const ends = ranges.filter(hasMore).map(({ partition }) => found.get(partition)?.at(-1));
+    const certain = request.mayExceedLimit === true ? countUpToFirst(merged, ends) : 0;
+    const kept = merged.slice(0, Math.max(inPage, certain)).sort(byTime);
     await rows.finish(kept);
     const next = cursorOf(ranges, (range) => range.next);
-    const left = new Set([...found.values()].flat());
+    const left = new Set(merged);
     for (const record of kept) left.delete(record);
     for (const record of left) {
       next.set(
@@ -357,6 +360,16 @@ function shareOf(
   // In the order of time any partition may have the whole page, so each one is read that far.
   if (isAnyOrder !== true) return { perPartition: limit, inPage: limit };
   return { perPartition: Math.ceil(limit / Math.max(1, partitions)), inPage: Infinity };
+}
+
+/** The number of rows up to the first of `ends`, which are the last rows of the partitions that have more. One without rows may precede all. */
+function countUpToFirst(
+  rows: readonly MessageRow[],
+  ends: readonly (MessageRow | undefined)[],
+): number {
+  const stops = new Set(ends);
+  if (stops.size === 0) return rows.length;
+  return stops.has(undefined) ? 0 : rows.findIndex((row) => stops.has(row)) + 1;
 }
 
 function only(partition: number | undefined): number[] | undefined {
