@@ -22,8 +22,10 @@ export async function verifyResults(kafka: Kafka, job: Job): Promise<void> {
     .filter(({ topic }) => topic === job.clicks)
     .sort((a, b) => b.offset - a.offset);
   assert.ok(furthest !== undefined && furthest.offset > 0, `${job.name} has committed nothing`);
-  const clicks = await sample(kafka, furthest);
-  const results = await sample(kafka, {
+  // Few records of a foreign-key join may have a result, so its sample is larger.
+  const suffix = job.load === "foreign-key" ? "0" : "00";
+  const clicks = await sample(kafka, suffix, furthest);
+  const results = await sample(kafka, suffix, {
     topic: job.name,
     partition: furthest.partition,
     offset: Infinity,
@@ -80,9 +82,10 @@ export async function finishedShare(kafka: Kafka, job: Job): Promise<number> {
   return written === 0 ? 1 : processed / written;
 }
 
-/** The records before an offset, of every hundredth user. */
+/** The records before an offset, of the users whose names end with `suffix`. */
 async function sample(
   kafka: Kafka,
+  suffix: string,
   end: { topic: string; partition: number; offset: number },
 ): Promise<Sampled[]> {
   const found: Sampled[] = [];
@@ -92,7 +95,7 @@ async function sample(
   })) {
     if (record.offset >= end.offset) break;
     const user = String(record.key);
-    if (user.endsWith("00"))
+    if (user.endsWith(suffix))
       found.push({ user, time: record.timestamp, text: String(record.value) });
   }
   return found;
