@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 
 const ticksPerSecond = Number(execFileSync("getconf", ["CLK_TCK"], { encoding: "utf8" }));
@@ -56,6 +56,17 @@ function cpuSecondsIn(path: string, userField = 11): number {
 /** Resident memory in megabytes (10^6 bytes), from `/proc/PID/status`. */
 export function residentMegabytes(pid: number): number {
   return statusMegabytes(pid, /^VmRSS:\s+(\d+) kB/m);
+}
+
+/** The sum of {@link residentMegabytes} over a process and its children. Pages that they share count for each. */
+export function familyMegabytes(pid: number): number {
+  const children = spawnSync("pgrep", ["-P", String(pid)], { encoding: "utf8" }).stdout.match(
+    /\d+/g,
+  );
+  return [pid, ...(children ?? []).map(Number)].reduce(
+    (sum, one) => sum + residentMegabytes(one),
+    0,
+  );
 }
 
 /** The highest value of {@link residentMegabytes} since the start of the process. */

@@ -22,8 +22,7 @@ async function bundleBroker(): Promise<void> {
 }
 
 // Both products make the same promise. Kafka's default, as a set value, keeps Moldau from syncing partitions with one replica.
-if (process.argv[2] !== "sync")
-  process.env.KAFKA_LOG_FLUSH_INTERVAL_MESSAGES ??= "9223372036854775807";
+process.env.KAFKA_LOG_FLUSH_INTERVAL_MESSAGES ??= "9223372036854775807";
 
 if (process.argv[2] === "client") {
   const { compareClients } = await import("./client/compare.ts");
@@ -141,15 +140,12 @@ if (process.argv[2] === "client") {
   await bundleBroker();
   const { measureCoordinator } = await import("./coordinator.ts");
   await measureCoordinator(process.argv.slice(3));
-} else if (process.argv[2] === "sync") {
-  await bundleBroker();
-  const { measureSyncs } = await import("./sync.ts");
-  await measureSyncs(process.argv.slice(3));
 } else if (process.argv[2] === "starts") {
   const { measureStarts } = await import("./starts.ts");
   await measureStarts(process.argv.slice(3));
 } else {
   await bundleBroker();
+  await (await import("./broker/network.ts")).enterOwnNetwork();
   const { compareBrokers } = await import("./broker/compare.ts");
   const { chooseSuite } = await import("./broker/suites.ts");
   await compareBrokers(...chooseSuite(process.argv.slice(2)));

@@ -9,6 +9,7 @@ import {
   produceErrors,
   produceRequest,
   recordBatch,
+  wholeBatches,
   WireConnection,
 } from "./wire.ts";
 
@@ -66,10 +67,10 @@ async function consume(options: Options): Promise<Record<string, number>> {
     let offset = 0;
     while (bytes < options.count) {
       const frame = fetchRequest(options.topic, partition, offset, limits);
-      const { error, records } = fetchedRecords(await connection.send(frame));
+      const { error, records } = fetchedRecords(await connection.send(frame))[0]!;
       check(error, "fetch");
       bytes += records.length;
-      const next = endOffset(records);
+      const next = wholeBatches(records).endOffset;
       if (next === undefined) break;
       offset = next;
     }
@@ -79,18 +80,6 @@ async function consume(options: Options): Promise<Record<string, number>> {
   await Promise.all(Array.from({ length: options.partitions }, (_, i) => one(i)));
   const seconds = (performance.now() - before) / 1000;
   return { seconds, bytes, megabytesPerSecond: bytes / 1e6 / seconds };
-}
-
-/** The offset after the last complete batch. */
-function endOffset(records: Buffer): number | undefined {
-  let end: number | undefined;
-  for (let at = 0; at + 61 <= records.length;) {
-    const size = 12 + records.readInt32BE(at + 8);
-    if (at + size > records.length) break;
-    end = Number(records.readBigInt64BE(at)) + records.readInt32BE(at + 23) + 1;
-    at += size;
-  }
-  return end;
 }
 
 const latencyRate = 1000;
@@ -109,10 +98,10 @@ async function latency(options: Options): Promise<Record<string, number>> {
     const limits = { maxWaitMs: 500, maxBytes: 1_048_576 };
     while (arrived < options.count) {
       const frame = fetchRequest(options.topic, 0, base + arrived, limits);
-      const { error, records } = fetchedRecords(await consumer.send(frame));
+      const { error, records } = fetchedRecords(await consumer.send(frame))[0]!;
       check(error, "fetch");
       const now = performance.now();
-      const end = (endOffset(records) ?? base + arrived) - base;
+      const end = (wholeBatches(records).endOffset ?? base + arrived) - base;
       for (; arrived < end; arrived += 1) took[arrived] = now - (sentAt[arrived] ?? 0);
     }
   };

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { crc32c } from "@node-rs/crc32";
@@ -113,11 +114,11 @@ export function produceErrors(response: Buffer): { readonly errors: number[]; of
   return { errors, offset };
 }
 
-/** Fetch v4 of one partition, or of several at the same offset. */
+/** Fetch v4 of one partition, or of several. They have one offset, or one each. */
 export function fetchRequest(
   topic: string,
   wanted: number | readonly number[],
-  offset: number,
+  offset: number | readonly number[],
   limits: {
     readonly maxWaitMs: number;
     readonly maxBytes: number;
@@ -135,26 +136,78 @@ export function fetchRequest(
     int32(1),
     text(topic),
     int32(partitions.length),
-    ...partitions.flatMap((partition) => [
+    ...partitions.flatMap((partition, index) => [
       int32(partition),
-      int64(offset),
+      int64(typeof offset === "number" ? offset : offset[index]!),
       int32(partitionMaxBytes),
     ]),
   ]);
   return request(apiKeys.fetch, 4, body);
 }
 
-/** The records of a Fetch v4 response for one partition, and its error code. */
-export function fetchedRecords(response: Buffer): { readonly error: number; records: Buffer } {
+/** The partitions of a Fetch v4 response for one topic, with their error codes. */
+export function fetchedRecords(
+  response: Buffer,
+): { readonly partition: number; readonly error: number; readonly records: Buffer }[] {
   let at = 4 + 4 + 4;
-  at += 2 + response.readInt16BE(at);
-  at += 4 + 4;
-  const error = response.readInt16BE(at);
-  at += 2 + 8 + 8;
-  const aborted = response.readInt32BE(at);
-  at += 4 + Math.max(aborted, 0) * 16;
-  const length = response.readInt32BE(at);
-  return { error, records: response.subarray(at + 4, at + 4 + Math.max(length, 0)) };
+  at += 2 + response.readInt16BE(at) + 4;
+  return Array.from({ length: response.readInt32BE(at - 4) }, () => {
+    const [partition, error] = [response.readInt32BE(at), response.readInt16BE(at + 4)];
+    at += 4 + 2 + 8 + 8;
+    at += 4 + Math.max(response.readInt32BE(at), 0) * 16;
+    const length = Math.max(response.readInt32BE(at), 0);
+    at += 4 + length;
+    return { partition, error, records: response.subarray(at - length, at) };
+  });
+}
+
+/** The size of the complete batches, and the offset after the last one. */
+export function wholeBatches(records: Buffer): { bytes: number; endOffset: number | undefined } {
+  let [bytes, last] = [0, -1];
+  while (bytes + 61 <= records.length) {
+    const size = 12 + records.readInt32BE(bytes + 8);
+    if (bytes + size > records.length) break;
+    last = bytes;
+    bytes += size;
+  }
+  if (last < 0) return { bytes, endOffset: undefined };
+  const endOffset = Number(records.readBigInt64BE(last)) + records.readInt32BE(last + 23) + 1;
+  return { bytes, endOffset };
+}
+
+/** Reads to the end, with one fetch at a time and the sizes of Kafka's Java client. It copies nothing, and resolves with the bytes. */
+export async function readTopic(
+  port: number,
+  topic: string,
+  partitions: readonly number[],
+): Promise<number> {
+  const limits = { maxWaitMs: 0, maxBytes: 50 << 20, partitionMaxBytes: 1 << 20 };
+  const memory = Buffer.allocUnsafeSlow((partitions.length + 1) * limits.partitionMaxBytes);
+  const offsets = partitions.map(() => 0);
+  let [filled, bytes] = [0, 0];
+  const callback = (length: number): boolean => {
+    filled += length;
+    if (filled >= 4 && filled === 4 + memory.readInt32BE(0)) {
+      filled = 0;
+      socket.emit("response");
+    }
+    return true;
+  };
+  const onread = { buffer: () => memory.subarray(filled), callback };
+  const socket = connect({ host: "127.0.0.1", port, noDelay: true, onread });
+  for (let before = -1; bytes > before;) {
+    before = bytes;
+    socket.write(fetchRequest(topic, partitions, offsets, limits));
+    await once(socket, "response");
+    for (const { partition, error, records } of fetchedRecords(memory.subarray(4))) {
+      if (error !== 0) throw new Error(`fetching ${topic}: error ${error}`);
+      const whole = wholeBatches(records);
+      bytes += whole.bytes;
+      if (whole.endOffset !== undefined) offsets[partitions.indexOf(partition)] = whole.endOffset;
+    }
+  }
+  socket.destroy();
+  return bytes;
 }
 
 /** OffsetFetch v1 of one partition. */

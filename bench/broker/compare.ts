@@ -7,14 +7,16 @@ import { printConditions, saveTable, valueText } from "../report.ts";
 import type { Contestant } from "./contestant.ts";
 import { LoadGenerator } from "./load-generator.ts";
 import type { Load, LoadContext, PreparedLoad } from "./load.ts";
+import { occupyMemory, useFreeMemory } from "./memory.ts";
 import { Nodes } from "./nodes.ts";
-import { occupyMemory } from "./occupied-memory.ts";
 import { parseOptions, type Options } from "./options.ts";
 import { Samples } from "./samples.ts";
 import type { Suite } from "./suites.ts";
 import { COMPILER_SHARE_MAX, untilCompiled, type WarmUpRound } from "./warm-up.ts";
 
 const QUICK_FACTOR = 0.25;
+/** A round writes about this much. */
+const USED_BYTES = 2e9;
 
 /** For each node. Moldau needs a limit even for saved figures, because the garbage collector may keep V8's threads busy. */
 const MOLDAU_WARM_UP_MS_MAX = 20_000;
@@ -84,6 +86,7 @@ async function measure(load: Load, all: readonly Nodes[], run: Run): Promise<voi
     for (const turn of turns) {
       const { name } = turn.nodes.contestant;
       if (round > 0 && load.singleRoundFor?.includes(name) === true) continue;
+      if (load.isCold !== true && options.memoryBytes === undefined) useFreeMemory(USED_BYTES);
       const { values, compilerShare } = await runRound(turn);
       samples.add(name, load.metrics, values);
       if (load.isLong === true && name === "kafka" && compilerShare > COMPILER_SHARE_MAX)

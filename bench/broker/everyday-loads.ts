@@ -17,7 +17,7 @@ interface Shape extends Partial<Job> {
 
 const SHAPES: readonly Shape[] = [
   { name: "services", rate: 300, topics: 10, producers: 10, consumers: 2, cpuShare: 0.35 },
-  { name: "fan-out", rate: 50, partitions: 3, consumers: 30 },
+  { name: "fan-out", rate: 50, partitions: 3, consumers: 30, cpuShare: 0.35 },
   {
     name: "transactions",
     rate: 40,
@@ -28,7 +28,7 @@ const SHAPES: readonly Shape[] = [
   },
   { name: "queue", rate: 200, partitions: 3, shareMembers: 8 },
   { name: "durable", rate: 100, topics: 2, producers: 4, topicConfig: { "flush.messages": "1" } },
-  { name: "large", rate: 20, producers: 2, consumers: 2, recordBytes: 800_000 },
+  { name: "large", rate: 20, producers: 2, consumers: 2, recordBytes: 800_000, cpuShare: 0.35 },
 ];
 
 function everydayLoad(shape: Shape): Load {

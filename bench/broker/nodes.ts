@@ -30,8 +30,6 @@ export class Nodes {
   readonly folder: string;
   /** Node 1 is the first. */
   readonly brokers: Broker[] = [];
-  /** The time of `performance.now()` at which all nodes were ready. */
-  startedMs = NaN;
   readonly #ports: readonly Ports[];
   #client: Kafka | undefined;
   #topicCount = 0;
@@ -63,7 +61,6 @@ export class Nodes {
     );
     await Promise.all(ports.map((_, index) => nodes.startNode(index + 1)));
     nodes.#client = await connect(nodes.#addresses("plain"));
-    nodes.startedMs = performance.now();
     return nodes;
   }
 
@@ -165,8 +162,11 @@ export class Nodes {
     await until(`${name} is deleted`, () => this.foldersOf(name).length === 0);
   }
 
-  async withTopic<T>(use: (topic: string) => Promise<T>): Promise<T> {
-    const topic = await this.createTopic();
+  async withTopic<T>(
+    use: (topic: string) => Promise<T>,
+    config?: Readonly<Record<string, string>>,
+  ): Promise<T> {
+    const topic = await this.createTopic(PARTITIONS, config);
     const result = await use(topic);
     await this.deleteTopic(topic);
     return result;

@@ -2,10 +2,12 @@
 import { execFileSync } from "node:child_process";
 import { mainThreadCpuSeconds } from "../processes.ts";
 import type { ClientSettings, Job } from "./load-generator.ts";
-import { NO_WORSE, type Goal, type Load, type LoadContext, type Metric } from "./load.ts";
+import { besideKafka, type Goal, type Load, type LoadContext, type Metric } from "./load.ts";
 import type { Nodes } from "./nodes.ts";
 
 const ROUND_MS = 1500;
+/** A p99 repeats only if a round has many flushes and garbage collections. */
+const LATENCY_ROUND_MS = 6000;
 const KILOBYTE = 1000;
 /** A consumer with TLS reads half of them, because it is half as fast. */
 const CONSUMED_RECORDS = 800_000;
@@ -55,6 +57,7 @@ async function throughputOf(job: Job, nodes: Nodes, { generator }: LoadContext):
 interface ProduceOptions extends ThroughputOptions, Pick<Job, "consumers" | "usesGroups"> {
   readonly recordBytes?: number;
   readonly producer?: ClientSettings;
+  readonly topicConfig?: Readonly<Record<string, string>>;
   readonly roundMs?: number;
   /** A round ends after so many records instead of a time. */
   readonly records?: number;
@@ -81,7 +84,11 @@ export function produceLoad(options: ProduceOptions): Load {
         client,
       } as const;
       return {
-        round: () => nodes.withTopic((topic) => throughputOf({ ...job, topic }, nodes, context)),
+        round: () =>
+          nodes.withTopic(
+            (topic) => throughputOf({ ...job, topic }, nodes, context),
+            options.topicConfig,
+          ),
       };
     },
   };
@@ -90,7 +97,10 @@ export function produceLoad(options: ProduceOptions): Load {
 /** All loads of consumers read the same topic, which stays until the end of the run. */
 const filledTopics = new WeakMap<Nodes, string>();
 
-async function filledTopic(nodes: Nodes, { generator, factor }: LoadContext): Promise<string> {
+export async function filledTopic(
+  nodes: Nodes,
+  { generator, factor }: LoadContext,
+): Promise<string> {
   let topic = filledTopics.get(nodes);
   if (topic !== undefined) return topic;
   topic = await nodes.createTopic();
@@ -135,11 +145,11 @@ export const latency: Load = {
   names: ["latency"],
   metrics: [
     { name: "latency at half of Kafka's rate: p50", unit: "ms" },
-    { name: "latency at half of Kafka's rate: p99", unit: "ms", goal: NO_WORSE },
+    { name: "latency at half of Kafka's rate: p99", unit: "ms", goal: besideKafka("at most", 1) },
   ],
   prepare(nodes, { generator, factor, referenceOf }) {
     const rate = Math.round((referenceOf(produceAndConsume.metrics[0]!) * 1e6) / KILOBYTE / 2);
-    const records = Math.round((rate * ROUND_MS * factor) / 1000);
+    const records = Math.round((rate * LATENCY_ROUND_MS * factor) / 1000);
     const client = { ...nodes.clientSettings(), ...PRODUCER };
     const job = {
       mode: "produce",

@@ -130,7 +130,7 @@ class LightTopic {
   /** Resolves with the number of new records. */
   async #fetch(): Promise<number> {
     const request = fetchRequest(this.#name, 0, this.#offset, FETCH);
-    const { error, records } = fetchedRecords(await this.#consumer.send(request));
+    const { error, records } = fetchedRecords(await this.#consumer.send(request))[0]!;
     assert.equal(error, 0, "a fetch must succeed");
     const count = Math.floor(records.length / this.#batch.length);
     this.#offset += count;

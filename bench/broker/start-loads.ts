@@ -8,7 +8,7 @@ import { reservePort } from "../../test/real-time/ports.fixture.ts";
 import type { Contestant } from "./contestant.ts";
 import { NO_WORSE, type Load } from "./load.ts";
 import type { Nodes } from "./nodes.ts";
-import { costOf, residentMegabytes } from "../processes.ts";
+import { costOf, familyMegabytes, residentMegabytes } from "../processes.ts";
 import {
   createTopicError,
   createTopicRequest,
@@ -79,20 +79,20 @@ interface Command {
 }
 
 /** Prepares a start, before time counts; formats the directory for Apache Kafka. */
-function prepare(
+async function prepare(
   { product, bin, settings = {} }: Contestant,
   folder: string,
-  ports: readonly [number, number],
 ): Promise<Command> {
   const options = {
     dataDir: join(folder, "data"),
-    port: ports[0],
-    controllerPort: ports[1],
+    port: await reservePort(),
+    controllerPort: await reservePort(),
     logPath: join(folder, "log"),
     settings,
     ...(bin === undefined ? {} : { bin }),
   };
-  return product === "kafka" ? prepareKafka(options) : prepareMoldau(options);
+  if (product === "kafka") return await prepareKafka(options);
+  return await prepareMoldau({ ...options, args: ["--console", String(await reservePort())] });
 }
 
 function launch(command: Command, folder: string): ChildProcess {
@@ -120,7 +120,7 @@ async function withNewNode(
   use: (startMs: number, pid: number) => Promise<number[]>,
 ): Promise<number[]> {
   const own = mkdtempSync(join(folder, "start-"));
-  const command = await prepare(contestant, own, [await reservePort(), await reservePort()]);
+  const command = await prepare(contestant, own);
   const before = performance.now();
   const child = launch(command, own);
   try {
@@ -149,16 +149,18 @@ export const start: Load = {
 /** V8 returns the memory of the start after about ten idle seconds. */
 const SETTLED_MS = 15_000;
 
-/** The suite's own node, before its first load. */
+/** A node with a topic and with all its processes. The first topic starts Moldau's console. */
 export const idleMemory: Load = {
   names: ["start"],
-  metrics: [{ name: "memory of an idle node", unit: "MB", goal: NO_WORSE }],
+  metrics: [{ name: "memory of an idle node with a topic", unit: "MB", goal: NO_WORSE }],
   isCold: true,
+  singleRoundFor: ["kafka", "moldau", "baseline", "threads"],
   prepare: (nodes, { factor }) => ({
-    async round() {
-      await sleep(Math.max(0, nodes.startedMs + SETTLED_MS * factor - performance.now()));
-      return [nodes.sum(residentMegabytes)];
-    },
+    round: () =>
+      withNewNode(nodes, async (_startMs, pid) => {
+        await sleep(SETTLED_MS * factor);
+        return [familyMegabytes(pid)];
+      }),
   }),
 };
 
@@ -215,7 +217,7 @@ export const restart: Load = {
     async round() {
       const own = join(folder, "restart");
       mkdirSync(own, { recursive: true });
-      const command = await prepare(contestant, own, [await reservePort(), await reservePort()]);
+      const command = await prepare(contestant, own);
       let child = launch(command, own);
       try {
         await until(command.port, (connection) => produceOnce(connection, "first", 1));

@@ -1,6 +1,7 @@
 import { residentMegabytes } from "../processes.ts";
 import { CATCH_UP_SETTINGS, catchUpLoads } from "./catch-up-loads.ts";
 import { createPartitions, failover, manyPartitions } from "./cluster-loads.ts";
+import { coreLoads } from "./core-loads.ts";
 import { everydayLoads } from "./everyday-loads.ts";
 import { besideKafka, type Goal, type Load } from "./load.ts";
 import { producerPerformance } from "./producer-performance.ts";
@@ -14,7 +15,8 @@ import {
 import { slowConsumerLoads } from "./slow-consumer-loads.ts";
 import { idleCpu, idleMemory, restart, start } from "./start-loads.ts";
 import { sustainedLoads } from "./sustained-load.ts";
-import { create, smallRequest, wire, wireLatency } from "./wire-loads.ts";
+import { syncLoads } from "./sync-loads.ts";
+import { create, smallRequest, wireLatency } from "./wire-loads.ts";
 
 /** The loads of one table. */
 export interface Suite {
@@ -35,6 +37,7 @@ export interface Suite {
 
 const PRODUCING = { cpu: besideKafka("at most", 0.7) };
 const COMPRESSING = { cpu: besideKafka("at most", 0.85) };
+const REPLICATING = { throughput: besideKafka("at least", 2), cpu: besideKafka("at most", 0.4) };
 const AS_FAST = besideKafka("at least", 1);
 
 function withThreads(ratio: number): Goal {
@@ -79,11 +82,11 @@ const smallWithTls = produceLoad({
 });
 
 /** `produce-1k` in rounds of this size: with the load generator, and then with Kafka's own tool. */
-function longRounds(megabytes: number): Load[] {
+function longRounds(megabytes: number, goals: Readonly<Record<string, Goal>>): Load[] {
   const records = megabytes * 1000;
   const label = `produce 1 KB, rounds of ${megabytes / 1000} GB`;
   return [
-    produceLoad({ names: ["produce-long", "perf-test"], label, records }),
+    produceLoad({ names: ["produce-long", "perf-test"], label, records, goals }),
     producerPerformance(records),
   ];
 }
@@ -103,7 +106,7 @@ const oneNode: Suite = {
       goals: PRODUCING,
       savesMainThread: true,
     }),
-    ...longRounds(1500),
+    ...longRounds(1500, PRODUCING),
     produceLoad({
       names: ["produce-100b"],
       label: "produce 100 B",
@@ -166,11 +169,12 @@ const oneNode: Suite = {
     }),
     produceAndConsume,
     latency,
+    ...coreLoads,
     smallRequest,
+    ...syncLoads,
     transactionLoad(1),
     transactionLoad(10),
     create,
-    wire,
     wireLatency,
     resident,
   ],
@@ -182,8 +186,8 @@ const cluster: Suite = {
   warmUp,
   loads: [
     failover,
-    produceLoad({ names: ["produce-1k"], label: "produce 1 KB" }),
-    ...longRounds(600),
+    produceLoad({ names: ["produce-1k"], label: "produce 1 KB", goals: REPLICATING }),
+    ...longRounds(600, REPLICATING),
     produceAndConsume,
     latency,
     createPartitions,

@@ -69,8 +69,9 @@ const sustained: Load = {
   metrics: [
     { name: "written", unit: "GB" },
     THROUGHPUT,
-    { name: "acknowledgement: p50", unit: "ms", goal: besideKafka("at most", 1) },
-    { name: "acknowledgement: p99", unit: "ms", goal: besideKafka("at most", 0.7) },
+    // Without a fixed rate, these measure the queues of the producers.
+    { name: "acknowledgement: p50", unit: "ms", isDetail: true },
+    { name: "acknowledgement: p99", unit: "ms", isDetail: true },
     { name: "the consumer, until it has caught up", unit: "MB/s" },
     { name: "CPU for writing and reading", unit: "CPU-s/GB", goal: besideKafka("at most", 0.8) },
   ],

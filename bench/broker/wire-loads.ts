@@ -3,7 +3,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import type { Broker } from "../../test/interop/broker.ts";
 import { run } from "../../test/interop/processes.ts";
-import { costOf } from "../processes.ts";
 import { median } from "../report.ts";
 import {
   createTopicRequest,
@@ -13,7 +12,6 @@ import {
   WireConnection,
 } from "../wire.ts";
 import { NO_WORSE, type Load } from "./load.ts";
-import { PARTITIONS } from "./nodes.ts";
 import { produceOnce, until } from "./start-loads.ts";
 
 const program = fileURLToPath(new URL("../wire-load.ts", import.meta.url));
@@ -36,45 +34,6 @@ export async function load(
   if (typeof parsed !== "object" || parsed === null) throw new Error(outcome.stdout);
   return Object.fromEntries(Object.entries(parsed).map(([name, value]) => [name, Number(value)]));
 }
-
-export const wire: Load = {
-  names: ["wire"],
-  metrics: [
-    { name: "wire produce, 64 KB batches", unit: "MB/s" },
-    { name: "wire produce, 64 KB: CPU", unit: "CPU-s/GB" },
-    { name: "wire produce, 200 B requests", unit: "requests/s" },
-    { name: "wire produce, 200 B: CPU", unit: "µs" },
-    { name: "wire consume", unit: "MB/s" },
-    { name: "wire consume: CPU", unit: "CPU-s/GB" },
-  ],
-  isOptional: true,
-  prepare: (nodes, { factor }) => ({
-    round: () =>
-      nodes.withTopic(async (topic) => {
-        const broker = nodes.brokers[0]!;
-        const cost = (mode: string, count: number, args: Arguments = {}) =>
-          costOf(broker.process.pid, () =>
-            load(broker, mode, { topic, partitions: PARTITIONS, count, ...args }),
-          );
-        const large = await cost("produce", 30_000 * factor, { records: 64, "record-bytes": 1000 });
-        const read = await cost("consume", 1.8e9 * factor);
-        const requests = 100_000 * factor;
-        const small = await cost("produce", requests, {
-          records: 1,
-          "record-bytes": 200,
-          "in-flight": 2,
-        });
-        return [
-          large.result.megabytesPerSecond!,
-          large.cpu / (large.result.bytes! / 1e9),
-          small.result.requestsPerSecond!,
-          (small.cpu / requests) * 1e6,
-          read.result.megabytesPerSecond!,
-          read.cpu / (read.result.bytes! / 1e9),
-        ];
-      }),
-  }),
-};
 
 export const wireLatency: Load = {
   names: ["wire-latency"],

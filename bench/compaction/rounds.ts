@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Nodes } from "../broker/nodes.ts";
 import type { WarmUpRound } from "../broker/warm-up.ts";
 import { compilerCpuSeconds } from "../processes.ts";
+import { quantile } from "../report.ts";
 import { recordBatch, type WireConnection } from "../wire.ts";
 import { CompactedTopic, produce } from "./compacted-topic.ts";
 import { makeInput, type Input } from "./input.ts";
@@ -102,8 +103,7 @@ export class Rounds {
       latencies.push(produce(this.#wire, topic, batch).then(() => performance.now() - sentMs));
     }, 1);
     await work.finally(() => clearInterval(timer));
-    const sorted = (await Promise.all(latencies)).toSorted((a, b) => a - b);
-    return sorted[Math.floor(sorted.length * 0.99)] ?? Number.NaN;
+    return quantile(await Promise.all(latencies), 0.99);
   }
 
   #note(row: string, value: number): void {

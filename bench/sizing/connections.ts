@@ -20,7 +20,7 @@ async function waitForRecords(
 ): Promise<void> {
   const request = fetchRequest(topic, partition, 0, FETCH_LIMITS);
   for (let count = 0; count < FETCHES; count++)
-    assert.equal(fetchedRecords(await connection.send(request)).error, 0);
+    assert.equal(fetchedRecords(await connection.send(request))[0]!.error, 0);
 }
 
 export async function measureConnections(

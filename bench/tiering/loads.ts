@@ -84,7 +84,7 @@ export async function replay(
     while (offset < toOffset) {
       response = Promise.withResolvers();
       socket.write(fetchRequest(TOPIC, 0, offset, FETCH_LIMITS));
-      const { error, records } = fetchedRecords(await response.promise);
+      const { error, records } = fetchedRecords(await response.promise)[0]!;
       assert.equal(error, 0, "the error code of a Fetch");
       for (let at = 0; at < records.length; at += BATCH_BYTES, offset += BATCH_RECORDS) {
         assert.equal(Number(records.readBigInt64BE(at)), offset);

@@ -91,7 +91,7 @@ async function consume() {
     const connection = await WireConnection.open(port);
     for (let offset = 0; ;) {
       const answer = await connection.send(fetchRequest(job.topic, partition, offset, limits));
-      offset = readBatches(fetchedRecords(answer).records, offset, take);
+      offset = readBatches(fetchedRecords(answer)[0].records, offset, take);
     }
   };
   for (let partition = 0; partition < PARTITIONS; partition++) {

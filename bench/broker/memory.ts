@@ -21,3 +21,11 @@ export async function occupyMemory(leftBytes: number): Promise<Disposable> {
     throw new Error("the memory could not be occupied");
   return { [Symbol.dispose]: () => void child.kill() };
 }
+
+/**
+ * Fills and frees memory. A virtual machine may return free pages to its host after two seconds, and whoever uses one of them
+ * first then pays for it.
+ */
+export function useFreeMemory(bytes: number): void {
+  Buffer.allocUnsafeSlow(bytes).fill(1).buffer.transfer(0);
+}
