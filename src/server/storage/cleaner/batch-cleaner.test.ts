@@ -86,6 +86,7 @@ function cleanedBytes(
     pace,
     reader: new BatchReader(() => pace.nextTurn()),
     scanner: new KeyScanner(secret),
+    memory: Buffer.alloc(100),
   });
 }
 

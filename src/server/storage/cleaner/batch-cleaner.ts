@@ -2,21 +2,13 @@ import { varintBytes } from "../../../common/core/varint.ts";
 import { BatchBuilder, type BatchOptions } from "../../../common/records/build.ts";
 import { LegacyBatchView } from "../../../common/records/legacy.ts";
 import { recompressLargeBatch } from "../../../common/records/recompress.ts";
-import {
-  BATCH_HEADER_BYTES,
-  magicAt,
-  NO_TIMESTAMP,
-  RecordBatchView,
-} from "../../../common/records/record-batch.ts";
+import { magicAt, NO_TIMESTAMP, RecordBatchView } from "../../../common/records/record-batch.ts";
 import { RecordCursor } from "../../../common/records/record-cursor.ts";
 import { BATCH_BYTES_MAX, SMALL_BYTES, type BatchReader } from "./batch-reader.ts";
 import type { CleanerPace } from "./cleaner-pace.ts";
 import type { KeyScanner } from "./key-scanner.ts";
 import type { OffsetMap } from "./offset-map.ts";
 import type { ScannedKeys } from "./scanned-keys.ts";
-
-/** A record usually grows by at most so much if its timestamp gets another base. */
-const GROWTH_BYTES = 6;
 
 /** The rules that decide whether a record is kept. */
 export interface CleaningRules {
@@ -32,19 +24,20 @@ export interface CleaningRules {
   readonly reader: BatchReader;
   /** The scanner that has made the digests in {@link newest}. */
   readonly scanner: KeyScanner;
+  /** New batches are built here if they fit. */
+  readonly memory: Buffer;
 }
 
 /** The records of a batch that stay. */
 interface KeptRecords {
   /** The position of each record. Its bits are inverted if the record must be encoded again. */
   readonly starts: number[];
-  sizeBytes: number;
   hasTombstone: boolean;
 }
 
 /**
  * Removes obsolete records from a batch. Returns the batch itself if all are kept, a new one with
- * the same offsets and sequences, or `undefined` if none is.
+ * the same offsets and sequences, or `undefined` if none is. The result is valid until the next call.
  *
  * The first pass that keeps a tombstone sets the batch's delete horizon (KIP-534). Tombstones are
  * removed `delete.retention.ms` later, when every consumer had the time to read them.
@@ -58,7 +51,7 @@ export async function cleanRecords(
   const opened = reader.cursorOf(batch);
   const first = opened instanceof Promise ? await opened : opened;
   const { bytes, at: start, end } = first;
-  const kept: KeptRecords = { starts: [], sizeBytes: 0, hasTombstone: false };
+  const kept: KeptRecords = { starts: [], hasTombstone: false };
   for (let keys = scanner.scan(first); keys !== undefined; keys = scanner.scan(first)) {
     chooseRecords(batch, keys, rules, kept);
     if (pace.isTurnOverAfterRecords(keys.count)) await pace.nextTurn();
@@ -72,7 +65,7 @@ export async function cleanRecords(
   const builder = new BatchBuilder({
     ...optionsOf(batch, newHorizonMs),
     compression: isLarge ? "none" : batch.compression,
-    initialBytes: BATCH_HEADER_BYTES + kept.sizeBytes + starts.length * GROWTH_BYTES,
+    memory: rules.memory,
   });
   const cursor = new RecordCursor(batch, bytes, start, end);
   for (let index = 0; index < starts.length; index++) {
@@ -106,7 +99,6 @@ function chooseRecords(
     if (!stays) continue;
     const start = keys.start(row);
     kept.starts.push(keys.canBeCopied(row) ? start : ~start);
-    kept.sizeBytes += keys.end(row) - start;
     if (isTombstone) kept.hasTombstone = true;
   }
 }

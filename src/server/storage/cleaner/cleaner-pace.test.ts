@@ -14,12 +14,12 @@ function paceOf(bytesPerSecondMax = Infinity) {
   return { clock, pace, state };
 }
 
-test("a turn of the cleaner lasts 2 ms, and so does the next one", async () => {
+test("a turn of the cleaner lasts 0.25 ms, and so does the next one", async () => {
   const { clock, pace } = paceOf();
   for (let turn = 0; turn < 2; turn++) {
-    await clock.advance(1.5);
+    await clock.advance(0.125);
     assert.equal(pace.isTurnOver, false);
-    await clock.advance(0.5);
+    await clock.advance(0.125);
     assert.equal(pace.isTurnOver, true);
     await clock.wait(pace.nextTurn());
   }

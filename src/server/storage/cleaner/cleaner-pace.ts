@@ -1,7 +1,7 @@
 import type { Clock } from "../../../common/platform/clock.ts";
 
 /** The cleaner works this long before other events are handled. */
-const TURN_MS = 2;
+const TURN_MS = 0.25;
 /** Within a batch the cleaner looks at the clock after so many records. */
 const RECORDS_PER_LOOK = 256;
 

@@ -33,8 +33,8 @@ import { UNKNOWN } from "../segments/segment-summary.ts";
 
 /** The most segments that are merged into one. Their files may have to be renamed in one turn. */
 const SOURCES_MAX = 32;
-/** Bytes of one write. */
-const WRITE_BYTES = 512 * 1024;
+/** Bytes of one write. Its buffers are reused, because V8 collects the whole heap after every few megabytes of new ones. */
+const WRITE_BYTES = 256 * 1024;
 
 export interface CompactionOptions {
   readonly pace: CleanerPace;
@@ -56,6 +56,7 @@ export class LogCompaction {
   readonly #newest: OffsetMap;
   readonly #reader: BatchReader;
   readonly #scanner: KeyScanner;
+  readonly #waiting = Buffer.allocUnsafeSlow(WRITE_BYTES);
   /** The last batch of each producer is kept, because it has the last sequence. */
   readonly #producers: ReadonlyMap<number, SnapshotEntry>;
   readonly #lastStableOffset: number;
@@ -91,6 +92,16 @@ export class LogCompaction {
    * stops; the log is intact then.
    */
   async run(): Promise<number> {
+    const { pace } = this.#options;
+    try {
+      return await this.#compact();
+    } finally {
+      while (this.#newest.freePart())
+        if (pace.isTurnOver) await pace.nextTurn().catch(() => undefined);
+    }
+  }
+
+  async #compact(): Promise<number> {
     const dirty = await this.#transactionsFrom(this.#range.firstDirtyOffset);
     const mappedTo = await this.#collectKeys(dirty);
     // A marker after the range also decides which records stay, so it must be synced and belong to the basis.
@@ -111,6 +122,7 @@ export class LogCompaction {
       pace: this.#options.pace,
       reader: this.#reader,
       scanner: this.#scanner,
+      memory: Buffer.allocUnsafeSlow(WRITE_BYTES),
     };
     // Also those below the log start, which a crash can move back: without their index entries aborted records would be read.
     const transactions = await this.#transactionsFrom(this.#range.segments[0]!.baseOffset);
@@ -175,17 +187,14 @@ export class LogCompaction {
     const cleaned = this.#log.beginCleanedSegment(sources[0]!.baseOffset);
     let isPlaced = false;
     try {
-      let waiting: Buffer[] = [];
       let waitingBytes = 0;
-      const write = (): void => {
-        if (waitingBytes === 0) return;
-        const batches = Buffer.concat(waiting, waitingBytes);
+      const write = (batches: Buffer = this.#waiting.subarray(0, waitingBytes)): void => {
+        if (batches.length === 0) return;
         const { throttle, topic } = this.#log;
         throttle.write(cleaned, batches);
-        this.#options.pace.delay(throttle.admit(topic, waitingBytes));
+        this.#options.pace.delay(throttle.admit(topic, batches.length));
         cleaned.appended(batches);
-        this.#options.pace.moved(waitingBytes);
-        waiting = [];
+        this.#options.pace.moved(batches.length);
         waitingBytes = 0;
       };
       for (const source of sources) {
@@ -194,10 +203,9 @@ export class LogCompaction {
             ? this.#cleanMarker(bytes, at, transactions, cleaned)
             : await this.#cleanData(bytes, at, transactions, rules);
           if (batch === undefined) continue;
-          // An unchanged batch is in the memory of the current read, which the next read reuses.
-          waiting.push(batch.buffer === bytes.buffer ? Buffer.from(batch) : batch);
-          waitingBytes += batch.length;
-          if (waitingBytes >= WRITE_BYTES) write();
+          if (waitingBytes + batch.length > WRITE_BYTES) write();
+          if (batch.length > WRITE_BYTES) write(batch);
+          else waitingBytes += batch.copy(this.#waiting, waitingBytes);
         }
       }
       write();

@@ -9,6 +9,7 @@ const DIGEST_WORDS = 4;
 const FREE = 0;
 /** If the memory allows, the table gets at most this full. A search for a missing key reads 9 slots then, and 50 at 0.9. */
 const PREFERRED_LOAD_FACTOR = 0.75;
+const FREED_BYTES = 512 * 1024;
 /** The compiler would remove loads whose result is stored nowhere. */
 const prefetched = new Int32Array(1);
 
@@ -17,6 +18,8 @@ const prefetched = new Int32Array(1);
  * length of a key does not matter.
  */
 export class OffsetMap {
+  /** It is resizable, because a large buffer of a fixed size makes V8 collect its whole heap. */
+  readonly #memory: ArrayBuffer;
   /** Two views of the same slots. */
   readonly #digests: Int32Array;
   readonly #offsets: Float64Array;
@@ -36,8 +39,15 @@ export class OffsetMap {
     this.#keysMax = Math.min(Math.floor(slots * loadFactor), slots - 1);
     assert(this.#keysMax > 0, "the offset map must have room for at least one key", { bytesMax });
     this.#slots = slots;
-    this.#digests = new Int32Array(slots * SLOT_WORDS);
-    this.#offsets = new Float64Array(this.#digests.buffer);
+    this.#memory = new ArrayBuffer(slots * SLOT_BYTES, { maxByteLength: slots * SLOT_BYTES });
+    this.#digests = new Int32Array(this.#memory);
+    this.#offsets = new Float64Array(this.#memory);
+  }
+
+  /** Frees a part of the memory, which takes time. Returns whether more is left. The map is useless afterwards. */
+  freePart(): boolean {
+    this.#memory.resize(Math.max(0, this.#memory.byteLength - FREED_BYTES));
+    return this.#memory.byteLength > 0;
   }
 
   /** Number of keys. */
