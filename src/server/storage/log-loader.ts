@@ -244,6 +244,7 @@ class Loading {
     }
     // After a failed sync the page cache has records that the disk lacks, and no later sync writes them.
     this.#writeIfPossible(() => rewriteRange(segment.file, doubtfulAt ?? validBytes, validBytes));
+    this.#writeIfPossible(() => segment.file.freeUnusedBlocks());
     this.#writeIfPossible(() => segment.finish());
     this.#writeIfPossible(() => this.#producers.takeSnapshotAt(nextOffset));
     return verdict === "keep";

@@ -111,10 +111,12 @@ export class LogMaintenance implements BackgroundWork {
     return holdsOfLogs(this.#parts.logs.values(), (log) => log.retention.hold(clock.nowMs()));
   }
 
-  /** Deletes everything that retention does not keep, because the disk of the directory is full. */
+  /** Frees unused blocks and all that retention does not keep, because the disk of the directory is full. */
   async makeSpace(directory: LogDirectory): Promise<void> {
     await this.#forEachLog(async (log) => {
-      if (log.directory === directory) await this.#applyRetention(log, true);
+      if (log.directory !== directory) return;
+      log.freeUnusedBlocks();
+      await this.#applyRetention(log, true);
     });
   }
 

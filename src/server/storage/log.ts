@@ -42,6 +42,7 @@ import type { AbortedTransaction } from "./indexes/transaction-index.ts";
 import { LogChecks } from "./damage/log-checks.ts";
 import { LogDamage } from "./damage/log-damage.ts";
 import { LogListing } from "./inventory/log-listing.ts";
+import { allocateAhead } from "./disk-space/blocks-ahead.ts";
 import { LocalLog } from "./local-log.ts";
 import { HELD_BACK } from "./producers/unwritten-batches.ts";
 
@@ -497,6 +498,13 @@ export class Log implements TopicPartition {
     this.#local.abandon();
   }
 
+  /** Gives back the blocks that were allocated ahead. */
+  freeUnusedBlocks(): void {
+    const { file, sizeBytes } = this.#local.segments.active;
+    if (file.allocatedBytes > sizeBytes)
+      this.#local.guard(undefined, () => file.freeUnusedBlocks());
+  }
+
   #write(batches: Buffer, facts: AppendFacts, nowMs: number): RefusedAppend | undefined {
     const reserveRest = this.#local.space.borrow();
     const refusal = this.#writeBatches(batches, facts, nowMs);
@@ -517,6 +525,7 @@ export class Log implements TopicPartition {
     const segment = this.#local.beginWrite();
     const position = segment.sizeBytes;
     try {
+      allocateAhead(this.#local, batches.length);
       this.throttle.write(segment, batches);
     } catch (error) {
       this.#undoWrite(segment);

@@ -19,6 +19,7 @@ import { readDirect } from "./direct-reads.ts";
 import { DirectorySyncs, SpareDescriptor } from "./directory-syncs.ts";
 import { readThreads, syncThreads } from "./disk-threads.ts";
 import { NodeFileRegions } from "./file-regions.ts";
+import { nativeFunction, SYSTEM_CALLS, type NativeFunction } from "./libc.ts";
 import { nodeCodeOf } from "./network-error.ts";
 import { openFilesMax } from "./open-files.ts";
 import { spaceOf } from "./volume-space.ts";
@@ -32,6 +33,11 @@ export const UNFREED_FILES_MAX = 16;
 const PRIVATE = 0o700;
 const GROUP_BITS = 0o070;
 const SET_GROUP_ID = 0o2000;
+
+const FALLOC_FL_KEEP_SIZE = 1;
+let fallocate: NativeFunction | null | undefined;
+/** The last block and the file system's own lists need less. */
+const UNUSED_BYTES_MAX = 128 * 1024;
 
 const RENAME_POLL_MS = 0.2;
 const RENAME_WAIT_MS_MAX = 30_000;
@@ -144,6 +150,17 @@ class NodeDiskFile implements DiskFile {
     } catch (thrown) {
       throw diskError("write", this.path, thrown);
     }
+  }
+
+  allocate(position: number, length: number): void {
+    if (fallocate === undefined) fallocate = nativeFunction(SYSTEM_CALLS.fallocate) ?? null;
+    // A write reports the errors.
+    fallocate?.(this.#fd, FALLOC_FL_KEEP_SIZE, position, length);
+  }
+
+  freeUnusedBlocks(): void {
+    const { size, blocks } = guarded("stat", this.path, () => fs.fstatSync(this.#fd));
+    if (blocks * 512 > size + UNUSED_BYTES_MAX) this.truncate(size);
   }
 
   truncate(sizeBytes: number): void {

@@ -11,6 +11,7 @@ export const KOFFI_PACKAGES: Readonly<Record<string, string>> = {
 /** All functions that Moldau calls, by the names of their system calls. `deploy/systemd/moldau.service` must allow each. */
 export const SYSTEM_CALLS = {
   close: "int close(int)",
+  fallocate: "int fallocate(int, int, long, long)",
   fcntl: "int fcntl(int, int, int)",
   memfd_create: "int memfd_create(void *, unsigned int)",
   mincore: "int mincore(long, size_t, void *)",

@@ -89,6 +89,7 @@ export class LogFile {
   #sentBytes = 0;
   #isReplaced = false;
   #truncations = 0;
+  #allocatedBytes = 0;
 
   constructor(disk: Disk, openFiles: OpenFiles, path: string) {
     this.#disk = disk;
@@ -113,6 +114,11 @@ export class LogFile {
   /** Counts the truncations and replacements. */
   get truncations(): number {
     return this.#truncations;
+  }
+
+  /** The end of the blocks that {@link allocate} has asked for. */
+  get allocatedBytes(): number {
+    return this.#allocatedBytes;
   }
 
   /** `undefined` if the disk has no regions. Use it at once, because the file may be closed later. */
@@ -159,6 +165,16 @@ export class LogFile {
     this.#use().file.write(bytes, offset, length, position);
   }
 
+  allocate(position: number, end: number): void {
+    this.#use().file.allocate?.(position, end - position);
+    this.#allocatedBytes = end;
+  }
+
+  freeUnusedBlocks(): void {
+    this.#use().file.freeUnusedBlocks?.();
+    this.#allocatedBytes = 0;
+  }
+
   /** Creates the file if it does not exist, and closes it. */
   create(): void {
     this.#disk.open(this.#path, "write").close();
@@ -173,13 +189,14 @@ export class LogFile {
   detach(): void {
     this.close();
     this.#handle = undefined;
-    this.#sentBytes = 0;
+    this.#sentBytes = this.#allocatedBytes = 0;
     this.#isReplaced = true;
   }
 
   truncate(sizeBytes: number): void {
     assert(sizeBytes >= this.#sentBytes, "bytes that were sent as a region must not be truncated");
     this.#truncations++;
+    this.#allocatedBytes = 0;
     this.#use().file.truncate(sizeBytes);
   }
 
@@ -192,7 +209,7 @@ export class LogFile {
       this.#disk.rename(path, this.#path);
       old.close();
       this.#handle = undefined;
-      this.#sentBytes = 0;
+      this.#sentBytes = this.#allocatedBytes = 0;
       this.#isReplaced = true;
       this.#truncations++;
     } finally {

@@ -532,8 +532,9 @@ export class LogSegment {
     this.transactionIndex.writePending();
   }
 
-  /** Cuts the file to its records. */
+  /** Cuts the file and its blocks to its records. */
   trimFile(): void {
+    if (this.file.allocatedBytes > this.#sizeBytes) this.file.freeUnusedBlocks();
     if (!this.#isPreallocated && !this.#isCutDue) return;
     this.file.truncate(this.#sizeBytes);
     this.#isPreallocated = false;

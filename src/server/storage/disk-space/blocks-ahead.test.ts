@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import * as fs from "node:fs";
+import { test } from "node:test";
+import { DiskError } from "../../../common/platform/disk.ts";
+import { nodeDisk } from "../../../common/platform/node/disk.ts";
+import {
+  batchOf,
+  logConfig,
+  NOW_MS,
+  openManager,
+  realFilesPlatform,
+  temporaryFolder,
+  TOPIC_ID,
+} from "../storage.fixture.ts";
+import { FREE_BYTES_MIN } from "./blocks-ahead.ts";
+
+const MIB = 1024 * 1024;
+const onLinux = { skip: process.platform !== "linux" && "only Linux allocates blocks ahead" };
+
+/** A log on the real disk that has got 2.5 MB. Its timers without a delay fire. */
+async function busyLog(t, { freeBytes = FREE_BYTES_MIN, config = {}, flushes = false } = {}) {
+  const folder = temporaryFolder(t);
+  const platform = realFilesPlatform();
+  platform.disk = { ...nodeDisk, space: () => ({ freeBytes, totalBytes: 2 * FREE_BYTES_MIN }) };
+  platform.clock.setTimer = (ms, fire) => {
+    const timer = ms === 0 ? setImmediate(fire) : undefined;
+    return { cancel: () => clearImmediate(timer) };
+  };
+  const manager = openManager(t, folder, { platform });
+  await manager.loadLogs(() => undefined);
+  const place = { topic: "orders", partition: 0 };
+  const log = manager.createLog(place, { topicId: TOPIC_ID, config: logConfig(config) });
+  for (let count = 0; count < 5; count++) {
+    const batch = batchOf(5, { valueBytes: 100_000 });
+    assert.equal(log.appendAsLeader(batch, 0, { origin: "client", nowMs: NOW_MS }).errorCode, 0);
+    if (flushes) await log.flush();
+  }
+  const { path } = log.segments[0].file;
+  const unusedMib = () => {
+    const { size, blocks } = fs.statSync(path);
+    return Math.round((blocks * 512 - size) / MIB);
+  };
+  return { folder, manager, log, path, unusedMib };
+}
+
+const ENDS = {
+  "a roll": ({ log }) => log.roll(),
+  "a clean stop": ({ manager }) => manager.close(),
+  "a crash": async ({ manager, folder }, t) => {
+    await manager.close({ clean: false });
+    await openManager(t, folder).loadLogs(() => logConfig());
+  },
+  "a full disk": async ({ log }) => {
+    log.directory.survives(new DiskError("full", "write", "another file"));
+    await new Promise(setImmediate);
+    await new Promise(setImmediate);
+  },
+};
+
+for (const [name, end] of Object.entries(ENDS)) {
+  test(`a busy log has blocks ahead, and gives them back after ${name}`, onLinux, async (t) => {
+    const scene = await busyLog(t);
+    const records = fs.readFileSync(scene.path);
+    assert.equal(records.length, scene.log.segments[0].sizeBytes);
+    assert.equal(scene.unusedMib(), 1);
+    await end(scene, t);
+    assert.equal(scene.unusedMib(), 0);
+    assert.ok(fs.readFileSync(scene.path).equals(records));
+  });
+}
+
+for (const [name, options] of Object.entries({
+  "with little free space": { freeBytes: FREE_BYTES_MIN - 1 },
+  "near the end of a segment": { config: { segmentBytes: 3 * MIB } },
+  "if its flushes are small": { flushes: true },
+})) {
+  test(`a log takes no blocks ahead ${name}`, onLinux, async (t) => {
+    assert.equal((await busyLog(t, options)).unusedMib(), 0);
+  });
+}
