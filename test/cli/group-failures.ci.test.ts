@@ -58,11 +58,12 @@ test("describe and failures say which record fails, and the dead letter topic ad
     attempts: 12,
     name: "GatewayError",
     message: "timeout",
+    cause: "3f2a91c0",
     heldBy: "giveUpMax",
   } as const;
   await noteFailure(kafka, { group, topic, sinceMs, ...failure });
   const sentence = new RegExp(
-    `${topic}-0@1 has failed 12 times since .*5 minutes ago.: GatewayError: timeout.*retry.giveUpMax`,
+    `${topic}-0@1 has failed 12 times since .*5 minutes ago.: GatewayError: timeout .cause 3f2a91c0.*retry.giveUpMax`,
   );
   for (const verb of ["describe", "failures"]) {
     assert.match(await moldau.ok(["group", verb, group], ON_TERMINAL), sentence);

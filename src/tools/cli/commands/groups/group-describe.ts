@@ -161,6 +161,7 @@ function partitionOf({
         name: failure.name,
         message: failure.message ?? null,
         heldBy: failure.heldBy ?? null,
+        cause: failure.cause ?? null,
       },
     }),
     ...(isDeadLetterTopic && { isDeadLetterTopic }),
@@ -223,10 +224,12 @@ function printCsv(
 
 const failureColumns: readonly Column<{ readonly row: GroupPartition }>[] = [
   { title: "isDeadLetterTopic", of: ({ row }) => row.isDeadLetterTopic ?? false },
-  ...(["offset", "attempts", "firstAt", "name", "message", "heldBy"] as const).map((name) => ({
-    title: `failure.${name}`,
-    of: ({ row }: { readonly row: GroupPartition }) => row.failure?.[name],
-  })),
+  ...(["offset", "attempts", "firstAt", "name", "message", "heldBy", "cause"] as const).map(
+    (name) => ({
+      title: `failure.${name}`,
+      of: ({ row }: { readonly row: GroupPartition }) => row.failure?.[name],
+    }),
+  ),
 ];
 
 /** The records that the group fails on, and a note about its dead letter topic. */
@@ -234,12 +237,13 @@ function failuresText(terminal: Terminal, { group, partitions }: GroupDescriptio
   const { dim } = paintFor(terminal, terminal.stdout);
   const failing = partitions.flatMap(({ topic, partition, failure }) => {
     if (failure === undefined) return [];
-    const { firstAt: sinceMs, message, heldBy } = failure;
+    const { firstAt: sinceMs, message, heldBy, cause } = failure;
     const note = {
       ...failure,
       sinceMs,
       message: message ?? undefined,
       heldBy: heldBy ?? undefined,
+      cause: cause ?? undefined,
     };
     return { topic, partition, ...note };
   });

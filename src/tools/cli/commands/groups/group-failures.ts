@@ -42,7 +42,7 @@ const failureShape = shape(
       ["failing", "waiting-key", "dead-letters"],
       "failing is a record that the group still retries, and waiting-key a key that has failed and is behind",
     ),
-    cause: nullable(field.text("id for --cause; null for a failing record")),
+    cause: nullable(field.text("id for --cause")),
     group: nullable(field.text("the group or connector; null if the letters name none")),
     name: errorName,
     message: errorMessage,

@@ -25,6 +25,7 @@ const failure = field.object(
     name: errorName,
     message: errorMessage,
     heldBy: nullable(heldBy),
+    cause: nullable(field.text("id of the cause that its dead letter would have")),
   },
   "the record that the group's handler fails on",
 );
