@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { gzipSync } from "node:zlib";
+import { gzipSync, zstdCompressSync } from "node:zlib";
 import { decompress, decompressStrictly, type CompressionCodec } from "./compression.ts";
 import { decompressInParts } from "./decompress-parts.ts";
 import { lz4Frame, lz4Sequence } from "./lz4-frame.fixture.ts";
@@ -83,3 +83,14 @@ for (const [codec, fault, within, beyond] of limits) {
     await assert.rejects(readParts(codec, beyond, true), { kind: "damaged" });
   });
 }
+
+test("zstd with other bytes behind a frame is refused, in one step and in parts", async () => {
+  const frame = zstdCompressSync(text);
+  const damaged = { name: "CompressionError", kind: "damaged" };
+  for (const rest of [Buffer.alloc(1), Buffer.alloc(8), Buffer.alloc(100, "garbage")]) {
+    for (const bytes of [Buffer.concat([frame, rest]), Buffer.concat([frame, rest, frame])]) {
+      assert.throws(() => decompressStrictly("zstd", bytes, 1e6, memory), damaged);
+      await assert.rejects(readParts("zstd", bytes, true), damaged);
+    }
+  }
+});

@@ -107,13 +107,15 @@ function readSizes(
   };
 }
 
-/** The frames with data. Throws {@link CompressionError} at an incomplete one. */
+/** The frames with data. Throws {@link CompressionError} at an incomplete one, and at other bytes. */
 export function* zstdFrames(bytes: Buffer): Generator<Buffer, void, undefined> {
   if (bytes.length === 0) throw damaged("no bytes");
   for (let at = 0; at < bytes.length;) {
     const end = frameEnd(bytes, at);
     if (end > bytes.length) throw damaged("truncated within a frame");
-    if (!isSkippable(bytes, at)) yield bytes.subarray(at, end);
+    if (bytes.readUInt32LE(at) === FRAME_MAGIC) yield bytes.subarray(at, end);
+    // Node's stream would ignore them behind a frame, and Java's consumer cannot pass them.
+    else if (!isSkippable(bytes, at)) throw damaged("bytes that are not a frame");
     at = end;
   }
 }
@@ -133,7 +135,6 @@ function frameEnd(bytes: Buffer, at: number): number {
   const beyond = bytes.length + 1;
   if (at + 8 > bytes.length) return beyond;
   if (isSkippable(bytes, at)) return at + 8 + bytes.readUInt32LE(at + 4);
-  // The decoder reports bytes that are not a frame.
   if (bytes.readUInt32LE(at) !== FRAME_MAGIC) return bytes.length;
   const descriptor = bytes[at + 4]!;
   const isSingleSegment = (descriptor & SINGLE_SEGMENT) !== 0;
