@@ -116,7 +116,7 @@ const paced: Load = {
     {
       name: "answers at 250 MB/s: p99",
       unit: "ms",
-      goal: { of: "moldau", beside: "baseline", is: "at most", ratio: 1 / 3 },
+      goal: { of: "moldau", beside: "baseline", is: "at most", ratio: 0.33 },
     },
   ],
   prepare: (nodes, { factor }) => ({
