@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { DiskError } from "../../../common/platform/disk.ts";
 import { nodeDisk } from "../../../common/platform/node/disk.ts";
+import { promisesSettled } from "../../../common/platform/simulated/clock.ts";
 import {
   batchOf,
   logConfig,
@@ -18,13 +19,16 @@ const MIB = 1024 * 1024;
 const onLinux = { skip: process.platform !== "linux" && "only Linux allocates blocks ahead" };
 
 /** A log on the real disk that has got 2.5 MB. Its timers without a delay fire. */
-async function busyLog(t, { freeBytes = FREE_BYTES_MIN, config = {}, flushes = false } = {}) {
+async function busyLog(
+  t: TestContext,
+  { freeBytes = FREE_BYTES_MIN, config = {}, flushes = false } = {},
+) {
   const folder = temporaryFolder(t);
-  const platform = realFilesPlatform();
-  platform.disk = { ...nodeDisk, space: () => ({ freeBytes, totalBytes: 2 * FREE_BYTES_MIN }) };
+  const disk = { ...nodeDisk, space: () => ({ freeBytes, totalBytes: 2 * FREE_BYTES_MIN }) };
+  const platform = { ...realFilesPlatform(), disk };
   platform.clock.setTimer = (ms, fire) => {
-    const timer = ms === 0 ? setImmediate(fire) : undefined;
-    return { cancel: () => clearImmediate(timer) };
+    if (ms === 0) queueMicrotask(fire);
+    return { cancel: () => undefined };
   };
   const manager = openManager(t, folder, { platform });
   await manager.loadLogs(() => undefined);
@@ -35,7 +39,7 @@ async function busyLog(t, { freeBytes = FREE_BYTES_MIN, config = {}, flushes = f
     assert.equal(log.appendAsLeader(batch, 0, { origin: "client", nowMs: NOW_MS }).errorCode, 0);
     if (flushes) await log.flush();
   }
-  const { path } = log.segments[0].file;
+  const { path } = log.segments[0]!.file;
   const unusedMib = () => {
     const { size, blocks } = fs.statSync(path);
     return Math.round((blocks * 512 - size) / MIB);
@@ -43,7 +47,9 @@ async function busyLog(t, { freeBytes = FREE_BYTES_MIN, config = {}, flushes = f
   return { folder, manager, log, path, unusedMib };
 }
 
-const ENDS = {
+type Scene = Awaited<ReturnType<typeof busyLog>>;
+
+const ENDS: Record<string, (scene: Scene, t: TestContext) => unknown> = {
   "a roll": ({ log }) => log.roll(),
   "a clean stop": ({ manager }) => manager.close(),
   "a crash": async ({ manager, folder }, t) => {
@@ -52,8 +58,7 @@ const ENDS = {
   },
   "a full disk": async ({ log }) => {
     log.directory.survives(new DiskError("full", "write", "another file"));
-    await new Promise(setImmediate);
-    await new Promise(setImmediate);
+    await promisesSettled();
   },
 };
 
@@ -61,7 +66,7 @@ for (const [name, end] of Object.entries(ENDS)) {
   test(`a busy log has blocks ahead, and gives them back after ${name}`, onLinux, async (t) => {
     const scene = await busyLog(t);
     const records = fs.readFileSync(scene.path);
-    assert.equal(records.length, scene.log.segments[0].sizeBytes);
+    assert.equal(records.length, scene.log.segments[0]!.sizeBytes);
     assert.equal(scene.unusedMib(), 1);
     await end(scene, t);
     assert.equal(scene.unusedMib(), 0);
