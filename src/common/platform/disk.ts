@@ -64,6 +64,8 @@ export interface DiskFile {
   ): Promise<number>;
   /** Writes `bytes[offset, offset + length)` at `position`. If it throws, a part may be written. */
   write(bytes: Uint8Array, offset: number, length: number, position: number): void;
+  /** False during a sync of any file, because {@link allocate} may have to read from the device, behind all queued writes. */
+  readonly canAllocate?: boolean;
   /** Takes blocks for later writes, if the system can. The size stays. */
   allocate?(position: number, length: number): void;
   /** Gives back the blocks behind the end, also those that an earlier process has taken. */

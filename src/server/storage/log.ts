@@ -525,7 +525,7 @@ export class Log implements TopicPartition {
     const segment = this.#local.beginWrite();
     const position = segment.sizeBytes;
     try {
-      allocateAhead(this.#local, batches.length);
+      allocateAhead(this.#local);
       this.throttle.write(segment, batches);
     } catch (error) {
       this.#undoWrite(segment);

@@ -35,6 +35,7 @@ const GROUP_BITS = 0o070;
 const SET_GROUP_ID = 0o2000;
 
 const FALLOC_FL_KEEP_SIZE = 1;
+let runningSyncs = 0;
 let fallocate: NativeFunction | null | undefined;
 /** The last block and the file system's own lists need less. */
 const UNUSED_BYTES_MAX = 128 * 1024;
@@ -152,6 +153,10 @@ class NodeDiskFile implements DiskFile {
     }
   }
 
+  get canAllocate(): boolean {
+    return runningSyncs === 0 && process.platform === "linux";
+  }
+
   allocate(position: number, length: number): void {
     if (fallocate === undefined) fallocate = nativeFunction(SYSTEM_CALLS.fallocate) ?? null;
     // A write reports the errors.
@@ -171,7 +176,9 @@ class NodeDiskFile implements DiskFile {
     return syncThreads.run(
       () =>
         new Promise<void>((resolve, reject) => {
+          runningSyncs++;
           fs.fdatasync(this.#fd, (error) => {
+            runningSyncs--;
             if (error === null) resolve();
             else reject(syncError(this.path, error));
           });

@@ -21,7 +21,7 @@ const onLinux = { skip: process.platform !== "linux" && "only Linux allocates bl
 /** A log on the real disk that has got 2.5 MB. Its timers without a delay fire. */
 async function busyLog(
   t: TestContext,
-  { freeBytes = FREE_BYTES_MIN, config = {}, flushes = false } = {},
+  { freeBytes = FREE_BYTES_MIN, config = {}, flushes = false, isSyncing = false } = {},
 ) {
   const folder = temporaryFolder(t);
   const disk = { ...nodeDisk, space: () => ({ freeBytes, totalBytes: 2 * FREE_BYTES_MIN }) };
@@ -34,17 +34,21 @@ async function busyLog(
   await manager.loadLogs(() => undefined);
   const place = { topic: "orders", partition: 0 };
   const log = manager.createLog(place, { topicId: TOPIC_ID, config: logConfig(config) });
+  const other = nodeDisk.open(`${folder}/other`, "write");
+  const syncing = isSyncing ? other.datasync() : undefined;
   for (let count = 0; count < 5; count++) {
     const batch = batchOf(5, { valueBytes: 100_000 });
     assert.equal(log.appendAsLeader(batch, 0, { origin: "client", nowMs: NOW_MS }).errorCode, 0);
     if (flushes) await log.flush();
   }
+  await syncing;
+  other.close();
   const { path } = log.segments[0]!.file;
-  const unusedMib = () => {
+  const hasBlocksAhead = () => {
     const { size, blocks } = fs.statSync(path);
-    return Math.round((blocks * 512 - size) / MIB);
+    return blocks * 512 - size > MIB / 4;
   };
-  return { folder, manager, log, path, unusedMib };
+  return { folder, manager, log, path, hasBlocksAhead };
 }
 
 type Scene = Awaited<ReturnType<typeof busyLog>>;
@@ -67,9 +71,9 @@ for (const [name, end] of Object.entries(ENDS)) {
     const scene = await busyLog(t);
     const records = fs.readFileSync(scene.path);
     assert.equal(records.length, scene.log.segments[0]!.sizeBytes);
-    assert.equal(scene.unusedMib(), 1);
+    assert.equal(scene.hasBlocksAhead(), true);
     await end(scene, t);
-    assert.equal(scene.unusedMib(), 0);
+    assert.equal(scene.hasBlocksAhead(), false);
     assert.ok(fs.readFileSync(scene.path).equals(records));
   });
 }
@@ -77,9 +81,10 @@ for (const [name, end] of Object.entries(ENDS)) {
 for (const [name, options] of Object.entries({
   "with little free space": { freeBytes: FREE_BYTES_MIN - 1 },
   "near the end of a segment": { config: { segmentBytes: 3 * MIB } },
+  "during the sync of another file": { isSyncing: true },
   "if its flushes are small": { flushes: true },
 })) {
   test(`a log takes no blocks ahead ${name}`, onLinux, async (t) => {
-    assert.equal((await busyLog(t, options)).unusedMib(), 0);
+    assert.equal((await busyLog(t, options)).hasBlocksAhead(), false);
   });
 }

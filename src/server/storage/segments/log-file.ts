@@ -165,6 +165,10 @@ export class LogFile {
     this.#use().file.write(bytes, offset, length, position);
   }
 
+  get canAllocate(): boolean {
+    return this.#use().file.canAllocate === true;
+  }
+
   allocate(position: number, end: number): void {
     this.#use().file.allocate?.(position, end - position);
     this.#allocatedBytes = end;
