@@ -111,6 +111,8 @@ function consume(from: "memory" | "disk", metrics: Metric[], usesBbr = false): L
 /** It does not wait for answers, which would hide a stall. Neither side is pinned, because a flush needs a core too. */
 const paced: Load = {
   names: ["paced"],
+  // Apache Kafka does not always keep up with this rate on one connection.
+  isOptional: true,
   metrics: [
     { name: "answers at 250 MB/s: p50", unit: "ms" },
     {
