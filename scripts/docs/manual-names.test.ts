@@ -12,7 +12,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   "Apache Kafka's tools":
     "--date-format --transaction-duration-ms --key-distribution --record-key-range --random-seed --warmup-records --topology",
   "AWS's login module": "awsProfileName awsRoleArn awsRoleSessionName",
-  benchmarks: "--save --segments --rounds --warm-up",
+  benchmarks: "--save --segments --rounds --warm-up --same-process",
   "Confluent's registry": "findTags validateRules metadata.sensitive",
   Debezium:
     "plugin.name topic.prefix interval.handling.mode poll.interval.ms heartbeat.action.query topic.creation.default.partitions topic.creation.default.replication.factor topic.creation.default.cleanup.policy",
