@@ -10,7 +10,8 @@ const folder = join(root, "src", "tools", "console", "page");
 export function pageSources(): string[] {
   const shared = join(root, "src", "tools", "console", "shared");
   const slots = join(root, "src", "libraries", "live", "browser");
-  const files = [folder, shared, slots]
+  const changes = ["declared", "input"].map((name) => join(root, "src", "tools", "changes", name));
+  const files = [folder, shared, slots, ...changes]
     .flatMap((path) => fs.readdirSync(path, { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name));

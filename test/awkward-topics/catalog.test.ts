@@ -51,8 +51,8 @@ const COMMANDS_WITHOUT_POSITIONS = listOf(`
   kafka-producer-perf-test`);
 
 const ROUTES_WITHOUT_POSITIONS = listOf(`
-  GET /api/cluster, GET /api/live, GET /api/requests, GET /api/brokers/:id/config,
-  PATCH /api/brokers/:id/config, GET /api/nodes, DELETE /api/nodes/:id, POST /api/moves, DELETE /api/moves,
+  GET /api/cluster, GET /api/live, GET /api/requests, GET /api/brokers/:name/config,
+  PATCH /api/brokers/:name/config, GET /api/nodes, DELETE /api/nodes/:id, POST /api/moves, DELETE /api/moves,
   PUT /api/throttle, POST /api/elections, POST /api/topics, GET /api/topics/:name, DELETE /api/topics/:name,
   POST /api/topics/:name/partitions, GET /api/topics/:name/config, PATCH /api/topics/:name/config,
   GET /api/topics/:name/note, PUT /api/topics/:name/note,

@@ -29,6 +29,8 @@ export interface CommandOptions {
   readonly printsToTerminal?: boolean;
   /** Whether stdin is a terminal too, so that `input` answers a question. */
   readonly isInteractive?: boolean;
+  /** Makes the command interactive, and runs between its question and the answer. */
+  readonly beforeAnswer?: (() => Promise<unknown>) | undefined;
 }
 
 /** The environment of this process without the variables that change what a command does, and with some others. */
@@ -50,8 +52,10 @@ export async function moldauHere(
 ): Promise<CommandOutcome> {
   const stdout = Object.assign(new Collector(), { isTTY: options.printsToTerminal === true });
   const stderr = Object.assign(new Collector(), { isTTY: options.showsProgress === true });
-  const stdin = Readable.from(options.input === undefined ? [] : [Buffer.from(options.input)]);
-  if (options.isInteractive === true)
+  const { input, beforeAnswer } = options;
+  const chunks = input === undefined ? [] : [Buffer.from(input)];
+  const stdin = Readable.from(beforeAnswer === undefined ? chunks : after(beforeAnswer, chunks));
+  if (options.isInteractive === true || beforeAnswer !== undefined)
     for (const stream of [stdin, stderr]) Object.assign(stream, { isTTY: true });
   const env = environment(options.env);
   const code = await main(
@@ -60,6 +64,14 @@ export async function moldauHere(
     options.platform ?? offlinePlatform,
   );
   return { code, stdout: stdout.text, stderr: stderr.text };
+}
+
+async function* after(
+  step: () => Promise<unknown>,
+  chunks: readonly Buffer[],
+): AsyncGenerator<Buffer> {
+  await step();
+  yield* chunks;
 }
 
 /** A stream that collects its output. */

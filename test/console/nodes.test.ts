@@ -14,7 +14,7 @@ test("wrong moves are refused with the reason", async () => {
     (await console_.ask<Problem>("POST", "/api/moves", { dryRun: true, ...body })).value.message;
   assert.match(await refused({ kind: "add", brokers: [9] }), /there is no broker 9/);
   assert.match(await refused({ kind: "add", brokers: [] }), /names no broker/);
-  assert.match(await refused({ kind: "grow", brokers: [1] }), /"kind" must be/);
+  assert.match(await refused({ kind: "grow", brokers: [1] }), /"kind" takes one of/);
   assert.match(
     await refused({ kind: "remove", brokers: [2, 3] }),
     /orders-0 has 2 replicas, and only 1 broker would be left/,

@@ -5,7 +5,7 @@ import { OpenStreams } from "../../src/tools/console/http/event-stream.ts";
 import type { ConfigRow, Problem } from "../../src/tools/console/shared/api.ts";
 import type { ClusterInfo } from "../../src/tools/console/shared/cluster-api.ts";
 import type { FlowSample } from "../../src/tools/console/shared/flow-api.ts";
-import type { GroupDetail, OffsetsPlan } from "../../src/tools/console/shared/group-api.ts";
+import type { GroupDetail } from "../../src/tools/console/shared/group-api.ts";
 import type { OverviewSample } from "../../src/tools/console/shared/live-api.ts";
 import type {
   MessageDetail,
@@ -18,6 +18,7 @@ import { SIM_PROCESS_USAGE } from "../../src/common/platform/simulated/host-plat
 import { StreamsMember } from "../client/streams-member.fixture.ts";
 import { type ConsoleClient, jsonRequest } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
+import type { OffsetRow } from "../../src/tools/changes/declared/groups.ts";
 
 let cluster: ConsoleCluster;
 let console_: ConsoleClient;
@@ -232,13 +233,17 @@ test("a group can be described, reset after a dry run, and deleted", async () =>
   assert.equal(busy.status >= 400, true);
   await consumer.close();
 
-  const dry = await ask<OffsetsPlan>("POST", "/api/groups/billing/offsets", {
-    to: { shift: -5 },
-    dryRun: true,
-  });
+  const dry = await ask<{ applied: boolean; rows: OffsetRow[] }>(
+    "POST",
+    "/api/groups/billing/offsets",
+    {
+      to: { shift: -5 },
+      dryRun: true,
+    },
+  );
   assert.equal(dry.value.applied, false);
   assert.ok(dry.value.rows.every(({ before = 0, after }) => after === before - 5));
-  const done = await ask<OffsetsPlan>("POST", "/api/groups/billing/offsets", {
+  const done = await ask<{ applied: boolean }>("POST", "/api/groups/billing/offsets", {
     to: "earliest",
     dryRun: false,
   });

@@ -71,7 +71,7 @@ function connectWorker(clock: Clock, changes: string[]): ConnectClient {
   return new ConnectClient("http://worker:8083", { call }, clock);
 }
 
-test("the dry run of a route changes nothing, and only the real run is in the audit log", async () => {
+test("the dry run of a route changes nothing, and its confirmation has one effect and one audit entry", async () => {
   await using features = await Features.start({
     brokers: 3,
     logins: true,
@@ -106,15 +106,26 @@ test("the dry run of a route changes nothing, and only the real run is in the au
       const response = await api.fetch(path + query, jsonRequest(method, { ...body, ...fields }));
       return `${response.status} ${route}: ${await response.text()}`;
     };
-    await checkDryRun(observed, route, async (dryRun) => {
+    let confirm = (): Promise<string> => Promise.resolve("");
+    let response = "";
+    const run = async (dryRun: boolean): Promise<void> => {
       const before = await audit();
-      assert.match(await send("", { dryRun }), /^20/);
+      response = await (dryRun ? send("", { dryRun }) : confirm());
+      assert.match(response, /^20/);
       if (dryRun) {
+        const query = `?plan=${/"planId":"(.*?)"/.exec(response)?.[1]}`;
+        confirm = () => send(query, { dryRun: false });
         assert.match(await send("?dryRun=true", {}), /^200.*"applied":false/);
         assert.match(await send("", { dry_run: true }), /^400.*did you mean/);
       }
       assert.deepEqual(await audit(), [dryRun ? "failed" : "done", ...before], route);
-    });
+    };
+    await checkDryRun(observed, route, run, () => features.write(["a new record"]));
+    const [state, entries] = [observed.state(), await audit()];
+    const repeated = await confirm();
+    if (response.includes("event: ")) assert.match(repeated, /^409.*PLAN_CONFIRMED/);
+    else assert.equal(repeated, response);
+    assert.deepEqual([observed.state(), await audit()], [state, entries], route);
   }
 });
 

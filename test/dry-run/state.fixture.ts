@@ -47,13 +47,19 @@ export async function checkDryRun(
   { clock, state }: Observed,
   name: string,
   run: (isDryRun: boolean) => Promise<unknown>,
+  meanwhile?: () => Promise<unknown>,
 ): Promise<void> {
-  const before = await state();
+  let before = await state();
   await run(true);
   await sleep(clock, SETTLE_MS);
   const after = await state();
   const changes = [...onlyIn(before, after), ...onlyIn(after, before)].join("\n");
   assert.equal(changes, "", `the dry run of "${name}" must change nothing:\n${changes}`);
+  if (meanwhile !== undefined) {
+    await meanwhile();
+    await sleep(clock, SETTLE_MS);
+    before = await state();
+  }
   await run(false);
   await sleep(clock, SETTLE_MS);
   assert.notDeepEqual(await state(), before, `the real run of "${name}" must change something`);

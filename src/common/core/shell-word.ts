@@ -15,3 +15,14 @@ export function commandFor(command: string, name: string, flags: readonly string
 export function finalCommand(text: string): string | undefined {
   return /: (moldau (?:(?![.,;:] ).)*[^.])$/.exec(text)?.[1];
 }
+
+const SUGGESTED =
+  /\bmoldau(?= (?:topic|group|lag|record|replay|streams|txn|cluster|node|broker|config|acl|user|quota)\b)/g;
+const NAMES_CLUSTER = / (?:-b|--profile|--command-config|--bootstrap-controller) /;
+
+/** Adds flags, each after a space, to each command of `moldau` in the text, unless its line names a cluster itself. */
+export function withClusterFlags(text: string, flags: string): string {
+  return text.replaceAll(/.+/g, (line) =>
+    NAMES_CLUSTER.test(line) ? line : line.replaceAll(SUGGESTED, (start) => start + flags),
+  );
+}

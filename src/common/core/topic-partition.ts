@@ -51,3 +51,13 @@ export function partitionKey(topic: string, partition: number): string {
   recentKeys.set(topic, keys);
   return key;
 }
+
+/** A position in the log of any partition. */
+export type LogPosition =
+  | { readonly kind: "earliest" }
+  | { readonly kind: "latest" }
+  | { readonly kind: "offset"; readonly offset: number }
+  /** The first of the last `count` records that a reader gets. Markers, aborted records and gaps do not count. */
+  | { readonly kind: "last"; readonly count: number }
+  /** The first record with this timestamp (milliseconds since 1970) or a later one. */
+  | { readonly kind: "time"; readonly timestampMs: number };

@@ -1,5 +1,6 @@
 import type { UndoObstacle, UndoSubject } from "./undo.ts";
 import { hideLogins } from "../../common/core/settings/hide-logins.ts";
+import type { Undo } from "./declared/declaration.ts";
 
 export const CHANGE_ACTIONS = [
   "create",
@@ -35,6 +36,8 @@ export interface Change {
   readonly name: string;
   readonly action: ChangeAction;
   readonly differences: readonly Difference[];
+  /** The state that must be the same when the change is confirmed. Default: the `before` of the differences. */
+  readonly basis?: Readonly<Record<string, string | number | null | undefined>>;
   /** Further fields of the item in the formats that programs read. */
   readonly details?: Readonly<Record<string, unknown>>;
   /** Says what the change destroys beyond its own name. Such a change always needs a confirmation. */
@@ -70,6 +73,11 @@ export interface Plan<C extends Change = Change, Value = unknown> {
   readonly warnings?: readonly string[];
   /** Makes the changes that are not settled; resolves with their outcomes in the same order. */
   readonly apply: (changes: readonly C[]) => Promise<readonly Outcome<Value>[]>;
+  /** Plans the same request again, so that a command can check its plan after the question. */
+  readonly replan?: () => Promise<Pick<Plan, "changes" | "warnings">>;
+  undo?(made: readonly C[]): Undo | undefined;
+  /** The command that makes only the failed changes. A plan needs it if repeating its request would repeat the others. */
+  rest?(failed: readonly C[]): string | undefined;
   /** The topics and groups that a change harms. A recovery point saves them first. */
   readonly subjectsOf?: (change: C) => readonly UndoSubject[];
   /** A reason, known in advance, why no recovery point can undo the changes. */

@@ -18,7 +18,7 @@ import { pollResponses } from "./http/polled-responses.ts";
 import { problemOf } from "./http/problem.ts";
 import { auditChanges } from "./audit/audit-changes.ts";
 import { auditRoutes } from "./routes/audit-routes.ts";
-import { bulkRoutes } from "./routes/bulk-routes.ts";
+import { deletionRoutes } from "./routes/deletion-routes.ts";
 import { clusterRoutes } from "./routes/cluster-routes.ts";
 import { connectRoutes } from "./routes/connect-routes.ts";
 import { deadLetterRoutes } from "./routes/dead-letter-routes.ts";
@@ -39,6 +39,7 @@ import type { Sessions } from "./sessions/sessions.ts";
 import type { ClusterNames, SessionInfo } from "./shared/api.ts";
 import { serveFiles } from "./http/static-files.ts";
 import { ownLoginOf } from "../../libraries/client/cluster/cluster.ts";
+import { shownPlans } from "./http/shown-plans.ts";
 
 const HEALTH_MAX_MS = 2000;
 /** Characters of metrics that are written without a pause; formatting them takes about a millisecond. */
@@ -111,6 +112,7 @@ export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: strin
   const app = new Hono(below(cluster));
   if (state.audit !== undefined) app.use("/api/*", auditChanges(state));
   app.use("/api/*", readDryRun);
+  app.use("/api/*", shownPlans(state.kafka.cluster.platform.random));
   app.use("/api/*", pollResponses(app, state.kafka.cluster.platform.clock));
   clusterRoutes(app, state);
   nodeRoutes(app, state);
@@ -123,7 +125,7 @@ export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: strin
   deadLetterRoutes(app, state);
   streamRoutes(app, state);
   backupRoutes(app, state);
-  bulkRoutes(app, state);
+  deletionRoutes(app, state);
   schemaRoutes(app, state);
   connectRoutes(app, state);
   securityRoutes(app, state);

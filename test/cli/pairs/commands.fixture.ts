@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { PASSWORD, REGISTRY, type Features } from "../../console/pairs/features.fixture.ts";
 import { SimHttp } from "../../../src/common/platform/simulated/http.ts";
-import { commandPlatform, jsonLines, moldauHere, type CommandOutcome } from "../moldau.fixture.ts";
+import {
+  commandPlatform,
+  jsonLines,
+  moldauHere,
+  type CommandOptions,
+  type CommandOutcome,
+} from "../moldau.fixture.ts";
 
 export interface Commands {
   /** Runs a command line, whose words have no spaces. */
@@ -19,7 +25,8 @@ export function commandsOf(
     user,
     schemas,
     env: variables,
-  }: { user?: string; schemas?: true; env?: Record<string, string> } = {},
+    beforeAnswer,
+  }: { user?: string; schemas?: true } & Pick<CommandOptions, "env" | "beforeAnswer"> = {},
 ): Commands {
   const { http } = cluster.serving.platform;
   assert.ok(http instanceof SimHttp);
@@ -35,6 +42,7 @@ export function commandsOf(
       platform: commandPlatform(cluster.broker.platform(), http),
       env,
       input,
+      beforeAnswer,
     });
   const ok: Commands["ok"] = async (line, input) => {
     const { code, stdout, stderr } = await run(line, input);

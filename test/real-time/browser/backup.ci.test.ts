@@ -61,5 +61,5 @@ test("the backup page shows the points and a deleted topic, which its button res
   await (await menuItem("More actions", "Delete the topic")).click();
   await dialog.getByLabel("Type the name").fill("taken");
   await dialog.getByRole("button", { name: "Delete", exact: true }).click();
-  await hurry(page.getByText(/moldau topic restore taken --point/).waitFor());
+  await hurry(page.getByText(/moldau -b \S+ topic restore taken --point/).waitFor());
 });

@@ -60,7 +60,7 @@ export async function shown(within: Page | Locator = page): Promise<Shown> {
 /** Runs commands in a shell, with --yes for those that need confirmation. */
 export function runCommands(cli: string, until?: RegExp): Promise<string> {
   const needsYes =
-    /^(moldau (?:(?:topic|group|acl|user|schema) delete|group (?:reset|rerun|discard)(?!.*--dry-run)|replay).*)$/gm;
+    /^(moldau (?:(?:topic|group|acl|user|schema) delete|group (?:reset|seek|rerun|discard)(?!.*--dry-run)|replay).*)$/gm;
   return runIn(scratch.path, ["sh", "-ec", cli.replaceAll(needsYes, "$1 --yes")], until);
 }
 

@@ -1,17 +1,9 @@
-import type { TopicPartition } from "../../../common/core/topic-partition.ts";
+import type { LogPosition, TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { listOffsets, type ListOffsetsOptions, type OffsetQuery } from "./offsets.ts";
 import { partitionOutcome, valueOf, type PartitionOutcome } from "./outcome.ts";
 
-/** A position in the log of any partition. */
-export type LogPosition =
-  | { readonly kind: "earliest" }
-  | { readonly kind: "latest" }
-  | { readonly kind: "offset"; readonly offset: number }
-  /** The first of the last `count` records that a reader gets. Markers, aborted records and gaps do not count. */
-  | { readonly kind: "last"; readonly count: number }
-  /** The first record with this timestamp (milliseconds since 1970) or a later one. */
-  | { readonly kind: "time"; readonly timestampMs: number };
+export type { LogPosition };
 
 /** A position in one partition. */
 export interface PositionQuery extends TopicPartition {

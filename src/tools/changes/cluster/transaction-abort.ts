@@ -52,7 +52,7 @@ export async function planAbortById(
     difference("partitions", partitions.length === 0 ? null : assignmentText(partitions), null),
   ].filter(({ before, after }) => before !== after);
   return {
-    changes: [{ ...change, differences }],
+    changes: [{ ...change, differences, basis: { "its start": transaction.startTimestamp } }],
     warnings:
       state === "Ongoing"
         ? await abortWarnings(cluster, await openPartitions(cluster, transaction))

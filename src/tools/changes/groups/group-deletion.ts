@@ -60,6 +60,7 @@ export async function planGroupDeletion(
       : deletionWarnings(group, withoutDeadLetterTopics(positions), logOf);
     return {
       ...change,
+      basis: Object.fromEntries(positions.map(({ topic }) => [topic, "a topic of the group"])),
       differences: [
         difference("state", description?.state, null),
         difference("members", description?.members.length, null),

@@ -17,11 +17,16 @@ import {
 import { memberWarnings, movedRanges, moveWarnings, programNames } from "./offset-warnings.ts";
 import {
   isShareGroup,
+  readGroups,
   type FoundGroup,
   type GroupChange,
   type GroupPosition,
 } from "./read-groups.ts";
 import { readLogs } from "./record-tally.ts";
+import { listLogBounds } from "../../../libraries/client/admin/log-positions.ts";
+import { outdated } from "../confirmation.ts";
+import { commandLine, requestOf, type Undo } from "../declared/declaration.ts";
+import { seekOffsets, seekText } from "../declared/groups.ts";
 
 export interface OffsetReset {
   readonly group: FoundGroup;
@@ -49,13 +54,9 @@ export interface OffsetResetPlan extends Plan<GroupChange> {
 export async function planOffsetReset(
   cluster: Cluster,
   resets: readonly OffsetReset[],
-  {
-    action = "reset",
-    commitsUnchanged = false,
-    clearsFailures = false,
-    ...call
-  }: OffsetResetOptions = {},
+  options: OffsetResetOptions = {},
 ): Promise<OffsetResetPlan> {
+  const { action = "reset", commitsUnchanged = false, clearsFailures = false, ...call } = options;
   const parts: (OffsetReset & { readonly changes: readonly OffsetChange[] })[] = [];
   for (const reset of resets) {
     const { name, positions, offsetsError } = reset.group;
@@ -98,7 +99,14 @@ export async function planOffsetReset(
     isRoutine: topicCount === 0,
     empty: "There are no offsets to move.",
     subjectsOf: ({ group, topic }) => [{ kind: "group", name: group, topics: [topic] }],
+    async replan() {
+      const groups = await readGroups(cluster, [...topics.keys()], call);
+      const again = groups.map((group, index) => ({ ...resets[index]!, group }));
+      return planOffsetReset(cluster, again, options);
+    },
+    ...(resets.length === 1 && topicCount === 0 && { undo: undoOf, rest: restOf }),
     async apply() {
+      await refuseDeletedOffsets(cluster, open, call);
       const outcomes: Outcome[] = [];
       for (const part of parts)
         pushAll(outcomes, await commit(cluster, part.group, openChanges(part), call));
@@ -106,6 +114,36 @@ export async function planOffsetReset(
     },
   };
   return { ...(await withInternalTopics(cluster, plan, topics)), moves };
+}
+
+function undoOf(made: readonly OffsetChange[]): Undo | undefined {
+  const moved = made.filter(({ committed, offset }) => committed !== offset);
+  const to = moved.flatMap((move) =>
+    move.committed === null ? [] : seekText(move, move.committed),
+  );
+  if (to.length === 0) return undefined;
+  const name = moved[0]!.group;
+  const kept = to.length < moved.length ? " Partitions that had no offset keep their new one." : "";
+  return {
+    about: `Move the offsets of ${name} back in ${countText(to.length, "partition")}.${kept}`,
+    request: requestOf(seekOffsets, { name, to }),
+  };
+}
+
+function restOf(failed: readonly OffsetChange[]): string {
+  const to = failed.map((move) => seekText(move, move.offset));
+  return commandLine(seekOffsets, { name: failed[0]!.group, to });
+}
+
+/** With an offset before its log, a group would follow `auto.offset.reset`, and could skip all records. */
+async function refuseDeletedOffsets(
+  cluster: Cluster,
+  moves: readonly OffsetChange[],
+  call: CallOptions,
+): Promise<void> {
+  const logs = await listLogBounds(cluster, moves, call);
+  const lost = moves.find(({ offset }, index) => offset < (logs[index]?.value?.first ?? 0));
+  if (lost !== undefined) throw outdated(lost, `the record at offset ${lost.offset} was deleted.`);
 }
 
 /** The note of the waiting keys after a move. **A skip repeats nothing that is done**; any other move but to `current` asks for a replay. */
@@ -159,6 +197,7 @@ export function offsetChange(
     kind: "offset",
     name: `${group} ${move.topic}-${move.partition}`,
     action,
+    basis: { "the committed offset": move.committed, "the note of waiting keys": move.metadata },
     differences: isSame ? [] : [difference("committed", move.committed, move.offset)],
     ...(isSame && !commitsUnchanged && { settled: { result: "unchanged" } }),
   };

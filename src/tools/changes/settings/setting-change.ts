@@ -13,6 +13,7 @@ import { type UndoSubject, subjectsOf } from "../undo.ts";
 import {
   type ObservedAlteration,
   observeSettings,
+  ownSource,
   settingDifferences,
 } from "./present-settings.ts";
 import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
@@ -26,6 +27,9 @@ import { topicRisks, newValue, valuesOfTopic, type SettingRisk } from "../risks/
 import { raiseOf, type MinInsyncRaise, blockedWriteWarnings } from "../risks/blocked-writes.ts";
 import { keptImportRisks } from "../risks/kept-imports.ts";
 import { CLEANUP_SETTINGS, cleanupWarnings, type NewValues } from "./cleanup-loss.ts";
+import { hideLogins } from "../../../common/core/settings/hide-logins.ts";
+import { requestOf, type Undo } from "../declared/declaration.ts";
+import { changeSettings } from "../declared/settings.ts";
 
 const RESOURCES_PER_REQUEST_MAX = 100;
 
@@ -112,6 +116,36 @@ export async function planObservedSettings(
     isRoutine: true,
     subjectsOf: ({ subjects }) => subjects,
     apply: (open) => alter(open, false),
+    undo: ([made, ...others]) =>
+      made === undefined || others.length > 0 ? undefined : undoOf(made),
+  };
+}
+
+/** A secret, or a value that the user may not read, cannot be brought back. */
+function undoOf({
+  resource,
+  configs,
+  present,
+  readError,
+  differences,
+}: SettingChange): Undo | undefined {
+  const { type, name } = resource;
+  if (type !== "topic" && type !== "group" && type !== "broker") return undefined;
+  if (readError !== undefined || differences.length === 0) return undefined;
+  const changes: Record<string, string | null> = {};
+  for (const { name: setting } of configs) {
+    const entry = present.get(setting);
+    const isOwn = entry?.source === ownSource(resource);
+    if (isOwn && entry.isSensitive) return undefined;
+    changes[setting] = isOwn ? entry.value : null;
+  }
+  const values = Object.entries(changes).map(
+    ([setting, value]) =>
+      `${setting} back to ${value === null ? "its default" : hideLogins(value)}`,
+  );
+  return {
+    about: `Set ${values.join(", ")} for the ${type} ${name}.`,
+    request: requestOf(changeSettings[type], { name, changes }),
   };
 }
 

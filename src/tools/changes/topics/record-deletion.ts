@@ -49,18 +49,19 @@ export async function planRecordDeletion(
     listTopicRanges(cluster, topics),
   ]);
   const bounds = new PartitionIndex([...logs.values()].flatMap(({ ranges }) => ranges));
+  const ids = new Map(topics.map(({ name, topicId }) => [name, topicId]));
   const changes = deletions.map(({ topic, partition, before }): RecordDeletion => {
     const name = topicPartitionName(topic, partition);
-    const loss = lossOf(topic, owners.get(topic));
     const change = {
       kind: "partition",
       name,
       action: "delete",
       differences: [],
+      basis: { "the id of its topic": ids.get(topic) },
       topic,
       partition,
       before,
-      loss,
+      loss: lossOf(topic, owners.get(topic)),
       range: undefined,
     } as const;
     const log = bounds.get(topic, partition);
@@ -71,18 +72,15 @@ export async function planRecordDeletion(
       return { ...change, ...failedBy(new MoldauError(message, { code: "OFFSET_OUT_OF_RANGE" })) };
     }
     const range = { ...log, end: Math.min(end, log.end) };
-    if (end <= log.first) return { ...change, range, ...(skipsUnchanged && UNCHANGED) };
+    if (end <= log.first)
+      return { ...change, before: end, range, ...(skipsUnchanged && UNCHANGED) };
     const differences = [
       difference("first offset", log.first, end),
       difference("records up to", end - log.first, null),
     ];
-    return { ...change, range, differences };
+    return { ...change, before: end, range, differences };
   });
-  // A partition can be named twice, and then the higher offset counts.
-  const ascending = openChanges({ changes })
-    .flatMap(({ range }) => range ?? [])
-    .sort((a, b) => a.end - b.end);
-  const ranges = [...new PartitionIndex(ascending)];
+  const ranges = deletedRanges(changes);
   const byTopic = Map.groupBy(ranges, ({ topic }) => topic);
   const losses = [...logs.values()].map((log) => ({
     ...log,
@@ -98,4 +96,10 @@ export async function planRecordDeletion(
     subjectsOf: ({ topic }) => [{ kind: "topic", name: topic }],
     apply: (open) => deleteRecords(cluster, open, { timeoutMs }),
   };
+}
+
+/** A partition can be named twice, and then the higher offset counts. */
+function deletedRanges(changes: readonly RecordDeletion[]): OffsetRange[] {
+  const ranges = openChanges({ changes }).flatMap(({ range }) => range ?? []);
+  return [...new PartitionIndex(ranges.sort((a, b) => a.end - b.end))];
 }

@@ -41,6 +41,13 @@ export async function planTopicDeletion(
         name,
         action: "delete",
         differences,
+        basis: {
+          "its id": value.topicId,
+          "the number of partitions": value.partitions.length,
+          ...Object.fromEntries(
+            readers.of(name).map(({ group }) => [`the group ${group}`, "a reader"]),
+          ),
+        },
         loss: lossOf(name, owners.get(name)),
       };
     }),

@@ -36,7 +36,7 @@ export interface EmptyingOptions extends PlanOptions {
   readonly select?: (topic: TopicDescription) => TopicDescription["partitions"];
 }
 
-/** Has one change for each name, which deletes the records up to the high watermark. Its outcome is the number of deleted offsets. */
+/** Has one change for each name, which deletes the records that the plan has counted. Its outcome is the number of deleted offsets. */
 export async function planTopicEmptying(
   cluster: Cluster,
   names: readonly string[],
@@ -71,6 +71,7 @@ export async function planTopicEmptying(
       kind: "topic",
       name,
       action: "empty",
+      basis: { "its id": value.topicId },
       ranges: logs.get(name)?.ranges ?? [],
       differences: [difference("records", lost.recordsOf(name) ?? "unknown", 0)],
       loss: lossOf(name, owners.get(name)),
@@ -101,9 +102,14 @@ async function empty(
   changes: readonly Emptying[],
   timeoutMs: number | undefined,
 ): Promise<Outcome<number>[]> {
-  const wanted = changes.flatMap(({ name, partitions }) =>
-    partitions.map((partition) => ({ topic: name, partition, before: "end" as const })),
-  );
+  const wanted = changes.flatMap(({ name, partitions, ranges }) => {
+    const ends = new Map(ranges.map(({ partition, end }) => [partition, end]));
+    return partitions.map((partition) => ({
+      topic: name,
+      partition,
+      before: ends.get(partition) ?? ("end" as const),
+    }));
+  });
   const byTopic = Map.groupBy(
     await deleteRecords(cluster, wanted, { timeoutMs }),
     ({ topic }) => topic,

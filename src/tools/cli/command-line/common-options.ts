@@ -1,6 +1,8 @@
 import { DEFAULT_BOOTSTRAP, OUTPUT_FORMATS, SASL_MECHANISMS } from "../parsing/choices.ts";
 import { warnWith } from "./flag-rules.ts";
 import { allRare, choice, duration, flag, pairs, text, type Values } from "./option.ts";
+import { moveReplicas } from "../../changes/declared/moves.ts";
+import { flagsOf } from "./declared-flags.ts";
 
 export const PORT_MAX = 65_535;
 
@@ -147,7 +149,7 @@ export function regexOption(noun: string) {
 
 /** Options of every command that moves replicas. */
 export const waitOptions = {
-  throttle: text({ takes: "bytes", about: "maximum bytes to copy per second, such as 10MiB" }),
+  ...flagsOf(moveReplicas),
   "no-wait": flag({ about: "do not wait until the new replicas are in sync" }),
 };
 

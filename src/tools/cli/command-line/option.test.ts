@@ -15,6 +15,7 @@ import {
   whole,
   type Given,
 } from "./option.ts";
+import { problemOf } from "../terminal/problem.ts";
 
 const about = "an option of this test";
 const sample = command({
@@ -78,10 +79,14 @@ const refused: readonly (readonly [Name, string, takes: string])[] = [
 ];
 for (const [name, given, takes] of refused) {
   test(`--${name} refuses "${given}"`, () => {
-    assert.throws(() => read(name, name === "config" ? [given] : given), {
-      message: `--${name} takes ${takes}, not "${given}"`,
-      exitCode: ExitCode.usage,
-    });
+    assert.throws(
+      () => read(name, name === "config" ? [given] : given),
+      (thrown) => {
+        const { message, exitCode } = problemOf(thrown);
+        assert.equal(message, `--${name} takes ${takes}, not "${given}"`);
+        return exitCode === ExitCode.usage;
+      },
+    );
   });
 }
 

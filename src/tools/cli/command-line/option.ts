@@ -2,6 +2,7 @@
 import { parseDuration } from "../../../common/core/duration.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { FlagRule } from "./flag-rules.ts";
+import * as checks from "../../changes/input/checks.ts";
 
 /** What the shell completes a value with: fixed words, files, or names from the cluster. */
 export type Completes =
@@ -107,13 +108,8 @@ export function whole({
   max,
   ...described
 }: WithValue & { readonly min: number; readonly max?: number }): Option<number | undefined> {
-  return single(described, (given, name) => {
-    const value = Number(given);
-    const isWithin = value >= min && value <= (max ?? Number.MAX_SAFE_INTEGER);
-    if (/^[+-]?\d+$/.test(given) && isWithin) return value;
-    const bounds = max === undefined ? `of at least ${min}` : `from ${min} to ${max}`;
-    throw usageProblem(`--${name} takes a whole number ${bounds}, not "${given}"`);
-  });
+  const check = checks.whole(min, max ?? Number.MAX_SAFE_INTEGER);
+  return single(described, (given, name) => check(given, `--${name}`));
 }
 
 /** Milliseconds, written as `500ms`, `30s`, `5m`, or as a number of seconds. */
@@ -135,9 +131,7 @@ export function choice<const T extends string>({
 
 /** The word that is given for the option of this name; throws a usage problem for any other text. */
 export function oneOf<T extends string>(words: readonly T[], given: string, name: string): T {
-  const chosen = words.find((word) => word === given);
-  if (chosen !== undefined) return chosen;
-  throw usageProblem(`--${name} takes one of ${words.join(", ")}, not "${given}"`);
+  return checks.oneOf(...words)(given, `--${name}`);
 }
 
 /** Reads the `name=value` entries of the option of this name. */

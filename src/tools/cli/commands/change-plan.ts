@@ -12,6 +12,7 @@ import {
   lossesOf,
   notesOf,
   openChanges,
+  resultsOf,
   warningsOf,
   CHANGE_ACTIONS,
   type Change,
@@ -21,6 +22,7 @@ import {
   type Difference,
 } from "../../changes/plan.ts";
 import { shape, field, nullable, optional, type ItemOf } from "../output/shape.ts";
+import { progressOf, refuseOutdated } from "../../changes/confirmation.ts";
 
 const CHANGE_RESULTS = ["planned", "done", "unchanged", "failed"] as const;
 type ChangeResult = (typeof CHANGE_RESULTS)[number];
@@ -116,6 +118,7 @@ export async function confirmPlan<C extends Change>(
     await write(terminal.stderr, planText(terminal, plan));
     if (plan.countsOffsets) await write(terminal.stderr, COUNTS_OFFSETS);
     if (!(await confirm(terminal, question))) return ExitCode.failed;
+    if (plan.replan !== undefined) refuseOutdated(plan, await plan.replan());
   } else if (plan.isShownFirst === true && forPeople) {
     await write(terminal.stderr, planText(terminal, plan));
   }
@@ -140,7 +143,12 @@ export async function reportOutcomes<C extends Change>(
   await showItems(terminal, options, { items, empty: plan.empty }, () =>
     items.map((item) => doneText(paint, item)).join(""),
   );
-  return conclude(terminal, options, plan.changes, outcomes);
+  const exitCode = conclude(terminal, options, plan.changes, outcomes);
+  // The items say what is done, so only a request that must not be repeated needs more.
+  const progress = plan.rest && progressOf(plan, resultsOf(plan, outcomes));
+  if (progress !== undefined && options.output !== "json" && options.output !== "ndjson")
+    await printWarnings(terminal, [progress]);
+  return exitCode;
 }
 
 const COUNTS_OFFSETS = "These numbers count offsets, so there may be fewer records.\n";

@@ -12,7 +12,7 @@ import { flag, whole, text, type Values } from "../command-line/option.ts";
 import { refuseWith, warnWith, warnWithout, type FlagRule } from "../command-line/flag-rules.ts";
 import { partitionsOf } from "../resources/topics.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
-import { Problem, usageProblem } from "../terminal/problem.ts";
+import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import { printWarnings } from "../terminal/warnings.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { needed, column, kafkaTable, oneAction, refuseFlags, warn } from "./options.ts";
@@ -36,6 +36,7 @@ import { reportKeptTopics } from "./group-deletion.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { parsePartitions } from "../parsing/name-patterns.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 
 /** The topics that the flags of a tool name. */
 export interface NamedTopics {
@@ -164,8 +165,8 @@ async function existingPartitions(
     try {
       pushAll(partitions, await partitionsOf(cluster, [place]));
     } catch (thrown) {
-      if (!(thrown instanceof Problem)) throw thrown;
-      errors.push(thrown);
+      if (!(thrown instanceof Problem || thrown instanceof BadRequest)) throw thrown;
+      errors.push(problemOf(thrown));
     }
   }
   return { partitions, errors };

@@ -12,7 +12,10 @@ test("durations are parsed", () => {
     ["1h30m", 5_400_000],
     ["2w1d", 1_296_000_000],
     ["", undefined],
-    ["5 m", undefined],
+    ["1 hour, 30 min", 5_400_000],
+    ["1,5 days", undefined],
+    ["6M", undefined],
+    ["1h and ", undefined],
     ["m5", undefined],
     ["-5s", undefined],
   ];

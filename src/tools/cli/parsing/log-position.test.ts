@@ -4,6 +4,7 @@ import * as fc from "fast-check";
 import type { LogPosition } from "../../../libraries/client/admin/log-positions.ts";
 import { parsePosition, parseTime } from "./log-position.ts";
 import { parsePastTime } from "./past-time.ts";
+import { problemOf } from "../terminal/problem.ts";
 
 const NOW_MS = Date.UTC(2026, 0, 31, 12);
 
@@ -45,7 +46,7 @@ test("text that is not a position is refused", () => {
     "s@",
     "9007199254740992",
   ]) {
-    assert.throws(() => position(text), { code: "MLD2001" }, text);
+    assert.throws(() => position(text), { code: "BAD_REQUEST" }, text);
   }
 });
 
@@ -71,7 +72,7 @@ test("any other text gives a usage problem", async () => {
       try {
         assert.ok(["earliest", "latest", "offset", "last", "time"].includes(position(text).kind));
       } catch (thrown) {
-        assert.equal((thrown as { code?: string }).code, "MLD2001");
+        assert.equal(problemOf(thrown).code, "MLD2001");
       }
     }),
   );

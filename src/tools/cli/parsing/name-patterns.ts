@@ -67,28 +67,4 @@ function remedyFor(noun: string, name: string, names: readonly string[]): string
   return near === undefined ? listRemedy(noun) : `did you mean: ${near}`;
 }
 
-/** Parses `orders:0,1` or `orders`; `partitions` is undefined for all partitions. */
-export function parsePartitions(text: string): {
-  readonly topic: string;
-  readonly partitions: readonly number[] | undefined;
-} {
-  const colon = text.lastIndexOf(":");
-  if (colon < 0) return { topic: text, partitions: undefined };
-  return { topic: text.slice(0, colon), partitions: parseNumbers(text.slice(colon + 1), text) };
-}
-
-/** Parses a list of numbers such as `0,1,5-7`. */
-export function parseNumbers(list: string, whole = list): number[] {
-  return list.split(",").flatMap((part) => {
-    const range = /^(\d+)-(\d+)$/.exec(part.trim());
-    if (range !== null) {
-      const [from, to] = [Number(range[1]), Number(range[2])];
-      return Array.from({ length: Math.max(0, to - from + 1) }, (_, index) => from + index);
-    }
-    if (/^\d+$/.test(part.trim())) return [Number(part)];
-    throw usageProblem(
-      `"${whole}" is not a list of numbers`,
-      "write numbers separated by commas: 0,1,5-7",
-    );
-  });
-}
+export { parseNumbers, parsePartitions } from "../../changes/input/partitions.ts";

@@ -3,12 +3,13 @@ import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { isInternalTopic } from "../../admin/names/internal-topics.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
-import { Problem, usageProblem } from "../terminal/problem.ts";
-import { matching, namesMatching, notFound, parsePartitions } from "../parsing/name-patterns.ts";
+import { Problem } from "../terminal/problem.ts";
+import { matching, namesMatching, notFound } from "../parsing/name-patterns.ts";
 import { findTopicOwners } from "../../admin/stream-programs/topic-owners.ts";
 import { brokerError } from "../../../libraries/client/errors.ts";
 import type { Needs } from "../../../libraries/client/missing-permission.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
+import { choosePartitions, parsePartitions } from "../../changes/input/partitions.ts";
 
 /** The topic names of a command: the arguments, or with `--regex` the names that match them. */
 export async function topicNames(
@@ -63,17 +64,9 @@ export async function partitionsOf(
   cluster: Cluster,
   texts: readonly string[],
 ): Promise<TopicPartition[]> {
-  const found: TopicPartition[] = [];
-  for (const text of texts) {
-    const { topic, partitions } = parsePartitions(text);
-    const there = await partitionNumbersOf(cluster, topic);
-    const missing = partitions?.find((partition) => !there.includes(partition));
-    if (missing !== undefined) {
-      throw usageProblem(`${topic} has no partition ${missing}; it has 0 to ${there.length - 1}`);
-    }
-    for (const partition of partitions ?? there) found.push({ topic, partition });
-  }
-  return found;
+  return choosePartitions(texts.map(parsePartitions), (topic) =>
+    partitionNumbersOf(cluster, topic),
+  );
 }
 
 /** The numbers of the partitions of a topic, in order. A refusal names the `needs` of the caller. */

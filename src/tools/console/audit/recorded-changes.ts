@@ -52,7 +52,7 @@ const CHANGES: readonly RecordedChange[] = [
     "conditions",
   ]),
   change("DELETE /api/groups/:name", "delete group"),
-  change("POST /api/groups/:name/offsets", "reset offsets", ["topics", "to"]),
+  change("POST /api/groups/:name/offsets", "reset offsets", ["topics", "to", "shift"]),
   change("PATCH /api/groups/:name/config", "set group configuration", ["changes"]),
   change("POST /api/groups/:name/dead-letters/rerun", "rerun dead letters", LETTER_FIELDS),
   change("POST /api/groups/:name/dead-letters/discard", "discard dead letters", LETTER_FIELDS),

@@ -1,4 +1,4 @@
-import type { Context } from "hono";
+import type { Context, Hono } from "hono";
 import {
   applyPlan,
   lossesOf,
@@ -16,8 +16,34 @@ import { afterChanges } from "../audit/change-outcome.ts";
 import { warned } from "../shared/warned.ts";
 import { isDryRun } from "./dry-run.ts";
 import { prepareRouteUndo } from "./undo.ts";
+import { madeChanges, progressOf, refuseOutdated } from "../../changes/confirmation.ts";
+import {
+  readInput,
+  type Declaration,
+  type Fields,
+  type Input,
+} from "../../changes/declared/declaration.ts";
+import { problemOf } from "./problem.ts";
+import { readBody } from "./request.ts";
+import { confirmedPlan, keepPlan } from "./shown-plans.ts";
+import { ownLoginOf } from "../../../libraries/client/cluster/cluster.ts";
+import { MoldauError } from "../../../common/core/errors.ts";
 
 const CALL_MAX_MS = 15_000;
+
+/** Adds the route of a declared change. */
+export function serve<F extends Fields, Answer>(
+  app: Hono,
+  declared: Declaration<F, Answer>,
+  handle: (input: Input<F>, context: Context) => Promise<Response>,
+): void {
+  const [method = "", path = ""] = declared.route.split(" ");
+  const hasBody = Object.keys(declared.input).some((name) => !path.includes(`:${name}`));
+  app.on(method, path, async (context) => {
+    const body = hasBody ? await readBody(context) : {};
+    return handle(readInput(declared, { ...body, ...context.req.param() }), context);
+  });
+}
 
 /** The options with which a route plans its change. */
 export function planOptions(context: Context): PlanOptions {
@@ -34,15 +60,24 @@ export interface Presentation<C extends Change, Value = unknown> {
   readonly reportsErrors?: boolean;
   /** The status after the change was made. */
   readonly status?: 201;
+  /** Fields of the body that only the confirmation has. Its own plan is applied then, if it agrees with the one that was shown. */
+  readonly secrets?: readonly string[];
 }
 
-/** Responds with a plan in a dry run. Otherwise makes a recovery point, and carries out the plan. */
+/**
+ * Responds with a plan in a dry run. Otherwise makes a recovery point, and carries out the plan. If the request confirms
+ * a dry run, it carries out the plan of that dry run, and `planned` only shows whether that is out of date.
+ */
 export async function respond<C extends Change, Value>(
   context: Context,
   kafka: Kafka,
-  plan: Plan<C, Value>,
-  { body, reportsErrors = false, status }: Presentation<C, Value> = {},
+  planned: Plan<C, Value>,
+  presentation: Presentation<C, Value> = {},
 ): Promise<Response> {
+  const own = { ...presentation, plan: planned };
+  const shown = confirmedPlan<typeof own>(context);
+  if (shown !== undefined) refuseOutdated(shown.plan, planned);
+  const { plan, body, reportsErrors, status, secrets } = own.secrets ? own : (shown ?? own);
   const { subjectsOf = () => [], undoObstacle } = plan;
   const refused = resultsOf(plan).find(({ error }) => error !== undefined);
   if (refused !== undefined && !reportsErrors) throw refused.error;
@@ -55,29 +90,36 @@ export async function respond<C extends Change, Value>(
   };
   if (isDryRun(context)) {
     const fields = await body?.(resultsOf(plan), false);
-    return context.json({ ...fields, ...risks, ...advise(), applied: false });
+    const planId = keepPlan(context, own, { changes: plan.changes.length, secrets });
+    return context.json({ ...fields, ...risks, ...advise(), applied: false, planId });
   }
   const results = await applyPlan(plan);
-  const done = results.filter(({ error, unchanged, isPartial }) =>
-    error === undefined ? unchanged !== true : isPartial,
-  );
+  const made = madeChanges(results);
+  const advice = { ...advise(made.flatMap(subjectsOf)), undo: plan.undo?.(made) };
   const failed = results.find(({ error }) => error !== undefined);
-  if (failed !== undefined && !reportsErrors) throw afterChanges(done.length, failed.error);
-  const advice = advise(done.flatMap(({ change }) => subjectsOf(change)));
-  return context.json({ ...(await body?.(results, true)), ...risks, ...advice }, status);
+  if (failed === undefined || reportsErrors)
+    return context.json({ ...(await body?.(results, true)), ...risks, ...advice }, status);
+  const progress = progressOf(plan, results);
+  if (progress === undefined || !(failed.error instanceof MoldauError))
+    throw afterChanges(made.length, failed.error);
+  context.error = afterChanges(made.length, failed.error);
+  const problem = problemOf(failed.error, ownLoginOf(kafka.cluster)?.user);
+  return context.json({ ...problem.body, progress, ...advice }, problem.status);
 }
 
 /** A request without a plan, because it destroys no records or offsets. */
-export interface Action {
+export interface Action<Checked extends object> {
   /** Changes nothing, and returns the fields of the dry run. */
-  readonly check: () => Promise<object>;
-  /** Makes the change. It can respond with a stream of its progress. */
-  readonly perform: () => Response | Promise<Response>;
+  readonly check: () => Promise<Checked>;
+  /** Makes the change, with the fields of the dry run that the request confirms. It can respond with a stream of its progress. */
+  readonly perform: (shown: Checked | undefined) => Response | Promise<Response>;
 }
 
-export async function respondToAction(
+export async function respondToAction<Checked extends object>(
   context: Context,
-  { check, perform }: Action,
+  { check, perform }: Action<Checked>,
 ): Promise<Response> {
-  return isDryRun(context) ? context.json({ ...(await check()), applied: false }) : perform();
+  if (!isDryRun(context)) return perform(confirmedPlan(context));
+  const fields = await check();
+  return context.json({ ...fields, applied: false, planId: keepPlan(context, fields) });
 }

@@ -2,21 +2,15 @@ import type { Hono } from "hono";
 import { requestBackup } from "../../admin/backup.ts";
 import { bucketReports, listDeletedTopics, runningRestores } from "../../admin/topic-restore.ts";
 import { largest } from "../../../common/core/lists.ts";
-import { BackupAction } from "../../../common/protocol/backup-request.ts";
 import type { BucketReport } from "../../../common/protocol/bucket-report.ts";
-import { respond } from "../http/respond.ts";
-import { readBody } from "../http/request.ts";
-import { BadRequest, text } from "../shared/checks.ts";
-import type {
-  BackupActivity,
-  BackupInfo,
-  RestoreAnswer,
-  RestoreRequest,
-} from "../shared/backup-api.ts";
+import { respond, serve } from "../http/respond.ts";
+import type { BackupActivity, BackupInfo } from "../shared/backup-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { checkCopyStaysHidden } from "../messages/check-copy.ts";
 import { messagesOf } from "../../changes/restore/consequences.ts";
 import { planTopicRestore, type StartedRestore } from "../../changes/restore/topic-restore.ts";
+import { restoreTopic, type RestoreAnswer } from "../../changes/declared/topics.ts";
+import { BackupAction } from "../../../common/protocol/backup-request.ts";
 
 /** Nothing is kept, so the brokers check the user's permissions for each request. */
 export function backupRoutes(app: Hono, { kafka, masks }: ConsoleState): void {
@@ -35,23 +29,10 @@ export function backupRoutes(app: Hono, { kafka, masks }: ConsoleState): void {
     return context.json(activityOf(reports));
   });
 
-  app.post("/api/topics/:name/restore", async (context) => {
-    const topic = context.req.param("name");
-    const body = await readBody<RestoreRequest>(context);
-    const withGroups: unknown = body.groups ?? false;
-    if (typeof withGroups !== "boolean") throw new BadRequest('"groups" must be true or false.');
-    const replace: unknown = body.replace ?? false;
-    if (typeof replace !== "boolean") throw new BadRequest('"replace" must be true or false.');
-    const target = text(body.as ?? topic, '"as"');
+  serve(app, restoreTopic, async (input, context) => {
+    const { name: topic, as: target = topic, point = "", groups = false, replace = false } = input;
     checkCopyStaysHidden(masks, { source: topic, target });
-    const choice = {
-      topic,
-      target,
-      point: text(body.point ?? "", '"point"'),
-      timeMs: -1,
-      withGroups,
-      replace,
-    };
+    const choice = { topic, target, point, timeMs: -1, withGroups: groups, replace };
     const plan = await planTopicRestore(cluster, choice);
     const {
       settings: _settings,

@@ -1,5 +1,4 @@
 import type { Hono } from "hono";
-import { ConfigResourceType } from "../../../libraries/client/admin/config-values.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
 import { conditionsOf } from "../messages/selection-query.ts";
@@ -12,7 +11,6 @@ import type { LiveListener } from "../state/live.ts";
 import { problem } from "../http/guard.ts";
 import { requestFigures } from "../metrics/request-figures.ts";
 import { problemOf } from "../http/problem.ts";
-import { wholeNumber } from "../http/request.ts";
 
 /** Without other events, a comment line is sent this often, to detect a dead connection. */
 const KEEP_ALIVE_MS = 15_000;
@@ -64,13 +62,7 @@ export function clusterRoutes(app: Hono, state: ConsoleState): void {
     );
   });
 
-  configRoutes(app, state.kafka, {
-    path: "/api/brokers/:id/config",
-    resourceOf: (context) => ({
-      type: ConfigResourceType.broker,
-      name: String(wholeNumber(context.req.param("id"), "broker id")),
-    }),
-  });
+  configRoutes(app, state.kafka, "broker");
 }
 
 /** Sends the new messages of a topic. After a failure it sends a `problem` event and continues where it was. */

@@ -1,35 +1,34 @@
-import type { Context, Hono } from "hono";
-import type { ConfigResource } from "../../../libraries/client/admin/configs.ts";
+import type { Hono } from "hono";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
-import { readBody } from "../http/request.ts";
-import type { ConfigPatch } from "../shared/api.ts";
-import { checkChanges, configRows } from "./config-rows.ts";
+import { changeSettings, type SettingsOwner } from "../../changes/declared/settings.ts";
 import { planSettings } from "../../changes/settings/setting-change.ts";
-import { respond, planOptions } from "../http/respond.ts";
+import { planOptions, respond, serve } from "../http/respond.ts";
+import { configRows } from "./config-rows.ts";
 
-export interface ConfigRoutesOptions {
-  readonly path: string;
-  /** The topic, group or broker of a request. */
-  readonly resourceOf: (context: Context) => ConfigResource;
-  readonly onChanged?: (resource: ConfigResource) => void;
-}
-
-/** Adds the routes that list and change the settings of a resource. */
+/** Adds the routes that list and change the settings of topics, groups or brokers. */
 export function configRoutes(
   app: Hono,
   kafka: Kafka,
-  { path, resourceOf, onChanged }: ConfigRoutesOptions,
+  type: SettingsOwner,
+  onChanged?: (name: string) => void,
 ): void {
-  app.get(path, async (context) => context.json(await configRows(kafka, resourceOf(context))));
-  app.patch(path, async (context) => {
-    const resource = resourceOf(context);
-    const changes = checkChanges(await readBody<ConfigPatch>(context, "changes"));
-    const plan = await planSettings(kafka.cluster, [{ resource, changes }], planOptions(context));
-    return respond(context, kafka, plan, {
-      body(_results, isApplied) {
-        if (isApplied) onChanged?.(resource);
-        return {};
+  const declared = changeSettings[type];
+  app.get(`/api/${type}s/:name/config`, async (context) => {
+    const name = declared.input.name.check(context.req.param("name"), "The name");
+    return context.json(await configRows(kafka, { type, name }));
+  });
+  serve(app, declared, async ({ name, changes }, context) => {
+    const wanted = [{ resource: { type, name }, changes }];
+    return respond(
+      context,
+      kafka,
+      await planSettings(kafka.cluster, wanted, planOptions(context)),
+      {
+        body(_results, isApplied) {
+          if (isApplied) onChanged?.(name);
+          return {};
+        },
       },
-    });
+    );
   });
 }

@@ -1,10 +1,9 @@
 import type { ConfigEntry } from "../../../libraries/client/admin/config-values.ts";
 import type { ConfigResource } from "../../../libraries/client/admin/configs.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
-import type { ConfigPatch, ConfigRow } from "../shared/api.ts";
-import { BadRequest, object } from "../shared/checks.ts";
+import type { ConfigRow } from "../shared/api.ts";
 
-export const CALL_MAX_MS = 10_000;
+const CALL_MAX_MS = 10_000;
 
 /** The settings of a resource, each with the value that applies without the resource's own setting. */
 export async function configRows(
@@ -81,17 +80,4 @@ function sourceName(source: string): ConfigRow["source"] {
     default:
       return "default";
   }
-}
-
-/** The settings to set, and with null those to reset. */
-export function checkChanges({ changes }: ConfigPatch): Record<string, string | null> {
-  const checked: Record<string, string | null> = {};
-  for (const [name, value] of Object.entries(object(changes, '"changes"'))) {
-    if (value !== null && typeof value !== "string") {
-      throw new BadRequest(`The value of ${name} must be a string, or null for the default.`);
-    }
-    checked[name] = value;
-  }
-  if (Object.keys(checked).length === 0) throw new BadRequest('"changes" is empty.');
-  return checked;
 }

@@ -1,5 +1,4 @@
 import type { Hono } from "hono";
-import { ConfigResourceType } from "../../../libraries/client/admin/config-values.ts";
 import type { TopicDescription } from "../../../libraries/client/admin/describe-topics.ts";
 import type { FoundOffset } from "../../../libraries/client/admin/offsets.ts";
 import {
@@ -7,13 +6,7 @@ import {
   describeTiering,
   type PartitionTiering,
 } from "../../admin/tiered-offsets.ts";
-import { deleteRecords } from "../messages/delete-records.ts";
-import {
-  morePartitions,
-  newTopic,
-  type PartitionRow,
-  type TopicDetail,
-} from "../shared/topic-api.ts";
+import { type PartitionRow, type TopicDetail } from "../shared/topic-api.ts";
 import { withoutRerunGroups } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
 import { totalOf } from "../../../common/core/counts/lag.ts";
 import { lagFields, partitionLags, skips, topicsOf, unread } from "../state/group-lag.ts";
@@ -22,7 +15,6 @@ import type { GroupSample } from "../sampling/cluster-sample.ts";
 import { configRoutes } from "./config-routes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { topicRowOf } from "../state/topic-row.ts";
-import { readBody } from "../http/request.ts";
 import { topicOwners } from "../../admin/stream-programs/topic-owners.ts";
 import {
   countRecords,
@@ -34,10 +26,11 @@ import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
 import type { Bounds } from "../messages/topic-bounds.ts";
 import { replicationOf, withTargets } from "../../../libraries/client/admin/target-replicas.ts";
 import { describeTopicDamage } from "../../admin/health/topic-damage.ts";
-import { respond, planOptions } from "../http/respond.ts";
+import { planOptions, respond, serve } from "../http/respond.ts";
 import { planTopicCreation } from "../../changes/topics/topic-creation.ts";
 import { planTopicDeletion } from "../../changes/topics/topic-deletion.ts";
 import { planTopicAlteration } from "../../changes/topics/topic-alteration.ts";
+import { addPartitions, createTopic, deleteTopic } from "../../changes/declared/topics.ts";
 
 const CALL_MAX_MS = 15_000;
 /** A broker or a bucket that hangs must not hold up the page of a topic. */
@@ -47,46 +40,25 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
   const { kafka } = state;
   const { cluster } = kafka;
 
-  app.post("/api/topics", async (context) => {
-    const { config: configs = {}, ...topic } = newTopic(await readBody(context));
-    const plan = await planTopicCreation(cluster, [{ ...topic, configs }], planOptions(context));
+  serve(app, createTopic, async (topic, context) => {
+    const plan = await planTopicCreation(cluster, [topic], planOptions(context));
     return respond(context, kafka, plan, {
       body: ([created]) => ({ ...(created?.value ?? created?.change.validated) }),
       status: 201,
     });
   });
-
   app.get("/api/topics/:name", async (context) =>
     context.json(await detailOf(state, context.req.param("name"))),
   );
-
-  app.delete("/api/topics/:name", async (context) => {
-    const names = [context.req.param("name")];
-    return respond(context, kafka, await planTopicDeletion(cluster, names, planOptions(context)));
-  });
-
-  app.post("/api/topics/:name/partitions", async (context) => {
-    const { count } = morePartitions(await readBody(context));
-    const wanted = [{ name: context.req.param("name"), partitions: count }];
-    return respond(
-      context,
-      kafka,
-      await planTopicAlteration(cluster, wanted, planOptions(context)),
-    );
-  });
-
-  app.post("/api/topics/:name/delete-records", (context) =>
-    deleteRecords(context, state, context.req.param("name")),
+  serve(app, deleteTopic, async ({ name }, context) =>
+    respond(context, kafka, await planTopicDeletion(cluster, [name], planOptions(context))),
   );
-
-  configRoutes(app, state.kafka, {
-    path: "/api/topics/:name/config",
-    resourceOf: (context) => ({
-      type: ConfigResourceType.topic,
-      name: context.req.param("name") ?? "",
-    }),
-    onChanged: ({ name }) => state.forgetRetention(name),
+  serve(app, addPartitions, async ({ name, count }, context) => {
+    const wanted = [{ name, partitions: count }];
+    const plan = await planTopicAlteration(cluster, wanted, planOptions(context));
+    return respond(context, kafka, plan);
   });
+  configRoutes(app, kafka, "topic", (name) => state.forgetRetention(name));
 }
 
 async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail> {

@@ -8,12 +8,16 @@
  * `Origin` is not the console's own is refused (403). Errors have {@link Problem} as their body.
  */
 
+import type { UndoAdvice } from "./backup-api.ts";
+
 /** Body of every error response. */
-export interface Problem {
+export interface Problem extends UndoAdvice {
   /** Kafka's name, such as `TOPIC_ALREADY_EXISTS`, or one of the console's: `BAD_REQUEST`, `NOT_FOUND`. */
   readonly code: string;
   readonly message: string;
   readonly remedy?: string;
+  /** If a change has failed midway: what is done, and how to continue. */
+  readonly progress?: string;
   /** The condition of a search that was refused. */
   readonly condition?: { readonly name: string; readonly value: string };
 }
@@ -48,21 +52,6 @@ export interface ClusterNames {
   readonly names: readonly string[];
 }
 
-/** `POST /api/bulk`: one action for up to 100 topics or groups, with a result for each. */
-export interface BulkAction {
-  readonly action: "delete-topics" | "empty-topics" | "delete-groups";
-  readonly names: readonly string[];
-}
-export interface BulkResults {
-  readonly results: readonly {
-    readonly name: string;
-    /** Deleted records, of `empty-topics`. */
-    readonly deleted?: number;
-    /** Missing after a success. */
-    readonly problem?: Problem;
-  }[];
-}
-
 /** `GET /api/topics/:name/config` (and `/api/brokers/:id/config`, `/api/groups/:name/config`). */
 export interface ConfigRow {
   readonly name: string;
@@ -75,10 +64,4 @@ export interface ConfigRow {
   readonly defaultValue: string | null;
   readonly type: string;
   readonly doc: string;
-}
-/** `PATCH /api/topics/:name/config`: `null` resets a setting to its default. */
-export interface ConfigPatch {
-  readonly changes: Readonly<Record<string, string | null>>;
-  /** The broker validates the changes without applying them. */
-  readonly dryRun?: boolean;
 }

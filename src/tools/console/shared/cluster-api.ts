@@ -1,7 +1,6 @@
 /** Types of the console's API for the cluster, its nodes, and moves of replicas. */
 
 import type { HealthInfo } from "./health-api.ts";
-import type { Warned } from "./warned.ts";
 
 /** `GET /api/cluster`: what does not change from second to second. */
 export interface ClusterInfo {
@@ -160,37 +159,6 @@ export interface MoveRow {
   readonly removing: readonly number[];
   readonly copiedBytes?: number;
   readonly totalBytes?: number;
-}
-
-/**
- * `POST /api/moves` starts moves and answers with {@link MovePlan}; with `dryRun` nothing changes. `DELETE /api/moves`
- * cancels all moves. `PUT /api/throttle` takes `{ "bytesPerSecond": number | null }`. `POST /api/elections` makes the
- * preferred leaders lead. `DELETE /api/nodes/:id` removes the registration of a broker that has stopped.
- */
-export interface NewMoves {
-  /**
-   * `add` gives brokers their share of the replicas, `remove` takes all replicas from them, `move` puts topics on
-   * them.
-   */
-  readonly kind: "add" | "remove" | "move";
-  readonly brokers: readonly number[];
-  /** For `move`. */
-  readonly topics?: readonly string[];
-  /** Limit of the copying. */
-  readonly bytesPerSecond?: number;
-  readonly dryRun: boolean;
-}
-export interface MovePlan extends Warned {
-  readonly applied: boolean;
-  readonly rows: readonly {
-    readonly topic: string;
-    readonly partition: number;
-    readonly before: readonly number[];
-    readonly after: readonly number[];
-    readonly error?: string;
-    /** The code of the error. */
-    readonly code?: string;
-  }[];
 }
 
 /**

@@ -5,7 +5,6 @@ import type { MessageRow } from "./message-api.ts";
 import type { Counted } from "./upper-bounds.ts";
 import type { StreamHealth } from "../../../libraries/client/admin/stream-programs/program-types.ts";
 import type { CaptureHealth } from "../../admin/capture-health.ts";
-import type { Warned } from "./warned.ts";
 
 export interface GroupRow extends Counted {
   readonly name: string;
@@ -155,32 +154,5 @@ export interface GroupHistory {
     readonly atMs: number;
     readonly kind: "joined" | "left" | "rebalance" | "reset" | "state";
     readonly text: string;
-  }[];
-}
-/** `POST /api/groups/:name/offsets`. With `dryRun` the answer has the plan, and no offset changes. */
-export interface OffsetsReset {
-  readonly topics?: readonly { readonly topic: string; readonly partitions?: readonly number[] }[];
-  readonly to:
-    | "earliest"
-    | "latest"
-    | { readonly timeMs: number }
-    | { readonly shift: number }
-    | {
-        readonly offsets: readonly {
-          readonly topic: string;
-          readonly partition: number;
-          readonly offset: number;
-        }[];
-      };
-  readonly dryRun: boolean;
-}
-export interface OffsetsPlan extends Warned {
-  readonly applied: boolean;
-  readonly rows: readonly {
-    readonly topic: string;
-    readonly partition: number;
-    readonly before?: number;
-    readonly after: number;
-    readonly endOffset: number;
   }[];
 }

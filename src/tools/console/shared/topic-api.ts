@@ -1,13 +1,8 @@
 /** Types of the console's API for topics and their partitions. */
 
-import { fields, mapOf, optional, text, whole } from "./checks.ts";
 import type { GroupRow } from "./group-api.ts";
 import type { NoteRevision } from "./topic-note.ts";
 import type { Counted } from "./upper-bounds.ts";
-
-const PARTITIONS_MAX = 10_000;
-const REPLICAS_MAX = 100;
-const partitionCount = whole(1, PARTITIONS_MAX, "The number of partitions");
 
 export interface TopicRow extends NoteRevision, Counted {
   readonly name: string;
@@ -42,7 +37,7 @@ export interface TopicRows {
   readonly removed: readonly string[];
 }
 
-/** `GET /api/topics/:name`. `POST /api/topics` takes {@link NewTopic}; `DELETE /api/topics/:name`. */
+/** `GET /api/topics/:name`. */
 export interface TopicDetail extends TopicRow {
   /** The cause and the remedy for the first damaged replica on each broker. */
   readonly damage?: readonly {
@@ -79,26 +74,4 @@ export interface TieringRow {
   readonly tieredRecords?: number;
   /** Not uploaded yet, including those of the active segment. */
   readonly pendingRecords?: number;
-}
-export type NewTopic = ReturnType<typeof newTopic>;
-export const newTopic = fields({
-  name: text,
-  partitions: optional(partitionCount),
-  replicationFactor: optional(whole(1, REPLICAS_MAX, "The number of replicas")),
-  config: optional(mapOf(text)),
-});
-/** `POST /api/topics/:name/partitions`. */
-export type MorePartitions = ReturnType<typeof morePartitions>;
-export const morePartitions = fields({ count: partitionCount });
-
-/** `POST /api/topics/:name/delete-records`. */
-export interface RecordsToDelete {
-  /** All partitions if missing. */
-  readonly partition?: number;
-  /** The first offset to keep. Default: the end of the partition. */
-  readonly before?: number;
-}
-export interface RecordsDeleted {
-  /** At most so many records, because it counts offsets. */
-  readonly deleted: number;
 }

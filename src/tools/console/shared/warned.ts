@@ -4,6 +4,8 @@ export interface Warned {
   readonly warnings?: readonly string[];
   /** The warnings about damage beyond the named thing, which need a confirmation. */
   readonly losses?: readonly string[];
+  /** In a dry run. The same request with `?plan=ID` confirms this plan. */
+  readonly planId?: string;
 }
 
 export function warned(warnings: readonly string[]): Warned {

@@ -96,6 +96,11 @@ export const apply = command({
       const outcomes = new Map<Planned, ChangeOutcome | undefined>();
       const exitCode = await carryOutWithUndo(terminal, { ...options, "dry-run": isDry }, cluster, {
         ...assessed,
+        async replan() {
+          const now = await observe(target, declaration);
+          const declared = planChanges(declaration, now, pruning);
+          return assessChanges(cluster, declared, { declared, acls: now.acls });
+        },
         async apply(open) {
           const planned = open.map((item) => item.planned);
           const results = await applyChanges(target, planned);

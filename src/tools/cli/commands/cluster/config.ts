@@ -31,11 +31,12 @@ import {
   type ConfigTypeWord,
 } from "../../resources/configs.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { usageProblem } from "../../terminal/problem.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import { changeCommand } from "../change-command.ts";
 import { queryCommand } from "../query-command.ts";
 import { carryOutWithUndo } from "../undo.ts";
+import { replannable } from "../../../changes/confirmation.ts";
+import { settingChanges } from "../../../changes/input/settings.ts";
 
 const typeArgument: ArgumentSpec = {
   name: "<type>",
@@ -241,13 +242,13 @@ export const configSet = changeCommand({
   ],
   options: undoOption,
   examples: [
-    ["moldau config set topic orders retention.ms=86400000", "keep records for a day"],
+    ["moldau config set topic orders retention.ms=1d", "keep records for a day"],
     ["moldau config set topic orders cleanup.policy+=compact", "add to a list"],
     ["moldau config set broker default log.cleaner.threads=2 --dry-run", "for all brokers"],
   ],
   run(call): Promise<ExitCode> {
     const [type = "", name = "", ...assignments] = call.args;
-    return change(call, type, name, assignments.map(parseAssignment));
+    return change(call, type, name, settingChanges(assignments, "the settings"));
   },
 });
 
@@ -268,20 +269,6 @@ export const configUnset = changeCommand({
   },
 });
 
-/** Parses `name=value`, `name+=value` or `name-=value`. */
-export function parseAssignment(text: string): ConfigChange {
-  const match = /^([^=+\s]+?)([+-]?)=([^]*)$/.exec(text);
-  if (match === null) {
-    throw usageProblem(
-      `"${text}" is not an assignment`,
-      "write name=value, name+=value or name-=value",
-    );
-  }
-  const [, name = "", sign, value = ""] = match;
-  const operation = sign === "+" ? "append" : sign === "-" ? "subtract" : "set";
-  return { name, value, operation };
-}
-
 async function change(
   { terminal, options, connect }: ClusterCall<UndoOptions & ConnectionOptions>,
   typeText: string,
@@ -291,10 +278,12 @@ async function change(
   const type = configType(typeText);
   const resource = configResource(type, name);
   const cluster = await connect();
-  const plan = await planSettings(cluster, [{ resource, changes }], {
-    validates: options["dry-run"],
-    skipsUnchanged: true,
-  });
+  const plan = await replannable(() =>
+    planSettings(cluster, [{ resource, changes }], {
+      validates: options["dry-run"],
+      skipsUnchanged: true,
+    }),
+  );
   const { present, readError } = plan.changes[0]!;
   if (readError !== undefined) throw readError;
   const asked = changes.map((setting) => setting.name);

@@ -3,19 +3,17 @@ import type { Copy } from "../../../changes/placement/loop/job-progress.ts";
 import { JobRunner, type JobResult } from "../../../changes/placement/loop/job-runner.ts";
 import { stepsOf, type Job, type Step } from "../../../changes/placement/loop/job.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
-import { parseBytes } from "../../../../common/core/byte-units.ts";
 import { bytesText } from "../../../../common/core/quantity-text.ts";
 import type { ChangeOptions, waitOptions } from "../../command-line/common-options.ts";
 import type { Values } from "../../command-line/option.ts";
 import { escapeMessage } from "../../terminal/control-characters.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
-import { usageProblem } from "../../terminal/problem.ts";
 import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { confirmPlan, reportOutcomes } from "../change-plan.ts";
 import { conclusionOf, planSummary } from "./move-texts.ts";
-import { changeOf, planJob } from "../../../changes/placement/job-plan.ts";
-import { lossesOf, notesOf } from "../../../changes/plan.ts";
+import { changeOf, planJob, type JobChange } from "../../../changes/placement/job-plan.ts";
+import { lossesOf, notesOf, type Change } from "../../../changes/plan.ts";
 import { applySingle } from "../../../changes/single-change.ts";
 
 export type MoveOptions = ChangeOptions & Partial<Values<typeof waitOptions>>;
@@ -32,7 +30,7 @@ export async function runJob(
   const progress = progressReporter(terminal, "Moving");
   const warned = new Set<string>();
   const runner = new JobRunner(cluster, job, {
-    bytesPerSecond: throttleIn(options),
+    bytesPerSecond: options.throttle,
     waits: options["no-wait"] !== true,
     onWait: (reason, copies) =>
       copies.length === 0 ? print(`waiting: ${reason}`) : progress(...progressOf(copies, reason)),
@@ -47,11 +45,12 @@ export async function runJob(
   for (const line of planSummary(plan)) print(line);
   for (const note of notesOf(change)) print(`note: ${note}`);
   const steps = stepsOf(plan).filter((step) => isListed(job, step));
+  const shown = (of: JobChange): Change[] =>
+    steps.map((step, index) => ({ ...changeOf(step), loss: index === 0 ? lossesOf(of) : [] }));
   const early = await confirmPlan(terminal, options, {
-    changes: steps.map((step, index) => ({
-      ...changeOf(step),
-      loss: index === 0 ? lossesOf(change) : [],
-    })),
+    changes: shown(change),
+    // The runner chooses its steps again anyway, so only a new loss counts.
+    replan: async () => ({ changes: shown(await planJob(job, runner)) }),
     warnings,
     ...(question !== undefined && { question }),
     empty: plan.waits[0] === undefined ? empty : `The command would wait: ${plan.waits[0]}`,
@@ -100,14 +99,6 @@ function linePrinter(terminal: Terminal): (line: string) => void {
     drawProgress(terminal, "");
     terminal.stderr.write(escapeMessage(`${line}\n`));
   };
-}
-
-/** Bytes per second of `--throttle`. */
-function throttleIn({ throttle: text }: MoveOptions): number | undefined {
-  if (text === undefined) return undefined;
-  const bytes = parseBytes(text);
-  if (bytes !== undefined && bytes >= 1) return Math.round(bytes);
-  throw usageProblem(`--throttle takes bytes per second such as 10MiB, not "${text}"`);
 }
 
 function progressOf(copies: readonly Copy[], reason: string): [share: number, state: string] {

@@ -109,7 +109,10 @@ export const quorumRemove = changeCommand({
       if ((voter.directoryId ?? ZERO_UUID) === ZERO_UUID) throw staticVoters();
       return voter;
     });
-    return carryOut(terminal, options, await planVoterRemoval(cluster, quorum, removed));
+    const plan = await planVoterRemoval(cluster, quorum, removed);
+    const replan = async () =>
+      planVoterRemoval(cluster, await describeMetadataQuorum(cluster), removed);
+    return carryOut(terminal, options, { ...plan, replan });
   },
 });
 

@@ -334,7 +334,8 @@ async function abortById(
   const [described] = await describeTransactions(cluster, [id]);
   if (described === undefined || described.error !== undefined)
     throw await missingTransaction(cluster, id);
-  return carryOut(terminal, options, await planAbortById(cluster, id, described.value));
+  const plan = await planAbortById(cluster, id, described.value);
+  return carryOut(terminal, options, { ...plan, replan: () => planAbortById(cluster, id) });
 }
 
 async function abortAt(
@@ -354,5 +355,6 @@ async function abortAt(
       remedy: `list open transactions: moldau txn producers ${topic}:${partition}`,
     });
   }
-  return carryOut(terminal, options, await planAbortAt(cluster, place, producers));
+  const plan = await planAbortAt(cluster, place, producers);
+  return carryOut(terminal, options, { ...plan, replan: () => planAbortAt(cluster, place) });
 }

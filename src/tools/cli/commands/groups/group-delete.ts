@@ -16,7 +16,7 @@ import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import type { Options } from "../../command-line/command.ts";
 import { undoOption, type UndoOptions } from "../../command-line/common-options.ts";
 import { flag } from "../../command-line/option.ts";
-import { parsePartitions } from "../../parsing/name-patterns.ts";
+import { parsePartitions, type TopicChoice } from "../../../changes/input/partitions.ts";
 import { groupNames, missingGroup } from "../../resources/groups.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
@@ -24,6 +24,7 @@ import type { Terminal } from "../../terminal/terminal.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOutWithUndo } from "../undo.ts";
 import { groupArgument, groupsArgument, regex } from "./group-options.ts";
+import { replannable } from "../../../changes/confirmation.ts";
 
 export const groupDelete = changeCommand({
   name: "group delete",
@@ -38,7 +39,8 @@ export const groupDelete = changeCommand({
   async run({ terminal, args, options, connect }): Promise<ExitCode> {
     const cluster = await connect();
     const names = await groupNames(cluster, args, options);
-    return carryOutDeletion(terminal, options, cluster, await planGroupDeletion(cluster, names));
+    const plan = await replannable(() => planGroupDeletion(cluster, names));
+    return carryOutDeletion(terminal, options, cluster, plan);
   },
 });
 
@@ -92,15 +94,14 @@ export const groupDeleteOffsets = changeCommand({
       wanted.some((one) => one.topic === topic && (one.partitions?.includes(partition) ?? true)),
     );
     const plan = await planOffsetDeletion(cluster, found, partitions);
-    return carryOutWithUndo(terminal, options, cluster, plan);
+    const replan = async () =>
+      planOffsetDeletion(cluster, await readGroup(cluster, group), partitions);
+    return carryOutWithUndo(terminal, options, cluster, { ...plan, replan });
   },
 });
 
 /** The named topics in which a share group has offsets. */
-function wholeTopics(
-  group: FoundGroup,
-  wanted: readonly ReturnType<typeof parsePartitions>[],
-): string[] {
+function wholeTopics(group: FoundGroup, wanted: readonly TopicChoice[]): string[] {
   const parts = wanted.find(({ partitions }) => partitions !== undefined);
   if (parts !== undefined) {
     throw usageProblem(

@@ -1,9 +1,9 @@
+import { resetOffsets, seekOffsets, type Reset } from "../../../changes/declared/groups.ts";
 import { internalTopicsOfGroup } from "../../../changes/groups/internal-topics.ts";
-import type {
-  OffsetMove,
-  OffsetTarget,
-  WantedOffset,
-} from "../../../changes/groups/offset-moves.ts";
+import type { OffsetMove, WantedOffset } from "../../../changes/groups/offset-moves.ts";
+import { wantedOffsets, within, type ResetFacts } from "../../../changes/groups/wanted-offsets.ts";
+import { choosePartitions } from "../../../changes/input/partitions.ts";
+import { flagsOf } from "../../command-line/declared-flags.ts";
 import { planOffsetReset } from "../../../changes/groups/offset-reset.ts";
 import { readGroup } from "../../../changes/groups/read-groups.ts";
 import type { Change, Plan } from "../../../changes/plan.ts";
@@ -13,36 +13,24 @@ import { countText } from "../../../../common/core/quantity-text.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { Options } from "../../command-line/command.ts";
 import { undoOption, type UndoOptions } from "../../command-line/common-options.ts";
-import { flag, text, whole } from "../../command-line/option.ts";
+import { flag, text } from "../../command-line/option.ts";
 import { refuseWith } from "../../command-line/flag-rules.ts";
 import { noOffsets, offsetsCsv, parseOffsetsCsv } from "../../files/offsets-csv.ts";
 import { readInput } from "../../files/read-file.ts";
 import { mayWriteTo, writeText } from "../../files/write-file.ts";
 import { renderTable } from "../../output/table.ts";
-import { parsePosition } from "../../parsing/log-position.ts";
 import { missingGroup, refuseOtherTypes } from "../../resources/groups.ts";
-import { partitionsOf } from "../../resources/topics.ts";
+import { partitionNumbersOf } from "../../resources/topics.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { paintFor, type Paint, type Terminal } from "../../terminal/terminal.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOutWithUndo } from "../undo.ts";
-import { groupArgument, topicOption } from "./group-options.ts";
+import { groupArgument } from "./group-options.ts";
 
 /** The options that `streams reset` has too. */
 export const resetOptions = {
-  to: text({
-    takes: "position",
-    about:
-      "earliest, latest, current, an offset, -10 (ten before the end), a time such as 2026-01-31T12:00, or 15m (ago)",
-    completes: ["earliest", "latest", "current"],
-  }),
-  shift: whole({
-    takes: "count",
-    min: -Number.MAX_SAFE_INTEGER,
-    about: "move by this many offsets; negative is back",
-    rules: [refuseWith("--shift", "--to")],
-  }),
+  ...flagsOf(resetOffsets),
   "from-file": text({
     takes: "file",
     about: "offsets from a file of topic,partition,offset lines, as --to-file writes them",
@@ -53,7 +41,6 @@ export const resetOptions = {
     about: "write the new offsets to a file, for --from-file",
     completes: "files",
   }),
-  topic: topicOption,
   ...undoOption,
 };
 
@@ -78,10 +65,10 @@ export const groupReset = changeCommand({
       "a hundred records back, for two partitions",
     ],
   ],
+  rules: [refuseWith("--shift", "--to")],
   async run({ terminal, args: [group = ""], options, connect }): Promise<ExitCode> {
-    const target = targetOf(options, terminal.platform.clock.nowMs());
-    const cluster = await connect();
-    return resetGroup(terminal, options, cluster, group, target);
+    const reset = resetOf(group, options);
+    return resetGroup(terminal, options, await connect(), reset);
   },
 });
 
@@ -89,50 +76,62 @@ type ResetOptions = Omit<Options<typeof groupReset>, "clear-failures"> & {
   readonly "clear-failures"?: boolean;
 };
 
+export function resetOf(name: string, options: ResetOptions): Reset {
+  const { to, shift, topic: topics } = options;
+  if (((to ?? shift) === undefined) === (options["from-file"] === undefined))
+    throw usageProblem("use one of --to, --shift and --from-file");
+  return { name, to, shift, topics };
+}
+
 /** With `type` it also deletes the internal topics. */
 export async function resetGroup(
   terminal: Terminal,
   options: ResetOptions,
   cluster: Cluster,
-  group: string,
-  target: OffsetTarget | undefined,
+  reset: Reset,
   type?: "Streams",
 ): Promise<ExitCode> {
-  const file = options["from-file"];
-  const found = await readGroup(cluster, group);
+  const group = await readGroup(cluster, reset.name);
   if (type !== undefined) {
-    if (found.description === undefined)
-      throw found.error?.code === "GROUP_ID_NOT_FOUND"
-        ? await missingGroup(cluster, group)
-        : found.error;
-    refuseOtherTypes([found.description], type);
+    if (group.description === undefined)
+      throw group.error?.code === "GROUP_ID_NOT_FOUND"
+        ? await missingGroup(cluster, reset.name)
+        : group.error;
+    refuseOtherTypes([group.description], type);
   }
-  const deletedTopics = type === undefined ? [] : internalTopicsOfGroup(found);
-  const sources = found.partitions.filter(({ topic }) => !deletedTopics.includes(topic));
-  const wanted =
-    file === undefined
-      ? await targetsFor(cluster, group, sources, options.topic, target)
-      : await wantedInFile(terminal, cluster, group, file, options.topic);
-  if (wanted.length === 0 && file !== undefined) throw noOffsets(file, group, options.topic);
-  const plan = await planOffsetReset(cluster, [{ group: found, wanted, deletedTopics }], {
+  const deletedTopics = type === undefined ? [] : internalTopicsOfGroup(group);
+  const sources = group.partitions.filter(({ topic }) => !deletedTopics.includes(topic));
+  const wanted = await wantedBy(terminal, options, reset, factsOf(cluster, sources));
+  const plan = await planOffsetReset(cluster, [{ group, wanted, deletedTopics }], {
     clearsFailures: options["clear-failures"] === true,
   });
-  return carryOutReset(terminal, options, cluster, plan, { group });
+  return carryOutReset(terminal, options, cluster, plan, { group: reset.name });
 }
 
-/** The offsets of `--from-file`. With `--topic`, only those of its partitions. */
-export async function wantedInFile(
+export function factsOf(cluster: Cluster, partitions: readonly TopicPartition[] = []): ResetFacts {
+  const nowMs = cluster.platform.clock.nowMs();
+  return { partitions, nowMs, numbersOf: (topic) => partitionNumbersOf(cluster, topic) };
+}
+
+/** The targets of the flags, or the offsets of `--from-file`. With `--topic`, only those of its partitions. */
+export async function wantedBy(
   terminal: Terminal,
-  cluster: Cluster,
-  group: string,
-  file: string,
-  topics: readonly string[],
+  { "from-file": file }: ResetOptions,
+  reset: Reset,
+  facts: ResetFacts,
 ): Promise<WantedOffset[]> {
-  const all = wantedIn(await readInput(terminal, file), file, group);
-  if (topics.length === 0) return all;
-  const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`;
-  const named = new Set((await partitionsOf(cluster, topics)).map(nameOf));
-  return all.filter((offset) => named.has(nameOf(offset)));
+  if (file === undefined) return wantedOffsets(reset, facts);
+  const { name, topics } = reset;
+  const all = wantedIn(await readInput(terminal, file), file, name);
+  const wanted = within(all, topics && (await choosePartitions(topics, facts.numbersOf)));
+  if (wanted.length > 0) return wanted;
+  throw noOffsets(
+    file,
+    name,
+    topics?.map(({ topic, partitions }) =>
+      partitions ? `${topic}:${partitions.join()}` : topic,
+    ) ?? [],
+  );
 }
 
 /** The offsets in a file of `topic,partition,offset` lines. */
@@ -157,61 +156,15 @@ export const groupSeek = changeCommand({
   ],
   options: undoOption,
   examples: [["moldau group seek billing orders:0=120 orders:1=earliest", "two partitions"]],
-  async run({ terminal, args: [group = "", ...texts], options, connect }): Promise<ExitCode> {
-    const nowMs = terminal.platform.clock.nowMs();
-    const seeks = texts.map((text) => {
-      const match = /^(.+:[\d,-]+)=(.+)$/.exec(text);
-      if (match === null) {
-        throw usageProblem(
-          `"${text}" has no position`,
-          "write topic:partition=position, such as orders:0=120",
-        );
-      }
-      return { partitions: match[1] ?? "", target: parseTarget(match[2] ?? "", nowMs) };
-    });
+  async run({ terminal, args: [name = "", ...texts], options, connect }): Promise<ExitCode> {
+    const to = seekOffsets.input.to.check(texts, "the positions");
     const cluster = await connect();
-    const wanted: WantedOffset[] = [];
-    for (const { partitions, target } of seeks) {
-      for (const of of await partitionsOf(cluster, [partitions])) wanted.push({ ...of, target });
-    }
-    const found = await readGroup(cluster, group);
-    const plan = await planOffsetReset(cluster, [{ group: found, wanted }], { action: "seek" });
-    return carryOutReset(terminal, options, cluster, plan, { group });
+    const wanted = await wantedOffsets({ name, to }, factsOf(cluster));
+    const group = await readGroup(cluster, name);
+    const plan = await planOffsetReset(cluster, [{ group, wanted }], { action: "seek" });
+    return carryOutReset(terminal, options, cluster, plan, { group: name });
   },
 });
-
-/** `undefined` with `--from-file`. */
-export function targetOf(options: ResetOptions, nowMs: number): OffsetTarget | undefined {
-  const to = options.to;
-  const shift = options.shift;
-  if (((to ?? shift) === undefined) === (options["from-file"] === undefined)) {
-    throw usageProblem("use one of --to, --shift and --from-file");
-  }
-  if (shift !== undefined) return { kind: "shift", count: shift };
-  return to === undefined ? undefined : parseTarget(to, nowMs);
-}
-
-function parseTarget(text: string, nowMs: number): OffsetTarget {
-  return text === "current" ? { kind: "current" } : parsePosition(text, nowMs, "to");
-}
-
-/** The partitions of the topics, or by default all with a committed offset. */
-async function targetsFor(
-  cluster: Cluster,
-  group: string,
-  read: readonly TopicPartition[],
-  topics: readonly string[],
-  target: OffsetTarget | undefined,
-): Promise<WantedOffset[]> {
-  if (target === undefined) return [];
-  if (topics.length === 0 && read.length === 0) {
-    throw new Problem("MLD3011", `${group} has no committed offsets`, {
-      remedy: "name the topics: -t orders",
-    });
-  }
-  const partitions = topics.length === 0 ? read : await partitionsOf(cluster, topics);
-  return partitions.map(({ topic, partition }) => ({ topic, partition, target }));
-}
 
 type MoveOptions = UndoOptions & Partial<Pick<Options<typeof groupReset>, "to-file">>;
 

@@ -8,6 +8,7 @@ import { carryOutWithUndo } from "../undo.ts";
 import { groupArgument } from "./group-options.ts";
 import { refuseMembers } from "./group-reset.ts";
 import { undoOption } from "../../command-line/common-options.ts";
+import { replannable } from "../../../changes/confirmation.ts";
 
 export const groupRestore = changeCommand({
   name: "group restore",
@@ -33,7 +34,9 @@ export const groupRestore = changeCommand({
       );
     const timeMs = at === undefined ? -1 : readPastTime(terminal, at, "at");
     const cluster = await connect();
-    const plan = await planGroupRestore(cluster, { group, point, timeMs, topics });
+    const plan = await replannable(() =>
+      planGroupRestore(cluster, { group, point, timeMs, topics }),
+    );
     if (!options["dry-run"]) await refuseMembers(cluster, group);
     return carryOutWithUndo(terminal, options, cluster, plan);
   },

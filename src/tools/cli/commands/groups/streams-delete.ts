@@ -4,6 +4,7 @@ import { programsAmong, streamsNames } from "../../resources/stream-programs.ts"
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { carryOutDeletion, groupDelete } from "./group-delete.ts";
 import { changeCommand } from "../change-command.ts";
+import { replannable } from "../../../changes/confirmation.ts";
 
 export const streamsDelete = changeCommand({
   ...groupDelete,
@@ -15,7 +16,9 @@ export const streamsDelete = changeCommand({
     const names = await streamsNames(cluster, args, options);
     const programs = await programsAmong(cluster, names);
     const others = names.filter((name) => !programs.has(name));
-    const plan = await planProgramDeletion(cluster, others, [...programs.values()]);
+    const plan = await replannable(() =>
+      planProgramDeletion(cluster, others, [...programs.values()]),
+    );
     refuseOtherTypes(
       plan.groups.flatMap(({ description }) => description ?? []),
       "Streams",

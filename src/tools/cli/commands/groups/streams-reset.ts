@@ -1,12 +1,9 @@
-import type { OffsetTarget } from "../../../changes/groups/offset-moves.ts";
 import { planProgramReset } from "../../../changes/stream-programs/program-reset.ts";
 import type { FoundProgram } from "../../../../libraries/client/admin/stream-programs/find-programs.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import type { Options } from "../../command-line/command.ts";
 import { texts } from "../../command-line/option.ts";
-import { noOffsets } from "../../files/offsets-csv.ts";
 import { programsAmong } from "../../resources/stream-programs.ts";
-import { partitionsOf } from "../../resources/topics.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
@@ -15,10 +12,14 @@ import {
   groupReset,
   resetGroup,
   resetOptions,
-  targetOf,
-  wantedInFile,
+  factsOf,
+  resetOf,
+  wantedBy,
 } from "./group-reset.ts";
 import { changeCommand } from "../change-command.ts";
+import { replannable } from "../../../changes/confirmation.ts";
+import type { Reset } from "../../../changes/declared/groups.ts";
+import { commonTarget } from "../../../changes/groups/wanted-offsets.ts";
 
 export const streamsReset = changeCommand({
   ...groupReset,
@@ -45,7 +46,7 @@ export const streamsReset = changeCommand({
     ["moldau streams reset shop --step revenue --to earliest", "compute one total again"],
   ],
   async run({ terminal, args: [group = ""], options, connect }): Promise<ExitCode> {
-    const target = targetOf(options, terminal.platform.clock.nowMs());
+    const reset = resetOf(group, options);
     const cluster = await connect();
     const program = (await programsAmong(cluster, [group])).get(group);
     if (program === undefined && options.step.length > 0)
@@ -54,8 +55,8 @@ export const streamsReset = changeCommand({
         "moldau streams list shows the programs",
       );
     return program === undefined
-      ? resetGroup(terminal, options, cluster, group, target, "Streams")
-      : moveProgram(terminal, options, cluster, program, target);
+      ? resetGroup(terminal, options, cluster, reset, "Streams")
+      : moveProgram(terminal, options, cluster, program, reset);
   },
 });
 
@@ -65,23 +66,21 @@ async function moveProgram(
   options: Options<typeof streamsReset>,
   cluster: Cluster,
   program: FoundProgram,
-  target: OffsetTarget | undefined,
+  reset: Reset,
 ): Promise<ExitCode> {
   const { name, sources } = program;
-  const file = options["from-file"];
-  const named =
-    file === undefined ? [] : await wantedInFile(terminal, cluster, name, file, options.topic);
-  if (file !== undefined && named.length === 0) throw noOffsets(file, name, options.topic);
-  if (target !== undefined && options.topic.length > 0) {
-    for (const place of await partitionsOf(cluster, options.topic))
-      named.push({ ...place, target });
-  }
+  const facts = factsOf(cluster);
+  const target = options["from-file"] === undefined ? commonTarget(reset, facts.nowMs) : undefined;
+  const isForAll = target !== undefined && reset.topics === undefined;
+  const named = isForAll ? [] : await wantedBy(terminal, options, reset, facts);
   const other = named.find(({ topic }) => !sources.includes(topic));
   if (other !== undefined)
     throw usageProblem(
       `${name} does not read ${other.topic}`,
       `its sources are ${sources.join(", ")}`,
     );
-  const plan = await planProgramReset(cluster, program, { named, target, steps: options.step });
+  const plan = await replannable(() =>
+    planProgramReset(cluster, program, { named, target, steps: options.step }),
+  );
   return carryOutReset(terminal, options, cluster, plan, { group: name, lines: plan.stateLines });
 }

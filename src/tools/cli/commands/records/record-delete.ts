@@ -16,6 +16,8 @@ import type { TopicPartition } from "../../../../common/core/topic-partition.ts"
 import { changeCommand } from "../change-command.ts";
 import { carryOutWithUndo } from "../undo.ts";
 import { undoOption } from "../../command-line/common-options.ts";
+import { replannable } from "../../../changes/confirmation.ts";
+import { BadRequest } from "../../../changes/input/checks.ts";
 
 export const recordDelete = changeCommand({
   name: "record delete",
@@ -63,7 +65,9 @@ export const recordDelete = changeCommand({
     const deletions = (await resolvePositions(cluster, queries)).map(
       ({ topic, partition, offset }) => ({ topic, partition, before: offset }),
     );
-    const plan = await planRecordDeletion(cluster, deletions, { skipsUnchanged: true });
+    const plan = await replannable(() =>
+      planRecordDeletion(cluster, deletions, { skipsUnchanged: true }),
+    );
     // Repeating a deletion confirms it to a leader that keeps tiered segments below its log start.
     const repeated = deletions.filter(
       (deletion, index) => plan.changes[index]?.settled !== undefined && deletion.before > 0,
@@ -85,7 +89,7 @@ async function refuseOtherPartitions(
   inFile: readonly PositionQuery[],
 ): Promise<void> {
   const named = await partitionsOf(cluster, args).catch((thrown: unknown) => {
-    if (thrown instanceof Problem) return undefined;
+    if (thrown instanceof Problem || thrown instanceof BadRequest) return undefined;
     throw thrown;
   });
   if (named === undefined)

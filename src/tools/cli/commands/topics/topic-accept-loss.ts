@@ -7,7 +7,7 @@ import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
-import { PARTITIONS_MAX } from "./topic-options.ts";
+import { PARTITIONS_MAX } from "../../../changes/input/partitions.ts";
 
 export const topicAcceptLoss = changeCommand({
   name: "topic accept-loss",

@@ -5,14 +5,13 @@ import { planTopicCreation } from "../../../changes/topics/topic-creation.ts";
 import { planTopicDeletion } from "../../../changes/topics/topic-deletion.ts";
 import { planTopicEmptying } from "../../../changes/topics/topic-emptying.ts";
 import type { ConfigChange } from "../../../../libraries/client/admin/configs.ts";
-import type { TopicDescription } from "../../../../libraries/client/admin/describe-topics.ts";
 import type { NewTopic } from "../../../../libraries/client/admin/topics.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import type { Options } from "../../command-line/command.ts";
 import { undoOption, waitOptions } from "../../command-line/common-options.ts";
-import { selector, flag, pairs, text, texts, whole } from "../../command-line/option.ts";
+import { selector, flag, text, texts, whole } from "../../command-line/option.ts";
 import { refuseWith, refuseWithout } from "../../command-line/flag-rules.ts";
-import { parseNumbers } from "../../parsing/name-patterns.ts";
+import { chosenAmong, parseNumbers } from "../../../changes/input/partitions.ts";
 import { withSettingHints } from "../../resources/configs.ts";
 import { missingTopic, topicNames } from "../../resources/topics.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
@@ -21,16 +20,12 @@ import type { Terminal } from "../../terminal/terminal.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
 import { carryOutWithUndo } from "../undo.ts";
-import { internal, PARTITIONS_MAX, regex, topicsArgument } from "./topic-options.ts";
+import { internal, regex, topicsArgument } from "./topic-options.ts";
+import { replannable } from "../../../changes/confirmation.ts";
+import { addPartitions, createTopic, REPLICAS_MAX } from "../../../changes/declared/topics.ts";
+import { flagsOf } from "../../command-line/declared-flags.ts";
 
-const REPLICAS_MAX = 32_767;
-
-const config = pairs({
-  short: "c",
-  takes: "name=value",
-  about: "set a topic setting, such as retention.ms=86400000",
-  completes: "topic-configs",
-});
+const { config, ...counts } = flagsOf(createTopic);
 
 /** The broker checks the request, also with `--dry-run`. */
 export const topicCreate = changeCommand({
@@ -38,20 +33,7 @@ export const topicCreate = changeCommand({
   about: "Create topics",
   args: [{ name: "<topic...>", about: "names of topics" }],
   options: {
-    partitions: whole({
-      short: "p",
-      takes: "count",
-      min: 1,
-      max: PARTITIONS_MAX,
-      about: "number of partitions (default: the broker's)",
-    }),
-    replicas: whole({
-      short: "r",
-      takes: "count",
-      min: 1,
-      max: REPLICAS_MAX,
-      about: "replicas per partition (default: the broker's)",
-    }),
+    ...counts,
     assign: text({
       takes: "brokers",
       about: "assign partitions to brokers, preferred leader first: 1,2/2,3/3,1",
@@ -66,14 +48,15 @@ export const topicCreate = changeCommand({
   ],
   rules: [refuseWith("--assign", "--partitions --replicas")],
   async run({ terminal, args, options, connect }): Promise<ExitCode> {
-    const configs = Object.fromEntries(options.config);
-    const assign = options.assign;
-    const wanted = {
-      partitions: options.partitions,
-      replicationFactor: options.replicas,
-    };
+    const { assign, partitions, replicas: replicationFactor, config: configs = {} } = options;
     const assignments = assign?.split("/").map((brokers) => parseNumbers(brokers, assign));
-    const topics = args.map((name): NewTopic => ({ name, ...wanted, configs, assignments }));
+    const topics = args.map((name): NewTopic => ({
+      name,
+      partitions,
+      replicationFactor,
+      configs,
+      assignments,
+    }));
     const cluster = await connect();
     const plan = await planTopicCreation(cluster, topics, {
       validates: options["dry-run"],
@@ -120,12 +103,7 @@ export const topicAlter = changeCommand({
   options: {
     regex,
     internal,
-    partitions: whole({
-      short: "p",
-      takes: "count",
-      min: 1,
-      about: "new number of partitions; it can only grow",
-    }),
+    ...flagsOf(addPartitions),
     replicas: whole({
       takes: "count",
       min: 1,
@@ -145,7 +123,7 @@ export const topicAlter = changeCommand({
   examples: [
     ["moldau topic alter orders -p 12 --dry-run", "show the changes"],
     ["moldau topic alter orders --replicas 3", "survive the loss of a broker"],
-    ["moldau topic alter orders -c retention.ms=86400000", "keep records for a day"],
+    ["moldau topic alter orders -c retention.ms=1d", "keep records for a day"],
     ["moldau topic alter -r 'tmp-.*' --unset retention.ms", "reset several topics to the default"],
   ],
   rules: [
@@ -156,7 +134,7 @@ export const topicAlter = changeCommand({
     const partitions = options.partitions;
     const replicas = options.replicas;
     const configs: ConfigChange[] = [
-      ...[...options.config].map(([name, value]) => ({ name, value })),
+      ...Object.entries(options.config ?? {}).map(([name, value]) => ({ name, value })),
       ...options.unset.map((name) => ({ name, value: null })),
     ];
     if (replicas !== undefined) {
@@ -173,10 +151,12 @@ export const topicAlter = changeCommand({
     const cluster = await connect();
     const names = await topicNames(cluster, args, options);
     const wanted = names.map((name) => ({ name, partitions, configs }));
-    const plan = await planTopicAlteration(cluster, wanted, {
-      validates: options["dry-run"],
-      skipsUnchanged: true,
-    });
+    const plan = await replannable(() =>
+      planTopicAlteration(cluster, wanted, {
+        validates: options["dry-run"],
+        skipsUnchanged: true,
+      }),
+    );
     const hinted = await withSettingHints(
       plan,
       configs.map(({ name }) => name),
@@ -203,7 +183,8 @@ export const topicDelete = changeCommand({
   async run({ terminal, args, options, connect }): Promise<ExitCode> {
     const cluster = await connect();
     const names = await topicNames(cluster, args, options);
-    return carryOutForTopics(terminal, options, cluster, await planTopicDeletion(cluster, names));
+    const plan = await replannable(() => planTopicDeletion(cluster, names));
+    return carryOutForTopics(terminal, options, cluster, plan);
   },
 });
 
@@ -225,25 +206,18 @@ export const topicEmpty = changeCommand({
     const numbers = only === undefined ? undefined : parseNumbers(only);
     const cluster = await connect();
     const names = await topicNames(cluster, args, options);
-    const plan = await planTopicEmptying(cluster, names, {
-      select: (topic) => selectPartitions(topic, numbers),
-      skipsUnchanged: true,
-    });
+    const plan = await replannable(() =>
+      planTopicEmptying(cluster, names, {
+        select({ name: topic, partitions }) {
+          chosenAmong(
+            { topic, partitions: numbers },
+            partitions.map(({ partition }) => partition),
+          );
+          return partitions.filter(({ partition }) => numbers?.includes(partition) ?? true);
+        },
+        skipsUnchanged: true,
+      }),
+    );
     return carryOutForTopics(terminal, options, cluster, plan);
   },
 });
-
-function selectPartitions(
-  topic: TopicDescription,
-  numbers: readonly number[] | undefined,
-): TopicDescription["partitions"] {
-  if (numbers === undefined) return topic.partitions;
-  const there = topic.partitions.map(({ partition }) => partition);
-  const missing = numbers.find((number) => !there.includes(number));
-  if (missing !== undefined) {
-    throw usageProblem(
-      `${topic.name} has no partition ${missing}; it has 0 to ${there.length - 1}`,
-    );
-  }
-  return topic.partitions.filter(({ partition }) => numbers.includes(partition));
-}

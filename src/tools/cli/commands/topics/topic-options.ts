@@ -3,8 +3,6 @@ import { regexOption } from "../../command-line/common-options.ts";
 import { flag } from "../../command-line/option.ts";
 import { warnWithout } from "../../command-line/flag-rules.ts";
 
-export const PARTITIONS_MAX = 1_000_000;
-
 export const topicsArgument: ArgumentSpec = {
   name: "<topic...>",
   about: "names of topics",

@@ -15,6 +15,8 @@ import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOut, changeShape } from "../change-plan.ts";
+import { restoreTopic } from "../../../changes/declared/topics.ts";
+import { flagsOf } from "../../command-line/declared-flags.ts";
 
 export const restoreChangeShape = shape("RestoreChange", "one restore, done or planned", {
   ...changeShape.fields,
@@ -51,10 +53,7 @@ export const topicRestore = changeCommand({
       takes: "time",
       about: "restore the state at 2026-01-31T12:00Z, or 2h (ago)",
     }),
-    point: text({ takes: "name", about: "take this recovery point, such as 1.42" }),
-    as: text({ takes: "name", about: "give the restored topic another name" }),
-    replace: flag({ about: "if a topic has that name, save it in the backup and replace it" }),
-    groups: flag({ about: "also restore the offsets that groups had in the topic" }),
+    ...flagsOf(restoreTopic),
     "skip-damaged": flag({ about: "leave out the records whose objects are missing or damaged" }),
   },
   examples: [
@@ -75,8 +74,8 @@ export const topicRestore = changeCommand({
       target,
       point,
       timeMs,
-      withGroups: options.groups,
-      replace: options.replace,
+      withGroups: options.groups === true,
+      replace: options.replace === true,
       skipDamaged: options["skip-damaged"],
     };
     const cluster = await connect();

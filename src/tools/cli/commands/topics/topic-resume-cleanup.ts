@@ -6,6 +6,7 @@ import { changeCommand } from "../change-command.ts";
 import { carryOutWithUndo } from "../undo.ts";
 import { topicsArgument } from "./topic-options.ts";
 import { undoOption } from "../../command-line/common-options.ts";
+import { replannable } from "../../../changes/confirmation.ts";
 
 export const topicResumeCleanup = changeCommand({
   name: "topic resume-cleanup",
@@ -20,7 +21,9 @@ export const topicResumeCleanup = changeCommand({
     if (options.all === topics.length > 0)
       throw usageProblem("give either the names of topics or --all");
     const cluster = await connect();
-    const plan = await planCleanupResumption(cluster, options.all ? "all" : topics);
+    const plan = await replannable(() =>
+      planCleanupResumption(cluster, options.all ? "all" : topics),
+    );
     return carryOutWithUndo(terminal, options, cluster, plan);
   },
 });

@@ -14,8 +14,7 @@ import { ResetDialog } from "../parts/groups/reset-dialog.tsx";
 import { GroupBadge } from "../parts/groups/state-badge.tsx";
 import { trendNote } from "../parts/groups/trend-note.ts";
 import { Topology } from "../parts/groups/topology.tsx";
-import { deleteGroupSnippets } from "../parts/code/change-snippets.ts";
-import { groupSnippets } from "../parts/code/snippets.ts";
+import { groupSnippets, withAddress } from "../parts/code/snippets.ts";
 import { showToast } from "../parts/common/toast.tsx";
 import { apiPath, useGet } from "../state/api.ts";
 import * as format from "../state/format.ts";
@@ -23,8 +22,10 @@ import { groups, overview } from "../state/live.ts";
 import { go, linkTo } from "../state/router.ts";
 import { Figure, RecordFigure } from "../parts/common/figure.tsx";
 import { HealthNotice } from "../parts/streams/health.tsx";
-import { callWithUndo, UndoOutlook } from "../parts/backup/undo.tsx";
-import { usePlan } from "../parts/common/plan.tsx";
+import { UndoOutlook } from "../parts/backup/undo.tsx";
+import { useChange } from "../parts/common/plan.tsx";
+import { deleteGroup } from "../../../changes/declared/groups.ts";
+import { SkipDialog, type StuckRecord } from "../parts/groups/skip-dialog.tsx";
 
 /** How often members and verdicts are fetched while the page is open. */
 const REFRESH_MS = 2000;
@@ -32,7 +33,7 @@ const REFRESH_MS = 2000;
 export function Group({ name }: { name: string }): JSX.Element {
   const detail = useGet<GroupDetail>(apiPath(["groups", name]));
   const history = useGet<GroupHistory>(apiPath(["groups", name, "history"]));
-  const [dialog, setDialog] = useState<"reset" | "delete" | undefined>(undefined);
+  const [dialog, setDialog] = useState<"reset" | "delete" | StuckRecord | undefined>(undefined);
   useEffect(() => {
     const timer = setInterval(() => {
       if (document.hidden) return;
@@ -106,7 +107,7 @@ export function Group({ name }: { name: string }): JSX.Element {
             ]}
           />
           {live.program === undefined ? (
-            <Stuck detail={value} history={history.state.value.value} />
+            <Stuck detail={value} history={history.state.value.value} onSkip={setDialog} />
           ) : (
             <HealthNotice of={live.program} />
           )}
@@ -128,6 +129,9 @@ export function Group({ name }: { name: string }): JSX.Element {
             detail.reload();
           }}
         />
+      ) : null}
+      {typeof dialog === "object" && value !== undefined ? (
+        <SkipDialog detail={value} record={dialog} onClose={() => setDialog(undefined)} />
       ) : null}
       {dialog === "delete" ? (
         <DeleteDialog name={name} onClose={() => setDialog(undefined)} />
@@ -155,9 +159,11 @@ const fine: ReadonlySet<Verdict["kind"]> = new Set(["well", "catching-up", "unkn
 function Stuck({
   detail,
   history,
+  onSkip,
 }: {
   detail: GroupDetail;
   history: GroupHistory | undefined;
+  onSkip: (record: StuckRecord) => void;
 }): JSX.Element | null {
   const rebalances = rebalancesIn(history, REBALANCES_MS);
   const isLoop = rebalances >= REBALANCES_MIN;
@@ -187,11 +193,12 @@ function Stuck({
         {[...reasons.values()].slice(0, REASONS_MAX).map((rows) => {
           const [first] = rows;
           if (first === undefined) return null;
-          const { verdict } = first;
+          const { verdict, topic, partition } = first;
+          const { offset } = verdict;
           return (
             <li key={`${first.topic} ${first.partition}`} class="notice warning">
               <strong>{verdict.text}</strong>
-              {verdict.remedy === undefined ? null : <span>{verdict.remedy}</span>}
+              {verdict.remedy === undefined ? null : <span>{withAddress(verdict.remedy)}</span>}
               <span class="muted">
                 {rows
                   .slice(0, 12)
@@ -218,6 +225,13 @@ function Stuck({
                     Show in topic
                   </a>
                 </details>
+              )}
+              {offset === undefined || first.isDeadLetterTopic ? null : (
+                <div class="row" data-changes>
+                  <Button onClick={() => onSkip({ topic, partition, offset })}>
+                    Skip this record
+                  </Button>
+                </div>
               )}
             </li>
           );
@@ -414,9 +428,9 @@ function verdictName({ verdict: { kind }, isDeadLetterTopic }: GroupPartition): 
 }
 
 function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }): JSX.Element {
-  const plan = usePlan([{ method: "DELETE", path: apiPath(["groups", name]) }]);
+  const plan = useChange(deleteGroup, { name });
   const run = async (): Promise<void> => {
-    await callWithUndo("DELETE", apiPath(["groups", name]));
+    await plan.confirm();
     showToast(`Group ${name} deleted`);
     go("#/groups");
   };
@@ -425,7 +439,7 @@ function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }):
       title="Delete the group"
       plan={plan}
       submit={{ label: `Delete ${name}`, kind: "danger", run }}
-      code={deleteGroupSnippets(name)}
+      code={plan.code}
       onClose={onClose}
     >
       <p>This deletes the group's committed offsets in all topics.</p>

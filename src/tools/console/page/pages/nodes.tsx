@@ -244,13 +244,7 @@ function Node({
             ) : null}
           </div>
         ) : null}
-        {isOpen ? (
-          <ConfigTable
-            path={["brokers", String(node.id), "config"]}
-            noun="broker"
-            name={String(node.id)}
-          />
-        ) : null}
+        {isOpen ? <ConfigTable noun="broker" name={String(node.id)} /> : null}
       </div>
     </Card>
   );

@@ -1,12 +1,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { largest } from "../../../../common/core/lists.ts";
-import type {
-  MorePartitions,
-  PartitionRow,
-  TopicDetail,
-  TopicRow,
-} from "../../shared/topic-api.ts";
+import type { PartitionRow, TopicDetail, TopicRow } from "../../shared/topic-api.ts";
 import { Button } from "../parts/common/button.tsx";
 import { Menu, MenuItem } from "../parts/common/menu.tsx";
 import { Field } from "../parts/common/field.tsx";
@@ -30,11 +25,10 @@ import {
 import { TopicSelect } from "../parts/common/topic-select.tsx";
 import { StateBadge } from "../parts/groups/state-badge.tsx";
 import { CodeDialog } from "../parts/code/code.tsx";
-import { deleteTopicSnippets, morePartitionsSnippets } from "../parts/code/change-snippets.ts";
 import { messagesSnippets } from "../parts/code/list-snippets.ts";
 import { topicSnippets } from "../parts/code/snippets.ts";
 import { showToast } from "../parts/common/toast.tsx";
-import { apiPath, call, useGet, useReloadOnChange } from "../state/api.ts";
+import { apiPath, useGet, useReloadOnChange } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { cluster, health, topics } from "../state/live.ts";
 import { wantedOf } from "../state/wanted.ts";
@@ -42,8 +36,9 @@ import { problemIn } from "../../shared/conditions.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
 import { Messages } from "./messages.tsx";
 import { Figure, mayHideAll, RecordFigure, TopicLag, Unknown } from "../parts/common/figure.tsx";
-import { callWithUndo, UndoOutlook } from "../parts/backup/undo.tsx";
-import { usePlan } from "../parts/common/plan.tsx";
+import { UndoOutlook } from "../parts/backup/undo.tsx";
+import { useChange } from "../parts/common/plan.tsx";
+import { addPartitions, deleteTopic } from "../../../changes/declared/topics.ts";
 import type { TopicNoteChange } from "../../shared/topic-note.ts";
 import "../topic.css";
 import "../search-bar.css";
@@ -270,7 +265,7 @@ function ConfigTab({ name }: { name: string }): JSX.Element {
         </a>
       </div>
       {other === "" ? (
-        <ConfigTable path={["topics", name, "config"]} noun="topic" name={name} />
+        <ConfigTable noun="topic" name={name} />
       ) : (
         <ConfigComparison key={other} names={[name, other]} />
       )}
@@ -475,13 +470,11 @@ function AddPartitions({
   onClose: () => void;
   onDone: () => void;
 }): JSX.Element {
-  const [count, setCount] = useState(detail.partitionRows.length + 1);
-  const more: MorePartitions = { count };
-  const path = apiPath(["topics", detail.name, "partitions"]);
-  const plan = usePlan([{ method: "POST", path, body: more }]);
+  const [count, setCount] = useState(String(detail.partitionRows.length + 1));
+  const plan = useChange(addPartitions, { name: detail.name, count });
   const run = async (): Promise<void> => {
-    await call("POST", path, more);
-    showToast(`${detail.name} has ${format.plural(count, "partition")} now`);
+    await plan.confirm();
+    showToast(`${detail.name} has ${format.plural(Number(count), "partition")} now`);
     onDone();
   };
   return (
@@ -489,16 +482,15 @@ function AddPartitions({
       title="Add partitions"
       plan={plan}
       submit={{ label: "Add", run }}
-      code={morePartitionsSnippets(detail.name, count)}
+      code={plan.code}
       onClose={onClose}
     >
       <Field
         label="Total partitions"
         type="number"
         min={detail.partitionRows.length + 1}
-        max={10000}
         value={count}
-        onInput={(text) => setCount(Number(text))}
+        onInput={setCount}
       />
     </FormDialog>
   );
@@ -531,12 +523,12 @@ function GroupsTab({ detail }: { detail: TopicDetail }): JSX.Element {
 }
 
 function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }): JSX.Element {
+  const plan = useChange(deleteTopic, { name });
   const run = async (): Promise<void> => {
-    await callWithUndo("DELETE", apiPath(["topics", name]));
+    await plan.confirm();
     showToast(`Topic ${name} deleted`);
     go("#/topics");
   };
-  const plan = usePlan([{ method: "DELETE", path: apiPath(["topics", name]) }]);
   const hasBackup = health.value?.hasBackup === true;
   return (
     <FormDialog
@@ -544,7 +536,7 @@ function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }):
       plan={plan}
       confirm={{ noun: "topic", name }}
       submit={{ label: "Delete", kind: "danger", run }}
-      code={deleteTopicSnippets(name)}
+      code={plan.code}
       onClose={onClose}
     >
       <p>

@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { ConfigRow } from "../../shared/api.ts";
-import type { NewTopic, TopicRow } from "../../shared/topic-api.ts";
+import type { TopicRow } from "../../shared/topic-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { BulkDialog } from "../parts/topics/bulk-dialog.tsx";
 import { SelectionBar, useSelection } from "../parts/common/selection.tsx";
@@ -14,8 +14,7 @@ import { NameLink } from "../parts/common/name-link.tsx";
 import { LongList, ordered, type Column, type Order } from "../parts/common/long-list.tsx";
 import { TopicSelect } from "../parts/common/topic-select.tsx";
 import { Card, Page, Waiting } from "../parts/common/page.tsx";
-import { createTopicSnippets } from "../parts/code/change-snippets.ts";
-import { topicsSnippets } from "../parts/code/snippets.ts";
+import { codeOf, topicsSnippets } from "../parts/code/snippets.ts";
 import { refusedBy, showToast, showProblem } from "../parts/common/toast.tsx";
 import { apiPath, call } from "../state/api.ts";
 import * as format from "../state/format.ts";
@@ -23,6 +22,8 @@ import { connection } from "../state/connection.ts";
 import { topicList } from "../state/live.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
 import { Figure, OfGroups, RecordFigure, TopicLag } from "../parts/common/figure.tsx";
+import { requestOf } from "../../../changes/declared/declaration.ts";
+import { createTopic } from "../../../changes/declared/topics.ts";
 
 /** Separators between the parts of a topic name. */
 const PREFIX_END = /[._-]/;
@@ -369,7 +370,7 @@ function CreateDialog({ like, onClose }: { like: string; onClose: () => void }):
   const [source, setSource] = useState(like);
   const [partitions, setPartitions] = useState("");
   const [replicas, setReplicas] = useState("");
-  const [policy, setPolicy] = useState("delete");
+  const [policy, setPolicy] = useState("");
   const [kept, setKept] = useState("");
   const [others, setOthers] = useState<Readonly<Record<string, string>>>({});
   const takeFrom = async (topic: string): Promise<void> => {
@@ -380,7 +381,7 @@ function CreateDialog({ like, onClose }: { like: string; onClose: () => void }):
       const row = topicList.peek().find((one) => one.name === topic);
       setPartitions(row === undefined ? "" : String(row.partitions));
       setReplicas(row === undefined ? "" : String(row.replicationFactor));
-      setPolicy(ownPolicy ?? "delete");
+      setPolicy(ownPolicy ?? "");
       setKept(ownKept ?? "");
       setOthers(rest);
     } catch (thrown) {
@@ -394,17 +395,18 @@ function CreateDialog({ like, onClose }: { like: string; onClose: () => void }):
   }, [isListed]);
   const config: Record<string, string> = {
     ...others,
-    ...(policy === "delete" ? {} : { "cleanup.policy": policy }),
+    ...(policy === "" ? {} : { "cleanup.policy": policy }),
     ...(kept === "" ? {} : { "retention.ms": kept }),
   };
-  const topic: NewTopic = {
+  const topic = {
     name,
-    ...(partitions === "" ? {} : { partitions: Number(partitions) }),
-    ...(replicas === "" ? {} : { replicationFactor: Number(replicas) }),
+    partitions: partitions || undefined,
+    replicationFactor: replicas || undefined,
     config,
   };
   const run = async (): Promise<void> => {
-    await call("POST", apiPath(["topics"]), topic);
+    const { method, path, body } = requestOf(createTopic, topic);
+    await call(method, path, body);
     showToast(`Topic ${name} created`);
     go(linkTo(["topics", name]));
   };
@@ -413,7 +415,7 @@ function CreateDialog({ like, onClose }: { like: string; onClose: () => void }):
     <FormDialog
       title="Create a topic"
       submit={{ label: "Create", run, disabled: name === "" }}
-      code={createTopicSnippets({ ...topic, name: name === "" ? "NAME" : name })}
+      code={codeOf(createTopic, { ...topic, name: name || "NAME" })}
       onClose={onClose}
     >
       <Field
@@ -432,7 +434,6 @@ function CreateDialog({ like, onClose }: { like: string; onClose: () => void }):
           label="Partitions"
           type="number"
           min={1}
-          max={10000}
           placeholder="broker default"
           value={partitions}
           onInput={setPartitions}
@@ -449,9 +450,13 @@ function CreateDialog({ like, onClose }: { like: string; onClose: () => void }):
         <Field
           label="Cleanup policy"
           options={[
+            ["", "broker default"],
             ["delete", "delete old records"],
             ["compact", "compact: keep the newest per key"],
-            ["compact,delete", "compact and delete old records"],
+            [
+              policy === "delete,compact" ? policy : "compact,delete",
+              "compact and delete old records",
+            ],
           ]}
           value={policy}
           onInput={setPolicy}

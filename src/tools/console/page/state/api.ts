@@ -3,6 +3,7 @@ import { useEffect, useMemo, useRef } from "preact/hooks";
 import type { Problem } from "../../shared/api.ts";
 import { learnSession } from "./session.ts";
 import { reconnects } from "./connection.ts";
+import { messageOf, MoldauError } from "../../../../common/core/errors.ts";
 
 /** The server refused a request. */
 export class ApiError extends Error {
@@ -73,7 +74,9 @@ export async function refusal(response: Response): Promise<ApiError> {
 
 export function problemOf(thrown: unknown): Problem {
   if (thrown instanceof ApiError) return thrown.problem;
-  return { code: "UNEXPECTED", message: thrown instanceof Error ? thrown.message : String(thrown) };
+  if (!(thrown instanceof MoldauError)) return { code: "UNEXPECTED", message: messageOf(thrown) };
+  const { code, message, remedy } = thrown;
+  return { code, message, ...(remedy !== undefined && { remedy }) };
 }
 
 /** State of a request. */

@@ -1,15 +1,14 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { DeletedTopic } from "../../../../../common/protocol/topic-restore.ts";
-import type { RestoreAnswer, RestoreRequest } from "../../../shared/backup-api.ts";
-import { apiPath, call } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { linkTo } from "../../state/router.ts";
 import { Code } from "../code/code.tsx";
-import { addressFlag } from "../code/snippets.ts";
+import { withAddress } from "../code/snippets.ts";
 import { Check, Field } from "../common/field.tsx";
 import { FormDialog } from "../common/form-dialog.tsx";
-import { showProblem } from "../common/toast.tsx";
+import { restoreTopic, type RestoreAnswer } from "../../../../changes/declared/topics.ts";
+import { useChange } from "../common/plan.tsx";
 
 interface RestoreDialogProps {
   readonly topic: DeletedTopic;
@@ -18,9 +17,10 @@ interface RestoreDialogProps {
 }
 
 export function RestoreDialog({ topic, onClose, onStarted }: RestoreDialogProps): JSX.Element {
-  const choose = (replace: boolean): Required<RestoreRequest> => {
+  const choose = (replace: boolean) => {
     const isCopy = topic.isNameTaken && !replace;
     return {
+      name: topic.name,
       as: isCopy ? `${topic.name}-old` : topic.name,
       point: topic.point,
       groups: !isCopy,
@@ -28,29 +28,23 @@ export function RestoreDialog({ topic, onClose, onStarted }: RestoreDialogProps)
     };
   };
   const [request, setRequest] = useState(choose(false));
-  const [planned, setPlanned] = useState<
-    { request: RestoreRequest; answer: RestoreAnswer } | undefined
-  >(undefined);
-  const [isSending, setSending] = useState(false);
-  const [started, setStarted] = useState<RestoreAnswer | undefined>(undefined);
+  const [started, setStarted] = useState<{ name: string; answer: RestoreAnswer } | undefined>(
+    undefined,
+  );
   const { as: name, replace } = request;
-  // Only a request whose plan the user has seen is carried out.
-  const plan = planned?.request === request ? planned.answer : undefined;
+  const plan = useChange(restoreTopic, request, "manual");
   const run = async (): Promise<void> => {
-    setSending(true);
-    const dryRun = plan === undefined;
-    const path = apiPath(["topics", topic.name, "restore"]);
-    await call<RestoreAnswer>("POST", path, { ...request, dryRun }).then((answer) => {
-      if (dryRun) return setPlanned({ request, answer });
-      setStarted(answer);
-      return onStarted();
-    }, showProblem);
-    setSending(false);
+    setStarted({ name, answer: await plan.confirm() });
+    onStarted();
   };
+  const next = plan.answer
+    ? { label: "Restore", run }
+    : { label: "Show the plan", run: plan.preview };
   return (
     <FormDialog
       title={`Restore ${topic.name}`}
-      submit={started ? undefined : { label: plan ? "Restore" : "Show the plan", run }}
+      submit={started ? undefined : next}
+      code={plan.code}
       onClose={onClose}
     >
       {started === undefined ? (
@@ -60,11 +54,7 @@ export function RestoreDialog({ topic, onClose, onStarted }: RestoreDialogProps)
             {format.dateAndTime(topic.timeMs)}. Later records are not restored.
           </p>
           {topic.isNameTaken ? (
-            <Check
-              checked={replace}
-              disabled={isSending}
-              onInput={() => setRequest(choose(!replace))}
-            >
+            <Check checked={replace} onInput={() => setRequest(choose(!replace))}>
               Replace the present {topic.name}, after saving it in a recovery point
             </Check>
           ) : null}
@@ -73,17 +63,17 @@ export function RestoreDialog({ topic, onClose, onStarted }: RestoreDialogProps)
             autofocus
             required
             autocapitalize="none"
-            readOnly={isSending || replace}
+            readOnly={replace}
             value={name}
             onInput={(as) => setRequest({ ...request, as })}
           />
           <Check checked={request.groups} onInput={(groups) => setRequest({ ...request, groups })}>
             Also restore the offsets of its groups
           </Check>
-          {plan === undefined ? null : <Differences plan={plan} />}
+          {plan.answer && <Differences plan={plan.answer} />}
         </>
       ) : (
-        <Started name={name} answer={started} />
+        <Started {...started} />
       )}
     </FormDialog>
   );
@@ -101,7 +91,7 @@ function Started({ name, answer }: { name: string; answer: RestoreAnswer }): JSX
       {answer.undoCommands?.map((command) => (
         <div key={command} class="page">
           <p>To bring the replaced topic back, run:</p>
-          <Code text={`${command}${addressFlag()}`} label="undo command" />
+          <Code text={withAddress(command)} label="undo command" />
         </div>
       ))}
       {answer.retentionCommand === undefined ? null : (
@@ -110,7 +100,7 @@ function Started({ name, answer }: { name: string; answer: RestoreAnswer }): JSX
             Its retention and compaction are off. If the plan names newer records that you need,
             keep them first. To allow the cleanup again, run:
           </p>
-          <Code text={`${answer.retentionCommand}${addressFlag()}`} label="commands" />
+          <Code text={withAddress(answer.retentionCommand)} label="commands" />
         </>
       )}
     </div>

@@ -3,26 +3,33 @@ import type { JSX } from "preact";
 import type { UndoAdvice } from "../../../shared/backup-api.ts";
 import { call, problemOf } from "../../state/api.ts";
 import { health } from "../../state/live.ts";
-import { Button } from "../common/button.tsx";
+import type { ChangeRequest } from "../../../../changes/declared/declaration.ts";
+import { BadRequest } from "../../../shared/checks.ts";
 
-/** The commands that undo the user's changes, newest first, until the user dismisses them. */
-const undoCommands = signal<readonly string[]>([]);
+/** How to undo the user's changes, newest first, until the user dismisses them. */
+export const undoAdvice = signal<readonly UndoAdvice[]>([]);
 
-/** Sends a request that destroys data. If no recovery point can be made first, the user decides. */
+/** Sends a change, and remembers its undo. If no recovery point can be made first, the user decides. */
 export async function callWithUndo<T>(
-  method: "POST" | "PATCH" | "DELETE",
+  method: ChangeRequest["method"],
   path: string,
   body?: unknown,
 ): Promise<T> {
-  const query = health.peek()?.hasBackup === true ? "?undo=required" : "";
-  const answer = await call<T & UndoAdvice>(method, path + query, body).catch((thrown: unknown) => {
-    const { code, message } = problemOf(thrown);
-    if (code !== "BACKUP_REFUSED") throw thrown;
-    if (!confirm(`${message} Continue anyway?`)) throw new Error("The change was not made.");
-    return call<T & UndoAdvice>(method, `${path}?undo=optional`, body);
-  });
-  undoCommands.value = [...(answer.undoCommands ?? []), ...undoCommands.peek()];
-  return answer;
+  const send = (mode: string): Promise<T & UndoAdvice> =>
+    call(method, mode === "" ? path : `${path}${path.includes("?") ? "&" : "?"}undo=${mode}`, body);
+  const sending = send(health.peek()?.hasBackup === true ? "required" : "").catch(
+    (thrown: unknown) => {
+      const { code, message } = problemOf(thrown);
+      if (code !== "BACKUP_REFUSED") throw thrown;
+      if (confirm(`${message} Continue anyway?`)) return send("optional");
+      throw new BadRequest("The change was not made.", undefined, code);
+    },
+  );
+  // A change that fails midway has an undo too.
+  const advice: UndoAdvice = await sending.catch(problemOf);
+  if (advice.undo !== undefined || advice.undoCommands?.length)
+    undoAdvice.value = [advice, ...undoAdvice.peek()];
+  return sending;
 }
 
 /** Says in a dialog whether its change can be undone. */
@@ -33,22 +40,5 @@ export function UndoOutlook(): JSX.Element {
         ? "A recovery point is made first, so that you can undo this."
         : "The console sees no backup of this cluster, so do not expect to undo this."}
     </p>
-  );
-}
-
-export function UndoNotice(): JSX.Element | null {
-  if (undoCommands.value.length === 0) return null;
-  return (
-    <div class="notice" role="status">
-      <div>
-        <p>To undo your changes, run these commands against this cluster:</p>
-        {undoCommands.value.map((command) => (
-          <p key={command}>
-            <code>{command}</code>
-          </p>
-        ))}
-        <Button onClick={() => (undoCommands.value = [])}>Dismiss</Button>
-      </div>
-    </div>
   );
 }

@@ -6,9 +6,18 @@ import {
   connectionOptions,
   userConnection,
 } from "./connection-code.ts";
-import { shellWord } from "../../../../../common/core/shell-word.ts";
+import { shellWord, withClusterFlags } from "../../../../../common/core/shell-word.ts";
+import { unlessThrown } from "../../../../../common/core/errors.ts";
+import {
+  commandLine,
+  literal,
+  readInput,
+  type Declaration,
+  type Fields,
+  type Typed,
+} from "../../../../changes/declared/declaration.ts";
 
-export { shellWord };
+export { literal, shellWord };
 
 /** Shell commands and a TypeScript program that do the same as the page. */
 export interface Snippets {
@@ -27,6 +36,24 @@ export function bootstrap(): string {
 /** The flags that name the cluster and the login, each after a space. */
 export function addressFlag(): string {
   return connectionFlags(bootstrap(), userConnection(cluster.value ?? {}));
+}
+
+/** Lets the commands in a text of the server reach this cluster. */
+export function withAddress(text: string): string {
+  return withClusterFlags(text, addressFlag());
+}
+
+/** The command and the program of a declared change. Wrong input has none. */
+export function codeOf<F extends Fields, Answer>(
+  declared: Declaration<F, Answer>,
+  typed: Typed<F>,
+  plan?: Answer,
+): ShownCode | undefined {
+  const input = unlessThrown(() => readInput(declared, typed));
+  if (input === undefined) return undefined;
+  const cli = commandLine(declared, typed, addressFlag());
+  const statements = declared.program?.(input, plan);
+  return statements === undefined ? { cli } : { cli, typescript: program(statements) };
 }
 
 /** ` --registry URL` for commands that decode messages. */
@@ -78,11 +105,6 @@ async function textOf(bytes: Buffer | null, header?: Buffer | null): Promise<str
 `,
     text: (part) => `await textOf(${part}, headers.get("__${part}_schema_id"))`,
   };
-}
-
-/** A string literal in TypeScript. */
-export function literal(text: string): string {
-  return JSON.stringify(text);
 }
 
 /** A program that connects, runs `body` and closes the client. */

@@ -1,5 +1,6 @@
 import type { ComponentChildren, JSX } from "preact";
 import type { Problem } from "../../../shared/api.ts";
+import { withAddress } from "../code/snippets.ts";
 
 /** Layout of a page: title, actions and content. */
 export function Page({
@@ -117,7 +118,8 @@ export function ProblemNotice({ problem }: { problem: Problem }): JSX.Element {
   return (
     <div class="notice error" role="alert">
       <strong>{problem.message}</strong>
-      {problem.remedy === undefined ? null : <span>{problem.remedy}</span>}
+      {problem.remedy === undefined ? null : <span>{withAddress(problem.remedy)}</span>}
+      {problem.progress === undefined ? null : <span>{withAddress(problem.progress)}</span>}
       <span class="muted small mono">{problem.code}</span>
     </div>
   );

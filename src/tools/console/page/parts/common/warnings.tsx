@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import type { Warning } from "../../../shared/health-api.ts";
 import * as format from "../../state/format.ts";
+import { withAddress } from "../code/snippets.ts";
 
 /** Problems of the cluster, each with its reason and its remedy. */
 export function Warnings({ of }: { of: readonly Warning[] }): JSX.Element | null {
@@ -16,7 +17,7 @@ export function Warnings({ of }: { of: readonly Warning[] }): JSX.Element | null
               ? ""
               : ` It was last seen at ${format.time(lastSeenMs).replace(/\.\d+$/, "")}.`}
           </span>
-          <span class="muted">{remedy}</span>
+          <span class="muted">{withAddress(remedy)}</span>
         </li>
       ))}
     </ul>

@@ -13,6 +13,7 @@ import { Field, Input, type Option } from "../common/field.tsx";
 import { FormDialog } from "../common/form-dialog.tsx";
 import { ProblemNotice } from "../common/page.tsx";
 import { showProblem, showToast } from "../common/toast.tsx";
+import { BadRequest } from "../../../shared/checks.ts";
 
 const CLASS = "connector.class";
 
@@ -281,7 +282,7 @@ function filled(config: ConnectorConfig, before: ConnectorConfig): ConnectorConf
 /** The settings in a text: an object of them, or the request that creates a connector with Connect's own API. */
 function connectorIn(json: string, name: string): NewConnector {
   const given = objectOf(JSON.parse(json));
-  if (given === undefined) throw new Error("The settings must be a JSON object.");
+  if (given === undefined) throw new BadRequest("The settings must be a JSON object.");
   const config = objectOf(given["config"]) ?? given;
   const named = [name, given["name"], config["name"]].find(
     (one) => typeof one === "string" && one !== "",

@@ -13,7 +13,7 @@ import { showProblem } from "../common/toast.tsx";
 import { Button } from "../common/button.tsx";
 import { Icon, type IconName } from "../common/icons.tsx";
 import { toggleTheme } from "./theme.ts";
-import { UndoNotice } from "../backup/undo.tsx";
+import { UndoNotice } from "../backup/undo-notice.tsx";
 import "./out-of-date.css";
 
 const entries: readonly (readonly [path: string, title: string, icon: IconName])[] = [

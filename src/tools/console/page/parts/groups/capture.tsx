@@ -8,6 +8,7 @@ import { NameLink } from "../common/name-link.tsx";
 import { Card, Facts } from "../common/page.tsx";
 import { Meter } from "../common/progress.tsx";
 import { Table } from "../common/table.tsx";
+import { withAddress } from "../code/snippets.ts";
 
 type Copy = NonNullable<CaptureHealth["copy"]>;
 
@@ -58,7 +59,7 @@ export function Capture({ of }: { of: CaptureHealth }): JSX.Element {
           {of.error === undefined ? null : (
             <span style={{ whiteSpace: "pre-line" }}>Last error: {of.error}</span>
           )}
-          <span class="muted">{of.remedy}</span>
+          <span class="muted">{withAddress(of.remedy ?? "")}</span>
         </div>
       )}
       {copy === undefined ? null : (

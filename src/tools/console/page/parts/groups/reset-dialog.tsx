@@ -1,21 +1,22 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type {
-  GroupDetail,
-  GroupPartition,
-  OffsetsPlan,
-  OffsetsReset,
-} from "../../../shared/group-api.ts";
-import { apiPath, call } from "../../state/api.ts";
+import type { GroupDetail, GroupPartition } from "../../../shared/group-api.ts";
 import * as format from "../../state/format.ts";
-import { resetSnippets } from "../code/change-snippets.ts";
 import { Figure } from "../common/figure.tsx";
 import { Field, Input } from "../common/field.tsx";
 import { FormDialog } from "../common/form-dialog.tsx";
 import { Table } from "../common/table.tsx";
 import { showToast } from "../common/toast.tsx";
-import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
 import { LossNotice } from "../topics/loss-notice.tsx";
+import {
+  resetOffsets,
+  seekOffsets,
+  seekText,
+  type OffsetRow,
+} from "../../../../changes/declared/groups.ts";
+import { parseTime } from "../../../../changes/input/position.ts";
+import { useChange } from "../common/plan.tsx";
+import type { ShownCode } from "../code/snippets.ts";
 
 type Kind = "earliest" | "latest" | "time" | "shift" | "offsets";
 
@@ -32,51 +33,42 @@ export function ResetDialog({
   const [topic, setTopic] = useState("");
   const [kind, setKind] = useState<Kind>("earliest");
   const [time, setTime] = useState("");
-  const [shift, setShift] = useState(-10);
-  const [own, setOwn] = useState<Readonly<Record<string, number>>>({});
-  const [plan, setPlan] = useState<OffsetsPlan | undefined>(undefined);
+  const [shift, setShift] = useState("-10");
+  const [own, setOwn] = useState<Readonly<Record<string, string>>>({});
   const resettable = detail.partitionRows.filter(({ hasReruns }) => !hasReruns);
   const rows = resettable.filter((row) =>
     topic === "" ? !row.isDeadLetterTopic : row.topic === topic,
   );
   const topics = [...new Set(resettable.map((row) => row.topic))];
-  const offsetOf = (row: GroupPartition): number =>
-    own[format.partition(row)] ?? row.committed ?? row.startOffset ?? 0;
-
-  const reset = (dryRun: boolean): OffsetsReset => ({
-    ...(topic === "" ? {} : { topics: [{ topic }] }),
-    to:
-      kind === "time"
-        ? { timeMs: Date.parse(time) }
-        : kind === "shift"
-          ? { shift }
-          : kind === "offsets"
-            ? {
-                offsets: rows.map((row) => ({
-                  topic: row.topic,
-                  partition: row.partition,
-                  offset: offsetOf(row),
-                })),
-              }
-            : kind,
-    dryRun,
-  });
-  const path = apiPath(["groups", detail.name, "offsets"]);
-  const preview = async (): Promise<void> => setPlan(await call("POST", path, reset(true)));
+  const offsetOf = (row: GroupPartition): string =>
+    own[format.partition(row)] ?? String(row.committed ?? row.startOffset ?? 0);
+  const { name } = detail;
+  // The server may be in another time zone.
+  const timeMs = parseTime(time);
+  const to =
+    kind === "time" ? (timeMs === undefined ? time : new Date(timeMs).toISOString()) : kind;
+  const place = kind === "shift" ? { shift } : { to };
+  const reset = useChange(
+    resetOffsets,
+    { name, ...place, topics: topic ? [topic] : undefined },
+    "manual",
+  );
+  const seeks = rows.map((row) => seekText(row, offsetOf(row)));
+  const seek = useChange(seekOffsets, { name, to: seeks }, "manual");
+  const plan = kind === "offsets" ? seek : reset;
   const run = async (): Promise<void> => {
-    await callWithUndo("POST", path, reset(false));
-    showToast(`Offsets of ${detail.name} reset`);
+    await plan.confirm();
+    showToast(`Offsets of ${name} reset`);
     onDone();
   };
   const hasMembers = detail.memberRows.length > 0;
   return (
     <FormDialog
-      title={`Reset offsets of ${detail.name}`}
+      title={`Reset offsets of ${name}`}
       wide
-      submit={{ label: "Preview", run: preview, disabled: kind === "time" && time === "" }}
-      apply={{ label: "Reset", run, disabled: plan === undefined || hasMembers }}
-      code={resetSnippets(detail.name, reset(true), detail.type === "share")}
-      onInput={() => setPlan(undefined)}
+      submit={{ label: "Preview", run: plan.preview, disabled: kind === "time" && time === "" }}
+      apply={{ label: "Reset", run, disabled: plan.answer === undefined || hasMembers }}
+      code={offsetsCode(detail, plan.code)}
       onClose={onClose}
     >
       {hasMembers ? (
@@ -114,7 +106,7 @@ export function ResetDialog({
             label="Shift by, in offsets (negative: backwards)"
             type="number"
             value={shift}
-            onInput={(text) => setShift(Number(text))}
+            onInput={setShift}
           />
         ) : null}
       </div>
@@ -142,25 +134,32 @@ export function ResetDialog({
                   min={0}
                   aria-label={`Offset of ${format.partition(row)}`}
                   value={offsetOf(row)}
-                  onInput={(text) => setOwn({ ...own, [format.partition(row)]: Number(text) })}
+                  onInput={(text) => setOwn({ ...own, [format.partition(row)]: text })}
                 />
               ),
             },
           ]}
         />
       ) : null}
-      {plan === undefined ? null : <Plan plan={plan} />}
-      <LossNotice losses={plan?.warnings ?? []} />
-      <UndoOutlook />
+      {plan.answer && <OffsetTable rows={plan.answer.rows} />}
+      <LossNotice losses={plan.warnings} />
     </FormDialog>
   );
 }
 
-function Plan({ plan }: { plan: OffsetsPlan }): JSX.Element {
+/** The programs commit offsets, which a share group does not have. */
+export function offsetsCode(
+  { type }: GroupDetail,
+  code: ShownCode | undefined,
+): ShownCode | undefined {
+  return code && type === "share" ? { cli: code.cli } : code;
+}
+
+export function OffsetTable({ rows }: { rows: readonly OffsetRow[] }): JSX.Element {
   return (
     <Table
       label="Preview"
-      rows={plan.rows}
+      rows={rows}
       columns={[
         { title: "Partition", class: "cell-name", cell: format.partition },
         {

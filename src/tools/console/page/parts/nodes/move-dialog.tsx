@@ -1,19 +1,18 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { MovePlan, NewMoves, NodeRow } from "../../../shared/cluster-api.ts";
-import { call } from "../../state/api.ts";
+import type { NodeRow } from "../../../shared/cluster-api.ts";
 import * as format from "../../state/format.ts";
 import { topicList } from "../../state/live.ts";
-import { movesSnippets } from "../code/change-snippets.ts";
 import { Check, Field, toggled } from "../common/field.tsx";
 import { FormDialog } from "../common/form-dialog.tsx";
 import { Table } from "../common/table.tsx";
 import { showToast } from "../common/toast.tsx";
 import { LossNotice } from "../topics/loss-notice.tsx";
+import { moveReplicas, type PlannedMove } from "../../../../changes/declared/moves.ts";
+import { useChange } from "../common/plan.tsx";
 
-export type MoveKind = NewMoves["kind"];
+export type MoveKind = "add" | "remove" | "move";
 
-const MIB = 1024 ** 2;
 /** Rows of the preview. */
 const ROWS_MAX = 200;
 
@@ -59,37 +58,32 @@ export function MoveDialog({
   const [topic, setTopic] = useState("");
   const [to, setTo] = useState<readonly number[]>([]);
   const [limit, setLimit] = useState("");
-  const [plan, setPlan] = useState<MovePlan | undefined>(undefined);
   const { title, about, none } = words[kind];
-  const moves = (dryRun: boolean): NewMoves => ({
+  const moves = {
     kind,
     brokers: node === undefined ? to : [node],
-    ...(kind === "move" ? { topics: [topic] } : {}),
-    ...(limit === "" ? {} : { bytesPerSecond: Math.max(1, Math.round(Number(limit) * MIB)) }),
-    dryRun,
-  });
-  const preview = async (): Promise<void> => setPlan(await call("POST", "api/moves", moves(true)));
+    topics: kind === "move" ? [topic] : undefined,
+    bytesPerSecond: limit === "" ? undefined : `${limit}MiB`,
+  };
+  const plan = useChange(moveReplicas, moves, "manual");
+  const rows = plan.answer?.rows;
   const run = async (): Promise<void> => {
-    const answer = await call<MovePlan>("POST", "api/moves", moves(false));
+    const answer = await plan.confirm();
     const failed = answer.rows.filter(({ error }) => error !== undefined);
     const [first] = failed;
     if (first === undefined) showToast(`${format.plural(answer.rows.length, "partition")} moving`);
     else showToast(`${format.plural(failed.length, "partition")} cannot move`, first.error, true);
     onDone();
   };
-  const change = (next: () => void): void => {
-    setPlan(undefined);
-    next();
-  };
   const isReady = kind !== "move" || (topic !== "" && to.length > 0);
-  const isUseful = plan !== undefined && plan.rows.length > 0;
+  const isUseful = rows !== undefined && rows.length > 0;
   return (
     <FormDialog
       title={title(node ?? -1)}
       wide
-      submit={{ label: "Preview", run: preview, disabled: !isReady }}
+      submit={{ label: "Preview", run: plan.preview, disabled: !isReady }}
       apply={{ label: "Start", run, disabled: !isUseful }}
-      code={isUseful ? movesSnippets(moves(false), plan) : undefined}
+      code={isUseful ? plan.code : undefined}
       onClose={onClose}
     >
       <p class="muted">{about}</p>
@@ -99,7 +93,7 @@ export function MoveDialog({
             label="Topic"
             options={[["", "choose a topic"], ...topicList.value.map(({ name }) => name)]}
             value={topic}
-            onInput={(choice) => change(() => setTopic(choice))}
+            onInput={setTopic}
           />
         ) : null}
         <Field
@@ -116,32 +110,28 @@ export function MoveDialog({
         <fieldset class="choices">
           <legend>To the nodes</legend>
           {brokers.map(({ id, rack }) => (
-            <Check
-              key={id}
-              checked={to.includes(id)}
-              onInput={() => change(() => setTo(toggled(to, id)))}
-            >
+            <Check key={id} checked={to.includes(id)} onInput={() => setTo(toggled(to, id))}>
               {id}
               {rack === undefined ? "" : ` (${rack})`}
             </Check>
           ))}
         </fieldset>
       ) : null}
-      {plan === undefined ? null : plan.rows.length === 0 ? <p>{none}</p> : <Plan plan={plan} />}
-      <LossNotice losses={plan?.warnings ?? []} />
+      {rows && (rows.length === 0 ? <p>{none}</p> : <Plan rows={rows} />)}
+      <LossNotice losses={plan.warnings} />
     </FormDialog>
   );
 }
 
-function Plan({ plan }: { plan: MovePlan }): JSX.Element {
+function Plan({ rows }: { rows: readonly PlannedMove[] }): JSX.Element {
   return (
     <Table
       label="Preview"
-      rows={plan.rows}
+      rows={rows}
       rowsMax={ROWS_MAX}
       columns={[
         {
-          title: format.plural(plan.rows.length, "partition"),
+          title: format.plural(rows.length, "partition"),
           class: "cell-name",
           cell: format.partition,
         },

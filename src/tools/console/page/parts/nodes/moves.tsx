@@ -45,7 +45,7 @@ export function Moves({
       showProblem(thrown);
     }
   };
-  const limit = (bytesPerSecond: number | null): Promise<void> =>
+  const limit = (bytesPerSecond: string | null): Promise<void> =>
     send("PUT", "api/throttle", bytesPerSecond === null ? "Limit removed" : "Limit changed", {
       bytesPerSecond,
     });
@@ -89,14 +89,13 @@ function Limit({
   onLimit,
 }: {
   now: number | undefined;
-  onLimit: (bytesPerSecond: number | null) => Promise<void>;
+  onLimit: (bytesPerSecond: string | null) => Promise<void>;
 }): JSX.Element {
   const [draft, setDraft] = useState<string | undefined>(undefined);
   const shown = draft ?? (now === undefined ? "" : String(Math.round((now / MIB) * 100) / 100));
   const submit = (event: Event): void => {
     event.preventDefault();
-    const rate = Number(shown);
-    void onLimit(shown === "" ? null : Math.max(1, Math.round(rate * MIB)));
+    void onLimit(shown === "" ? null : `${shown}MiB`);
     setDraft(undefined);
   };
   return (

@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { HEALTH_LEVELS } from "../../../../admin/stream-programs/health-levels.ts";
 import type { StreamHealth } from "../../../../../libraries/client/admin/stream-programs/program-types.ts";
+import { withAddress } from "../code/snippets.ts";
 
 const BADGES = { error: "bad", warning: "warn", info: "", ok: "good" } as const;
 
@@ -18,7 +19,7 @@ export function HealthNotice({ of }: { of: StreamHealth }): JSX.Element | null {
   if (level === "ok") return null;
   return (
     <div class={level === "info" ? "notice" : "notice warning"} role="status">
-      {of.reason} {of.remedy}
+      {of.reason} {withAddress(of.remedy ?? "")}
     </div>
   );
 }

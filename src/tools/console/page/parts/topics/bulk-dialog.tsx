@@ -1,15 +1,19 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { BulkAction, BulkResults } from "../../../shared/api.ts";
-import { apiPath } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
-import { bulkSnippets } from "../code/change-snippets.ts";
 import { Button } from "../common/button.tsx";
 import { Field } from "../common/field.tsx";
 import { FormDialog } from "../common/form-dialog.tsx";
 import { Table } from "../common/table.tsx";
-import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
-import { PlanNotice, usePlan, type ChangeRequest } from "../common/plan.tsx";
+import { UndoOutlook } from "../backup/undo.tsx";
+import { PlanNotice, usePlan } from "../common/plan.tsx";
+import {
+  changeMany,
+  type BulkAction,
+  type BulkResult as Result,
+} from "../../../../changes/declared/bulk.ts";
+import { requestOf, type ChangeRequest } from "../../../../changes/declared/declaration.ts";
+import { codeOf } from "../code/snippets.ts";
 
 /** Names in one request. */
 const REQUEST_NAMES = 50;
@@ -23,8 +27,6 @@ export interface BulkItem {
   /** Why the cluster will refuse it. */
   readonly obstacle?: string | undefined;
 }
-
-type Result = BulkResults["results"][number];
 
 /** Shows what will be deleted, deletes it after a confirmation, and shows a result for each item. */
 export function BulkDialog({
@@ -42,7 +44,7 @@ export function BulkDialog({
   /** On the button. */
   verb: string;
   noun: "topic" | "group";
-  action: BulkAction["action"];
+  action: BulkAction;
   heads: readonly string[];
   items: readonly BulkItem[];
   /** Called with the names that are done. */
@@ -55,16 +57,16 @@ export function BulkDialog({
   const [isBusy, setBusy] = useState(false);
   const names = items.map(({ name }) => name);
   const requests = requestsFor(action, names);
-  const plan = usePlan(requests);
+  const plan = usePlan<NonNullable<typeof changeMany.answer>>(requests);
   const wanted = String(items.length);
   const done = results.filter(({ problem }) => problem === undefined).map(({ name }) => name);
   const run = async (signal: AbortSignal): Promise<void> => {
     setBusy(true);
     let all: readonly Result[] = [];
     try {
-      for (const { path, body } of requests) {
+      for (const index of requests.keys()) {
         if (signal.aborted) break;
-        const answer = await callWithUndo<BulkResults>("POST", path, body);
+        const answer = await plan.confirm(index);
         all = [...all, ...answer.results];
         setResults(all);
       }
@@ -89,7 +91,7 @@ export function BulkDialog({
           </Button>
         )
       }
-      code={bulkSnippets(action, names)}
+      code={codeOf(changeMany, { action, names })}
       onClose={leave}
     >
       {hasBegun ? (
@@ -113,11 +115,12 @@ export function BulkDialog({
   );
 }
 
-function requestsFor(action: BulkAction["action"], names: readonly string[]): ChangeRequest[] {
+function requestsFor(action: BulkAction, names: readonly string[]): ChangeRequest[] {
   const requests: ChangeRequest[] = [];
   for (let from = 0; from < names.length; from += REQUEST_NAMES) {
-    const body: BulkAction = { action, names: names.slice(from, from + REQUEST_NAMES) };
-    requests.push({ method: "POST", path: apiPath(["bulk"]), body });
+    requests.push(
+      requestOf(changeMany, { action, names: names.slice(from, from + REQUEST_NAMES) }),
+    );
   }
   return requests;
 }

@@ -5,7 +5,7 @@ import type { TopicRow } from "../../../shared/topic-api.ts";
 import { apiPath, useGet } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { topics } from "../../state/live.ts";
-import { EditDialog, valueText } from "./config-table.tsx";
+import { EditDialog, valueText } from "./setting-dialog.tsx";
 import { Card, ProblemNotice, Waiting } from "../common/page.tsx";
 import { Button } from "../common/button.tsx";
 import { Check } from "../common/field.tsx";
@@ -61,7 +61,6 @@ export function ConfigComparison({ names }: { names: readonly [string, string] }
         <EditDialog
           row={editing.setting}
           begin={editing.other}
-          path={["topics", name, "config"]}
           noun="topic"
           name={name}
           onClose={() => edit(undefined)}

@@ -1,32 +1,18 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { ConfigPatch, ConfigRow } from "../../../shared/api.ts";
-import type { Warned } from "../../../shared/warned.ts";
-import { apiPath, call, useGet } from "../../state/api.ts";
+import type { ConfigRow } from "../../../shared/api.ts";
+import { apiPath, useGet } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
-import { exampleOf, settingValue } from "../../state/setting-value.ts";
-import { configSnippets } from "../code/change-snippets.ts";
 import { Button } from "../common/button.tsx";
-import { Check, Field, Search } from "../common/field.tsx";
-import { FormDialog } from "../common/form-dialog.tsx";
+import { Check, Search } from "../common/field.tsx";
 import { Table, type TableColumn } from "../common/table.tsx";
 import { Card, ProblemNotice, Waiting } from "../common/page.tsx";
-import { refusedBy, showToast } from "../common/toast.tsx";
-import { LossNotice } from "./loss-notice.tsx";
-import { callWithUndo } from "../backup/undo.tsx";
-import { usePlan } from "../common/plan.tsx";
+import type { SettingsOwner } from "../../../../changes/declared/settings.ts";
+import { EditDialog, valueText } from "./setting-dialog.tsx";
 
 /** The settings of a topic, a broker or a group, with a dialog to change them. */
-export function ConfigTable({
-  path,
-  noun,
-  name,
-}: {
-  path: readonly string[];
-  noun: "topic" | "broker" | "group";
-  name: string;
-}): JSX.Element {
-  const { state, reload } = useGet<readonly ConfigRow[]>(apiPath(path));
+export function ConfigTable({ noun, name }: { noun: SettingsOwner; name: string }): JSX.Element {
+  const { state, reload } = useGet<readonly ConfigRow[]>(apiPath([`${noun}s`, name, "config"]));
   const [search, setSearch] = useState("");
   const [onlyChanged, setOnlyChanged] = useState(false);
   const [editing, edit] = useState<ConfigRow | undefined>(undefined);
@@ -60,7 +46,6 @@ export function ConfigTable({
       {editing === undefined ? null : (
         <EditDialog
           row={editing}
-          path={path}
           noun={noun}
           name={name}
           onClose={() => edit(undefined)}
@@ -122,115 +107,4 @@ function columnsFor(onEdit: (row: ConfigRow) => void): TableColumn<ConfigRow>[] 
         ),
     },
   ];
-}
-
-export function valueText(value: string | null, isSensitive: boolean): string {
-  if (isSensitive) return "(secret)";
-  if (value === null) return "not set";
-  return value === "" ? "(empty)" : value;
-}
-
-/** Changes one setting. */
-export function EditDialog({
-  row,
-  begin,
-  path,
-  noun,
-  name,
-  onClose,
-  onDone,
-}: {
-  row: ConfigRow;
-  /** The value to begin with, instead of the current one. */
-  begin?: string | undefined;
-  path: readonly string[];
-  noun: "topic" | "broker" | "group";
-  name: string;
-  onClose: () => void;
-  onDone: () => void;
-}): JSX.Element {
-  const [value, setValue] = useState(begin ?? row.value ?? "");
-  const meant = settingValue(row.name, value);
-  const meaning = format.settingText(row.name, meant);
-  const example = exampleOf(row.name);
-  const choices = choicesOf(row);
-  const [assessed, setAssessed] = useState<
-    (Warned & { readonly value: string | null }) | undefined
-  >(undefined);
-  // A secret is sent only when the user submits it.
-  const isPreviewed = meant !== (row.value ?? "") && !row.isSensitive;
-  const body = { changes: { [row.name]: meant } };
-  const preview = usePlan(isPreviewed ? [{ method: "PATCH", path: apiPath(path), body }] : []);
-  const isWarnedOf = (next: string | null): boolean =>
-    assessed?.value === next && assessed.warnings !== undefined;
-  const send = async (next: string | null, dryRun: boolean): Promise<void> => {
-    const patch: ConfigPatch = { changes: { [row.name]: next }, dryRun };
-    if (dryRun || !isWarnedOf(next)) {
-      const plan = await call<Warned>("PATCH", apiPath(path), { ...patch, dryRun: true });
-      setAssessed({ ...plan, value: next });
-      if (!dryRun && plan.warnings !== undefined) return;
-    }
-    if (!dryRun) await callWithUndo("PATCH", apiPath(path), patch);
-    showToast(dryRun ? "The value is valid" : `${row.name} ${next === null ? "reset" : "changed"}`);
-    if (!dryRun) onDone();
-  };
-  return (
-    <FormDialog
-      title={row.name}
-      submit={{ label: isWarnedOf(meant) ? "Save anyway" : "Save", run: () => send(meant, false) }}
-      buttons={
-        <>
-          <Button onClick={() => send(meant, true)}>Validate only</Button>
-          {row.isDefault ? null : (
-            <Button kind="danger" onClick={() => send(null, false)}>
-              {isWarnedOf(null) ? "Reset to default anyway" : "Reset to default"}
-            </Button>
-          )}
-        </>
-      }
-      code={configSnippets(noun, name, row.name, meant)}
-      onClose={onClose}
-    >
-      <p>{row.doc}</p>
-      <Field
-        label={`Value (${row.type})`}
-        {...(choices.length > 0 ? { options: choices } : { class: "mono" })}
-        autofocus
-        aria-invalid={refusedBy("INVALID_CONFIG")}
-        value={value}
-        onInput={setValue}
-      >
-        {example === undefined ? null : (
-          <small class="muted">
-            {meaning === undefined
-              ? `You can write ${example}.`
-              : `${meant === value ? "" : `${meant} = `}${meaning}`}
-          </small>
-        )}
-      </Field>
-      {row.defaultValue === null ? null : (
-        <p class="muted">
-          Default: <code>{valueText(row.defaultValue, false)}</code>
-        </p>
-      )}
-      <LossNotice
-        losses={
-          isWarnedOf(meant) || isWarnedOf(null) ? (assessed?.warnings ?? []) : preview.warnings
-        }
-      />
-    </FormDialog>
-  );
-}
-
-/** Settings of topics with few values. */
-const fewValues: Readonly<Record<string, readonly string[]>> = {
-  "cleanup.policy": ["delete", "compact", "compact,delete"],
-  "compression.type": ["producer", "uncompressed", "zstd", "lz4", "snappy", "gzip"],
-  "message.timestamp.type": ["CreateTime", "LogAppendTime"],
-};
-
-/** The values to choose from; empty for a setting with any value. The current one is always there. */
-function choicesOf({ name, type, value }: ConfigRow): readonly string[] {
-  const known = type === "boolean" ? ["true", "false"] : (fewValues[name] ?? []);
-  return known.length === 0 || value === null || known.includes(value) ? known : [value, ...known];
 }

@@ -1,15 +1,13 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { RecordsDeleted, RecordsToDelete } from "../../../shared/topic-api.ts";
-import { apiPath } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
-import { deleteRecordsSnippets } from "../code/change-snippets.ts";
 import { Field } from "../common/field.tsx";
 import { FormDialog } from "../common/form-dialog.tsx";
 import { partitionOptions } from "./partition-options.ts";
 import { showToast } from "../common/toast.tsx";
-import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
-import { usePlan } from "../common/plan.tsx";
+import { UndoOutlook } from "../backup/undo.tsx";
+import { useChange } from "../common/plan.tsx";
+import { deleteRecords } from "../../../../changes/declared/topics.ts";
 
 /** Deletes all records of a topic, or those of one partition before an offset. */
 export function DeleteRecordsDialog({
@@ -26,14 +24,11 @@ export function DeleteRecordsDialog({
   const [partition, setPartition] = useState("");
   const [before, setBefore] = useState("");
   const isAll = partition === "";
-  const records: RecordsToDelete = isAll
-    ? {}
-    : { partition: Number(partition), ...(before === "" ? {} : { before: Number(before) }) };
-  const path = apiPath(["topics", topic, "delete-records"]);
-  const plan = usePlan([{ method: "POST", path, body: records }]);
+  const part = isAll ? {} : { partition, before: before || undefined };
+  const plan = useChange(deleteRecords, { name: topic, ...part });
   const needsName = isAll || plan.losses.length > 0 || plan.problem !== undefined;
   const run = async (): Promise<void> => {
-    const { deleted } = await callWithUndo<RecordsDeleted>("POST", path, records);
+    const { deleted } = await plan.confirm();
     showToast(`Up to ${format.plural(deleted, "record")} deleted`);
     onDone();
   };
@@ -43,7 +38,7 @@ export function DeleteRecordsDialog({
       plan={plan}
       confirm={needsName ? { noun: "topic", name: topic } : undefined}
       submit={{ label: "Delete records", kind: "danger", run }}
-      code={deleteRecordsSnippets(topic, records)}
+      code={plan.code}
       onClose={onClose}
     >
       <p>

@@ -1,7 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Produced, ProduceRequest } from "../../../shared/message-api.ts";
-import type { NewTopic } from "../../../shared/topic-api.ts";
 import { apiPath, call } from "../../state/api.ts";
 import { linkTo, go } from "../../state/router.ts";
 import { Code, WithAddress } from "../code/code.tsx";
@@ -85,7 +84,7 @@ function FirstRecords({ title }: { title: string }): JSX.Element {
 }
 
 async function produceOrders(): Promise<void> {
-  const topic: NewTopic = { name: EXAMPLE_TOPIC, partitions: 3 };
+  const topic = { name: EXAMPLE_TOPIC, partitions: 3 };
   await call("POST", apiPath(["topics"]), topic);
   for (let i = 0; i < 10; i++) {
     const region = regions[i % regions.length] ?? "EU";

@@ -1,4 +1,5 @@
 import type { JSX } from "preact";
+import { withAddress } from "../code/snippets.ts";
 
 /** Says what a change destroys, or whom it locks out. */
 export function LossNotice({
@@ -13,7 +14,7 @@ export function LossNotice({
       <div>
         {known.map((loss) => (
           <p key={loss}>
-            <strong>{loss}</strong>
+            <strong>{withAddress(loss)}</strong>
           </p>
         ))}
       </div>

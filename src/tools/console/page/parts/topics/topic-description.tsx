@@ -11,7 +11,7 @@ import {
 import { apiPath, call, useGet, useReloadOnChange } from "../../state/api.ts";
 import { topicList } from "../../state/live.ts";
 import { linkTo } from "../../state/router.ts";
-import { topicNoteSnippets } from "../code/change-snippets.ts";
+import { topicNoteSnippets } from "../code/note-snippets.ts";
 import { Button } from "../common/button.tsx";
 import { Field, toggled } from "../common/field.tsx";
 import { FormDialog } from "../common/form-dialog.tsx";

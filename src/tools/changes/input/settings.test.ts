@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { settingValue } from "./setting-value.ts";
+import { settingValue } from "./settings.ts";
 
 test("times and sizes are written in the unit of the setting", () => {
   for (const [name, typed, value] of [
@@ -10,11 +10,24 @@ test("times and sizes are written in the unit of the setting", () => {
     ["retention.ms", "-1", "-1"],
     ["retention.ms", "7", "7"],
     ["retention.ms", "soon", "soon"],
+    ["retention.ms", "6M", "6M"],
     ["log.retention.hours", "2 weeks", "336"],
     ["segment.bytes", "10 MiB", "10485760"],
     ["segment.bytes", "1.5GB", "1500000000"],
     ["cleanup.policy", "7d", "7d"],
   ] as const) {
     assert.equal(settingValue(name, typed), value, `${name}=${typed}`);
+  }
+});
+
+test("an amount that could mean two things, or that the unit cannot hold, is refused", () => {
+  for (const [name, typed] of [
+    ["retention.ms", "1,5 days"],
+    ["retention.ms", "1 5 days"],
+    ["retention.ms", "86,400"],
+    ["segment.bytes", "1,5 GB"],
+    ["log.retention.hours", "20 minutes"],
+  ] as const) {
+    assert.throws(() => settingValue(name, typed), { code: "BAD_REQUEST" }, `${name}=${typed}`);
   }
 });

@@ -17,11 +17,12 @@ test("a checked request has only the fields that are declared and given", () => 
 test("a refusal names the invalid field at any depth", () => {
   const refusals: readonly (readonly [object, string])[] = [
     [{ name: undefined }, '"name" must be a string.'],
-    [{ count: null }, "The count must be a number from 1 to 9."],
-    [{ count: 10 }, "The count must be a number from 1 to 9."],
+    [{ count: null }, "The count takes a whole number from 1 to 9"],
+    [{ count: "10" }, 'The count takes a whole number from 1 to 9, not "10"'],
+    [{ count: "" }, 'The count takes a whole number from 1 to 9, not ""'],
     [{ brokers: {} }, '"brokers" must be an array.'],
     [{ brokers: [1] }, 'An item of "brokers" must be an object.'],
-    [{ brokers: [{ id: 0.5 }] }, '"id" must be a whole number.'],
+    [{ brokers: [{ id: 0.5 }] }, '"id" takes a whole number from 0 to 9, not "0.5"'],
     [{ config: [] }, '"config" must be an object.'],
     [{ config: { a: 1 } }, "The value of a must be a string."],
   ];
