@@ -246,10 +246,10 @@ test("the text of an error neither controls a terminal nor becomes a formula", a
 test("a discard and the wide list count the different messages of one cause, up to a limit", async () => {
   const codes = [400, 503, 503, ...Array.from({ length: 10 }, (_, index) => index)];
   const { group } = await failedGroup(
-    codes.map((code, offset) => ({ offset, error: `status ${code}\u001B` })),
+    codes.map((code, offset) => ({ offset, error: `account ${code}\u001B` })),
   );
   const lines =
-    /2 letters: status 503\n {2}1 letter: status 400\n[^]* 2 letters with other messages/;
+    /2 letters: account 503\n {2}1 letter: account 400\n[^]* 2 letters with other messages/;
   assert.match(await moldau.ok(["group", "failures", group, "-o", "wide"]), lines);
   for (const flags of [["--dry-run"], []])
     assert.match((await moldau.run(["group", "discard", group, "--all", ...flags])).stderr, lines);

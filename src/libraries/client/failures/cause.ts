@@ -11,11 +11,25 @@ const CHAIN_LENGTH_MAX = 5;
 
 /** A quote without an end hides the rest, because the message may have been cut. An apostrophe in a word begins no quote. */
 const QUOTED =
-  /"(?:[^"\\]|\\.?)*(?:"|$)|(?<![\p{L}\p{N}])'(?:[^'\\]|\\.?|'(?=[\p{L}\p{N}]))*(?:'|$)|`[^`]*(?:`|$)|[“„][^“”]*(?:[“”]|$)|‘[^’]*(?:’|$)|«[^»]*(?:»|$)/gsu;
+  /"(?:[^"\\]|\\.?)*(?:"|$)|(?<![\p{L}\p{N}])'(?:[^'\\]|\\.?|'(?=[\p{L}\p{N}]))*(?:'|$)|`[^`]*(?:`|$)|[“„][^“”]*(?:[“”]|$)|‘[^’]*(?:’|$)|«[^»]*(?:»|$)/su;
 /** A word, with the punctuation inside of numbers, ids, addresses and URLs. */
-const WORD = /[\p{L}\p{N}_]+(?:[-.:,/@+=?&%#~]+[\p{L}\p{N}_]+)*/gu;
+const WORD = /[\p{L}\p{N}_]+(?:[-.:,/@+=?&%#~]+[\p{L}\p{N}_]+)*/u;
 /** Words with a digit, e-mail addresses, URLs, and hexadecimal ids that happen to have no digit. */
 const VARIABLE_WORD = /\p{N}|@|:\/\/|^[a-f-]{8,}$/iu;
+/** The words that announce an HTTP status, as in `HTTP/1.1 503`, `status code 503` or `"statusCode":503`. */
+const STATUS_WORD =
+  /[a-z_.]*status(?:[ _]?code)?|(?:response|error)[ _]?code|http(?:\/\d(?:\.\d)?)?(?: error| code)?/u
+    .source;
+const STATUS_NAME = `(?:${STATUS_WORD}|["'](?:${STATUS_WORD})["'])(?: of| was| is)?[ :=(]{1,3}`;
+/** After these verbs a number may also count something, as in "returned 404 rows". So no noun may follow it. */
+const STATUS_VERB =
+  /(?:(?:answered|responded|replied|returned)(?: with)?(?: an?)?|(?:failed|rejected) with):? (?!\d+ (?!(?:after|and|at|but|for|from|in|instead|on|to|when|while|with)\b)\p{L})/u;
+/** Three digits that are not the beginning of an id, a decimal or a duration. */
+const STATUS_CODE = /[1-5]\d\d(?![-.:,/]?[\p{L}\p{N}_])/u;
+const PART = new RegExp(
+  `((?:${STATUS_NAME}|${STATUS_VERB.source})${STATUS_CODE.source})|(${QUOTED.source})|${WORD.source}`,
+  "gisu",
+);
 /** Stands for each part that was left out. */
 const GAP = "…";
 
@@ -23,7 +37,7 @@ const GAP = "…";
 export interface Cause {
   /** The error's name, such as `TypeError`. */
   readonly name: string;
-  /** The message without numbers, ids and quoted strings. */
+  /** The message without numbers, ids and quoted strings. An HTTP status stays, because 400 and 503 need different remedies. */
   readonly message: string;
 }
 
@@ -36,8 +50,10 @@ export function causeOf(thrown: unknown): Cause {
 export function causeFrom({ name, message }: Cause): Cause {
   const general = message
     .slice(0, READ_LENGTH_MAX)
-    .replaceAll(QUOTED, GAP)
-    .replaceAll(WORD, (word) => (VARIABLE_WORD.test(word) ? GAP : word));
+    .replaceAll(PART, (part, status?: string, quoted?: string) => {
+      if (status !== undefined) return part;
+      return quoted !== undefined || VARIABLE_WORD.test(part) ? GAP : part;
+    });
   return {
     name: asLine(name.slice(0, READ_LENGTH_MAX), CAUSE_NAME_LENGTH_MAX),
     message: asLine(general, CAUSE_MESSAGE_LENGTH_MAX),

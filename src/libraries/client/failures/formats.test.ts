@@ -51,6 +51,41 @@ test("a cause has no numbers, ids and quoted strings", () => {
     assert.equal(causeFrom({ name: "Error", message }).message, cause);
 });
 
+test("a cause keeps an HTTP status, but no other number of three digits", () => {
+  const causeFor = (message: string): string => causeFrom({ name: "Error", message }).message;
+  for (const form of [
+    "the gateway answered #",
+    "the gateway responded with # for a charge",
+    "the server returned a #.",
+    "Request failed with status code #",
+    "Response code # (no reason)",
+    "HTTP Error #: no reason",
+    "HTTP/1.1 #",
+    "upstream: http_status=#, retry later",
+    '{"statusCode":#}',
+  ]) {
+    for (const status of ["400", "401", "503"]) {
+      const message = form.replace("#", status);
+      assert.equal(causeFor(`order 417: ${message}`), `order …: ${message}`);
+      assert.equal(causeFor(message), message);
+    }
+  }
+  for (const [message, cause] of [
+    ["the query returned 404 rows", "the query returned … rows"],
+    [
+      "it answered 503 ms late, or answered 503ms late",
+      "it answered … ms late, or answered … late",
+    ],
+    [
+      "status 5031, status 503.5, status 404-a7, status 900",
+      "status …, status …, status …, status …",
+    ],
+    ["order 404 has the area code 415", "order … has the area code …"],
+    ['no customer "status 404" at http://shop/status/404', "no customer … at …"],
+  ] as const)
+    assert.equal(causeFor(message), cause);
+});
+
 test("anything that is thrown has a cause", () => {
   class GatewayError extends Error {}
   assert.deepEqual(causeOf(new GatewayError("down")), { name: "GatewayError", message: "down" });
