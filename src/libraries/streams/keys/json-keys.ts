@@ -1,5 +1,5 @@
-import { hasLongNumber, parseWithNumbers } from "../../../common/core/exact-json.ts";
-import { isObject, orderedText } from "../../../common/schemas/json-text.ts";
+import { parseJsonKey, withoutConnectSchema } from "../../../common/schemas/json-key.ts";
+import { orderedText } from "../../../common/schemas/json-text.ts";
 import { decodeUtf8, encodeUtf8 } from "../operators/plain-data.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import { ByteKeys, type KeyStyle } from "./byte-keys.ts";
@@ -50,19 +50,8 @@ export function withoutValues(text: string): string {
   });
 }
 
-/**
- * The canonical JSON of a key. It drops the schema in which Kafka Connect wraps a key, because that schema
- * names the table.
- */
 function canonicalJson(key: unknown): string {
-  const isWrapped =
-    isObject(key) &&
-    Object.keys(key).length === 2 &&
-    "payload" in key &&
-    isObject(key["schema"]) &&
-    "type" in key["schema"] &&
-    "optional" in key["schema"];
-  return orderedText(isWrapped ? { payload: key["payload"] } : key);
+  return orderedText(withoutConnectSchema(key));
 }
 
 /**
@@ -73,19 +62,8 @@ function rewrite(bytes: ByteString, write: (key: unknown) => string): ByteString
   const text = decodeUtf8(bytes);
   if (encodeUtf8(text) !== bytes) return bytes;
   try {
-    return encodeUtf8(
-      write(hasManyDigits(text) ? parseWithNumbers(text, shortestExact) : JSON.parse(text)),
-    );
+    return encodeUtf8(write(parseJsonKey(text)));
   } catch {
     return bytes;
   }
-}
-
-function shortestExact(digits: string): string {
-  return hasManyDigits(digits) ? digits : String(Number(digits));
-}
-
-/** Stores hold these identities, so a long number keeps its spelling even if a double has its value. */
-function hasManyDigits(text: string): boolean {
-  return hasLongNumber(text, () => true);
 }
