@@ -19,6 +19,7 @@ export const SAMPLES: Readonly<Record<keyof typeof WORLDS, string>> = {
     consume orders --group billing
     tail orders
     count orders
+    count table --sum value.n ? --all-records
     follow k1
     follow --key-is k1
     follow --trace TRACE

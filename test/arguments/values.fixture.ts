@@ -224,7 +224,8 @@ export function valuesOf(
  */
 const EXCUSED: Readonly<Record<string, string>> = {
   "What it asks for holds anyway": `--describe --offsets, lag --once, --delete --execute, --delete-offsets --execute,
-    kafka-log-dirs --describe, --line-reader, --producer --operation, --consumer --operation`,
+    kafka-log-dirs --describe, --line-reader, --producer --operation, --consumer --operation,
+    count --all-records, --current --until-end`,
   "It depends on the records": `produce --empty-is-null, produce --null, produce --count, produce --format,
     produce --encode, --key-column --key, replay --keep-partitions, dead --partition, --key-deserializer`,
   "It depends on the speed of the input":

@@ -113,6 +113,11 @@ async function startOrders(folder: string, schemas?: true): Promise<Features> {
     configs: { "segment.bytes": "9999999" },
   });
   await kafka.producer().send("copy", { key: "k1", value: "1", partition: 0 });
+  await kafka.admin.createTopic({ name: "table", configs: { "cleanup.policy": "compact" } });
+  await kafka.producer().sendAll(
+    "table",
+    [1, 2].map((n) => ({ key: "k1", value: `{"n":${n}}` })),
+  );
   await kafka.admin.alterGroupOffsets("billing", [
     { topic: "orders", partition: 0, offset: 4 },
     { topic: "orders", partition: 1, offset: 6 },

@@ -284,3 +284,59 @@ test("a binary key is found, counted and followed, and only tables show it as a 
   for (const start of ["--key-is 17", "--record orders-0@0"])
     assert.match(await ok(`follow ${start} -o table`), / 17 \(int64\) +a\n.* 17 +c\n$/);
 });
+
+test("one timeline has a captured row and the events with its id", async () => {
+  await using features = await Features.start();
+  await features.kafka.admin.createTopic({ name: "payments" });
+  const key = JSON.stringify({ schema: { type: "struct", optional: false }, payload: { id: 17 } });
+  const timestamp = features.cluster.clock.nowMs();
+  const producer = features.kafka.producer();
+  await producer.send("orders", { key, value: "row", timestamp });
+  await producer.send("orders", { key: key.replace("17", "18"), value: "other", timestamp });
+  await producer.send("payments", { key: "17", value: "paid", timestamp: timestamp + 1 });
+  const { field } = commandsOf(features);
+  for (const start of ["17", "--record orders-0@0", "--record payments-0@0"])
+    assert.deepEqual(await field(`follow ${start}`, "value"), ["row", "paid"], start);
+});
+
+test("a sum over a compacted topic has its current rows, unless a flag asks for records", async () => {
+  await using features = await Features.start({ logins: true });
+  await features.kafka.admin.alterConfigs(
+    { type: "topic", name: "orders" },
+    { "cleanup.policy": "compact" },
+  );
+  await features.kafka.admin.createTopic({ name: "events" });
+  const writes = [
+    ["a", 10],
+    ["b", 5],
+    ["c", 1],
+    ["a", 20],
+    ["a", 30],
+    ["b", null],
+  ] as const;
+  const records = writes.map(([key, n]) => ({ key, value: n && JSON.stringify({ n }) }));
+  for (const topic of ["orders", "events"]) await features.kafka.producer().sendAll(topic, records);
+  const { run, ok } = commandsOf(features, { user: "ada" });
+  for (const [line, answer, warning] of [
+    ["orders --sum value.n", 31, /current rows of orders, because/],
+    ["orders events --sum value.n", 97, /current rows of orders, because/],
+    ["orders --sum value.n --current", 31, /^$/],
+    ["orders --sum value.n --all-records", 66, /^warning: The sum leaves out 1 record[^\n]*\n$/],
+    ["orders --sum value.n --from -3 --until 5", 50, /^$/],
+    ["orders", 6, /^$/],
+    ["events --current", 2, /^$/],
+  ] as const) {
+    const { stdout, stderr } = await run(`count ${line} -o id`);
+    assert.equal(stdout, `${answer}\n`, line);
+    assert.match(stderr, warning, line);
+  }
+  const limited = await commandsOf(features, { user: "bob" }).run("count orders --sum value.n");
+  assert.match(limited.stderr, /all records of orders, whose settings you may not read/);
+
+  const consume = "consume orders --current -t %k@%o";
+  assert.equal(await ok(consume), "c@2\na@4\n");
+  assert.equal(await ok(`${consume} -n 1`), "c@2\n");
+  assert.equal(await ok(`${consume} --where value.n<25`), "c@2\n");
+  for (const flag of ["-g mail", "--uncommitted", "--from -2"])
+    assert.equal((await run(`${consume} ${flag}`)).code, 2, flag);
+});

@@ -3,8 +3,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Masks } from "../../src/tools/console/messages/masks.ts";
 import type { Problem } from "../../src/tools/console/shared/api.ts";
-import type { CountAnswer } from "../../src/tools/console/shared/question-api.ts";
+import type { RecordCount } from "../../src/tools/selection/record-count.ts";
 import type { TrailAnswer } from "../../src/tools/console/shared/trail-api.ts";
+import { sleep } from "../../src/common/platform/waiting.ts";
+import { SEARCHES_MAX } from "../../src/tools/console/messages/search-turns.ts";
+import { RecordFilter } from "../../src/tools/selection/record-filter.ts";
 import { letter } from "../client/dead-letters.fixture.ts";
 import { Features } from "./pairs/features.fixture.ts";
 
@@ -39,7 +42,7 @@ test("a read-only console counts committed records and follows one, with progres
   await (await features.begin(['{"region":"south","total":1}'])).abort();
   const client = await features.console("ada", { isReadOnly: true });
   const path = `${COUNT}?by=value.region&sum=value.total&uncommitted=1`;
-  const { rows, notes } = await client.get<CountAnswer>(path);
+  const { rows, notes } = await client.get<RecordCount>(path);
   assert.deepEqual(
     rows.map(({ value, count, sum }) => [value, count, sum]),
     [["north", 2, "0.3"]],
@@ -52,7 +55,7 @@ test("a read-only console counts committed records and follows one, with progres
     "to=offset:1",
     "from=offset:1",
   ])
-    assert.equal((await client.get<CountAnswer>(`${COUNT}?${query}`)).count, 1, query);
+    assert.equal((await client.get<RecordCount>(`${COUNT}?${query}`)).count, 1, query);
   assert.match(
     await (await client.fetch(path, AS_EVENTS)).text(),
     /^event: progress\n[^]*event: done\n/,
@@ -143,7 +146,7 @@ test("a user counts and follows only what the ACLs allow", async () => {
     },
   ]);
   const client = await features.console("bob");
-  assert.equal((await client.get<CountAnswer>(COUNT)).count, 2);
+  assert.equal((await client.get<RecordCount>(COUNT)).count, 2);
   for (const topic of ["payments", "mails"]) {
     for (const route of ["count", "messages/0/0/trail"])
       assert.equal(
@@ -161,4 +164,54 @@ test("a user counts and follows only what the ACLs allow", async () => {
     "The answer leaves out the topics that you may not read: payments.",
   ]);
   assert.doesNotMatch(JSON.stringify(trail), /mails|audit/);
+});
+
+test("the counts, timelines and tables of all users take turns", async (t) => {
+  await using features = await Features.start({ logins: true });
+  await writeOrder(features);
+  const clients = [await features.console("ada"), await features.console("bob")];
+  const running = new Set<RecordFilter>();
+  let most = 0;
+  t.mock.method(RecordFilter.prototype, "matches", async function (this: RecordFilter) {
+    most = Math.max(most, running.add(this).size);
+    await sleep(features.cluster.clock, 50);
+    running.delete(this);
+    return true;
+  });
+  const paths = [
+    COUNT,
+    TRAIL,
+    "/api/topics/orders/search",
+    "/api/topics/orders/messages?rows=current",
+  ];
+  for (const path of paths) {
+    most = 0;
+    await Promise.all([...clients, ...clients, ...clients].map((client) => client.text(path)));
+    assert.equal(most, SEARCHES_MAX, path);
+  }
+});
+
+test("a sum, a list and a download have the same current rows", async () => {
+  await using features = await Features.start();
+  await features.kafka.admin.alterConfigs(
+    { type: "topic", name: "orders" },
+    { "cleanup.policy": "compact" },
+  );
+  const records = [10, 20, 30].map((n) => ({ key: n < 30 ? "a" : "b", value: `{"n":${n}}` }));
+  await features.kafka.producer().sendAll("orders", records);
+  const client = await features.console("ada");
+  for (const route of ["count", "search"]) {
+    const sums = [];
+    for (const query of ["", "&rows=all", "&rows=current&where=value.n<25"])
+      sums.push(
+        (await client.get<RecordCount>(`/api/topics/orders/${route}?sum=value.n${query}`)).sum,
+      );
+    assert.deepEqual(sums, ["50", "60", "20"], route);
+  }
+  for (const route of ["messages", "messages.ndjson"]) {
+    const path = `/api/topics/orders/${route}?rows=current`;
+    assert.deepEqual((await client.text(path)).match(/"offset":\d/g), ['"offset":1', '"offset":2']);
+    for (const more of ["rows=all", "rows=some", "uncommitted=1"])
+      assert.equal((await client.fetch(`${path}&${more}`)).status, 400, `${route} ${more}`);
+  }
 });

@@ -10,7 +10,6 @@ import {
   countRecords,
   COUNT_ROWS_MAX,
   type CountRequest,
-  type RecordCount,
 } from "../../src/tools/selection/count-records.ts";
 import { parseField } from "../../src/tools/selection/field.ts";
 import {
@@ -20,6 +19,7 @@ import {
   type Trail,
   type TrailMarks,
 } from "../../src/tools/selection/follow-record.ts";
+import type { RecordCount } from "../../src/tools/selection/record-count.ts";
 import { RecordDecoder } from "../../src/tools/selection/record-decoder.ts";
 import { LATE_OFFSETS_MAX } from "../../src/tools/selection/partition-ranges.ts";
 import { KitScene, numbers } from "../client/kit-scene.fixture.ts";

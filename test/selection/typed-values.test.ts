@@ -146,6 +146,53 @@ test("a key of JSON is found with any spaces, order and escapes, but only with t
   ]);
 });
 
+test("a key is found inside Connect's wrapper, and by the value of its only field", async () => {
+  const wrapped = (payload: unknown, name = "orders.Key"): string =>
+    JSON.stringify({ schema: { type: "struct", optional: false, name }, payload });
+  const keys = [
+    wrapped({ id: 17 }),
+    wrapped({ id: 17 }, "payments.Key"),
+    '{ "id": 1.7e1 }',
+    "17",
+    wrapped({ id: 170 }, "17"),
+    wrapped({ id: 17, shop: "north" }),
+    '{"schema":"mine","payload":17}',
+    wrapped("order-17"),
+    String.raw`{"id":"\u006frder-17"}`,
+    '{"id":9007199254740993}',
+    "[17]",
+  ];
+  const rows: Row[] = [
+    ["17", [0, 1, 2, 3]],
+    ['{"id":17}', [0, 1, 2]],
+    ['{"payload":{"id":17}}', [0, 1]],
+    [wrapped({ id: 17 }, "other.Key"), [0, 1, 2]],
+    ['{"shop":"north","id":17}', [5]],
+    ['{"customer":17}', []],
+    ["order-17", [7, 8]],
+    ["9007199254740993", [9]],
+    ["9007199254740992", []],
+  ];
+  await check(keys, byKey, rows);
+  await check(keys, byWhere, [["key = 17", [0, 1, 2, 3]]]);
+  const hidden = new RecordDecoder(undefined, new Masks(["key.id"]));
+  await check(keys.slice(0, 3), byKey, [["17", [], /hidden fields/]], hidden);
+
+  await using scene = await KitScene.open({ schemaRegistry: true });
+  const avro = await withSchema(scene, "AVRO", avroRecord({ id: "long" }));
+  const encoded = [{ id: 17 }, { id: 18 }].map(avro.encode);
+  await check(
+    encoded,
+    byKey,
+    [
+      ["17", [0]],
+      ["19", []],
+    ],
+    avro.decoder,
+  );
+  await check(encoded, byWhere, [["key = 17", [0]]], avro.decoder);
+});
+
 test("a constant that fits no value of JSON is named, with every operator", async () => {
   const values = [
     '{"n":5,"paid":true,"total":"7.25","flag":"true","zip":"01500","at":"2026-01-31T10:00","o":{"a":1,"b":2}}',

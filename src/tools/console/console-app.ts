@@ -26,8 +26,8 @@ import { groupRoutes } from "./routes/group-routes.ts";
 import { messageRoutes } from "./routes/message-routes.ts";
 import { nodeRoutes } from "./routes/node-routes.ts";
 import { noteRoutes } from "./routes/note-routes.ts";
-import { questionRoutes } from "./routes/question-routes.ts";
 import { schemaRoutes } from "./routes/schema-routes.ts";
+import { searchRoutes } from "./routes/search-routes.ts";
 import { securityRoutes } from "./routes/security-routes.ts";
 import { streamRoutes } from "./routes/stream-routes.ts";
 import { topicRoutes } from "./routes/topic-routes.ts";
@@ -120,7 +120,7 @@ export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: strin
   noteRoutes(app, state);
   messageRoutes(app, state);
   trailRoutes(app, state);
-  questionRoutes(app, state);
+  searchRoutes(app, state);
   groupRoutes(app, state);
   deadLetterRoutes(app, state);
   streamRoutes(app, state);

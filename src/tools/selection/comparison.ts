@@ -1,4 +1,4 @@
-import { decimalOf } from "./decimal.ts";
+import { decimalOf, type Decimal } from "./decimal.ts";
 import { parseField, type Field } from "./field.ts";
 import { selectionRefusal } from "./refusal.ts";
 
@@ -90,12 +90,22 @@ function constantOf(literal: string): Constant | null {
   }
 }
 
+/** A constant as a number. Without quotes, it may lack the digits on one side of its point, as .5 does. */
+export function numberIn(constant: Constant | null): Decimal | undefined {
+  if (constant?.isQuoted !== false) return decimalOf(constant?.text);
+  return decimalOf(
+    constant.text
+      .replace(/^(?:\+|(?<minus>-))?\.(?=\d)/, "$<minus>0.")
+      .replace(/(?<=^-?\d+)\.$/, ""),
+  );
+}
+
 function checked(comparison: Comparison): Comparison {
   const { field, operator, constant } = comparison;
   if (operator === "is") return comparison;
   if (constant === null && operator !== "=" && operator !== "!=")
     throw selectionRefusal(`nothing is ${operator} null`, "Compare null with = or !=.");
-  const isWord = constant !== null && (constant.isQuoted || decimalOf(constant.text) === undefined);
+  const isWord = constant !== null && (constant.isQuoted || numberIn(constant) === undefined);
   if (["partition", "offset", "timestamp"].includes(field.root) && isWord) {
     throw selectionRefusal(
       `${field.root} is a number, and "${constant.text}" is not`,

@@ -6,6 +6,7 @@ import { decimalOf, formatDecimal, numberOf, type Decimal } from "./decimal.ts";
 import { countedText, FieldReader } from "./field-reader.ts";
 import type { Field } from "./field.ts";
 import type { ResolveOptions } from "./partition-ranges.ts";
+import type { RecordCount } from "./record-count.ts";
 import { partsOf, UNREADABLE, type RecordDecoder } from "./record-decoder.ts";
 import type { LeftOutRecords } from "./record-filter.ts";
 import { SelectionScan, type ScanProgress } from "./selection-scan.ts";
@@ -35,31 +36,6 @@ export interface QuestionOptions extends ResolveOptions {
   readonly decoder: RecordDecoder;
   /** Is called after each batch. */
   readonly onProgress?: ((progress: ScanProgress) => void | Promise<void>) | undefined;
-}
-
-export interface CountRow {
-  /** The value of the field `by` as text. It is null for the records without one. */
-  readonly value: string | null;
-  readonly count: number;
-  /** The exact sum, as a decimal number. */
-  readonly sum?: string;
-  /** The row may lack records, because the values did not fit into memory. A note says how many. */
-  readonly isPartial?: true;
-  /** The sum, or else the count, for each bucket of time. It is empty if rows are left out. */
-  readonly series: readonly number[];
-}
-
-export interface RecordCount {
-  readonly count: number;
-  readonly sum?: string;
-  /** The largest comes first. Without a field `by` there is one row, unless no record matches. */
-  readonly rows: readonly CountRow[];
-  /** If rows are left out, this is the series of all records. */
-  readonly series?: readonly number[];
-  /** The start of the first bucket of each series, and the length of a bucket. */
-  readonly fromMs: number;
-  readonly stepMs: number;
-  readonly notes: readonly string[];
 }
 
 /**
@@ -94,7 +70,7 @@ export class RecordCounter {
 
   constructor(cluster: Cluster, request: CountRequest, options: CounterOptions) {
     const { clock } = cluster.platform;
-    this.scan = new SelectionScan(cluster, request, options);
+    this.scan = new SelectionScan(cluster, { ...request, rows: rowsOf(request) }, options);
     this.#tally = new Tally(request, options.decoder, clock.nowMs());
     this.#request = request;
     this.#options = options;
@@ -117,8 +93,14 @@ export class RecordCounter {
       }
       await onProgress?.(this.scan.progress);
     }
-    return this.#tally.result(this.scan.notes());
+    return { ...this.#tally.result(this.scan.notes()), isCurrent: this.scan.isCurrent };
   }
+}
+
+/** A sum of the records of a compacted topic would depend on when the log cleaner has run, so it needs a request that names records. */
+function rowsOf({ rows, sum, withUncommitted, from, until }: CountRequest): Selection["rows"] {
+  const namesRecords = withUncommitted === true || from.kind === "last" || until.kind === "last";
+  return rows ?? (sum === undefined || namesRecords ? "all" : "byPolicy");
 }
 
 class Tally {
@@ -178,7 +160,7 @@ class Tally {
     return true;
   }
 
-  result(notes: readonly string[]): RecordCount {
+  result(notes: readonly string[]): Omit<RecordCount, "isCurrent"> {
     const totals = this.#totals.largest(COUNT_ROWS_MAX);
     const seriesOf = (value: string | null): number[] =>
       this.#series.amountsOf(value).map(numberOf);

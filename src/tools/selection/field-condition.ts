@@ -1,7 +1,8 @@
 import { isRawNumber } from "../../common/core/exact-json.ts";
 import { parseDate, parseTimestamp } from "../../common/schemas/iso-times.ts";
+import { isObject } from "../../common/schemas/json-text.ts";
 import type { FieldType } from "../../common/schemas/value-outline.ts";
-import { holds, type Comparison, type Constant } from "./comparison.ts";
+import { holds, numberIn, type Comparison, type Constant } from "./comparison.ts";
 import { compareDecimals, decimalOf, nearestFloat, type Decimal } from "./decimal.ts";
 import { countedText, FieldReader, recordsText } from "./field-reader.ts";
 import { isBinary, KeyPattern } from "./key-pattern.ts";
@@ -40,7 +41,7 @@ export class FieldCondition {
   readonly #instant: Decimal | undefined;
   readonly #json: unknown;
   readonly #keyword: string | undefined;
-  /** A binary key also equals the constants that find it as an exact key, such as 1.5 for a `float`. */
+  /** A key also equals the constants that find it as an exact key, such as 1.5 for a `float`, or 17 for `{"id":17}`. */
   readonly #key: KeyPattern | undefined;
   readonly #times = new Map<string, Record<"time" | "start", Decimal | undefined>>();
   /** The records in which the field cannot be compared with the constant, by what the field is there. */
@@ -63,7 +64,7 @@ export class FieldCondition {
     this.#reader = new FieldReader(field, decoder, { name: "where", value: comparison.text });
     this.#isEquality = operator === "=" || operator === "!=";
     this.#asksReadable = operator === "is" && !isQuoted;
-    this.#number = decimalOf(text);
+    this.#number = numberIn(constant);
     this.#float = this.#number && nearestFloat(Number(text));
     this.#instant = timeOf(text, "timestamp-nanos");
     this.#json = /^\s*[[{]/.test(text) ? jsonIn(text) : undefined;
@@ -88,7 +89,7 @@ export class FieldCondition {
     }
     if (operator === "is") return value !== null && countedText(value) === constant?.text;
     if (constant === null) return holds(operator, value === null ? 0 : undefined);
-    if (this.#key !== undefined && this.#isBinaryForm(record, this.#key))
+    if (this.#key !== undefined && this.#isFormOfKey(record, this.#key))
       return holds(operator, this.#fit(0));
     return holds(operator, this.#orderOf(value, constant, record));
   }
@@ -149,8 +150,12 @@ export class FieldCondition {
     return `The constant ${constant?.text} fits none of the values of ${field.text} that were checked. Look at a record for their form.`;
   }
 
-  #isBinaryForm(record: SelectableRecord, pattern: KeyPattern): boolean {
+  #isFormOfKey(record: SelectableRecord, pattern: KeyPattern): boolean {
+    const decoded = this.#decoder.decoded(record, "key");
+    if (isObject(decoded) && pattern.isDecoded(decoded, this.#decoder.isTyped(record, "key")))
+      return true;
     const { key } = this.#decoder.shown(record);
+    if (key !== null && pattern.isJsonForm(key)) return true;
     if (key === null || !pattern.isBinaryForm(key)) return false;
     return isBinary(key) && !this.#decoder.lacksSchema(record, "key");
   }
@@ -169,6 +174,7 @@ export class FieldCondition {
         return this.#misfit("true or false");
       return this.#fit(word === String(value) ? 0 : undefined);
     }
+    if (this.#key?.hasShapeOf(value) === true) return this.#fit(undefined);
     if (!this.#isEquality || this.#json === undefined) return this.#misfit("an object or a list");
     return this.#fit(isSameJson(value, this.#json, false) ? 0 : undefined);
   }
@@ -177,6 +183,9 @@ export class FieldCondition {
     const number = decimalOf(value);
     if (number === undefined) return this.#misfit("a number with too many digits");
     if (this.#number === undefined) {
+      // In a string, +5 and 007 may be a phone number and a code.
+      const plain = decimalOf(text.replace(/^(?:\+|(-))?0*(?=\d)/, "$1"));
+      if (plain !== undefined) return this.#fit(compareDecimals(number, plain));
       const { name = "" } = this.#typeIn(record) ?? {};
       const { time, start } = this.#times.getOrInsertComputed(name, () => ({
         time: timeOf(text, name),
@@ -208,7 +217,7 @@ export class FieldCondition {
     if (this.#number !== undefined) {
       const number = decimalOf(value);
       if (number === undefined) {
-        if (isQuoted) return this.#fit(asText);
+        if (isQuoted || asText === 0) return this.#fit(asText);
         return this.#isEquality ? this.#unlike(undefined) : this.#misfit("not a number");
       }
       const order = compareDecimals(number, this.#number);

@@ -23,7 +23,7 @@ export function parseField(written: string): Field {
   if (root === undefined) {
     throw selectionRefusal(
       `"${text}" is not a field of records`,
-      "Begin it with value, key or headers, as in value.total, or use topic, partition, offset or timestamp.",
+      `Begin it with value, key or headers, as in ${likelyField(text)}, or use topic, partition, offset or timestamp.`,
     );
   }
   if (names.length > 0 && FOREIGN_SYNTAX.test(`.${path}`)) {
@@ -37,6 +37,15 @@ export function parseField(written: string): Field {
   if (path === "" && root === "headers")
     throw selectionRefusal("the field lacks the name of a header", "Write it like headers.source.");
   return { text, root, path };
+}
+
+/** The field that a text names, for advice. A name without a root, such as `region`, most likely is in the value. */
+export function likelyField(text: string): string {
+  const name = String.raw`[\p{L}_][\p{L}\p{N}_-]*(?:\.[\p{L}\p{N}_-]+|\[\d+\])*`;
+  const [, found = "name"] = new RegExp(`^(?:not\\s+)?\\P{L}*?(${name})`, "iu").exec(text) ?? [];
+  const field = found.replace(/^(?:value|key|headers?)(?=$|[.[])/i, (root) => root.toLowerCase());
+  if (/^headers?(?:\.|$)/.test(field)) return `headers.${field.replace(/^\w+\.?/, "") || "name"}`;
+  return /^(?:value|key)(?:$|[.[])/.test(field) ? field : `value.${field}`;
 }
 
 /** The note for a field that may be misspelt. */

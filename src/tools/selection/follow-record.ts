@@ -2,12 +2,14 @@
 import { listTopics, unreadableTopics } from "../../libraries/client/admin/describe-topics.ts";
 import { isInternalTopic } from "../admin/names/internal-topics.ts";
 import { findTopicOwners } from "../admin/stream-programs/topic-owners.ts";
+import type { LogPosition } from "../../libraries/client/admin/log-positions.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { readDeadLetter, type DeadLetter } from "../../libraries/client/failures/letter-formats.ts";
 import type { ConsumerRecord } from "../../libraries/client/reading/consumer-record.ts";
 import { Turns } from "../../common/platform/turns.ts";
 import type { QuestionOptions } from "./count-records.ts";
 import { parseField, valueText } from "./field.ts";
+import { formsOf } from "./key-pattern.ts";
 import { listNames } from "./partition-ranges.ts";
 import { HIDDEN, type RecordDecoder } from "./record-decoder.ts";
 import { RecordFilter } from "./record-filter.ts";
@@ -31,8 +33,8 @@ const TRACE_ID = /^(?:[\da-f]{2}-)?(?!0{32})([\da-f]{32})(?:-.*)?$/i;
 /** What the records of a trail share. A record needs only one of the two. */
 export interface TrailMarks {
   readonly key?: Buffer | undefined;
-  /** The key as it was typed, if it had spaces, quotes or `key =` around it. Records with these keys belong to the trail too. */
-  readonly typedKeys?: readonly Buffer[] | undefined;
+  /** Other forms of the key: as it was typed, with quotes or `key =`, or the value that it wraps. Their records belong to the trail too. */
+  readonly otherKeys?: readonly Buffer[] | undefined;
   readonly traceId?: string | undefined;
 }
 
@@ -69,6 +71,13 @@ export interface TrailOptions<Shown> extends QuestionOptions {
   readonly show: (record: ConsumerRecord) => Shown | Promise<Shown>;
 }
 
+/** Where a timeline begins by default: a day before a time, or before its end if that is earlier. */
+export function dayBefore(timeMs: number, until: LogPosition): LogPosition {
+  const timestampMs =
+    Math.min(timeMs, until.kind === "time" ? until.timestampMs : timeMs) - TRAIL_REACH_MS;
+  return timestampMs > 0 ? { kind: "time", timestampMs } : { kind: "earliest" };
+}
+
 /** @throws MoldauError if the text is neither a trace id nor a header `traceparent` */
 export function parseTraceId(text: string): string {
   const id = traceIdIn(text.trim());
@@ -89,7 +98,7 @@ export function marksOfText(text: string): TrailMarks {
   const [key = "", ...typed] = new Set([bare || trimmed, trimmed, text]);
   return {
     key: Buffer.from(key),
-    typedKeys: typed.map((one) => Buffer.from(one)),
+    otherKeys: typed.map((one) => Buffer.from(one)),
     traceId: traceIdIn(bare),
   };
 }
@@ -109,10 +118,14 @@ export async function marksOf(
   const key = decoded === undefined ? record.key : Buffer.from(valueText(decoded));
   // The rest of a partly hidden key is the same in the keys of other records.
   const isShown = decoder.shown(record).key === record.key;
-  return {
-    key: isShown ? (key ?? undefined) : undefined,
-    traceId: traceIdIn(decoder.field(record, TRACE_PARENT)),
-  };
+  const traceId = traceIdIn(decoder.field(record, TRACE_PARENT));
+  if (!isShown || key === null) return { traceId };
+  // The events of the row {"id":17} often have the key 17.
+  const inner =
+    formsOf(jsonIn(key.toString("utf8")))
+      .slice(1)
+      .at(-1) ?? null;
+  return { key, otherKeys: inner === null ? [] : [Buffer.from(valueText(inner))], traceId };
 }
 
 /** @throws MoldauError if the trail has too many records */
@@ -197,10 +210,10 @@ class MarkFinder {
   readonly #traceId: string | undefined;
   readonly #hiding = { key: new Set<string>(), "trace id": new Set<string>() };
 
-  constructor({ key, typedKeys = [], traceId }: TrailMarks, decoder: RecordDecoder) {
+  constructor({ key, otherKeys = [], traceId }: TrailMarks, decoder: RecordDecoder) {
     if (key === undefined && traceId === undefined) throw nothingToFollow();
     this.#decoder = decoder;
-    this.#byKey = key && new RecordFilter({ key, keys: typedKeys }, decoder);
+    this.#byKey = key && new RecordFilter({ key, keys: otherKeys }, decoder);
     this.#traceId = traceId;
   }
 

@@ -67,8 +67,7 @@ export class KeyCondition {
     }
     const decoded = decoder.decoded(record, "key");
     if (decoded !== undefined) {
-      const isTyped = decoder.schemaOf(record, "key")?.schemaType !== "JSON";
-      if (pattern.isDecoded(decoded, isTyped)) return true;
+      if (pattern.isDecoded(decoded, decoder.isTyped(record, "key"))) return true;
       if (this.#isInDoubt) this.#hasOtherForm = !pattern.hasShapeOf(decoded);
       return false;
     }

@@ -1,13 +1,17 @@
 import { isUtf8 } from "node:buffer";
+import { unlessThrown } from "../../common/core/errors.ts";
 import { isInteger } from "../../common/core/exact-json.ts";
-import { isObject } from "../../common/schemas/json-text.ts";
+import { parseJsonKey, withoutConnectSchema } from "../../common/schemas/json-key.ts";
+import { isObject, orderedText } from "../../common/schemas/json-text.ts";
 import { binaryKeyOf } from "./binary-key.ts";
 import { decimalOf } from "./decimal.ts";
 import { isSameJson, jsonIn } from "./same-json.ts";
 import type { KeyType } from "./selection.ts";
 
 const HEX = /^0x(?:[\da-f]{2})+$|^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
-const [TAB, LINE_FEED, RETURN, SPACE, POINT, ZERO, BACKSLASH] = [9, 10, 13, 32, 46, 48, 92];
+const [TAB, LINE_FEED, RETURN, SPACE, BRACKET, BRACE] = [9, 10, 13, 32, 91, 123];
+/** With an escape or an exponent, equal JSON can have other letters and digits. */
+const RESPELLED = /\\|\d[eE][+-]?\d+\s*(?:[,}\]]|$)/;
 
 /** Whether bytes are not text: they are not UTF-8, or have a control character other than white space. */
 export function isBinary(bytes: Buffer): boolean {
@@ -31,8 +35,10 @@ export class KeyPattern {
   readonly #textBytes: Buffer;
   readonly #json: unknown;
   readonly #binaryForms: readonly Buffer[];
-  /** The fingerprints of the key's spellings. The list is empty unless the key is an object or an array. */
-  readonly #fingerprints: readonly (number | undefined)[];
+  /** The canonical text of the key, if it is JSON. */
+  readonly #identity: string | undefined;
+  /** Each JSON key that matches has these letters and digits, so that few keys have to be parsed. */
+  readonly #words: readonly string[];
 
   /** The key is text, or the bytes of a record's key. A binary number stands for its digits. */
   constructor(key: Buffer) {
@@ -41,9 +47,14 @@ export class KeyPattern {
     this.#textBytes = binary === undefined ? key : Buffer.from(binary.text);
     this.#json = jsonIn(this.#text);
     this.#binaryForms = binaryFormsOf(this.#text);
-    const isCompound = isObject(this.#json) || Array.isArray(this.#json);
-    const spellings = isCompound ? [key, Buffer.from(JSON.stringify(this.#json))] : [];
-    this.#fingerprints = spellings.map(fingerprintOf);
+    const parsed = unlessThrown(() => parseJsonKey(this.#text));
+    const [whole, payload] = formsOf(parsed);
+    this.#identity =
+      parsed === undefined ? undefined : orderedText(whole === parsed ? whole : payload);
+    const text = this.#identity ?? this.#text;
+    this.#words = RESPELLED.test(`${text},${this.#text}`)
+      ? []
+      : (text.match(/[a-z]+|[1-9]+/gi) ?? []);
   }
 
   isText(key: Buffer): boolean {
@@ -56,32 +67,42 @@ export class KeyPattern {
     return false;
   }
 
-  /** Whether the bytes are the same object or array of JSON, with other spaces or another order of its fields. */
+  /** Whether the bytes are an object or an array of JSON that equals the key, or wraps it. */
   isJsonForm(key: Buffer): boolean {
-    if (this.#fingerprints.length === 0) return false;
-    const fingerprint = fingerprintOf(key);
-    if (fingerprint !== undefined && !this.#fingerprints.includes(fingerprint)) return false;
-    return isSameJson(jsonIn(key.toString("utf8")), this.#json, false);
+    if (key[0] !== BRACE && key[0] !== BRACKET && key[0]! > SPACE) return false;
+    const text = key.toString("utf8");
+    if (!this.#words.every((word) => text.includes(word)) && !RESPELLED.test(text)) return false;
+    const json = unlessThrown(() => parseJsonKey(text));
+    return (isObject(json) || Array.isArray(json)) && this.isDecoded(json, false);
   }
 
-  /** Compares a key that a schema has decoded. With `isTyped`, the schema has one type for each field, unlike JSON. */
+  /** Compares a key that was decoded. With `isTyped`, its schema has one type for each field, unlike JSON. */
   isDecoded(decoded: unknown, isTyped: boolean): boolean {
-    return decoded === this.#text || isSameJson(decoded, this.#json, isTyped);
+    return formsOf(decoded).some((form) => {
+      if (form === this.#text) return true;
+      return isTyped ? isSameJson(form, this.#json, true) : orderedText(form) === this.#identity;
+    });
   }
 
   /** Whether a decoded key has the same fields, or also has none. */
   hasShapeOf(decoded: unknown): boolean {
     const wanted = this.#json;
-    if (typeof decoded === "string") return true;
-    if (!isObject(decoded) || !isObject(wanted))
-      return wanted !== undefined && isObject(decoded) === isObject(wanted);
-    const names = Object.keys(decoded);
-    return names.length === Object.keys(wanted).length && names.every((name) => name in wanted);
+    return formsOf(decoded).some((form) => {
+      if (typeof form === "string" && form === decoded) return true;
+      if (!isObject(form))
+        return !isObject(wanted) && (wanted !== undefined || typeof form === "string");
+      const names = Object.keys(form);
+      return (
+        isObject(wanted) &&
+        names.length === Object.keys(wanted).length &&
+        names.every((name) => name in wanted)
+      );
+    });
   }
 
   /** Whether the key could be encoded in the 3 bytes that follow a schema id in a key of 8 bytes. */
   get fitsThreeBytes(): boolean {
-    const isCompound = this.#fingerprints.length > 0;
+    const isCompound = isObject(this.#json) || Array.isArray(this.#json);
     return isCompound || this.#textBytes.length <= 3 || Math.abs(Number(this.#text)) <= 2 ** 20;
   }
 
@@ -97,6 +118,14 @@ export class KeyPattern {
     const hex = text.replaceAll("-", "");
     return hex === key.toString("hex") && hex === this.#text.toLowerCase().replace(/^0x|-/g, "");
   }
+}
+
+/** A key, and then each value that it only wraps. A key of Debezium has the forms `{"payload":{"id":17}}`, `{"id":17}` and `17`. */
+export function formsOf(key: unknown): unknown[] {
+  const forms = [withoutConnectSchema(key)];
+  for (let form = forms[0]; isObject(form) && Object.keys(form).length === 1;)
+    forms.push((form = Object.values(form)[0]));
+  return forms;
 }
 
 /** Keys are short, so this is faster than a call of `equals`. */
@@ -125,18 +154,4 @@ function binaryFormsOf(text: string): Buffer[] {
     )
     .map((hex) => Buffer.from(hex, "hex"));
   return Number.isSafeInteger(Number(text)) ? [...integers, double] : integers;
-}
-
-/**
- * A number that is the same for JSON with other spaces, another order or 1.0 for 1, so that few keys have to be parsed. JSON
- * with escapes has none.
- */
-function fingerprintOf(json: Buffer): number | undefined {
-  let sum = 0;
-  for (let at = 0; at < json.length; at++) {
-    const byte = json[at]!;
-    if (byte === BACKSLASH) return undefined;
-    if (byte > SPACE && byte !== POINT && byte !== ZERO) sum = (sum + byte * byte * byte) | 0;
-  }
-  return sum;
 }

@@ -91,6 +91,11 @@ export class RecordDecoder {
     return schema === "not loaded" ? undefined : schema;
   }
 
+  /** Whether the schema of a part gives each field one type, which JSON Schema does not. */
+  isTyped(record: SelectableRecord, part: Part): boolean {
+    return this.schemaOf(record, part)?.schemaType !== "JSON";
+  }
+
   /** What the schema of a record says about a field. Without a schema it is `undefined`. */
   typeOf(record: SelectableRecord, { root, path }: Field): FieldType | undefined {
     return root === "key" || root === "value"

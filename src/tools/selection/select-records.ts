@@ -27,6 +27,7 @@ import { isTextKey } from "./key-pattern.ts";
 import { resolveRanges } from "./partition-ranges.ts";
 import { longKeyNote, RecordDecoder, type Part } from "./record-decoder.ts";
 import { RecordFilter } from "./record-filter.ts";
+import { selectionRefusal } from "./refusal.ts";
 import { SelectionScan } from "./selection-scan.ts";
 import type { Selection } from "./selection.ts";
 
@@ -46,6 +47,8 @@ export const selectOptions = declareOptions({
   until: anyOf(oneOf("never"), position).or("latest"),
   /** `read_uncommitted` includes the records of open and aborted transactions. Default `read_committed`. */
   isolation: oneOf("read_committed", "read_uncommitted").or("read_committed"),
+  /** `current` reads a topic as a table: only the newest record of each key, and no tombstones. Default `all`. */
+  rows: oneOf("all", "current").or("all"),
   /** The key as text. It also finds the same JSON with or without a schema, and a number that Java's serializers have written. */
   key: text(),
   /** A text in the key, the value or a header, ignoring case. */
@@ -104,6 +107,7 @@ export async function* selectRecords(
     ...conditions,
     topics: typeof topics === "string" ? [topics] : topics,
     partitions,
+    rows: given.rows,
     withUncommitted: isolation === "read_uncommitted",
     from: logPositionOf(from),
     until: logPositionOf(until === "never" ? "latest" : until),
@@ -114,6 +118,11 @@ export async function* selectRecords(
     warned.add(note);
   };
   if (until === "never") {
+    if (given.rows === "current")
+      throw selectionRefusal(
+        "current rows are read only once",
+        "To follow a table, use a live view.",
+      );
     const filter = new RecordFilter(conditions, decoder);
     for await (const records of awaitRecords(kafka, selection, from, signal)) {
       for (const record of records) {

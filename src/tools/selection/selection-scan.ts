@@ -9,7 +9,10 @@ import { KafkaError } from "../../libraries/client/errors.ts";
 import { MIB } from "../../libraries/client/options/kinds.ts";
 import type { ConsumerRecord } from "../../libraries/client/reading/consumer-record.ts";
 import { Turns } from "../../common/platform/turns.ts";
+import { describeTraits } from "../admin/counting/topic-traits.ts";
+import { CurrentRows } from "./current-rows.ts";
 import {
+  listNames,
   rangeNotes,
   resolveRanges,
   type PartitionRange,
@@ -21,6 +24,8 @@ import { RecordFilter, type LeftOutRecords } from "./record-filter.ts";
 import type { Selection } from "./selection.ts";
 
 const PREFETCH_BYTES_MAX = 8 * MIB;
+
+type Batches = AsyncGenerator<readonly ConsumerRecord[], void, undefined>;
 
 /** A signal ends the scan early, and its notes then say so. */
 export interface ScanOptions extends ResolveOptions {
@@ -45,6 +50,9 @@ export class SelectionScan {
   readonly #filter: RecordFilter;
   #selected: SelectedRanges = { ranges: [], unavailable: [], accepts: undefined };
   #isStopped = false;
+  /** Whether each topic is compacted, if that decides which records count. */
+  #policies: (readonly [topic: string, isCompacted: boolean | undefined])[] = [];
+  readonly #tables: CurrentRows[] = [];
 
   constructor(cluster: Cluster, selection: Selection, options: ScanOptions) {
     this.#cluster = cluster;
@@ -57,9 +65,15 @@ export class SelectionScan {
     return this.#selected.ranges;
   }
 
+  /** Whether some topic was read as its current rows. */
+  get isCurrent(): boolean {
+    return this.#tables.length > 0;
+  }
+
   get progress(): ScanProgress {
     const progress = { read: 0, total: 0 };
-    for (const { from, next, until } of this.#selected.ranges) {
+    const passes = this.#tables.flatMap((table) => table.passes);
+    for (const { from, next, until } of [...passes, ...this.#selected.ranges]) {
       progress.read += Math.max(0, next - from);
       progress.total += Math.max(0, until - from);
     }
@@ -69,6 +83,7 @@ export class SelectionScan {
   /** Says what the answer lacks, in whole sentences. */
   notes(): string[] {
     return [
+      ...this.#policyNotes(),
       ...rangeNotes(this.#selection, this.#selected),
       ...(this.#isStopped ? ["The search was stopped before its end."] : []),
       ...this.#filter.notes(),
@@ -80,12 +95,18 @@ export class SelectionScan {
   }
 
   /** Yields the matches in the order of each partition. A batch may be empty, so that the caller can show the progress. */
-  async *batches(): AsyncGenerator<readonly ConsumerRecord[], void, undefined> {
+  async *batches(): Batches {
     const { signal } = this.#options;
     try {
       this.#selected = await resolveRanges(this.#cluster, this.#selection, this.#options);
+      const { topics, rows } = this.#selection;
+      if (rows === "byPolicy") {
+        const traits = await describeTraits(this.#cluster, [...new Set(topics)], { signal });
+        this.#policies = [...traits].map(([topic, { isCompacted }]) => [topic, isCompacted]);
+      }
+      const tables = new Set(rows === "current" ? topics : this.#topicsWith(true));
       for (const [topic, own] of Map.groupBy(this.#selected.ranges, (range) => range.topic))
-        yield* this.#readTopic(topic, own);
+        yield* tables.has(topic) ? this.#readTable(topic, own) : this.#readTopic(topic, own);
     } catch (thrown) {
       const isStop = thrown instanceof KafkaError || thrown === signal?.reason;
       if (signal?.aborted !== true || !isStop) throw thrown;
@@ -93,10 +114,53 @@ export class SelectionScan {
     }
   }
 
+  /**
+   * **No row is lost to the log cleaner.** It may remove a row before that is read, if its key gets a newer record meanwhile. So
+   * the records that have arrived during the scan are read too, for the keys that have had no row yet.
+   */
+  async *#readTable(topic: string, ranges: readonly PartitionRange[]): Batches {
+    const request = { ...this.#selection, topics: [topic] };
+    const table = await CurrentRows.open(this.#cluster, request, ranges);
+    this.#tables.push(table);
+    // How far a late record lies behind a time depends on the cleaner too.
+    const endOf = (range: PartitionRange): number =>
+      request.until.kind === "time" ? range.readableEnd : range.until;
+    try {
+      for (const range of ranges) range.until = endOf(range);
+      yield* this.#readTopic(topic, ranges, table);
+      if (ranges.some(({ next, until }) => next < until)) return;
+      const options = { ...this.#options, endsAtTransaction: true };
+      const later = (await resolveRanges(this.#cluster, request, options)).ranges;
+      const ends = new Map(later.map((range) => [range.partition, range]));
+      for (const range of ranges) {
+        const now = ends.get(range.partition);
+        if (now === undefined || endOf(now) <= range.until) continue;
+        range.next = Math.max(range.next, now.from);
+        Object.assign(range, { end: now.end, readableEnd: now.readableEnd, until: endOf(now) });
+      }
+      yield* this.#readTopic(topic, ranges, table);
+    } finally {
+      table.close();
+    }
+  }
+
+  #topicsWith(isCompacted: boolean | undefined): string[] {
+    return this.#policies.filter(([, is]) => is === isCompacted).map(([topic]) => topic);
+  }
+
+  *#policyNotes(): Generator<string> {
+    const [compacted, unknown] = [this.#topicsWith(true), this.#topicsWith(undefined)];
+    if (compacted.length > 0)
+      yield `The answer has the current rows of ${listNames(compacted)}, because a compacted topic keeps only the newest record of each key. To include replaced records, add --all-records, or "all records" in the console.`;
+    if (unknown.length > 0)
+      yield `The answer has all records of ${listNames(unknown)}, whose settings you may not read. If a topic is compacted, add --current, or "current rows" in the console.`;
+  }
+
   async *#readTopic(
     topic: string,
     ranges: readonly PartitionRange[],
-  ): AsyncGenerator<readonly ConsumerRecord[], void, undefined> {
+    table?: CurrentRows,
+  ): Batches {
     const { signal, mustBeComplete, skipsBlocked, onChecked } = this.#options;
     const { accepts: isInRange, unavailable, transactionWaitMs } = this.#selected;
     const accepts: SelectedRanges["accepts"] = (record, range) => {
@@ -112,6 +176,7 @@ export class SelectionScan {
       withUncommitted,
       transactionWaitMs,
       filter: this.#filter,
+      table,
     };
     try {
       yield* scanRanges(this.#cluster, topic, scan);
@@ -129,6 +194,8 @@ export class SelectionScan {
 export interface RangeScan<Range extends OffsetRange> extends RangeOptions<Range> {
   readonly filter?: RecordFilter | undefined;
   readonly withUncommitted?: boolean | undefined;
+  /** The filter gets only the current rows. */
+  readonly table?: CurrentRows | undefined;
 }
 
 /** Yields the records of ranges that a filter takes. A batch may be empty. */
@@ -137,9 +204,22 @@ export async function* scanRanges<Range extends OffsetRange>(
   topic: string,
   scan: RangeScan<Range>,
   consume: Pick<ConsumeOptions, "onOutOfRange" | "fetchPartitionMaxBytes"> = {},
-): AsyncGenerator<readonly ConsumerRecord[], void, undefined> {
-  const { filter, withUncommitted } = scan;
+): Batches {
+  const { table, withUncommitted, signal, transactionWaitMs } = scan;
   const turns = new Turns(cluster.platform.clock);
+  if (table !== undefined) {
+    const ranges = table.firstPassFor(scan.ranges ?? []);
+    for await (const records of scanRanges(cluster, topic, { ranges, signal, transactionWaitMs })) {
+      for (const record of records) {
+        table.add(record);
+        if (turns.isOverAfter(record.sizeBytes)) await turns.next();
+      }
+      yield [];
+    }
+  }
+  const filter = table
+    ? { matches: (one: ConsumerRecord) => table.take(one) && (scan.filter?.matches(one) ?? true) }
+    : scan.filter;
   const batches = readRanges(cluster, topic, scan, {
     isolation: withUncommitted === true ? "read_uncommitted" : "read_committed",
     // Records that retention deletes meanwhile no longer belong to the topic.
@@ -153,7 +233,7 @@ export async function* scanRanges<Range extends OffsetRange>(
 
 export async function matchesOf(
   records: readonly ConsumerRecord[],
-  filter: RecordFilter,
+  filter: { matches(record: ConsumerRecord): boolean | Promise<boolean> },
   turns: Turns,
 ): Promise<ConsumerRecord[]> {
   const found: ConsumerRecord[] = [];

@@ -41,6 +41,11 @@ export interface Selection extends Conditions {
   readonly partitions?: readonly number[] | undefined;
   /** Includes the records of open and aborted transactions. */
   readonly withUncommitted?: boolean;
+  /**
+   * `current` has only the newest record of each key, and no tombstones. The range and the conditions then choose among these
+   * rows. `byPolicy` does that for the topics that are compacted. Default `all`.
+   */
+  readonly rows?: "all" | "current" | "byPolicy" | undefined;
   readonly from: LogPosition;
   /** The selection ends before this position. */
   readonly until: LogPosition;

@@ -12,7 +12,7 @@ const BINARY_KEYS = [
   ["0000000000000011", "17"],
   ["3ff8000000000000", "1.5"],
   ["ff0102", "0xff0102"],
-  [Buffer.from('{"id": 17}').toString("hex"), '{"id": 17}'],
+  [Buffer.from('{"id": 18}').toString("hex"), '{"id": 18}'],
 ] as const;
 
 useBrowser({ viewport: PHONE });

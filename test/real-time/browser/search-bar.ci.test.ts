@@ -57,7 +57,7 @@ test("Tab completes a field and its value, Backspace edits the chip, and Back re
   await openTopic("clocks");
   await press("/", "r", "e", "g");
   await page.getByRole("option", { name: "value.region" }).waitFor();
-  await press("Tab", "s", "Tab");
+  await press("Tab", "s", "ArrowDown", "ArrowDown", "Tab");
   assert.deepEqual(await chips(), ["value.region = south"]);
   assert.deepEqual(await listed(), placesWhere("clocks", SOUTH));
   await page.getByRole("columnheader", { name: "value.region" }).waitFor();
@@ -72,6 +72,20 @@ test("Tab completes a field and its value, Backspace edits the chip, and Back re
   assert.deepEqual(await listed(), placesWhere("clocks", SOUTH));
   await press("Escape", "j", "ArrowRight", "Enter");
   await page.getByRole("list", { name: "Timeline" }).waitFor();
+});
+
+test("Tab keeps a typed value, and a number or a field may be written in short", async () => {
+  await openTopic("clocks");
+  const [, longer = ""] = await completionsFor("value.total > 1");
+  assert.match(longer, /^value.total > \d.+/);
+  await press("Backspace", "1", "Tab");
+  assert.deepEqual(await chips(), ["value.total > 1"]);
+  await removeCondition("value.total > 1");
+  await addCondition("value.total > .5");
+  const matches = placesWhere("clocks", "value ->> 'total' > 0.5").length;
+  assert.match(await searched(), new RegExp(`^${matches} records match`));
+  await addCondition("region = north");
+  await page.getByRole("alert").getByText("as in value.region").waitFor();
 });
 
 test("an invalid condition blocks the search, and text that is only typed is never ignored", async () => {
@@ -110,6 +124,16 @@ test("a row of a count leads to its records, and the download has the same ones"
     Array.from(places, ([, partition, offset]) => `${partition}@${offset}`).sort(),
     right,
   );
+});
+
+test("a sum over a compacted topic says that it has the current rows, and leads to them", async () => {
+  await openTopic("compacted?count=1&by=value.region&sum=value.n");
+  assert.match(await searched(), /^\d+ current rows match[^]*has the current rows of compacted/);
+  await page.getByRole("link", { name: "south" }).click();
+  await page.getByRole("button", { name: "Edit current rows" }).waitFor();
+  const isNewest = `offset = (SELECT max(offset) FROM records AS other
+    WHERE (topic, partition, key, state) = (records.topic, records.partition, records.key, 'committed'))`;
+  assert.deepEqual(await listed(), placesWhere("compacted", `${SOUTH} AND ${isNewest}`));
 });
 
 test("the histogram narrows the range by dragging and with the arrow keys", async () => {

@@ -41,6 +41,8 @@ export interface Reading {
   readonly until: LogPosition | undefined;
   readonly limits: ReadLimits;
   readonly uncommitted: boolean;
+  /** Reads the topics as tables. */
+  readonly isCurrent?: boolean;
   /** The user has not chosen `from`, and may expect a search of the whole topic. */
   readonly searchesNewest?: boolean;
   readonly choice?: RecordChoice | undefined;

@@ -1,11 +1,14 @@
+import { SelectionScan } from "../../selection/selection-scan.ts";
 import type { MessagePage, MessageRow } from "../shared/message-api.ts";
 import { readCursor, type Cursor } from "../shared/message-cursor.ts";
 import type { PageNotes } from "../shared/page-notes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import { decoded } from "./decoded-rows.ts";
+import { decoded, decodedRow } from "./decoded-rows.ts";
 import { incompleteRead } from "./incomplete-read.ts";
 import { inTimeOrder } from "./message-order.ts";
 import type { PageRequest } from "./message-reader.ts";
+import { selectionOf } from "./selection-query.ts";
+import { PAGE_WAIT_MS } from "./topic-bounds.ts";
 import { Turns } from "../../../common/platform/turns.ts";
 
 const PAGE_MESSAGES = 5000;
@@ -26,6 +29,7 @@ export async function* downloadMessages(
   state: ConsoleState,
   asked: Download,
 ): AsyncGenerator<MessageRow, void, undefined> {
+  if (asked.rows === "current") return yield* currentRows(state, asked);
   const request: Download = {
     ...asked,
     first: asked.first && "oldest",
@@ -45,6 +49,23 @@ export async function* downloadMessages(
       }
     }
   }
+}
+
+/** Each page would read all keys again, so these come from one scan, in the order of each partition. */
+async function* currentRows(
+  state: ConsoleState,
+  request: Download,
+): AsyncGenerator<MessageRow, void, undefined> {
+  const signal = AbortSignal.any([request.signal, state.closed]);
+  const options = { signal, mustBeComplete: true, transactionWaitMs: PAGE_WAIT_MS };
+  const scan = new SelectionScan(state.kafka.cluster, selectionOf(request.topic, request), {
+    ...options,
+    decoder: state.reader.decoder(),
+  });
+  for await (const records of scan.batches())
+    for (const record of records) yield decodedRow(state, record, WHOLE);
+  if (signal.aborted) throw incompleteRead("the session has ended");
+  request.notes.add({ notes: scan.notes() });
 }
 
 async function* allPages(

@@ -1,6 +1,7 @@
 import type { OffsetRange } from "../../../libraries/client/consumer/read-ranges.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
 import type { SchemaSerde } from "../../../common/schemas/schema-serde.ts";
+import { CurrentRows } from "../../selection/current-rows.ts";
 import {
   emptyRangeNotes,
   lateRecordNotes,
@@ -10,6 +11,7 @@ import {
 } from "../../selection/partition-ranges.ts";
 import { RecordDecoder } from "../../selection/record-decoder.ts";
 import { RecordFilter } from "../../selection/record-filter.ts";
+import { selectionRefusal } from "../../selection/refusal.ts";
 import { hasConditions } from "../../selection/selection.ts";
 import type { MessagePage, MessageRow } from "../shared/message-api.ts";
 import { writeCursor, type Cursor } from "../shared/message-cursor.ts";
@@ -20,12 +22,15 @@ import { between, cursorOf, endingAt, hasMore, startsOf } from "./range-cursors.
 import { Budget, SCAN_BOUNDS, type ScanBounds } from "./scan-budget.ts";
 import { incompleteRead } from "./incomplete-read.ts";
 import { byTime, inTimeOrder } from "./message-order.ts";
+import { searchInTurn } from "./search-turns.ts";
 import { rangeOf, type RecordChoice } from "./selection-query.ts";
 import { takeBackwards, takeRecords } from "./take-records.ts";
 import { boundsOf, heldBackNotes, rangesOf, type Bounds } from "./topic-bounds.ts";
 
 /** A backward step that runs out of time is read again, which only delays a download. */
-const COMPLETE_STEP_MS_MAX = 10 * 60_000;
+const COMPLETE_BOUNDS = { msMax: 10 * 60_000 };
+/** Each further request for current rows would read all keys again. */
+const TABLE_BOUNDS = { ...COMPLETE_BOUNDS, recordsMax: Number.MAX_SAFE_INTEGER };
 /** Offsets in the first step of a search for the record before another one. */
 const PREVIOUS_STEP = 500;
 
@@ -60,7 +65,10 @@ export interface PageRequest extends RecordChoice {
 type Place = Pick<MessageRow, "partition" | "offset">;
 
 /** The records of a page. */
-type PageSource = SelectedRanges & { readonly filter: RecordFilter };
+type PageSource = SelectedRanges & {
+  readonly filter: RecordFilter;
+  readonly table: CurrentRows | undefined;
+};
 
 /** Reads pages of messages in both directions, and single records. */
 export class MessageReader {
@@ -76,7 +84,22 @@ export class MessageReader {
     this.#bounds = bounds;
   }
 
+  /** A page of current rows needs the keys of all later records, so it takes its turn among the searches. */
   async page(request: PageRequest): Promise<MessagePage> {
+    if (request.rows !== "current") return this.#page(request);
+    if (request.isSearchedLater === true) {
+      const condition = { name: "rows", value: "current" };
+      throw selectionRefusal(
+        "JavaScript cannot search current rows",
+        "Use a comparison.",
+        condition,
+      );
+    }
+    const { clock } = this.#kafka.cluster.platform;
+    return searchInTurn(clock, request.signal, (signal) => this.#page({ ...request, signal }));
+  }
+
+  async #page(request: PageRequest): Promise<MessagePage> {
     const { topic, beginning, before, after, until, withUncommitted, signal } = request;
     const range = rangeOf(topic, request);
     const selected = await rangesOf(this.#kafka, range, request.mustBeComplete);
@@ -84,13 +107,17 @@ export class MessageReader {
       .map((one) => (request.first === undefined ? one : { ...one, first: one.from }))
       .map((one) => endingAt(one, until?.get(one.partition)));
     const filter = new RecordFilter(request, this.decoder());
-    const source = { ...selected, ranges, filter };
+    const table =
+      request.rows === "current"
+        ? await CurrentRows.open(this.#kafka.cluster, range, selected.ranges)
+        : undefined;
+    const source = { ...selected, ranges, filter, table };
     const isBackward =
       before !== undefined ||
       (after === undefined && (request.first ?? beginning.kind) === "newest");
-    const page = await (isBackward
-      ? this.#backward(request, source)
-      : this.#forward(request, source));
+    const page = await (
+      isBackward ? this.#backward(request, source) : this.#forward(request, source)
+    ).finally(() => table?.close());
     const notes = [
       ...emptyRangeNotes(range),
       ...unavailableNotes(selected.unavailable),
@@ -215,7 +242,7 @@ export class MessageReader {
   async #forward(request: PageRequest, source: PageSource): Promise<MessagePage> {
     const { limit, bytesMax, mustBeComplete, after, to } = request;
     const { ranges } = source;
-    const budget = this.#budget();
+    const budget = this.#budget(source.table && TABLE_BOUNDS);
     for (const range of ranges) {
       const { partition, first, from, until } = range;
       const begin = after?.get(partition) ?? from;
@@ -293,6 +320,7 @@ export class MessageReader {
     const take = ({ partition, offset }: RawRecord): void => void uppers.set(partition, offset + 1);
     await takeRecords(this.#kafka.cluster, {
       ...request,
+      rows: undefined,
       ranges,
       accepts,
       transactionWaitMs,
@@ -316,7 +344,9 @@ export class MessageReader {
         topic,
         uppers,
         step: Math.max(perPartition, Math.floor(span / Math.max(1, ranges.length))),
-        budget: this.#budget(request.mustBeComplete === true ? COMPLETE_STEP_MS_MAX : undefined),
+        budget: this.#budget(
+          source.table ? TABLE_BOUNDS : request.mustBeComplete ? COMPLETE_BOUNDS : {},
+        ),
         take: (record) => rows.add(rowOf(record, this.#masks, bytesMax), record),
         rows,
         withUncommitted: request.withUncommitted,
@@ -346,9 +376,9 @@ export class MessageReader {
     };
   }
 
-  #budget(msMax = this.#bounds.msMax): Budget {
+  #budget(bounds?: Partial<ScanBounds>): Budget {
     const { clock } = this.#kafka.cluster.platform;
-    return new Budget({ ...this.#bounds, msMax }, () => clock.monotonicMs());
+    return new Budget({ ...this.#bounds, ...bounds }, () => clock.monotonicMs());
   }
 }
 

@@ -8,6 +8,7 @@ import {
 } from "../../selection/count-records.ts";
 import type { Field } from "../../selection/field.ts";
 import type { LeftOutRecords } from "../../selection/record-filter.ts";
+import type { ScanProgress } from "../../selection/selection-scan.ts";
 import type { SelectableRecord } from "../../selection/selection.ts";
 import { problemIn, type Condition } from "../shared/conditions.ts";
 import type { LeftOut, SearchAnswer, SearchProgress } from "../shared/search-api.ts";
@@ -20,15 +21,14 @@ export interface Bars {
   readonly count: number;
 }
 
-interface SearchOptions extends Pick<QuestionOptions, "decoder" | "signal"> {
-  readonly bars: Bars;
-  readonly report?: (progress: SearchProgress) => void;
+export interface AnswerOptions extends QuestionOptions {
+  readonly onProgress?: (progress: ScanProgress, found?: SearchProgress) => void;
 }
 
 export async function search(
   cluster: Cluster,
   request: CountRequest,
-  { bars, report, ...options }: SearchOptions,
+  { bars, ...options }: AnswerOptions & { readonly bars: Bars },
 ): Promise<SearchAnswer> {
   const { clock } = cluster.platform;
   const beganMs = clock.monotonicMs();
@@ -55,7 +55,7 @@ export async function search(
       endsAtTransaction: true,
       onChecked: searched.add,
       onCounted: matches.add,
-      onProgress: () => report?.(progress()),
+      onProgress: (scanned) => options.onProgress?.(scanned, progress()),
     },
   );
   const counted = await counter.run();

@@ -20,12 +20,23 @@ export interface RecordChoice extends Conditions {
   readonly to?: LogPosition | undefined;
   /** Includes the records of open and aborted transactions. */
   readonly withUncommitted?: boolean;
+  readonly rows?: Selection["rows"];
 }
 
 /** The names by which this API or the command line chooses records. */
-const CHOOSING = ["from", "to", "partition", "key", "search", "where", "uncommitted", "leftOut"];
-const REPEATABLE = ["partition", "key", "search", "where", "leftOut"];
-const GUESSED = ["until", "partitions", "key-is", "text", "grep"];
+const CHOOSING = [
+  "from",
+  "to",
+  "partition",
+  "key",
+  "search",
+  "where",
+  "uncommitted",
+  "rows",
+  "leftOut",
+];
+const REPEATABLE = ["partition", "key", "search", "where", "rows", "leftOut"];
+const GUESSED = ["current", "until", "partitions", "key-is", "text", "grep"];
 
 /** Refuses a parameter or a field that would choose records if the route took it. Other unknown names change no answer. */
 export function refuseUnusedChoices(given: object, taken: readonly string[]): void {
@@ -94,7 +105,16 @@ export function readConditions(
     ...new Set(conditions.filter(({ name }) => name === wanted).map(({ value }) => value)),
   ];
   const partitions = all("partition").map(Number);
+  const rows = (["current", "all"] as const).find((one) => all("rows").includes(one));
+  if (rows === "current" && all("rows").length + all("uncommitted").length > 1) {
+    const message = "current rows include no replaced or uncommitted records";
+    throw new ConditionRefusal(message, "Remove one of the two conditions.", {
+      name: "rows",
+      value: rows,
+    });
+  }
   return {
+    rows,
     partitions: partitions.length === 0 ? undefined : partitions,
     withUncommitted: all("uncommitted").length > 0,
     keys: all("key").map((key) => Buffer.from(key)),
@@ -107,8 +127,8 @@ export function readConditions(
 
 /** All committed records of a choice. */
 export function selectionOf(topic: string, choice: RecordChoice): Selection {
-  const { keys, texts, where, leftOut } = choice;
-  return { ...rangeOf(topic, choice), withUncommitted: false, keys, texts, where, leftOut };
+  const { keys, texts, where, rows, leftOut } = choice;
+  return { ...rangeOf(topic, choice), withUncommitted: false, keys, texts, where, rows, leftOut };
 }
 
 /** A list that begins with the newest records can go back to the first one. */

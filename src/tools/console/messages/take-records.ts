@@ -42,6 +42,7 @@ interface Backwards<T> extends Pick<
   | "ranges"
   | "accepts"
   | "filter"
+  | "table"
   | "withUncommitted"
   | "transactionWaitMs"
   | "rows"

@@ -43,7 +43,6 @@ import { continuing } from "../audit/change-outcome.ts";
 import { downloadMessages } from "../messages/download.ts";
 import { checkCopyStaysHidden } from "../messages/check-copy.ts";
 import { respondToAction } from "../http/respond.ts";
-import { searchRoutes } from "./search-routes.ts";
 
 const LIMIT = 50;
 const LIMIT_MAX = 500;
@@ -52,8 +51,6 @@ const ANY_ORDER_LIMIT_MAX = 2000;
 const DOWNLOAD_CHUNK_CHARACTERS = 64 * 1024;
 
 export function messageRoutes(app: Hono, state: ConsoleState): void {
-  searchRoutes(app, state);
-
   app.get("/api/topics/:name/messages", async (context) => {
     const request = pageRequestOf(context, context.req.param("name"));
     const columns = readColumns(context.req.query("columns") ?? "");
@@ -90,7 +87,8 @@ export function messageRoutes(app: Hono, state: ConsoleState): void {
 /** All messages of a request as a file: a JSON object per line for programs, or CSV for spreadsheets. */
 function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv"): void {
   app.get(`/api/topics/:name/messages.${format}`, async (context) => {
-    const asked = pageRequestOf(context, context.req.param("name"), ["until"]);
+    const ending = context.req.query("rows") === "current" ? [] : ["until"];
+    const asked = pageRequestOf(context, context.req.param("name"), ending);
     // Fetching the offsets first fails for a missing topic while the response can still have an error status.
     const selected = await rangesOf(state.kafka, rangeOf(asked.topic, asked), true);
     const ends = new Map(selected.ranges.map(({ partition, end }) => [partition, end]));

@@ -1,12 +1,11 @@
 import type { Context, Hono } from "hono";
-import type { LogPosition } from "../../../libraries/client/admin/log-positions.ts";
 import type { DeadLetter } from "../../../libraries/client/failures/letter-formats.ts";
 import type { QuestionOptions } from "../../selection/count-records.ts";
 import {
+  dayBefore,
   followRecord,
   marksOf,
   marksOfText,
-  TRAIL_REACH_MS,
   type TrailMarks,
   type TrailRequest,
 } from "../../selection/follow-record.ts";
@@ -20,7 +19,7 @@ import type { MessageRow } from "../shared/message-api.ts";
 import type { TrailAnswer, TrailRow } from "../shared/trail-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { recordIn } from "./message-routes.ts";
-import { answer } from "./question-routes.ts";
+import { answer } from "./search-routes.ts";
 
 const ERROR_CHARACTERS_MAX = 300;
 
@@ -31,7 +30,7 @@ export function trailRoutes(app: Hono, state: ConsoleState): void {
     const marks = marksBy(by, marksOfText(find));
     if (marks === undefined) throw new BadRequest(`"${find}" is not a trace id.`);
     const nowMs = state.kafka.cluster.platform.clock.nowMs();
-    const range = { from: givenFrom === "" ? dayBefore(until, nowMs) : from, until };
+    const range = { from: givenFrom === "" ? dayBefore(nowMs, until) : from, until };
     return answer(context, state, (options) => trailOf(state, { ...marks, ...range }, options));
   });
 
@@ -64,11 +63,6 @@ function readTrailQuery(context: Context): Pick<TrailRequest, "from" | "until"> 
 function marksBy(by: string, { traceId, ...keys }: TrailMarks): TrailMarks | undefined {
   const chosen: TrailMarks = { ...(by !== "trace" && keys), ...(by !== "key" && { traceId }) };
   return (chosen.key ?? chosen.traceId) === undefined ? undefined : chosen;
-}
-
-function dayBefore(until: LogPosition | undefined, nowMs: number): LogPosition {
-  const endMs = until?.kind === "time" ? Math.min(nowMs, until.timestampMs) : nowMs;
-  return { kind: "time", timestampMs: Math.max(0, endMs - TRAIL_REACH_MS) };
 }
 
 async function trailOf(

@@ -169,3 +169,16 @@ test("the advice of a refusal depends only on the field", () => {
     assert.equal(rightForms(typed), rightForms("value.a"));
   assert.match(rightForms("value.a"), /^After value.a, .*= null/);
 });
+
+test("the advice for a name without a root names that field", () => {
+  for (const [typed, field] of [
+    ["region = north", "value.region"],
+    ["keyword = key", "value.keyword"],
+    ["items[0].price > 5", "value.items[0].price"],
+    ["Value.total > 5", "value.total"],
+    ["header.source = web", "headers.source"],
+  ] as const) {
+    const advice = `${problemIn(readCondition(typed))?.remedy} ${rightForms(typed)}`;
+    assert.deepEqual(advice.match(/\w+\.[^\s,]+/g), [field, field], typed);
+  }
+});

@@ -1,6 +1,7 @@
 /** The conditions of the search bar. The page and the server check them with the same code. */
 import { MoldauError } from "../../../common/core/errors.ts";
 import { parseComparisons } from "../../selection/comparison.ts";
+import { likelyField } from "../../selection/field.ts";
 import { whyNotPlain } from "../../selection/plain-constant.ts";
 import { selectionRefusal } from "../../selection/refusal.ts";
 import { jsonIn } from "../../selection/same-json.ts";
@@ -14,10 +15,16 @@ const NAMES = [
   "partition",
   "where",
   "uncommitted",
+  "rows",
   "leftOut",
   "filter",
   "refused",
 ] as const;
+/** The values of `rows`, as a user types them. */
+const ROWS = new Map([
+  ["current", "current rows"],
+  ["all", "all records"],
+]);
 const LEFT_OUT_KINDS = ["unreadable", "type", "schema"];
 /** Text that begins like JSON is searched as it is. */
 const LIKE_COMPARISON = /^[^"'[{<].*[=<>]|^[=>]|^\S+\s+is\s+(?:["']|(?:un)?readable$)/is;
@@ -37,6 +44,7 @@ const OTHER_SPELLINGS =
  * - `partition`: a number
  * - `where`: comparisons
  * - `uncommitted`: `1` adds the records of open and aborted transactions
+ * - `rows`: `current` has only the newest record of each key. That is the default of a sum over a compacted topic, unless this is `all`
  * - `leftOut`: in place of the matches, the records that the other conditions could not decide, for this kind of reason
  * - `filter`: JavaScript, which only the page runs. It sends `filtered=1` instead
  * - `refused`: comparisons that the bar has refused, although a `where` in an address may have them. It is always invalid
@@ -60,6 +68,7 @@ export function conditionsIn(query: Iterable<readonly [string, string]>): Condit
 export function readCondition(typed: string): Condition {
   const text = typed.trim();
   if (text === "uncommitted") return { name: "uncommitted", value: "1" };
+  for (const [value, words] of ROWS) if (text === words) return { name: "rows", value };
   if (text.startsWith("js:")) return { name: "filter", value: text.slice(3).trim() };
   if (text.startsWith("left out:")) return { name: "leftOut", value: text.slice(9).trim() };
   if (!LIKE_COMPARISON.test(text) && !BEGINS_WITH_FIELD.test(text))
@@ -110,9 +119,7 @@ function hasAlternatives(parts: readonly Condition[]): boolean {
 export function rightForms(text: string): string {
   if (/^\W*(?:partition|offset|timestamp)\b/.test(text))
     return "To find it as text, put it in quotes.";
-  const [field = "value.name"] =
-    /\b(?:value|key|headers(?=\.))(?:\.[\p{L}\p{N}_-]+|\[\d+\])*/u.exec(text) ?? [];
-  return `After ${field}, you can write = "text", = "" (empty), = null (missing), != null or > 5. To find a text anywhere, type only that text, in quotes. For anything else, begin with js:.`;
+  return `After ${likelyField(text)}, you can write = "text", = "" (empty), = null (missing), != null or > 5. To find a text anywhere, type only that text, in quotes. For anything else, begin with js:.`;
 }
 
 /** One chip for each comparison, and each chip once. So equal chips select equal records, however they were written. */
@@ -138,6 +145,7 @@ function comparisonOf(text: string): Condition {
 export function conditionText({ name, value }: Condition): string {
   if (name === "where" || name === "refused") return value;
   if (name === "uncommitted") return name;
+  if (name === "rows") return ROWS.get(value) ?? value;
   if (name === "filter") return `js: ${value}`;
   if (name === "leftOut") return `left out: ${value}`;
   const start = name === "search" ? "" : `${name} = `;
@@ -153,6 +161,8 @@ export function problemIn({ name, value }: Condition): MoldauError | undefined {
     return ambiguityIn(value) ?? selectionRefusal("the condition was refused", "Type it again.");
   if (name === "partition" && !/^\d{1,9}$/.test(value))
     return selectionRefusal(`"${value}" is not a valid partition`, "Use a whole number.");
+  if (name === "rows" && !ROWS.has(value))
+    return selectionRefusal(`there are no "${value}" rows`, "Use current or all.");
   if (name === "leftOut" && !LEFT_OUT_KINDS.includes(value)) {
     const remedy = `Use one of ${LEFT_OUT_KINDS.join(", ")}.`;
     return selectionRefusal(`no record is left out as "${value}"`, remedy);
@@ -175,10 +185,14 @@ export const NOT_APPLIED: Readonly<
 > = {
   records: {},
   count: { filter: "The server counts, and JavaScript runs only in the browser." },
-  live: { range: "The live list has only new records." },
+  live: {
+    range: "The live list has only new records.",
+    rows: "The live list has each new record.",
+  },
   download: {},
   replay: {
     filter: "The server copies, and JavaScript runs only in the browser.",
+    rows: "A replay copies replaced records and tombstones too.",
     uncommitted: "A replay copies only committed records.",
   },
 };

@@ -48,7 +48,7 @@ export interface MessageRow {
  * - `to`: the records end before `offset:N` or `time:MS`
  * - `first`: `newest` or `oldest`, the end of the range at which the list begins. With it, `from` is only the start of the range,
  *   and no page goes beyond it
- * - `partition`, `search`, `key`, `where`, `uncommitted` and `leftOut`: see {@link Condition}
+ * - `partition`, `search`, `key`, `where`, `uncommitted`, `rows` and `leftOut`: see {@link Condition}
  * - `limit`: 50 by default, at most 500
  * - `bytes`: limit for each key and value in the response, 2,048 by default, at most 1 MiB
  * - `before` or `after`: the cursor of another page

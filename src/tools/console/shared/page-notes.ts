@@ -5,7 +5,7 @@ export class PageNotes {
   readonly #notes = new Set<string>();
   readonly #refuted = new Set<string>();
 
-  add({ notes = [], refutedNotes = [] }: MessagePage): void {
+  add({ notes = [], refutedNotes = [] }: Pick<MessagePage, "notes" | "refutedNotes">): void {
     for (const note of notes) this.#notes.add(note);
     for (const note of refutedNotes) this.#refuted.add(note);
   }

@@ -5,8 +5,8 @@
  * `time:MS`. The routes `messages`, `messages.ndjson`, `messages.csv`, `search`, `tail` and `/api/live?tail=` take it, and `replay`
  * takes it in its body. If a condition is refused, the `condition` of the `Problem` is that condition.
  */
+import type { RecordCount } from "../../selection/record-count.ts";
 import type { Condition } from "./conditions.ts";
-import type { CountAnswer } from "./question-api.ts";
 
 /**
  * `GET /api/topics/:name/histogram`: the offsets of a topic over time, without a scan. It takes `partition` any number of times,
@@ -58,10 +58,11 @@ export interface LeftOut {
  * `bars=FROM_MS,STEP_MS,NUMBER` with the bars of a {@link Histogram}.
  *
  * With `accept: text/event-stream` it sends the events `progress` with {@link SearchProgress}, and then `done` with this answer or
- * `problem`. Closing the connection stops it.
+ * `problem`. Closing the connection stops it. `GET /api/topics/:name/count` answers with a {@link RecordCount} of the committed
+ * records, and its progress is a share from 0 to 1.
  */
-export interface SearchAnswer extends SearchProgress, Omit<CountAnswer, "rows"> {
-  readonly rows: readonly (CountAnswer["rows"][number] & {
+export interface SearchAnswer extends SearchProgress, Omit<RecordCount, "rows"> {
+  readonly rows: readonly (RecordCount["rows"][number] & {
     /** With these conditions added, the selection has exactly the records of the row. Missing if no comparison can say that. */
     readonly conditions?: readonly Condition[];
   })[];

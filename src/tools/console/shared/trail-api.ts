@@ -1,4 +1,4 @@
-/** Types of the console's API for following records. The routes report their progress as those of `question-api.ts` do. */
+/** Types of the console's API for following records. The routes report their progress as a count does. */
 import type { MessageRow, Payload } from "./message-api.ts";
 
 /**

@@ -28,7 +28,7 @@ import { usageProblem } from "../../terminal/problem.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { paintFor, write, writeUnescaped, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
-import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
+import { currentOption, POSITIONS_HELP, readingOptions } from "./reading-options.ts";
 
 /** Output is written in chunks of this size. */
 const WRITE_BYTES = 224 * 1024;
@@ -102,6 +102,7 @@ export const consumeCommand = command({
       completes: "groups",
     }),
     regex: flag({ short: "r", about: "take topics as regular expressions" }),
+    current: currentOption,
     ...readingOptions,
     decode,
     serdes: decodeAlias,
@@ -115,12 +116,17 @@ export const consumeCommand = command({
     ["moldau consume orders --from -10 -e", "the last ten of each partition"],
     ["moldau consume orders --from 15m --text error", "records of the last 15 minutes with a word"],
     ["moldau consume orders -e --where 'value.total > 100'", "records by a field"],
+    ["moldau consume customers --current", "the rows of a compacted topic"],
     ["moldau consume orders --from latest -g billing", "new records, as a member of a group"],
     ["moldau consume orders -e -o raw > values.txt", "all values, one per line"],
     ["moldau consume counts -d key=int64 -d value=json", "keys are numbers, values JSON"],
   ],
   shape: recordShape,
-  rules: [refuseWith("--partition", "--group", "the group assigns partitions itself")],
+  rules: [
+    refuseWith("--partition", "--group", "the group assigns partitions itself"),
+    refuseWith("--group --uncommitted", "--current"),
+    warnWith("--idle", "--current", "it always stops at the end"),
+  ],
   async run({ terminal, args: topics, options }): Promise<ExitCode> {
     const reading = readingOf(terminal, topics, options, "earliest");
     if (reading.group !== undefined && hasConditions(conditionsOf(options))) {
@@ -130,7 +136,7 @@ export const consumeCommand = command({
       );
     }
     const { choice, printer } = await choiceAndPrinterOf(terminal, topics, options);
-    await consume(terminal, options, { ...reading, choice }, printer);
+    await consume(terminal, options, { ...reading, choice, isCurrent: options.current }, printer);
     return ExitCode.ok;
   },
 });
@@ -277,7 +283,10 @@ export async function consume(
       const output = new RecordOutput(terminal, printer);
       await write(terminal.stdout, printer.begin);
       const from = { terminal, cluster, properties, reading, signal };
-      const notes = await read(from, sinkOf(output, newest));
+      const reader = reading.isCurrent
+        ? (await import("../../records/table-reader.ts")).readTable
+        : read;
+      const notes = await reader(from, sinkOf(output, newest));
       await write(terminal.stdout, printer.end);
       await printWarnings(terminal, notes);
       if (output.count === 0) await reportNoRecords(terminal);

@@ -1,15 +1,12 @@
 import { largest } from "../../../../common/core/lists.ts";
 import { countText, durationText } from "../../../../common/core/quantity-text.ts";
-import {
-  countRecords,
-  type CountRequest,
-  type RecordCount,
-} from "../../../selection/count-records.ts";
+import { countRecords, type CountRequest } from "../../../selection/count-records.ts";
 import { parseField } from "../../../selection/field.ts";
+import type { RecordCount } from "../../../selection/record-count.ts";
 import { alias } from "../../command-line/command.ts";
 import type { OutputOptions } from "../../command-line/common-options.ts";
-import { selector, text } from "../../command-line/option.ts";
-import { refuseAlways } from "../../command-line/flag-rules.ts";
+import { flag, selector, text } from "../../command-line/option.ts";
+import { refuseAlways, refuseWith } from "../../command-line/flag-rules.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, nullable, optional, shape, type ItemOf } from "../../output/shape.ts";
 import { renderTable, type Column } from "../../output/table.ts";
@@ -21,7 +18,7 @@ import type { ExitCode } from "../../terminal/exit-code.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { queryCommand } from "../query-command.ts";
 import { answerQuestion } from "./question.ts";
-import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
+import { currentOption, POSITIONS_HELP, readingOptions } from "./reading-options.ts";
 
 const CHART_WIDTH_MAX = 40;
 /** Enough for the exact totals of a million UUIDs. */
@@ -47,11 +44,13 @@ export const count = queryCommand({
   name: "count",
   about: "Count records by a field, or add up a field",
   details:
-    "It reads committed records. A time in --from or --until refers to the timestamp of each record.",
+    "It reads committed records. With --sum, it reads only the current rows of a compacted topic. A time in --from or --until refers to the timestamp of each record.",
   args: [{ name: "<topic...>", about: "topics to read", completes: "topics" }],
   options: {
     by: selector({ takes: "field", about: "count each value of a field, such as value.region" }),
     sum: selector({ takes: "field", about: "add up a field, such as value.total" }),
+    current: currentOption,
+    "all-records": flag({ about: "add up the replaced records of a compacted topic too" }),
     from: text({ takes: "position", about: `${POSITIONS_HELP} (default: earliest)` }),
     until: readingOptions.until,
     partition: readingOptions.partition,
@@ -60,9 +59,11 @@ export const count = queryCommand({
   examples: [
     ["moldau count orders --from 1h --by value.region", "the last hour's orders of each region"],
     ["moldau count orders --sum value.total --where 'value.total > 100'", "add up large orders"],
+    ["moldau count customers --current", "the rows of a compacted topic"],
   ],
   shape: countShape,
   rules: [
+    refuseWith("--all-records", "--current"),
     refuseAlways(
       "--override=isolation.level=read_uncommitted",
       "to read such records, use: moldau consume --uncommitted",
@@ -71,13 +72,14 @@ export const count = queryCommand({
   async run({ terminal, args: topics, options, connect }): Promise<ExitCode> {
     const { by, sum, partition, from = "earliest", until = "latest" } = options;
     const nowMs = terminal.platform.clock.nowMs();
-    const request = {
+    const request: CountRequest = {
       topics,
       partitions: partition === undefined ? undefined : parseNumbers(partition),
       from: parsePosition(from, nowMs, "from"),
       until: parsePosition(until, nowMs, "until"),
       by: by === undefined ? undefined : parseField(by),
       sum: sum === undefined ? undefined : parseField(sum),
+      rows: options.current ? "current" : options["all-records"] ? "all" : undefined,
       memoryBytes: MEMORY_BYTES,
       ...conditionsOf(options),
     };
@@ -135,7 +137,7 @@ function printCount(
   const listing = { items, columns, id, empty: "No record matches." };
   const inWords = (wide: boolean): string => {
     const start = timeText(answer.fromMs, wide, terminal.platform.clock.nowMs());
-    const all = `In all ${countText(answer.count, "record")}${sum ? ` with a sum of ${answer.sum}` : ""}.\n`;
+    const all = `In all ${countText(answer.count, answer.isCurrent ? "current row" : "record")}${sum ? ` with a sum of ${answer.sum}` : ""}.\n`;
     const axis = `The chart begins at ${start}, and each bar is ${durationText(answer.stepMs * stepsPerBar)}.\n`;
     return `${renderTable(terminal, listing, wide)}\n${by ? all : ""}${stepsPerBar > 0 ? axis : ""}`;
   };

@@ -7,6 +7,7 @@ import { shellWord } from "../../../../common/core/shell-word.ts";
 import { binaryKeyOf } from "../../../selection/binary-key.ts";
 import { valueText } from "../../../selection/field.ts";
 import {
+  dayBefore,
   followRecord,
   marksOf,
   marksOfText,
@@ -182,12 +183,6 @@ async function startAt(
     remedy: scan.notes()[0] ?? `list the records: moldau consume ${topic} -e -o id`,
     exitCode: ExitCode.notFound,
   });
-}
-
-function dayBefore(timeMs: number, until: LogPosition): LogPosition {
-  const timestampMs =
-    Math.min(timeMs, until.kind === "time" ? until.timestampMs : timeMs) - TRAIL_REACH_MS;
-  return timestampMs > 0 ? { kind: "time", timestampMs } : { kind: "earliest" };
 }
 
 /** A record without a timestamp has -1, so its search has no limits. */

@@ -4,6 +4,10 @@ import { conditionOptions } from "../../records/conditions.ts";
 export const POSITIONS_HELP =
   "earliest, latest, an offset, -10 (the last ten), a time such as 2026-01-31T12:00, 15m (ago), or s@milliseconds";
 
+export const currentOption = flag({
+  about: "only the current rows: the newest record of each key, unless it is a tombstone",
+});
+
 export const readingOptions = {
   partition: selector({ short: "p", takes: "number,…", about: "only these partitions" }),
   count: whole({ short: "n", takes: "count", min: 1, about: "stop after this many records" }),

@@ -24,7 +24,7 @@ function progressOf(data: number | SearchProgress): { share: number; found?: Sea
   return typeof data === "number" ? { share: data } : { share: data.share, found: data };
 }
 
-/** Asks a route of `question-api.ts` or `search-api.ts`, and asks again when the path or `times` changes. Without a path it waits. */
+/** Asks a route of `search-api.ts` or `trail-api.ts`, and asks again when the path or `times` changes. Without a path it waits. */
 export function useAnswer<T>(path: string | undefined, times: number | string = 0): Asking<T> {
   const [state, setState] = useState<Omit<Asking<T>, "stop" | "again">>({ share: 0 });
   const [attempt, setAttempt] = useState(0);

@@ -18,6 +18,10 @@ const EXAMPLES_MAX = 3;
 const VALUE_LENGTH_MAX = 200;
 /** Such a string is not read as a number or a keyword. */
 const WORD = /^(?!(?:true|false|and)$)\p{L}/iu;
+const PHRASES = new Map([
+  ["current rows", "the newest record of each key"],
+  ["uncommitted", "also open and aborted records"],
+]);
 const TYPED_COMPARISON = /^(.+?)\s*(!=|<=|>=|=+|<|>)\s*(.*)$/s;
 
 /** For each field, how often each value occurs. The values are written as in a comparison. */
@@ -111,21 +115,26 @@ export function completionsOf(typed: string, fields: FieldValues): Completion[] 
   const values = mostFrequent(fields.get(field ?? "")).filter(
     (literal) => !wantsString || literal.startsWith('"') || needsNoQuotes(literal),
   );
-  return matching(values, begun.replace(/^["']|["']$/g, ""))
-    .map((literal) => {
-      const condition = readCondition(`${field} ${operator} ${literal}`);
-      const whole = conditionText(condition);
-      return { condition, label: whole, hint: "", text: whole, isWhole: true };
-    })
-    .filter(({ condition }) => problemIn(condition) === undefined);
+  // Tab takes the first one, so a value that is complete as it was typed comes before the longer ones.
+  const own = field === undefined || begun === "" ? [] : [begun];
+  const texts = [...own, ...matching(values, begun.replace(/^["']|["']$/g, ""))]
+    .map((literal) => readCondition(`${field} ${operator} ${literal}`))
+    .filter((condition) => condition.name !== "search" && problemIn(condition) === undefined)
+    .map(conditionText);
+  return [...new Set(texts)].map((whole) => ({
+    label: whole,
+    hint: "",
+    text: whole,
+    isWhole: true,
+  }));
 }
 
 function nameCompletions(begun: string, fields: FieldValues): Completion[] {
-  const names = matching([...fields.keys(), "offset", "timestamp", "uncommitted"], begun);
+  const names = matching([...fields.keys(), "offset", "timestamp", ...PHRASES.keys()], begun);
   return names.map((name) => {
-    const isWhole = name === "uncommitted";
+    const isWhole = PHRASES.has(name);
     const examples = mostFrequent(fields.get(name)).slice(0, EXAMPLES_MAX).join(", ");
-    const hint = isWhole ? "also open and aborted records" : examples;
+    const hint = PHRASES.get(name) ?? examples;
     return { label: name, hint, text: isWhole ? name : `${name} = `, isWhole };
   });
 }

@@ -110,7 +110,15 @@ export function valuesOf(
 
 /** Whether records have to be read to know which of them are selected. */
 export function isNarrowed({ conditions }: Wanted): boolean {
-  return conditions.some(({ name }) => name !== "partition" && name !== "uncommitted");
+  return conditions.some(
+    ({ name, value }) =>
+      name !== "partition" && name !== "uncommitted" && (name !== "rows" || value !== "all"),
+  );
+}
+
+/** Whether the view shows the current rows of a table. */
+export function isCurrent(wanted: Wanted): boolean {
+  return wanted.view !== "live" && valuesOf(wanted, "rows").includes("current");
 }
 
 /** Whether the problem is about this condition. */

@@ -3,7 +3,7 @@ import { commandFor, shellWord } from "../../../../../common/core/shell-word.ts"
 import { readBeginning, type Beginning } from "../../../shared/message-cursor.ts";
 import type { PartitionRow } from "../../../shared/topic-api.ts";
 import { cluster } from "../../state/live.ts";
-import { isNarrowed, isNewestFirst, valuesOf, type Wanted } from "../../state/wanted.ts";
+import { isCurrent, isNarrowed, isNewestFirst, valuesOf, type Wanted } from "../../state/wanted.ts";
 import { conditionText, type Condition } from "../../../shared/conditions.ts";
 import type { ReplayRequest } from "../../../shared/message-api.ts";
 import {
@@ -31,7 +31,7 @@ export function messagesSnippets(
     ...(isTail ? ["--from latest"] : rangeFlags(startOf(asked), readBeginning(wanted.to))),
     ...conditionFlags(asked),
     ...valuesOf(wanted, "uncommitted").map(() => "--uncommitted"),
-    ...(isTail ? [] : ["--until-end"]),
+    ...(isTail ? [] : [isCurrent(wanted) ? "--current" : "--until-end"]),
     ...clusterFlags(),
   ];
   return {
@@ -43,7 +43,10 @@ export function messagesSnippets(
 
 function countCommand(topic: string, wanted: Wanted): string {
   const fields = flagsOf({ "--by": wanted.by, "--sum": wanted.sum });
-  const flags = [...wholeRangeFlags(wanted), ...conditionFlags(wanted), ...fields];
+  const rows = valuesOf(wanted, "rows").map((one) =>
+    one === "all" ? "--all-records" : "--current",
+  );
+  const flags = [...wholeRangeFlags(wanted), ...conditionFlags(wanted), ...rows, ...fields];
   return (
     refusalOf(wanted, "#", ["uncommitted"]) ??
     commandFor("count", topic, [...flags, ...clusterFlags()])
@@ -175,6 +178,7 @@ function selectingProgram(topic: string, wanted: Wanted): string {
   const options = [
     ...(wanted.view === "live" ? ['from: "latest"', 'until: "never"'] : range),
     ...valuesOf(wanted, "uncommitted").map(() => 'isolation: "read_uncommitted"'),
+    ...(isCurrent(wanted) ? ['rows: "current"'] : []),
     ...partitionsOption(wanted),
     ...Object.entries(choiceOf(wanted))
       .filter(([, value]) => value !== "")

@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Completion } from "../../state/completion.ts";
 
 export const COMPLETIONS_ID = "completions";
-const OTHERS = ["key = ", "partition = ", "js: ", "uncommitted"];
+const OTHERS = ["key = ", "partition = ", "js: ", "current rows", "uncommitted"];
 const MARGIN_PX = 12;
 
 /** The list below the search bar. The focus stays in the bar. */

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { largest, smallest } from "../../../../../common/core/lists.ts";
-import type { CountAnswer } from "../../../shared/question-api.ts";
+import type { RecordCount } from "../../../../selection/record-count.ts";
 import * as format from "../../state/format.ts";
 
 /** The largest values have a colour each, and all others share the last one. */
@@ -17,7 +17,7 @@ export function CountChart({
   what,
   onOpen,
 }: {
-  answer: CountAnswer;
+  answer: RecordCount;
   what: string;
   /** A bar was clicked. */
   onOpen: (fromMs: number) => void;

@@ -2,7 +2,7 @@ import type { ComponentChildren, JSX } from "preact";
 import type { LeftOut, SearchAnswer } from "../../../shared/search-api.ts";
 import type { Asking } from "../../state/answer.ts";
 import * as format from "../../state/format.ts";
-import { countedLink, hasRange, valuesOf, type Wanted } from "../../state/wanted.ts";
+import { countedLink, hasRange, isCurrent, valuesOf, type Wanted } from "../../state/wanted.ts";
 import { Icon } from "../common/icons.tsx";
 import { SearchProgress } from "./search-state.tsx";
 
@@ -65,7 +65,8 @@ export function SearchFigures({
       <strong>… records match.</strong>
     );
   }
-  const matches = format.plural(found.count, "record matches", "records match");
+  const noun = isCurrent(wanted) ? "current row" : "record";
+  const matches = format.plural(found.count, `${noun} matches`, `${noun}s match`);
   const records = format.plural(found.searched, `${committed}record`);
   if (answer === undefined) {
     const part = `${records}, ${Math.floor(found.share * 100)}% of the ${hasRange(wanted) ? "range" : "topic"}.`;

@@ -3,6 +3,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { absenceNote } from "../../../../selection/field.ts";
 import type { Problem } from "../../../shared/api.ts";
+import { chipsOf } from "../../../shared/conditions.ts";
 import type { MessageRow } from "../../../shared/message-api.ts";
 import type { SearchAnswer } from "../../../shared/search-api.ts";
 import { useAnswer, type Asking } from "../../state/answer.ts";
@@ -139,9 +140,12 @@ function ListFigures({ paged, wanted }: { paged: Paged; wanted: Wanted }): JSX.E
 }
 
 export function CountView(props: ViewProps): JSX.Element {
-  const { wanted } = props;
-  const { search, chart, chartButton } = useSearch(props, { by: wanted.by, sum: wanted.sum });
+  const { by, sum, conditions } = props.wanted;
+  const { search, chart, chartButton } = useSearch(props, { by, sum });
   const { answer, problem, share, stop } = search;
+  // A sum may take the current rows by default, and its links and downloads must have the same ones.
+  const rows = answer?.isCurrent === true ? [{ name: "rows", value: "current" } as const] : [];
+  const wanted = { ...props.wanted, conditions: chipsOf([...conditions, ...rows]) };
   const found = answer ?? search.found;
   useReport(props, problem);
   return (
