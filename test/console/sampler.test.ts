@@ -34,3 +34,34 @@ for (const [tookMs, pauseMs] of [
     sampler.close();
     assert.equal(Math.round((begins[1]! - begins[0]! - tookMs) / 1_000), pauseMs / 1_000);
   });
+
+for (const [when, afterMs] of [
+  ["during", 0],
+  ["just after", 110],
+] as const)
+  test(`a page that opens ${when} a sample gets the next one so late that a busy topic has moved`, async () => {
+    await using kit = await KitScene.open();
+    const kafka = await kit.connect();
+    const { clock } = kafka.cluster.platform;
+    const begins: number[] = [];
+    const ends: number[] = [];
+    const sampler = new Sampler({
+      kafka,
+      clock,
+      counter: new RecordCounter(kafka.cluster),
+      logger: silentLogger,
+      async recentChanges(sinceMs, periodMs) {
+        if (begins.push(clock.monotonicMs()) === 1) clock.setTimer(afterMs, () => sampler.watch());
+        await kit.pause(10);
+        return recentChanges(undefined, undefined, sinceMs, periodMs);
+      },
+      onSample: () => ends.push(clock.monotonicMs()),
+      onRetention() {},
+      onOwners() {},
+      onTrouble: assert.fail,
+    });
+    sampler.start();
+    await kit.pause(1_000);
+    sampler.close();
+    assert.equal(Math.round(begins[1]! - ends[0]!), 250);
+  });

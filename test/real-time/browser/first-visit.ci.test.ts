@@ -8,14 +8,17 @@ import { violationsInBothThemes } from "./accessibility.fixture.ts";
 import { cluster, hurry, load, open, useConsole } from "./cluster.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
-/** Collects each text of a rate of 0 that the page ever has, and each "unknown" for a figure that is only late. */
+/** Collects each text of a rate of 0 that the page ever has, and each "unknown" for a figure that is only late, with its place. */
 const ZERO_WATCH = `
   globalThis.zeros = new Set();
   new MutationObserver(() => {
     // The second table of the overview has the members of the group, which are 0.
     const cells = "main :is(dd, .columns > :first-child td, .list-row > *, .flow-picture *)";
-    for (const { textContent } of document.querySelectorAll(cells))
-      if (/^(0|0\\.0 %|0( B| requests)?\\/s|steady|unknown)$/.test(textContent.trim())) zeros.add(textContent);
+    for (const cell of document.querySelectorAll(cells))
+      if (/^(0|0\\.0 %|0( B| requests)?\\/s|steady|unknown)$/.test(cell.textContent.trim())) {
+        const around = cell.closest(".tile, tr, .list-row, .node") ?? cell;
+        zeros.add(cell.textContent + " at " + location.hash + " in: " + around.textContent);
+      }
   }).observe(document, { childList: true, subtree: true, characterData: true });
 `;
 

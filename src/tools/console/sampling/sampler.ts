@@ -21,6 +21,11 @@ const WATCHED_EVERY_MS = 500;
 const UNWATCHED_EVERY_MS = 5000;
 /** The minimum pause between two samples, as a multiple of the time that one takes. It limits the load on large clusters. */
 const PAUSE_FACTOR = 2;
+/**
+ * The pause that even a page that has just opened waits for. A sample reads its figures at any time while it runs, so only
+ * the pause is sure to lie between two readings. Without it a busy topic could have a rate of 0.
+ */
+const PAUSE_MIN_MS = 250;
 /** A sample also takes long if the process is suspended meanwhile. */
 const PAUSE_MAX_MS = 10_000;
 /** Short enough that a deleted ACL takes effect within a minute. */
@@ -71,6 +76,7 @@ export class Sampler {
   #watchers = 0;
   #sampledMs = 0;
   #plannedMs = 0;
+  #endedMs = -Infinity;
   #hasGap = true;
   #retention = new Map<string, TopicRetention | "not allowed">();
   #configsMs = -Infinity;
@@ -115,13 +121,13 @@ export class Sampler {
     return this.#watchers > 0 ? WATCHED_EVERY_MS : UNWATCHED_EVERY_MS;
   }
 
-  #schedule(delayMs: number): void {
+  #schedule(wantedMs: number): void {
     if (this.#isClosed) return;
+    const { clock } = this.#options;
+    const delayMs = Math.max(wantedMs, this.#endedMs + PAUSE_MIN_MS - clock.monotonicMs());
     this.#timer?.cancel();
-    this.#plannedMs = this.#options.clock.nowMs() + delayMs;
-    this.#timer = this.#options.clock.setTimer(delayMs, () => {
-      void this.#tick();
-    });
+    this.#plannedMs = clock.nowMs() + delayMs;
+    this.#timer = clock.setTimer(delayMs, () => void this.#tick());
   }
 
   async #tick(): Promise<void> {
@@ -147,7 +153,8 @@ export class Sampler {
       }
     }
     this.#isRunning = false;
-    const tookMs = clock.monotonicMs() - beganMs;
+    this.#endedMs = clock.monotonicMs();
+    const tookMs = this.#endedMs - beganMs;
     const pauseMs = Math.min(tookMs * PAUSE_FACTOR, PAUSE_MAX_MS);
     const isAwaited = !wasWatched && this.#watchers > 0;
     this.#schedule(retryMs ?? (isAwaited ? 0 : Math.max(this.#everyMs - tookMs, pauseMs)));

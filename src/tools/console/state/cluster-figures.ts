@@ -1,5 +1,5 @@
 import type { ClusterFacts } from "../../admin/health/cluster-facts.ts";
-import type { BrokerInsight, FigureReader, Observations } from "../sampling/broker-insight.ts";
+import type { BrokerInsight, ClientTraffic, FigureReader, Observations } from "../sampling/broker-insight.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import type { BrokerInfo } from "../shared/cluster-api.ts";
 import type { FlowSample } from "../shared/flow-api.ts";
@@ -36,6 +36,8 @@ export class ClusterFigures {
   readonly #insight: BrokerInsight | undefined;
   readonly #observed: Observations | undefined;
   readonly #flow = new Flow();
+  /** A copy from the time of the last sample, because other readers update the counters before a flow page opens. */
+  #traffic: readonly ClientTraffic[] = [];
   #nodes: KnownNodes = { brokers: [], controllerId: -1, isLimited: false, health: undefined };
   readonly #processes: ProcessFigures | undefined;
 
@@ -67,6 +69,7 @@ export class ClusterFigures {
   /** Applies a sample, for which `reader` has fetched the counters of the brokers. */
   apply(sample: ClusterSample, reader: FigureReader): [ViewChanges, OverviewSample] {
     const changes = this.view.apply(sample, this.#producedBytes());
+    this.#traffic = Array.from(this.#observed?.producers.values() ?? [], (row) => ({ ...row }));
     for (const group of sample.groups)
       this.history.take(sample, group, this.view.groupRow(group.name)?.lag);
     this.history.forget(changes.groups.removed);
@@ -85,7 +88,7 @@ export class ClusterFigures {
 
   /** A sample for the flow page. */
   flow(): FlowSample {
-    return this.#flow.next(this.view, this.#observed, this.#insight);
+    return this.#flow.next(this.view, this.#traffic, this.#insight);
   }
 
   #overview(sample: ClusterSample, reader: FigureReader): OverviewSample {

@@ -287,7 +287,7 @@ test("a topic is uneven only if it has too many records for that to be chance", 
     const view = new ClusterView();
     view.apply(sampleOf({ atMs: 0, ends: [0, 0, 0] }));
     view.apply(sampleOf({ atMs: 3000, ends }));
-    return new Flow().next(view, undefined, undefined).topics[0]?.skew;
+    return new Flow().next(view, []).topics[0]?.skew;
   };
   assert.deepEqual([skewOf([1, 0, 0]), skewOf([7, 1, 1]), skewOf([60, 0, 0])], [1, 1, 3]);
 });
@@ -325,7 +325,7 @@ test("a connection whose rate counts offsets is marked as an upper bound", () =>
     const flow = new Flow();
     const edges = [0, 1].map((second) => {
       view.apply(sampleOf({ atMs: second * 1000, ends: [9], committed: [second], isUncounted }));
-      return flow.next(view, undefined, undefined).edges[0];
+      return flow.next(view, []).edges[0];
     });
     assert.deepEqual(edges[1]?.upperBounds, isUncounted ? ["records"] : undefined);
   }

@@ -1,8 +1,5 @@
 import { ONLY_RECORDS, type Count } from "../../../common/core/counts/record-counts.ts";
 
-/** A page that opens causes a sample at once. Over a shorter time than this, a busy topic could have a rate of 0. */
-const SPAN_MS_MIN = 250;
-
 interface Mark {
   readonly atMs: number;
   readonly value: number;
@@ -36,12 +33,11 @@ export class CounterRate {
     while (marks.length > 2 && atMs - marks[1]!.atMs >= this.#windowMs) marks.shift();
   }
 
-  /** Change per second. It is unknown until there are values of two times that are far enough apart. */
+  /** Change per second. It is unknown until there are values of two times. */
   get perSecond(): number | undefined {
     const first = this.#marks[0];
     const last = this.#marks.at(-1);
-    if (first === undefined || last === undefined || last.atMs - first.atMs < SPAN_MS_MIN)
-      return undefined;
+    if (first === undefined || last === undefined || last.atMs <= first.atMs) return undefined;
     return ((last.value - first.value) * 1000) / (last.atMs - first.atMs);
   }
 

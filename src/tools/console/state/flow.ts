@@ -6,7 +6,7 @@ import { RATE_WINDOW_MS, type ClusterView } from "./cluster-view.ts";
 import { CounterRate } from "./counter-rate.ts";
 import { totalOf } from "../../../common/core/counts/lag.ts";
 import { ProducerGroups } from "./producer-groups.ts";
-import type { BrokerInsight, Observations } from "../sampling/broker-insight.ts";
+import type { BrokerInsight, ClientTraffic } from "../sampling/broker-insight.ts";
 import type { Count, RecordCounts } from "../../../common/core/counts/record-counts.ts";
 import { averageRecordBytes } from "./topic-row.ts";
 
@@ -68,15 +68,12 @@ export class Flow {
   #shown: ReadonlySet<string> = new Set();
   #inTrouble: ReadonlySet<string> = new Set();
 
-  next(
-    view: ClusterView,
-    observed: Observations | undefined,
-    insight: BrokerInsight | undefined,
-  ): FlowSample {
+  /** `traffic` has the counters as they were at the view's sample. */
+  next(view: ClusterView, traffic: readonly ClientTraffic[], insight?: BrokerInsight): FlowSample {
     const { sample } = view;
     const seen = new Set<string>();
     const clients = new Map<string, FlowClient>();
-    const writes = this.#writes(view, observed, insight, clients, seen);
+    const writes = this.#writes(view, traffic, insight, clients, seen);
     const reads = this.#reads(view, sample, seen);
     this.#rates.keepOnly(seen);
     const edges = [...writes, ...reads];
@@ -150,7 +147,7 @@ export class Flow {
   /** Edges from producers to topics. Adds the producers to `clients`. */
   #writes(
     view: ClusterView,
-    observed: Observations | undefined,
+    traffic: readonly ClientTraffic[],
     insight: BrokerInsight | undefined,
     clients: Map<string, FlowClient>,
     seen: Set<string>,
@@ -158,8 +155,7 @@ export class Flow {
     const edges: FlowSample["edges"][number][] = [];
     const { atMs } = view.sample;
     const uncounted = topicsOfSilentNodes(view.sample, insight);
-    for (const traffic of observed?.producers.values() ?? []) {
-      const { clientId, host, topic, records, bytes, lastMs } = traffic;
+    for (const { clientId, host, topic, records, bytes, lastMs } of traffic) {
       // The brokers count all topics, also those that this user may not describe.
       if (atMs - lastMs > QUIET_MS || view.topicRow(topic) === undefined) continue;
       const id = `producer:${clientId}@${host}`;
