@@ -398,7 +398,7 @@ test("producing at a rate shows its progress and can be stopped", async () => {
   assert.ok((await ends()) > 0);
 });
 
-test("each way of closing a dialog stops its running action", async () => {
+test("each way of closing a dialog stops its running action, and a click beside it is none", async () => {
   await cluster.kafka.admin.createTopic({ name: "endless", partitions: 1 });
   await load("#/topics");
   await page.evaluate('location.hash = "#/topics/endless/messages"');
@@ -406,7 +406,6 @@ test("each way of closing a dialog stops its running action", async () => {
   for (const close of [
     () => page.keyboard.press("Escape"),
     () => dialog.getByRole("button", { name: "Close", exact: true }).first().click(),
-    () => page.mouse.click(1, 1),
     () => page.goBack(),
   ]) {
     await page.getByRole("button", { name: "Produce", exact: true }).click();
@@ -416,6 +415,8 @@ test("each way of closing a dialog stops its running action", async () => {
       page.waitForRequest((sent) => sent.method() === "POST" && sent.url().endsWith("/messages")),
       dialog.getByRole("button", { name: "Produce 100,000" }).click(),
     ]);
+    await page.mouse.click(1, 1);
+    await dialog.getByRole("button", { name: "Stop" }).hover();
     await Promise.all([
       page.waitForEvent("requestfailed", (failed) => failed === request),
       close(),

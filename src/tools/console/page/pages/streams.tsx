@@ -195,7 +195,7 @@ function StepDialog({
   const { kind, detail, topic, reads, hasState, inputs, figures } = step;
   const before = steps.filter(({ id }) => inputs.includes(id)).map(titleOf);
   return (
-    <Dialog title={titleOf(step)} onClose={() => setQuery({ step: undefined })}>
+    <Dialog title={titleOf(step)} onClose={() => setQuery({ step: undefined })} isViewer>
       <p>
         <code>{kind}</code>
         {detail === undefined ? "" : ` (${detail})`}

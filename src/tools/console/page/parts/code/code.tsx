@@ -85,7 +85,7 @@ export function CodeDialog({
     ),
   ];
   return (
-    <Dialog title="Show as code" onClose={onClose} wide>
+    <Dialog title="Show as code" onClose={onClose} wide isViewer>
       <WithAddress>{first === "cli" ? parts : parts.reverse()}</WithAddress>
     </Dialog>
   );

@@ -5,19 +5,22 @@ import { ProblemNotice } from "./page.tsx";
 import { openDialogs, refusal, Toasts } from "./toast.tsx";
 import { Button } from "./button.tsx";
 
-/** A modal dialog. Escape closes it. */
+/** A modal dialog. Escape and its button close it. A click beside it may be a slip, so that closes only a viewer. */
 export function Dialog({
   title,
   children,
   foot,
   onClose,
   wide = false,
+  isViewer = false,
 }: {
   title: string;
   children: ComponentChildren;
   foot?: ComponentChildren;
   onClose: () => void;
   wide?: boolean;
+  /** Closing it loses nothing: it has no typed text, no running change and no result of one. */
+  isViewer?: boolean;
 }): JSX.Element {
   const ref = useRef<HTMLDialogElement>(null);
   const [level, setLevel] = useState(-1);
@@ -51,7 +54,7 @@ export function Dialog({
       onInput={forgetRefusal}
       onClick={forgetRefusal}
       onMouseDown={(event) => {
-        if (event.target === ref.current) onClose();
+        if (isViewer && event.target === ref.current) onClose();
       }}
     >
       <div class="dialog-head">

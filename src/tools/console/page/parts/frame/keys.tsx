@@ -84,7 +84,7 @@ export function Keys(): JSX.Element | null {
   }, []);
   if (!isShown) return null;
   return (
-    <Dialog title="Keyboard shortcuts" onClose={() => show(false)}>
+    <Dialog title="Keyboard shortcuts" onClose={() => show(false)} isViewer>
       <Table
         rows={descriptions}
         columns={[{ class: "mono", cell: ([keys]) => keys }, { cell: ([, action]) => action }]}

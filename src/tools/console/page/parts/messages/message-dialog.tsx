@@ -90,6 +90,7 @@ export function MessageDialog({
       title={`Record ${format.count(offset)} of partition ${partition}`}
       onClose={onClose}
       wide
+      isViewer
       foot={
         <>
           <span class="joined" role="group" aria-label="Other rows">
