@@ -8,6 +8,7 @@ import type {
 } from "../../src/tools/console/shared/group-api.ts";
 import { eventually } from "../../src/common/platform/simulated/eventually.fixture.ts";
 import { sleep } from "../../src/common/platform/waiting.ts";
+import { crashBesideOtherGroup } from "./crash-loop.fixture.ts";
 import type { ConsoleClient } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
 
@@ -143,6 +144,16 @@ test("verdicts for no member and for members that pause, never commit, seek back
   }
   const quiet = await verdictOf("silent", "never-commits");
   assert.match(quiet.verdict.text, /has read up to offset 50 but does not commit/);
+});
+
+test("a member that crashes is told apart from another group with its client id and host", async () => {
+  await using _loop = await crashBesideOtherGroup(cluster, TOPIC, POISON);
+  assert.equal((await verdictOf("crashing", "same-offset")).verdict.record?.offset, POISON);
+  for (let looks = 0; looks < 20; looks++) {
+    const { partitionRows } = await console_.get<GroupDetail>("/api/groups/crashing");
+    assert.match(partitionRows[0]!.verdict.text, /started \d+ times at offset 20/);
+    await sleep(cluster.clock, 170);
+  }
 });
 
 test("the verdict of a rebalance names the member that the group waits for", async () => {

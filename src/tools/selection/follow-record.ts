@@ -255,6 +255,6 @@ function nothingToFollow(): Error {
 function tooManyRecords(): Error {
   return selectionRefusal(
     `more than ${TRAIL_RECORDS_MAX} records have this key or trace id`,
-    "Choose a shorter range of time, or fewer topics.",
+    "Choose a shorter range of time.",
   );
 }

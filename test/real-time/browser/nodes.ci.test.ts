@@ -66,3 +66,10 @@ test("a node that stops is fenced, and its leaders come back after an election",
   await page.getByRole("button", { name: "Elect preferred leaders" }).click();
   await refreshed(page.getByText("all lead", { exact: true }));
 });
+
+test("a topic whose partition has no leader says so", async () => {
+  await hurry(cluster.kafka.admin.createTopic({ name: "single", assignments: [[1]] }));
+  await hurry(cluster.broker.faults.stop({ broker: 1 }));
+  await open("#/topics");
+  await hurry(page.locator(".list-row", { hasText: "single" }).getByText("no leader").waitFor());
+});

@@ -67,7 +67,15 @@ test("a timeline keeps records as text, and its range can be changed", async () 
   await page.getByRole("dialog").getByRole("link", { name: "Follow" }).click();
   await page.getByRole("status").getByText("2 records").waitFor();
   await checkPage();
-  await page.getByLabel("Before").fill("2001-01-01T00:00");
+  const before = page.getByLabel("Before");
+  await before.fill("2099-11-11T11:11:11");
+  await page.keyboard.press("Enter");
+  await page.getByRole("status").getByText("until 2099-11-11 11:11:11 UTC").waitFor();
+  await before.click({ position: { x: 15, y: 10 } });
+  await page.keyboard.type("01032001");
+  assert.equal(await before.inputValue(), "2001-01-03T11:11:11");
+  await page.keyboard.press("Enter");
+  await page.getByRole("status").getByText("until 2001-01-03 11:11:11 UTC").waitFor();
   await page.getByRole("status").getByText("0 records").waitFor();
   await page.getByRole("button", { name: "Any time" }).click();
   await page.getByRole("list", { name: "Timeline" }).getByRole("link").last().click();

@@ -41,8 +41,8 @@ export interface ClientTraffic extends Traffic {
 }
 
 /**
- * The newest consumers with the same client id and host that are counted each for itself in a
- * partition.
+ * The consumers with the same client id and host that are counted each for itself in a partition.
+ * The one that has been silent longest makes room for a new one.
  */
 const READERS_MAX = 4;
 
@@ -62,6 +62,12 @@ export interface Reader {
   backTo: number;
   backs: number;
   backLastMs: number;
+  /**
+   * The offset of its first fetch, and how many consumers began there, itself included: the mark of
+   * a client that fails and restarts. Consumers of other groups may begin elsewhere in between.
+   */
+  readonly begunAt: number;
+  readonly begins: number;
 }
 
 /** The positions of the consumers with one client id and host in a partition. */
@@ -72,12 +78,6 @@ export interface FetchPlace extends RecentRow {
   readonly partition: number;
   /** Ordered by age, the newest last. */
   readonly readers: Reader[];
-  /**
-   * The offset at which the newest consumer began, and how many in a row began there: the mark of a
-   * client that fails and restarts.
-   */
-  begunAt: number;
-  begins: number;
 }
 
 /** The last commit of a group for a partition. */
@@ -185,13 +185,7 @@ export class Observer {
     const { readers } = place;
     const known = readers.find((reader) => reader.sessionId === sessionId);
     if (known === undefined) {
-      if (place.begunAt === offset) place.begins++;
-      else {
-        place.begunAt = offset;
-        place.begins = 1;
-      }
-      if (readers.length >= READERS_MAX) readers.shift();
-      readers.push(newReader(sessionId, offset, nowMs, bytes > 0));
+      addReader(readers, sessionId, offset, nowMs, bytes > 0);
       return;
     }
     if (offset > known.offset) traffic.records += offset - known.offset;
@@ -317,7 +311,7 @@ export class Observer {
     if (known !== undefined) return known;
     this.sinceMs = makeRoom(this.#places) ?? this.sinceMs;
     const news = { clientId, host, topic, partition };
-    const place: FetchPlace = { ...news, readers: [], begunAt: -1, begins: 0, lastMs: 0 };
+    const place: FetchPlace = { ...news, readers: [], lastMs: 0 };
     this.#places.add(place);
     return place;
   }
@@ -358,8 +352,19 @@ function newLatency(): ApiLatency {
   };
 }
 
-function newReader(sessionId: number, offset: number, nowMs: number, hadRecords: boolean): Reader {
-  return {
+function addReader(
+  readers: Reader[],
+  sessionId: number,
+  offset: number,
+  nowMs: number,
+  hadRecords: boolean,
+): void {
+  const begins = 1 + (readers.findLast(({ begunAt }) => begunAt === offset)?.begins ?? 0);
+  if (readers.length >= READERS_MAX) {
+    const stalest = readers.reduce((one, other) => (other.lastMs < one.lastMs ? other : one));
+    readers.splice(readers.indexOf(stalest), 1);
+  }
+  readers.push({
     sessionId,
     offset,
     lastMs: nowMs,
@@ -369,7 +374,9 @@ function newReader(sessionId: number, offset: number, nowMs: number, hadRecords:
     backTo: -1,
     backs: 0,
     backLastMs: 0,
-  };
+    begunAt: offset,
+    begins,
+  });
 }
 
 function move(reader: Reader, offset: number, nowMs: number, hasRecords: boolean): void {

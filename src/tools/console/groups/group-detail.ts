@@ -22,7 +22,6 @@ import {
   type ClientAddress,
   type CommitPlace,
   type FetchAnswer,
-  type FetchPlace,
   type FetchQuestion,
 } from "../sampling/broker-insight.ts";
 import { groupType } from "../sampling/group-sampler.ts";
@@ -32,7 +31,7 @@ import { partitionLag, totalOf } from "../../../common/core/counts/lag.ts";
 import { only } from "../../../libraries/client/admin/outcome.ts";
 import { ifAllowed } from "../sessions/if-allowed.ts";
 import { groupOffsetsOf, type GroupOffsets } from "./group-positions.ts";
-import { shareVerdictOf, SILENT_MS, verdictOf, type FetchFacts } from "./verdict.ts";
+import { memberAmong, shareVerdictOf, verdictOf, type ReadingFacts } from "./verdict.ts";
 import { shareLettersVersion } from "./dead-letters.ts";
 import type { Count, CountedLog } from "../../../common/core/counts/record-counts.ts";
 import { countLogs } from "../../admin/counting/count-logs.ts";
@@ -80,20 +79,25 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   const partitionRows = sorted.map((partition, index): GroupPartition => {
     const key = nameOfPartition(partition);
     const position = positions.get(key);
-    const facts = { of: partition, nextRecordMs: times.get(key), ends: ends.get(key) };
-    if (facts.ends === undefined) return withoutEnds(partition, position);
-    const shown = { ...facts, ends: facts.ends, movedMs: stalledSince(partition) };
+    const log = ends.get(key);
+    if (log === undefined) return withoutEnds(partition, position);
+    const shown = {
+      of: partition,
+      position,
+      ends: log,
+      movedMs: stalledSince(partition),
+      nextRecordMs: times.get(key),
+    };
     if (description.type === "Share")
-      return sharedPartitionOf(state, memberRows, position, shown, rerunTopics);
-    return partitionOf(state, description.state, {
-      ...shown,
-      memberMovedMs,
+      return sharedPartitionOf(state, shown, memberRows, rerunTopics);
+    const reader = readers.get(key);
+    return partitionOf(state, shown, {
+      groupState: description.state,
+      isRestarting: state.view.groupRow(name)?.isRestarting,
+      memberMovedMs: memberMovedMs.get(reader?.memberId ?? "") ?? state.sinceMs,
       waitingFor,
-      committed: position?.offset,
-      failure: failureAt(state, position),
-      waiting: position?.waiting,
       isDeadLetterTopic: deadLetterTopics.includes(partition.topic),
-      reader: readers.get(key),
+      reader,
       commit: commits[index],
       fetched: fetches?.get(key),
     });
@@ -181,19 +185,38 @@ function withoutEnds(of: TopicPartition, position: GroupPosition | undefined): G
   };
 }
 
+/** What is known of a partition for all types of groups. */
+interface PartitionFacts {
+  readonly of: TopicPartition;
+  readonly position: GroupPosition | undefined;
+  readonly ends: Ends;
+  readonly movedMs: number;
+  readonly nextRecordMs: number | undefined;
+}
+
+/** The fields that the rows of all types of groups have. */
+function rowOf(
+  { of, position, ends, nextRecordMs }: PartitionFacts,
+  reader: MemberRow | undefined,
+): Omit<GroupPartition, "verdict"> {
+  return {
+    ...of,
+    startOffset: ends.startOffset,
+    endOffset: ends.endOffset,
+    ...(position && { committed: position.offset }),
+    ...(reader && { memberId: reader.memberId, clientId: reader.clientId }),
+    ...(nextRecordMs === undefined ? {} : { nextRecordMs }),
+  };
+}
+
 /** Several members of a share group read the same partition. */
 function sharedPartitionOf(
   state: ConsoleState,
+  facts: PartitionFacts,
   members: readonly MemberRow[],
-  position: GroupPosition | undefined,
-  {
-    of,
-    ends,
-    movedMs,
-    nextRecordMs,
-  }: { of: TopicPartition; ends: Ends; movedMs: number; nextRecordMs: number | undefined },
   rerunTopics: GroupOffsets["rerunTopics"],
 ): GroupPartition {
+  const { of, position, ends, movedMs } = facts;
   const hasReruns = rerunTopics?.includes(of.topic) === true;
   const readers = members.filter(
     ({ assignment }) =>
@@ -217,15 +240,10 @@ function sharedPartitionOf(
     movedMs,
   });
   return {
-    ...of,
-    startOffset: ends.startOffset,
-    endOffset: ends.endOffset,
-    ...(position && { committed: position.offset }),
+    ...rowOf(facts, reader),
     ...lagFields(count),
     ...(hasReruns && { hasReruns }),
     readers: readers.length,
-    ...(reader === undefined ? {} : { memberId: reader.memberId, clientId: reader.clientId }),
-    ...(nextRecordMs === undefined ? {} : { nextRecordMs }),
     verdict,
   };
 }
@@ -233,18 +251,7 @@ function sharedPartitionOf(
 /** What only the samples over time say. A new group has no row yet. */
 function progressOf(
   row: GroupRow | undefined,
-): Pick<
-  GroupRow,
-  | "lagTrend"
-  | "isStuck"
-  | "isStalled"
-  | "isRestarting"
-  | "oldestMs"
-  | "isLate"
-  | "failure"
-  | "program"
-  | "capture"
-> {
+): Omit<GroupRow, "name" | "type" | "state" | "topics"> {
   return {
     ...(row?.lagTrend === undefined ? {} : { lagTrend: row.lagTrend }),
     isStuck: row?.isStuck ?? false,
@@ -326,73 +333,43 @@ async function endsOf(
   );
 }
 
+interface MemberFacts extends Pick<
+  ReadingFacts,
+  "groupState" | "isRestarting" | "memberMovedMs" | "waitingFor" | "isDeadLetterTopic"
+> {
+  readonly reader: MemberRow | undefined;
+  readonly commit: CommitPlace | undefined;
+  readonly fetched: FetchAnswer | undefined;
+}
+
 function partitionOf(
   state: ConsoleState,
-  groupState: string,
-  {
-    of,
-    committed,
-    nextRecordMs,
-    reader,
-    commit,
-    fetched,
-    ends,
-    waitingFor,
-    movedMs,
-    memberMovedMs,
-    failure,
-    waiting,
-    isDeadLetterTopic,
-  }: {
-    readonly waiting: GroupPosition["waiting"];
-    readonly failure: FailingRecord | undefined;
-    readonly isDeadLetterTopic: boolean;
-    readonly movedMs: number;
-    readonly of: TopicPartition;
-    readonly memberMovedMs: ReadonlyMap<string, number>;
-    readonly waitingFor: readonly string[];
-    readonly committed: number | undefined;
-    readonly nextRecordMs: number | undefined;
-    readonly reader: MemberRow | undefined;
-    readonly commit: CommitPlace | undefined;
-    readonly fetched: FetchAnswer | undefined;
-    readonly ends: Ends;
-  },
+  facts: PartitionFacts,
+  { reader, commit, fetched, ...group }: MemberFacts,
 ): GroupPartition {
-  const { topic, partition } = of;
-  const { sinceMs } = state;
+  const { position, ends, movedMs } = facts;
+  const committed = position?.offset;
   const nowMs = state.kafka.cluster.platform.clock.nowMs();
   const next = committed ?? ends.startOffset;
-  const fetch = fetchOf(fetched?.place, next, nowMs);
+  const fetch = fetched?.place && memberAmong(fetched.place.readers, next, nowMs);
   const verdict = verdictOf({
+    ...group,
+    ...ends,
     nowMs,
-    groupState,
-    waitingFor,
     hasMember: reader !== undefined,
     committed,
-    ...ends,
     fetch,
     movedMs,
-    memberMovedMs: memberMovedMs.get(reader?.memberId ?? "") ?? sinceMs,
-    observedSinceMs: Math.max(sinceMs, fetched?.sinceMs ?? 0),
-    failure,
-    waiting,
-    isDeadLetterTopic,
+    observedSinceMs: Math.max(state.sinceMs, fetched?.sinceMs ?? 0),
+    failure: failureAt(state, position),
+    waiting: position?.waiting,
   });
   return {
-    topic,
-    partition,
-    ...(committed === undefined ? {} : { committed }),
-    startOffset: ends.startOffset,
-    endOffset: ends.endOffset,
+    ...rowOf(facts, reader),
     ...lagFields(partitionLag({ log: ends, committed })),
-    ...(reader === undefined ? {} : { memberId: reader.memberId, clientId: reader.clientId }),
-    ...(reader === undefined || fetch === undefined || fetch === null
-      ? {}
-      : { fetchOffset: fetch.offset, lastFetchMs: fetch.lastMs }),
-    ...(isDeadLetterTopic && { isDeadLetterTopic }),
-    ...(commit === undefined ? {} : { lastCommitMs: commit.lastMs }),
-    ...(nextRecordMs === undefined ? {} : { nextRecordMs }),
+    ...(reader && fetch && { fetchOffset: fetch.offset, lastFetchMs: fetch.lastMs }),
+    ...(group.isDeadLetterTopic && { isDeadLetterTopic: true }),
+    ...(commit && { lastCommitMs: commit.lastMs }),
     verdict,
   };
 }
@@ -425,26 +402,6 @@ async function fetchesOf(
       found.set(key, answer);
   }
   return found;
-}
-
-/**
- * The last fetch of a member in a partition, or null if there was none. Fetches are known by client id and host only. If
- * several consumers share both, this takes the one closest to the group's committed offset.
- */
-function fetchOf(
-  found: FetchPlace | null | undefined,
-  next: number,
-  nowMs: number,
-): FetchFacts | null | undefined {
-  if (found === undefined || found === null) return found;
-  const { readers, begunAt, begins } = found;
-  const alive = readers.filter(({ lastMs }) => nowMs - lastMs <= SILENT_MS);
-  const ahead = alive.filter(({ offset }) => offset >= next);
-  const candidates = ahead.length > 0 ? ahead : alive.length > 0 ? alive : readers;
-  const [first, ...rest] = candidates;
-  if (first === undefined) return null;
-  const chosen = rest.reduce((best, one) => (one.offset < best.offset ? one : best), first);
-  return { ...chosen, begunAt, begins };
 }
 
 /** When a partition of each member was last seen to move, by member id. */

@@ -1,16 +1,11 @@
 import assert from "node:assert/strict";
 import { UNCOUNTED } from "../../../common/core/counts/record-counts.ts";
 import { test } from "node:test";
-import {
-  COMMITLESS_MS,
-  SILENT_MS,
-  verdictOf,
-  type FetchFacts,
-  type ReadingFacts,
-} from "./verdict.ts";
+import type { Reader } from "../sampling/broker-insight.ts";
+import { COMMITLESS_MS, SILENT_MS, verdictOf, type ReadingFacts } from "./verdict.ts";
 
 const NOW = 1_000_000;
-const fetching: FetchFacts = {
+const fetching: Reader = {
   offset: 60,
   lastMs: NOW - 100,
   sinceMs: NOW - 100,
@@ -51,6 +46,11 @@ const cases: readonly (readonly [what: string, facts: ReadingFacts, kind: string
   ["is at the end", { ...moving, committed: 100 }, "well"],
   ["is at the end without a member", { ...moving, committed: 100, hasMember: false }, "well"],
   ["no member", { ...moving, hasMember: false }, "no-member"],
+  [
+    "restarts again and again on brokers that report no fetches",
+    { ...standing, hasMember: false, isRestarting: true, fetch: undefined },
+    "same-offset",
+  ],
   [
     "no member now, but one that restarts again and again",
     { ...standing, hasMember: false, fetch: { ...fetching, begunAt: 50, begins: 3 } },

@@ -2,13 +2,10 @@ import { countText } from "../../../common/core/quantity-text.ts";
 import type { CommitReport } from "../../../libraries/client/admin/group-offsets.ts";
 import type { FailingRecord } from "../../../libraries/client/admin/dead-letters/list-letters.ts";
 import { failureText } from "../../../libraries/client/failures/failure-text.ts";
-import type { FetchPlace, Reader } from "../sampling/broker-insight.ts";
+import type { Reader } from "../sampling/broker-insight.ts";
 import type { Verdict } from "../shared/group-api.ts";
 import { mayBeLastMarker } from "../state/group-lag.ts";
 import { countRecords, type RecordCounts } from "../../../common/core/counts/record-counts.ts";
-
-/** How a member fetches from a partition. */
-export type FetchFacts = Reader & Pick<FetchPlace, "begunAt" | "begins">;
 
 /** Facts about a partition that a group reads. Times are in milliseconds. */
 export interface ReadingFacts {
@@ -17,6 +14,8 @@ export interface ReadingFacts {
   /** Members that have not rejoined in a rebalance, if known. */
   readonly waitingFor: readonly string[];
   readonly hasMember: boolean;
+  /** Members join and leave again and again, and the group makes no progress. */
+  readonly isRestarting?: boolean | undefined;
   /** Undefined if the group has never committed an offset here. */
   readonly committed: number | undefined;
   readonly startOffset: number;
@@ -28,7 +27,7 @@ export interface ReadingFacts {
    * The last fetch of the assigned member, or of the last one if none is assigned now. Null if it never fetched, undefined
    * if the broker does not report fetches.
    */
-  readonly fetch: FetchFacts | null | undefined;
+  readonly fetch: Reader | null | undefined;
   /** When the committed offset last changed here, and when in any partition of the same member. */
   readonly movedMs: number;
   readonly memberMovedMs: number;
@@ -213,7 +212,7 @@ function byFetches(facts: ReadingFacts, next: number): Verdict | undefined {
 }
 
 /** The verdict for a member that returns to the same offset again and again, with or without a restart. */
-function sameOffset(facts: ReadingFacts, fetch: FetchFacts, next: number): Verdict | undefined {
+function sameOffset(facts: ReadingFacts, fetch: Reader, next: number): Verdict | undefined {
   const { nowMs } = facts;
   if (fetch.repeats >= REPEATS_MIN && nowMs - fetch.sinceMs > SILENT_MS) {
     const text = `The member reads offset ${fetch.offset} again and again: ${FAILS}.`;
@@ -238,6 +237,11 @@ function hasStopped({ nowMs, movedMs }: ReadingFacts): boolean {
 /** The verdict for a member that crashes so soon after each start that it is rarely in the group. */
 function crashesAtStart(facts: ReadingFacts, next: number): Verdict | undefined {
   const { fetch, nowMs } = facts;
+  if (fetch === undefined && facts.isRestarting === true) {
+    const text =
+      "Members start and leave again without progress. They may fail at the next record.";
+    return { kind: "same-offset", offset: next, text };
+  }
   if (fetch === null || fetch === undefined || nowMs - fetch.lastMs >= COMMITLESS_MS) {
     return undefined;
   }
@@ -245,8 +249,29 @@ function crashesAtStart(facts: ReadingFacts, next: number): Verdict | undefined 
 }
 
 /** The verdict for a member that starts again and again at the same offset. */
-function restartedAtSameOffset({ begins, begunAt }: FetchFacts, next: number): Verdict | undefined {
-  if (begins < REPEATS_MIN || begunAt !== next) return undefined;
-  const text = `The member started ${begins} times at offset ${next} and made no progress: ${FAILS}.`;
+function restartedAtSameOffset(fetch: Reader, next: number): Verdict | undefined {
+  if (!hasRestartedAt(fetch, next)) return undefined;
+  const text = `The member started ${fetch.begins} times at offset ${next} and made no progress: ${FAILS}.`;
   return { kind: "same-offset", offset: next, text };
+}
+
+function hasRestartedAt({ begins, begunAt }: Reader, offset: number): boolean {
+  return begins >= REPEATS_MIN && begunAt === offset;
+}
+
+/**
+ * Finds the group's member among the consumers that share its client id and host: the one that restarts at the group's
+ * next offset, or else the one closest to that offset. It is null if none has fetched.
+ */
+export function memberAmong(
+  readers: readonly Reader[],
+  next: number,
+  nowMs: number,
+): Reader | null {
+  const restarted = readers.findLast((reader) => hasRestartedAt(reader, next));
+  if (restarted !== undefined) return restarted;
+  const alive = readers.filter(({ lastMs }) => nowMs - lastMs <= SILENT_MS);
+  const ahead = alive.filter(({ offset }) => offset >= next);
+  const candidates = ahead.length > 0 ? ahead : alive.length > 0 ? alive : readers;
+  return candidates.toSorted((a, b) => a.offset - b.offset)[0] ?? null;
 }

@@ -107,7 +107,8 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
     isInternal: described.isInternal,
     program: live === undefined ? (await topicOwners(cluster, [name])).get(name) : live.program,
     ...(targeted && replicationOf(targeted)),
-    partitions: partitionRows.map(({ partition, replicas, isr }) => ({
+    partitions: partitionRows.map(({ partition, leader, replicas, isr }) => ({
+      leader,
       replicas,
       isr,
       ...(logs.get(partition) ?? { startOffset: 0, endOffset: 0, isUnknown: true }),

@@ -163,9 +163,6 @@ export interface GroupCommit {
 /** Fetches of consumers with the same client id and host from a partition. */
 export interface FetchPlace {
   readonly readers: readonly Reader[];
-  /** The offset at which the last of them started, and how many started there in a row. */
-  readonly begunAt: number;
-  readonly begins: number;
 }
 
 /** The time of the newest fetch, or 0 if none is known. */
@@ -184,6 +181,9 @@ export interface Reader {
   readonly backTo: number;
   readonly backs: number;
   readonly backLastMs: number;
+  /** The offset at which it started, and how many consumers started there up to this one. */
+  readonly begunAt: number;
+  readonly begins: number;
 }
 
 export interface CommitPlace {

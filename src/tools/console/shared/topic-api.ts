@@ -27,6 +27,8 @@ export interface TopicRow extends NoteRevision, Counted {
   /** The lag of the groups that the user sees. It is missing if one group's lag is unknown, or if all groups may be hidden. */
   readonly lag?: number;
   readonly underReplicated: number;
+  /** The number of partitions without a leader, which nobody can read or write. */
+  readonly leaderless: number;
   /** The number of partitions with a damaged replica. It is missing if it is unknown. */
   readonly damaged?: number;
   readonly labels: readonly string[];

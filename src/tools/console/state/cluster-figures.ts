@@ -1,5 +1,10 @@
 import type { ClusterFacts } from "../../admin/health/cluster-facts.ts";
-import type { BrokerInsight, ClientTraffic, FigureReader, Observations } from "../sampling/broker-insight.ts";
+import type {
+  BrokerInsight,
+  ClientTraffic,
+  FigureReader,
+  Observations,
+} from "../sampling/broker-insight.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import type { BrokerInfo } from "../shared/cluster-api.ts";
 import type { FlowSample } from "../shared/flow-api.ts";
@@ -14,7 +19,13 @@ import { withoutRerunGroups } from "../../../libraries/client/admin/dead-letters
 import { countOf, unread } from "./group-lag.ts";
 import { LagHistory } from "./lag-history.ts";
 import { ProcessFigures } from "./process-figures.ts";
-import { captureWarnings, groupWarnings, healthInfoOf, programWarnings } from "./warnings.ts";
+import {
+  captureWarnings,
+  groupWarnings,
+  healthInfoOf,
+  letterWarnings,
+  programWarnings,
+} from "./warnings.ts";
 import { TopicDamage } from "../../admin/health/topic-damage.ts";
 
 interface KnownNodes {
@@ -33,6 +44,7 @@ export class ClusterFigures {
   /** The rows of topics and groups. */
   readonly view: ClusterView;
   readonly history = new LagHistory();
+  #deadLetters: ReadonlyMap<string, number> = new Map();
   readonly #insight: BrokerInsight | undefined;
   readonly #observed: Observations | undefined;
   readonly #flow = new Flow();
@@ -61,6 +73,10 @@ export class ClusterFigures {
     this.#nodes = { brokers, controllerId, isLimited, health: healthInfoOf(facts) };
   }
 
+  learnDeadLetters(byGroup: ReadonlyMap<string, number>): void {
+    this.#deadLetters = byGroup;
+  }
+
   /** The nodes did not answer. The last known brokers stay. */
   forgetHealth(): void {
     this.#nodes = { ...this.#nodes, health: undefined };
@@ -78,12 +94,11 @@ export class ClusterFigures {
 
   /** The numbers of partitions without a leader, and of those with a replica that is not in sync. */
   replication(): Pick<OverviewSample, "offline" | "underReplicated"> {
-    const { sample, topicRows } = this.view;
-    const offline = sample.topics.flatMap(({ partitions }) =>
-      partitions.filter(({ leader }) => leader < 0),
-    );
-    const underReplicated = sum(topicRows.map((row) => row.underReplicated));
-    return { underReplicated, offline: offline.length };
+    const rows = this.view.topicRows;
+    return {
+      underReplicated: sum(rows.map((row) => row.underReplicated)),
+      offline: sum(rows.map((row) => row.leaderless)),
+    };
   }
 
   /** A sample for the flow page. */
@@ -129,6 +144,7 @@ export class ClusterFigures {
         ...captureWarnings(this.view),
         ...programWarnings(this.view),
         ...groupWarnings(this.view),
+        ...letterWarnings(this.#deadLetters),
       ],
       ...this.#processes?.next(sample, reader),
     };

@@ -1,7 +1,7 @@
 import type { Kafka } from "../../../libraries/client/kafka.ts";
 import type { Logger } from "../../../common/logging/logger.ts";
 import { moldauVersion } from "../../../common/core/version.ts";
-import { sleep } from "../../../common/platform/waiting.ts";
+import { settlesWithin, sleep } from "../../../common/platform/waiting.ts";
 import type { BrokerInfo, ClientLogin, ClusterInfo } from "../shared/cluster-api.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import type { Audit } from "../audit/audit-log.ts";
@@ -21,6 +21,7 @@ import { ConsoleSchemas } from "../schemas/console-schemas.ts";
 import type { Masks } from "../messages/masks.ts";
 import { TopicNotes } from "../notes/topic-notes.ts";
 import { MessageReader } from "../messages/message-reader.ts";
+import { LetterSampler } from "../sampling/letter-sampler.ts";
 import { Sampler } from "../sampling/sampler.ts";
 import { recentChanges } from "../sampling/recent-changes.ts";
 import { TailPositions } from "../messages/tail-position.ts";
@@ -87,6 +88,7 @@ export class ConsoleState {
   readonly sinceMs: number;
   readonly #options: ConsoleStateOptions;
   readonly #sampler: Sampler;
+  readonly #letters: LetterSampler;
   #figureReader: FigureReader = "recording";
   /** Whether a page or a scrape has waited for a sample yet. */
   #hasWatchedSample = false;
@@ -134,6 +136,7 @@ export class ConsoleState {
           });
     this.reader = new MessageReader(kafka, undefined, masks, this.schemas?.serde);
     this.notes = new TopicNotes(kafka, this.reader, (notes) => this.view.learnNotes(notes));
+    this.#letters = new LetterSampler(kafka, this.closed);
     this.#sampler = new Sampler({
       kafka,
       counter: this.counter,
@@ -181,10 +184,7 @@ export class ConsoleState {
   async fresh(): Promise<void> {
     const { clock } = this.kafka.cluster.platform;
     if (this.#hasWatchedSample && clock.nowMs() - this.view.sample.atMs < FRESH_MS) return;
-    const timeout = Promise.withResolvers<void>();
-    const timer = clock.setTimer(FRESH_WAIT_MAX_MS, timeout.resolve);
-    await Promise.race([this.#next.promise, timeout.promise]);
-    timer.cancel();
+    await settlesWithin(clock, this.#next.promise, FRESH_WAIT_MAX_MS);
   }
 
   /** For the first visitor: waits up to three seconds for a new sample. */
@@ -233,15 +233,8 @@ export class ConsoleState {
 
   /** Like {@link brokers}, but returns the last known ones if the cluster does not answer within three seconds. */
   async brokersSoon(): Promise<readonly BrokerInfo[]> {
-    const { clock } = this.kafka.cluster.platform;
-    const timeout = Promise.withResolvers<readonly BrokerInfo[]>();
-    const timer = clock.setTimer(FRESH_WAIT_MAX_MS, () =>
-      timeout.resolve(this.figures.nodes.brokers),
-    );
-    const asked = this.brokers().catch(() => this.figures.nodes.brokers);
-    const found = await Promise.race([asked, timeout.promise]);
-    timer.cancel();
-    return found;
+    await settlesWithin(this.kafka.cluster.platform.clock, this.brokers(), FRESH_WAIT_MAX_MS);
+    return this.figures.nodes.brokers;
   }
 
   /** Aborted when the user has logged out, or the console stops. */
@@ -294,6 +287,7 @@ export class ConsoleState {
   }
 
   #take(sample: ClusterSample): void {
+    if (this.#figureReader === "page") this.figures.learnDeadLetters(this.#letters.follow(sample));
     const [changes, overview] = this.figures.apply(sample, this.#figureReader);
     this.#options.recordsInto?.take(this.figures, overview);
     this.#followBrokers(overview);

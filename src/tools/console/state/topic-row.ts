@@ -20,7 +20,7 @@ export interface TopicFacts {
   readonly damaged: number | null;
   readonly partitions: readonly Pick<
     PartitionSample,
-    "replicas" | "isr" | "startOffset" | "endOffset" | "counts" | "isUnknown"
+    "leader" | "replicas" | "isr" | "startOffset" | "endOffset" | "counts" | "isUnknown"
   >[];
   /** Bytes of all replicas. Here and below, `undefined` is unknown. */
   readonly sizeBytes: number | "not allowed" | undefined;
@@ -73,6 +73,7 @@ export function topicRowOf(facts: TopicFacts): TopicRow {
       lag: lag?.isUpperBound,
     }),
     underReplicated,
+    leaderless: partitions.filter(({ leader }) => leader < 0).length,
     ...(facts.damaged === null ? {} : { damaged: facts.damaged }),
     labels: facts.note?.labels ?? [],
     noteOffset: facts.note?.noteOffset ?? -1,

@@ -177,6 +177,24 @@ function failureWarnings(rows: readonly GroupRow[], nowMs: number): Warning[] {
   ];
 }
 
+/** A group that sets records aside has no lag, so nothing else shows that they were not processed. */
+export function letterWarnings(byGroup: ReadonlyMap<string, number>): Warning[] {
+  const found = [...byGroup].filter(([, letters]) => letters > 0).sort((a, b) => b[1] - a[1]);
+  const [first, ...others] = found.map(([name]) => name);
+  if (first === undefined) return [];
+  const more = others.length === 0 ? "" : ` There are dead letters of ${named(others)} too.`;
+  return [
+    {
+      severity: "warning",
+      title: `Group ${first} has ${counted(byGroup.get(first)!, "dead letter")}`,
+      why: `It has set records aside that it could not process.${more}`,
+      remedy:
+        "The group's page lists their causes. Fix those and run the letters again, or discard them.",
+      link: linkTo({ name: first }),
+    },
+  ];
+}
+
 function whyStuck(row: KnownGroup): string {
   const { type, members, isRestarting } = row;
   const records = lagText(row);
@@ -234,6 +252,6 @@ function withoutMembers(unused: readonly KnownGroup[]): Warning[] {
   ];
 }
 
-function linkTo({ name }: GroupRow): string {
+function linkTo({ name }: Pick<GroupRow, "name">): string {
   return `#/groups/${encodeURIComponent(name)}`;
 }

@@ -1,10 +1,10 @@
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 import { followedPlaces } from "../../../selection/followed-places.ts";
 import { readBeginning } from "../../shared/message-cursor.ts";
 import type { TrailAnswer, TrailRow } from "../../shared/trail-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { Button } from "../parts/common/button.tsx";
-import { DraftInput } from "../parts/common/draft-input.tsx";
 import { Input } from "../parts/common/field.tsx";
 import { Card, Page } from "../parts/common/page.tsx";
 import { searches } from "../parts/frame/find-box.tsx";
@@ -153,6 +153,7 @@ function Timeline({
   );
 }
 
+/** Browsers report a change after each key, so a time counts only after Enter, or when the focus leaves. */
 function TimeField({
   name,
   label,
@@ -162,15 +163,32 @@ function TimeField({
   label: string;
   atMs: number | undefined;
 }): JSX.Element {
-  const commit = (value: string): void => {
-    const chosenMs = Date.parse(value);
-    if (!Number.isNaN(chosenMs)) setQuery({ [name]: `time:${Math.max(0, chosenMs)}` }, false);
+  const [draft, setDraft] = useState<string>();
+  const commit = ({ currentTarget: field }: { currentTarget: HTMLInputElement }): void => {
+    setDraft(undefined);
+    if (draft === undefined || !field.validity.valid) return;
+    const open = name === "from" ? "oldest" : "";
+    setQuery(
+      { [name]: field.value === "" ? open : `time:${Math.max(0, Date.parse(field.value))}` },
+      false,
+    );
   };
-  const value = atMs === undefined ? "" : format.dateAndTime(atMs).replace(" ", "T");
   return (
     <label class="row">
       {label}{" "}
-      <DraftInput type="datetime-local" step={1} label={label} value={value} onCommit={commit} />
+      <Input
+        type="datetime-local"
+        aria-label={label}
+        step={1}
+        min="1970-01-01T00:00"
+        max="9999-12-31T23:59"
+        value={draft ?? (atMs === undefined ? "" : format.inputTime(atMs - (atMs % 1000)))}
+        onInput={setDraft}
+        onBlur={commit}
+        onKeyDown={(event) => {
+          if (event.key === "Enter" && event.currentTarget.reportValidity()) commit(event);
+        }}
+      />
     </label>
   );
 }

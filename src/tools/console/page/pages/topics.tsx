@@ -43,7 +43,9 @@ const columns: readonly Column<TopicRow>[] = [
         <NameLink href={linkTo(["topics", topic.name])} name={topic.name} />
         {topic.isInternal ? <span class="badge">internal</span> : null}
         {(topic.damaged ?? 0) > 0 ? <span class="badge bad">damaged</span> : null}
-        {topic.underReplicated > 0 ? <span class="badge bad">under-replicated</span> : null}
+        {topic.leaderless + topic.underReplicated === 0 ? null : (
+          <span class="badge bad">{topic.leaderless > 0 ? "no leader" : "under-replicated"}</span>
+        )}
         {topic.labels.map((label) => (
           <span key={label} class="badge accent label hide-narrow">
             {label}

@@ -100,26 +100,29 @@ const clockTime = new Intl.DateTimeFormat("en-GB", {
   fractionalSecondDigits: 3,
 });
 
-/** 2026-11-27, in the time zone of the browser. */
-function day(at: Date): string {
-  const two = (value: number): string => String(value).padStart(2, "0");
-  return `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`;
+const zoneName = new Intl.DateTimeFormat("en", { timeZoneName: "shortOffset" });
+
+/** UTC+1. The page shows times in the zone of the browser, whose offset depends on the date. */
+export function zone(ms: number): string {
+  const name = zoneName.formatToParts(ms).find(({ type }) => type === "timeZoneName")!.value;
+  return name.replace(/^GMT(?:\+0$)?/, "UTC");
+}
+
+/** 2026-11-27 14:03:22.417 */
+export function localTime(ms: number): string {
+  return `${new Date(ms).toLocaleDateString("sv")} ${clockTime.format(ms)}`;
 }
 
 /** 14:03:22.417 today, 2026-11-27 14:03:22 on other days. */
 export function time(ms: number): string {
   if (ms < 0) return "no time";
-  const at = new Date(ms);
-  return at.toDateString() === new Date().toDateString()
-    ? clockTime.format(at)
-    : fullTime(ms).slice(0, -4);
+  const isToday = new Date(ms).toDateString() === new Date().toDateString();
+  return isToday ? clockTime.format(ms) : localTime(ms).slice(0, -4);
 }
 
-/** 2026-11-27 14:03:22.417 */
+/** 2026-11-27 14:03:22.417 UTC+1 */
 export function fullTime(ms: number): string {
-  if (ms < 0) return "no time";
-  const at = new Date(ms);
-  return `${day(at)} ${clockTime.format(at)}`;
+  return ms < 0 ? "no time" : `${localTime(ms)} ${zone(ms)}`;
 }
 
 /** 14:03, or 14:03:22 with seconds. */
@@ -146,9 +149,10 @@ export function plural(value: number, one: string, many = `${one}s`): string {
   return `${count(value)} ${value === 1 ? one : many}`;
 }
 
-/** The local date, and the time to the second. */
+/** 2026-11-27 14:03:22 UTC+1 */
 export function dateAndTime(ms: number): string {
-  return new Date(ms).toLocaleString("sv");
+  const at = new Date(ms);
+  return Number.isNaN(at.getTime()) ? "no time" : `${at.toLocaleString("sv")} ${zone(ms)}`;
 }
 
 /** Kafka's name of a partition, such as `orders-3`. */

@@ -19,7 +19,6 @@ import type {
   FigureAnswers,
   FigureQuestions,
   FigureTopic,
-  FoundPlace,
 } from "./figures-messages.ts";
 import { MergedRows } from "./merged-rows.ts";
 import { NodeFigures, type AskNode, type MergedFigures } from "./node-figures.ts";
@@ -207,12 +206,12 @@ export class ClusterInsight implements BrokerInsight {
     let sinceMs = 0;
     for (const answer of answers) {
       sinceMs = Math.max(sinceMs, answer?.sinceMs ?? 0);
-      for (const found of answer?.found ?? []) {
-        const place = placeOf(found);
-        const known = places.get(found[0]);
+      for (const [index, readers] of answer?.found ?? []) {
+        const place = { readers };
+        const known = places.get(index);
         // The leader may have moved to another broker.
         if (known === undefined || lastFetchMs(place) > lastFetchMs(known))
-          places.set(found[0], place);
+          places.set(index, place);
       }
     }
     const missing = answers.includes(undefined) ? undefined : null;
@@ -227,14 +226,4 @@ export class ClusterInsight implements BrokerInsight {
     timer.cancel();
     return answers;
   }
-}
-
-function placeOf([, begunAt, begins, readers]: FoundPlace): FetchPlace {
-  return {
-    begunAt,
-    begins,
-    readers: readers.map(([offset, lastMs, sinceMs, repeats, backTo, backs, backLastMs]) => {
-      return { offset, lastMs, sinceMs, repeats, backTo, backs, backLastMs };
-    }),
-  };
 }

@@ -2,6 +2,7 @@ import type {
   AuthorizerFigures,
   BrokerStanding,
   FigureReader,
+  Reader,
 } from "../../../console/sampling/broker-insight.ts";
 import type { ProcessUsage } from "../../../../common/platform/process-meter.ts";
 
@@ -70,23 +71,8 @@ export interface ChangedFigures {
   readonly hasMore: boolean;
 }
 
-/** The place of a question in its list, and what the broker knows about it. */
-export type FoundPlace = readonly [
-  index: number,
-  begunAt: number,
-  begins: number,
-  readers: readonly PlaceOfReader[],
-];
-
-export type PlaceOfReader = readonly [
-  offset: number,
-  lastMs: number,
-  sinceMs: number,
-  repeats: number,
-  backTo: number,
-  backs: number,
-  backLastMs: number,
-];
+/** The place of a question in its list, and the consumers that the broker knows there. */
+export type FoundPlace = readonly [index: number, readers: readonly Reader[]];
 
 /** Tables of rows that only their changes are sent of, with their texts and figures. */
 export const Table = {

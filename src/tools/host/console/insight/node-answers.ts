@@ -1,7 +1,6 @@
 import {
   RECENT_COMMIT_MS,
   type ClientTraffic,
-  type Reader,
   type Traffic,
 } from "../../../../server/broker/observer/observer.ts";
 import type {
@@ -25,7 +24,6 @@ import {
   type FigureQuestions,
   type FigureTopic,
   type FoundPlace,
-  type PlaceOfReader,
   type Row,
 } from "./figures-messages.ts";
 import { Numbered } from "./numbered.ts";
@@ -213,8 +211,7 @@ export class NodeAnswers {
     for (const [index, [client, topic, partition]] of asked.entries()) {
       const [clientId = "", host = ""] = clients[client] ?? [];
       const place = observer.placeOf(topics[topic] ?? "", partition, clientId, host);
-      if (place === undefined) continue;
-      found.push([index, place.begunAt, place.begins, place.readers.map(placeOfReader)]);
+      if (place !== undefined) found.push([index, place.readers]);
     }
     return { sinceMs: observer.sinceMs, found };
   }
@@ -234,9 +231,4 @@ function groupsOf(commits: Iterable<GroupCommit>): Iterable<GroupCommit> {
     if (lastMs > (groups.get(group)?.lastMs ?? 0)) groups.set(group, { group, lastMs });
   }
   return groups.values();
-}
-
-function placeOfReader(reader: Reader): PlaceOfReader {
-  const { offset, lastMs, sinceMs, repeats, backTo, backs, backLastMs } = reader;
-  return [offset, lastMs, sinceMs, repeats, backTo, backs, backLastMs];
 }

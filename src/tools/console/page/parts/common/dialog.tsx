@@ -5,23 +5,25 @@ import { ProblemNotice } from "./page.tsx";
 import { openDialogs, refusal, Toasts } from "./toast.tsx";
 import { Button } from "./button.tsx";
 
+interface DialogProps {
+  readonly title: string;
+  readonly children: ComponentChildren;
+  readonly foot?: ComponentChildren;
+  readonly onClose: () => void;
+  readonly wide?: boolean;
+  /** Closing it loses nothing: it has no typed text, no running change and no result of one. */
+  readonly isViewer?: boolean;
+}
+
 /** A modal dialog. Escape and its button close it. A click beside it may be a slip, so that closes only a viewer. */
 export function Dialog({
   title,
   children,
   foot,
   onClose,
-  wide = false,
-  isViewer = false,
-}: {
-  title: string;
-  children: ComponentChildren;
-  foot?: ComponentChildren;
-  onClose: () => void;
-  wide?: boolean;
-  /** Closing it loses nothing: it has no typed text, no running change and no result of one. */
-  isViewer?: boolean;
-}): JSX.Element {
+  wide,
+  isViewer,
+}: DialogProps): JSX.Element {
   const ref = useRef<HTMLDialogElement>(null);
   const [level, setLevel] = useState(-1);
   const leave = useRef<(() => void) | undefined>(undefined);

@@ -1,5 +1,6 @@
 import { h, type ComponentChildren, type JSX, type LooseInputHTMLAttributes } from "preact";
-import { useId } from "preact/hooks";
+import { useId, useState } from "preact/hooks";
+import { zone } from "../../state/format.ts";
 
 export type Option = string | readonly [value: string, text: string];
 
@@ -21,13 +22,38 @@ interface InputProps<Value extends string> extends Attributes {
 export function Input<Value extends string = string>(props: InputProps<Value>): JSX.Element {
   const { options, onInput, ...attributes } = props;
   const tag: string = options ? "select" : props.rows === undefined ? "input" : "textarea";
-  const report = (event: { currentTarget: { value: Value } }): void =>
-    onInput(event.currentTarget.value);
-  return h<object>(
-    tag,
-    { ...attributes, class: `input ${props.class ?? ""}`, onInput: report } as object,
-    options?.map(renderOption),
+  const [shown, setTyped] = useTypedText(props.value);
+  const own = {
+    class: `input ${props.class ?? ""}`,
+    value: shown,
+    onInput({ currentTarget: { value } }: { currentTarget: { value: Value } }): void {
+      if (options === undefined) setTyped(value);
+      onInput(value);
+    },
+    onFocusOut: () => setTyped(undefined),
+  };
+  const control = h<object>(tag, { ...attributes, ...own } as object, options?.map(renderOption));
+  if (props.type !== "datetime-local") return control;
+  return (
+    <span class="with-zone">
+      {control} <span class="muted small">{zone(Date.parse(String(shown)) || Date.now())}</span>
+    </span>
   );
+}
+
+/**
+ * The owner of a field may store a parsed value, such as 0 for "-", or a name without its last space. That must not replace
+ * the text under the cursor. So the text stays until the focus leaves, or the value changes for another reason.
+ */
+function useTypedText(value: string | number): [string | number, (text?: string) => void] {
+  const [typed, setTyped] = useState<{ readonly text: string; parsed?: string }>();
+  if (typed !== undefined) typed.parsed ??= String(value);
+  const isCurrent = typed?.parsed === String(value);
+  if (typed !== undefined && !isCurrent) setTyped(undefined);
+  return [
+    isCurrent ? typed.text : value,
+    (text) => setTyped(text === undefined ? undefined : { text }),
+  ];
 }
 
 function renderOption(option: Option): JSX.Element {

@@ -2,23 +2,18 @@ import type { ComponentChildren, JSX } from "preact";
 import type { Problem } from "../../../shared/api.ts";
 import { withAddress } from "../code/snippets.ts";
 
-/** Layout of a page: title, actions and content. */
-export function Page({
-  title,
-  badge,
-  crumbs,
-  about,
-  actions,
-  children,
-}: {
-  title: ComponentChildren;
+interface PageProps {
+  readonly title: ComponentChildren;
   /** Next to the title. */
-  badge?: ComponentChildren;
-  crumbs?: ComponentChildren;
-  about?: ComponentChildren;
-  actions?: ComponentChildren;
-  children: ComponentChildren;
-}): JSX.Element {
+  readonly badge?: ComponentChildren;
+  readonly crumbs?: ComponentChildren;
+  readonly about?: ComponentChildren;
+  readonly actions?: ComponentChildren;
+  readonly children: ComponentChildren;
+}
+
+/** Layout of a page: title, actions and content. */
+export function Page({ title, badge, crumbs, about, actions, children }: PageProps): JSX.Element {
   return (
     <div class="page">
       <div class="page-head">

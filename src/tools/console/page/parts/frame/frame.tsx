@@ -4,7 +4,7 @@ import { connection, trouble } from "../../state/connection.ts";
 import { groups, health, overview, cluster, topics } from "../../state/live.ts";
 import { programNames } from "../../state/programs.ts";
 import { route } from "../../state/router.ts";
-import { roughly, short, time } from "../../state/format.ts";
+import { roughly, short, time, zone } from "../../state/format.ts";
 import { call } from "../../state/api.ts";
 import { session } from "../../state/session.ts";
 import { ClusterSwitch } from "./cluster-switch.tsx";
@@ -133,6 +133,7 @@ function LinkState(): JSX.Element {
           {info.product === "moldau" ? `Moldau ${info.moldauVersion}` : "Apache Kafka protocol"}
         </span>
       )}
+      <span class="product">Times in {zone(Date.now())}</span>
     </div>
   );
 }

@@ -94,7 +94,9 @@ function dataOf(history: GroupHistory | undefined): [number[], (number | null)[]
 }
 
 function colorOf(name: string): string {
-  return getComputedStyle(document.documentElement).getPropertyValue(name).trim();
+  // A variable has the colours of both themes, and only an element that uses it chooses one.
+  document.head.style.color = `var(${name})`;
+  return getComputedStyle(document.head).color;
 }
 
 function optionsFor(element: HTMLElement, history: () => GroupHistory | undefined): uPlot.Options {

@@ -32,22 +32,7 @@ export function StateBadge({ name, state }: Pick<GroupRow, "name" | "state">): J
 }
 
 /** Like {@link StateBadge}, but a group that fails at a record, has lag and makes no progress, or is too far behind, shows that instead. */
-export function GroupBadge({
-  group,
-}: {
-  group: Pick<
-    GroupRow,
-    | "name"
-    | "state"
-    | "members"
-    | "isStuck"
-    | "isStalled"
-    | "isRestarting"
-    | "isLate"
-    | "failure"
-    | "program"
-  >;
-}): JSX.Element {
+export function GroupBadge({ group }: { group: GroupRow }): JSX.Element {
   if (group.program !== undefined) return <HealthBadge of={group.program} />;
   if (group.failure !== undefined && group.members !== 0)
     return <span class="badge bad">failing</span>;

@@ -281,7 +281,7 @@ function isRound(ms: number): boolean {
 }
 
 function axisText(ms: number, { stepMs, offsets }: Histogram): string {
-  const whole = format.fullTime(ms);
+  const whole = format.localTime(ms);
   if (stepMs >= DAY_MS) return whole.slice(0, 10);
   if (stepMs * offsets.length > DAY_MS) return whole.slice(5, 16);
   return ms % 1000 === 0 ? format.axisTime(ms, ms % 60_000 !== 0) : whole.slice(11);
