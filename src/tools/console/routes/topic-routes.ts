@@ -237,7 +237,9 @@ function readersOf(
   const lags = withoutRerunGroups(readers, ({ name }) => name)
     .filter((group) => !skips(group, topic))
     .map((group) => lagIn(group, topic, logs));
-  const none = unread(mayDescribeCluster && view.knowsListedGroups);
+  // A sample from before the topic was created cannot have its groups.
+  const isSampled = view.topicRow(topic) !== undefined;
+  const none = unread(mayDescribeCluster && view.knowsListedGroups && isSampled);
   return { groupRows, lag: lags.length === 0 ? none.lag : totalOf(lags) };
 }
 
