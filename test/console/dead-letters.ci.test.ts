@@ -222,7 +222,12 @@ test("the overview follows the failing record of a group, although its offset do
   const api = await cluster.startConsole();
   const overviewWith = (holds: (text: string) => boolean) =>
     api.events<OverviewSample>("/api/live", "overview", ({ warnings }) =>
-      holds(warnings.map(({ title, why }) => `${title}: ${why}`).join("\n")),
+      holds(
+        warnings
+          .filter(({ title }) => !title.endsWith("dead letters"))
+          .map(({ title, why }) => `${title}: ${why}`)
+          .join("\n"),
+      ),
     );
   for (const attempts of [12, 13]) {
     await noteFailure(cluster.kafka, { group: "billing", topic: "orders", ...failure, attempts });
