@@ -24,11 +24,6 @@ const COUNTS = [
 /** The fields with more digits than a double has. */
 const LONG_FIELDS = { amounts: ["amount", "id"], avro: ["amount", "serial"] };
 
-/** A sum has only the current rows of a compacted topic. */
-const IS_IN_SUM = `(topic != 'compacted' OR value IS NOT NULL AND NOT EXISTS (
-  SELECT 1 FROM records AS later WHERE (later.topic, later.partition, later.key, later.state)
-    = (records.topic, records.partition, records.key, 'committed') AND later.offset > records.offset))`;
-
 function countRows(count: Count): Row[] {
   return COUNTS.map(([topic, by, sum]) => ({
     name: `${topic} by ${by} with the sum of ${sum}`,
@@ -36,7 +31,7 @@ function countRows(count: Count): Row[] {
       cluster.usesRegistry = topic === "avro";
       const right = query<{ line: string }>(
         `SELECT trim(value -> '${by}', '"') || ' ' || count(*) || ' ' || exact_sum(value -> '${sum}') AS line
-         FROM records WHERE topic = ? AND state = 'committed' AND ${IS_IN_SUM} GROUP BY value -> '${by}'`,
+         FROM records WHERE topic = ? AND state = 'committed' GROUP BY value -> '${by}'`,
         topic,
       );
       const groups = await count(cluster, topic, `value.${by}`, `value.${sum}`);

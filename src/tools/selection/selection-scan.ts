@@ -151,9 +151,9 @@ export class SelectionScan {
   *#policyNotes(): Generator<string> {
     const [compacted, unknown] = [this.#topicsWith(true), this.#topicsWith(undefined)];
     if (compacted.length > 0)
-      yield `The answer has the current rows of ${listNames(compacted)}, because a compacted topic keeps only the newest record of each key. To include replaced records, add --all-records, or "all records" in the console.`;
+      yield `The answer has the current rows of ${listNames(compacted)}, because a compacted topic keeps only the newest record of each key. To add up all records, pass --all-records, or type "with replaced records" into the console's search bar.`;
     if (unknown.length > 0)
-      yield `The answer has all records of ${listNames(unknown)}, whose settings you may not read. If a topic is compacted, add --current, or "current rows" in the console.`;
+      yield `The answer has all records of ${listNames(unknown)}, whose settings you may not read. If a topic is compacted, pass --current, or type "current rows" into the console's search bar.`;
   }
 
   async *#readTopic(

@@ -33,6 +33,9 @@ test("typed text becomes the condition that it looks like", () => {
     ['"value.a is null"', "search", "value.a is null"],
     ["keyboard layout", "search", "keyboard layout"],
     ["uncommitted", "uncommitted", "1"],
+    ["current rows", "rows", "current"],
+    ["with replaced records", "rows", "all"],
+    ['"current rows"', "search", "current rows"],
   ] as const) {
     assert.deepEqual(readCondition(typed), { name, value });
     assert.equal(problemIn({ name, value }), undefined, typed);

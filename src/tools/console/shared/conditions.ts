@@ -23,7 +23,7 @@ const NAMES = [
 /** The values of `rows`, as a user types them. */
 const ROWS = new Map([
   ["current", "current rows"],
-  ["all", "all records"],
+  ["all", "with replaced records"],
 ]);
 const LEFT_OUT_KINDS = ["unreadable", "type", "schema"];
 /** Text that begins like JSON is searched as it is. */
