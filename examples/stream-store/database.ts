@@ -4,10 +4,10 @@ import { DatabaseSync } from "node:sqlite";
 const BUSY_MS = 10_000;
 
 /** Opens a database that several processes can use at once. */
-export function openDatabase(path: string, schema: string): DatabaseSync {
+export function openDatabase(path: string, schema = ""): DatabaseSync {
   const database = new DatabaseSync(path);
   database.exec(
-    `PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA busy_timeout = ${BUSY_MS};`,
+    `PRAGMA busy_timeout = ${BUSY_MS}; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;`,
   );
   database.exec(schema);
   return database;

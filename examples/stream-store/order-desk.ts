@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { catalog, priceOf } from "./catalog.ts";
 import { openDatabase, transaction } from "./database.ts";
-import { orderId, orderNumber } from "./order-set.ts";
+import { orderId, orderNumber, OrderSet } from "./order-set.ts";
 import { pause } from "./service.ts";
 import { orders, PARTITIONS_PER_REGION, regions, type Order, type Region } from "./topics.ts";
 
@@ -75,14 +75,23 @@ export class OrderDesk {
 
   /** Reads the existing orders from the topic and the database, to continue their numbers. */
   static async open(kafka: Kafka, folder: string): Promise<OrderDesk> {
+    const inLog = new OrderSet();
     let last = 0;
     const earlier = kafka.consume(orders, {
       from: "earliest",
       until: "end",
       onDecodeError: "skip",
     });
-    for await (const { value } of earlier) last = Math.max(last, orderNumber(value.id));
-    return new OrderDesk(kafka, openDatabase(join(folder, "shop.db"), TABLES), last);
+    for await (const { value } of earlier) {
+      inLog.add(orderNumber(value.id));
+      last = Math.max(last, orderNumber(value.id));
+    }
+    const database = openDatabase(join(folder, "shop.db"), TABLES);
+    // A crash may have come between the acknowledgement of these orders and their deletion.
+    const remove = database.prepare("DELETE FROM outbox WHERE number = ?");
+    for (const { number } of database.prepare("SELECT number FROM outbox").all())
+      if (inLog.has(Number(number))) remove.run(Number(number));
+    return new OrderDesk(kafka, database, last);
   }
 
   /** The number of the newest order. */
@@ -158,10 +167,10 @@ export class OrderDesk {
       }
       try {
         await this.#producer.sendAll(orders, rows.map(recordOf));
-        // After a crash here the orders are sent again. Services recognise them by their ids.
         this.#done.run(Number(rows.at(-1)?.["number"]));
         this.#waitingCount -= rows.length;
       } catch (thrown) {
+        // The brokers may have the orders all the same. Services recognise a repeated one by its id.
         console.error(`orders wait for the broker: ${String(thrown)}`);
         await pause(RETRY_MS);
       }

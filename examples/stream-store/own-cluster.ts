@@ -41,6 +41,8 @@ export interface OwnClusterOptions {
   readonly tier: string | undefined;
   /** Port of the first broker. The others have the next ones. */
   readonly port: number;
+  /** Without it, the console takes its usual port or a free one. */
+  readonly consolePort: number | undefined;
   /** Called when the cluster or one of its brokers is up or down. */
   readonly onChange: () => void;
 }
@@ -106,12 +108,13 @@ export class OwnCluster {
   }
 
   async #launch(): Promise<void> {
-    const { brokers, folder, tier, onChange } = this.#options;
+    const { brokers, folder, tier, consolePort, onChange } = this.#options;
     rmSync(this.#readyFile, { force: true });
     const port = this.#ready === undefined ? await this.#freePort() : firstPort(this.#ready);
     const args = ["start", "--brokers", String(brokers), "--port", port];
     args.push("--data", join(folder, "broker"), "--ready-file", this.#readyFile);
     args.push(...SETTINGS.flatMap((setting) => ["--set", setting]), "--log-level", "warn");
+    if (consolePort !== undefined) args.push("--console", String(consolePort));
     if (tier !== undefined)
       args.push("--tier", tier, "--set", "rsm.config.backup.interval.ms=10000");
     // Outside a clone of the repository, the package provides the command.

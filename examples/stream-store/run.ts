@@ -1,31 +1,20 @@
 /**
- * `npm run stream-store [-- --brokers N] [--bootstrap HOST:PORT] [--port PORT] [--orders-per-second N] [--data FOLDER]
- * [--tier BUCKET]`: starts brokers and the services of the shop as separate processes, and restarts them if they exit. Ctrl-C stops
- * everything. With `--bootstrap` the services use that cluster instead.
+ * `npm run stream-store`: starts brokers and the services of the shop as separate processes, and restarts them if they exit.
+ * `options.ts` has the options.
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { parseArgs } from "node:util";
 import { connect } from "moldau/client";
 import type { Action, FromService, ServiceStatus, Stage, ToService } from "./messages.ts";
+import { readOptions, TRAFFIC_MAX } from "./options.ts";
 import { OwnCluster } from "./own-cluster.ts";
 import { nextStatuses, serviceOf } from "./service-statuses.ts";
 import { allTopics } from "./topics.ts";
 
-const { values } = parseArgs({
-  options: {
-    bootstrap: { type: "string" },
-    brokers: { type: "string", default: "3" },
-    port: { type: "string", default: "8090" },
-    "broker-port": { type: "string", default: "9092" },
-    "orders-per-second": { type: "string", default: "5" },
-    data: { type: "string" },
-    tier: { type: "string" },
-  },
-});
+const options = readOptions();
 
 const PAYMENTS_MAX = 6;
 const BLACK_FRIDAY = 100;
@@ -35,24 +24,24 @@ const SLOW_GATEWAY_MS = 5000;
 const OUTAGE_MS = 60_000;
 /** Delay before a failed service is restarted. */
 const RESTART_MS = 1000;
-const TRAFFIC_MAX = 1000;
 /** Each replay has its own group, numbered after those that the cluster already has. */
 const REPLAY_PREFIX = "batch-analytics-";
 const REPLAY_GROUPS = `shop.${REPLAY_PREFIX}`;
 const STOP_MAX_MS = 10_000;
 
-const scratch = values.data ?? mkdtempSync(join(tmpdir(), "stream-store-"));
+const scratch = options.data ?? mkdtempSync(join(tmpdir(), "stream-store-"));
 /** Databases of the services. */
 const databases = join(scratch, "databases");
 mkdirSync(databases, { recursive: true });
 /** The brokers of the shop, if it does not use those of another cluster. */
 const cluster =
-  values.bootstrap === undefined
+  options.bootstrap === undefined
     ? new OwnCluster({
-        brokers: Number(values.brokers),
+        brokers: options.brokers,
         folder: scratch,
-        tier: values.tier,
-        port: Number(values["broker-port"]),
+        tier: options.tier,
+        port: options.brokerPort,
+        consolePort: options.consolePort,
         onChange: () => sendStage(),
       })
     : undefined;
@@ -61,7 +50,7 @@ let isGatewaySlow = false;
 let gatewayDownUntilMs = 0;
 let vouchersUntilMs = 0;
 let isBlackFriday = false;
-let perSecond = Number(values["orders-per-second"]);
+let { perSecond } = options;
 let replays = 0;
 let newestReplay: string | undefined;
 let address = "";
@@ -73,7 +62,7 @@ const ready = new Set<string>();
 let statuses: Readonly<Record<string, ServiceStatus>> = {};
 
 function bootstrap(): string {
-  return values.bootstrap ?? cluster?.bootstrap ?? "";
+  return options.bootstrap ?? cluster?.bootstrap ?? "";
 }
 
 // The services
@@ -92,7 +81,7 @@ function startService(name: string): Promise<void> {
       CLIENT_ID: name,
       STATE_FOLDER: databases,
       // After a restart, the shop keeps its port, so that open pages reconnect.
-      SHOP_PORT: address === "" ? values.port : new URL(address).port,
+      SHOP_PORT: address === "" ? String(options.port) : new URL(address).port,
     },
     // Node marks SQLite and type stripping as experimental.
     execArgv: [...process.execArgv, "--disable-warning=ExperimentalWarning"],
@@ -262,7 +251,7 @@ async function stop(exitCode = 0): Promise<void> {
   if (cluster?.isUp === false && bootstrap() !== "") await cluster.start().catch(report);
   await Promise.all([...running.keys()].map(stopService));
   await cluster?.stop();
-  if (values.data === undefined) rmSync(scratch, { recursive: true, force: true });
+  if (options.data === undefined) rmSync(scratch, { recursive: true, force: true });
   process.exit(exitCode);
 }
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
@@ -272,8 +261,6 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
 // Start
 
 async function open(): Promise<void> {
-  if (cluster === undefined && values.tier !== undefined)
-    throw new Error("--tier is for the brokers of the shop, so it does not go with --bootstrap.");
   await cluster?.start();
   const kafka = await connect(bootstrap(), { clientId: "stream-store" });
   await Promise.all(allTopics.map((topic) => kafka.admin.ensure(topic, { alter: true })));

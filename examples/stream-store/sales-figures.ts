@@ -9,7 +9,7 @@ const ITEMS_MAX = 100;
 
 /** An order, or else a fraud alert. */
 export interface SalesEvent {
-  /** The shop may send an order again after a crash. The repeated event has the same id. */
+  /** The shop may send an order twice. The repeated event has the same id. */
   readonly id: string;
   readonly order: Order | null;
   /** The topic and partition, as a key of `Sales.offsets`. */

@@ -28,9 +28,11 @@ export interface ShopState {
   readonly cluster: { readonly atMs: number; readonly brokers: readonly Broker[] } | null;
   readonly services: Readonly<Record<ServiceName, ServiceState>>;
   /** The orders that `payments` retries, at most one for each partition, and its dead letters by cause. */
-  readonly failures:
-    | ({ readonly atMs: number } & Pick<DeadLetterList, "failing" | "causes">)
-    | null;
+  readonly failures: {
+    readonly atMs: number;
+    readonly failing: readonly FailingOrder[];
+    readonly causes: DeadLetterList["causes"];
+  } | null;
   readonly totals: Totals | null;
   /** The newest replay since the start of the demo. Its verdict is its row of the live view `sales`. */
   readonly replay: Replay | null;
@@ -43,6 +45,11 @@ export interface ShopState {
   /** The newest sample of the history. Append it if its `atMs` is new. */
   readonly sample: Sample | null;
 }
+
+/** The id is unknown until the shop has read the order, and for a dead letter that runs again. */
+export type FailingOrder = DeadLetterList["failing"][number] & {
+  readonly orderId: string | undefined;
+};
 
 /**
  * One check of all accepted orders by their ids. Each order is in exactly one term:
@@ -62,8 +69,12 @@ export interface OrderCheck {
   readonly deadLetters: number;
   readonly discarded: number;
   readonly lost: number;
-  /** The ids of the first ten lost orders. */
+  /** The orders that have more than one payment in the log. They count once in `paid`. */
+  readonly repeated: number;
+  /** Each of these lists has the ids of the first ten orders. */
   readonly lostIds: readonly string[];
+  readonly deadIds: readonly string[];
+  readonly repeatedIds: readonly string[];
 }
 
 /** The services that read `orders`. */

@@ -57,8 +57,9 @@ export class EventTally {
       }
       case "shop.payments": {
         const number = orderNumber(record.value.orderId);
-        if (!this.#paid.add(number)) return;
         this.#checker.sawPayment(number);
+        if (!this.#paid.add(number))
+          return this.#addEvent(record, `${record.value.orderId} paid again`);
         if (this.#everOverdue.has(number)) this.#overdue--;
         return this.#addEvent(record, `${record.value.orderId} paid`);
       }

@@ -8,7 +8,7 @@ import { driverLocations, failedOrders, inventory, orders, payments } from "../t
 import { EventTally } from "./event-tally.ts";
 import { orderPartitions, serviceLags } from "./lags.ts";
 import { LogReader } from "./log-reader.ts";
-import { OrderChecker, type DeskReading, type Terms } from "./order-check.ts";
+import { OrderChecker, type DeskReading, type Place, type Terms } from "./order-check.ts";
 import { boundsOf, measurePositions, nextOffset, readers, type Positions } from "./positions.ts";
 import { Rate } from "./rate.ts";
 import type { SettledOrders } from "./settled-orders.ts";
@@ -48,6 +48,11 @@ export class LogWatch {
   /** Includes the orders that were accepted since the last check. */
   placedNow(): number {
     return this.#checker?.placedUpTo(this.#options.desk.last) ?? 0;
+  }
+
+  /** The id of an order that waits at this place. */
+  idAt(place: Place): string | undefined {
+    return this.#checker?.idAt(place);
   }
 
   /** Runs until the service stops. If a log was replaced or the consumer fails, it reads all topics again. */

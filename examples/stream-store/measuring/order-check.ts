@@ -1,5 +1,5 @@
 /**
- * Finds lost orders by their ids. An order that the shop has accepted is lost if it is neither paid, a dead letter,
+ * Finds lost orders and repeated payments by their ids. An order that the shop has accepted is lost if it is neither paid, a dead letter,
  * discarded, in the shop's database, nor in the log ahead of the committed offset of `payments`.
  *
  * A check looks only at the orders that are new, that `payments` has passed since the last check, or that are still in doubt.
@@ -8,7 +8,7 @@ import { OrderSet, orderId } from "../order-set.ts";
 import type { OrderCheck } from "../shop-state.ts";
 import type { Outcome, SettledOrders } from "./settled-orders.ts";
 
-const LOST_IDS_MAX = 10;
+const IDS_MAX = 10;
 
 /** The position of an order in `orders`. */
 export interface Place {
@@ -42,6 +42,8 @@ export class OrderChecker {
   readonly #placed = new OrderSet();
   /** Topics are not read in step, so a payment can arrive before its order. */
   readonly #payments = new OrderSet();
+  readonly #repeated = new OrderSet();
+  readonly #repeatedIds: string[] = [];
   readonly #discards = new Set<number>();
   /** For each partition, the offsets of the open orders that `payments` has not passed, in the order of the log. */
   readonly #unread: Map<number, number>[] = [];
@@ -62,13 +64,14 @@ export class OrderChecker {
 
   sawOrder(number: number, { partition, offset }: Place): void {
     if (!this.#isOpenAfterPlacing(number)) return;
-    // The shop sends an order again after a crash. The newest copy counts.
+    // The shop may send an order twice. The newest copy counts.
     this.#forget(number);
     (this.#unread[partition] ??= new Map()).set(number, offset);
   }
 
   sawPayment(number: number): void {
-    this.#payments.add(number);
+    if (!this.#payments.add(number) && this.#repeated.add(number) && this.#repeated.size <= IDS_MAX)
+      this.#repeatedIds.push(orderId(number));
     if (this.#placed.has(number)) this.#settle(number, "paid");
   }
 
@@ -99,17 +102,26 @@ export class OrderChecker {
     });
 
     const lostIds: string[] = [];
+    const deadIds: string[] = [];
     for (const [number, place] of this.#inDoubt) {
       // A reset of the group can move its offset back before the order.
       if (place !== undefined && place.offset >= (unreadFrom[place.partition] ?? 0))
         terms.waiting++;
-      else if ((this.#letters.get(number) ?? -1) >= firstLetter) terms.deadLetters++;
-      else if (place === undefined && number >= desk.firstUnsent) terms.inShop++;
-      else if (++terms.lost <= LOST_IDS_MAX) lostIds.push(orderId(number));
+      else if ((this.#letters.get(number) ?? -1) >= firstLetter) {
+        if (++terms.deadLetters <= IDS_MAX) deadIds.push(orderId(number));
+      } else if (place === undefined && number >= desk.firstUnsent) terms.inShop++;
+      else if (++terms.lost <= IDS_MAX) lostIds.push(orderId(number));
     }
     this.#settled.save();
     const { paid, discarded } = this.#settled;
-    return { placed: this.#placed.size, paid, discarded, ...terms, lostIds };
+    const repeats = { repeated: this.#repeated.size, repeatedIds: [...this.#repeatedIds] };
+    return { placed: this.#placed.size, paid, discarded, ...terms, ...repeats, lostIds, deadIds };
+  }
+
+  /** The id of an order that waits at this place. */
+  idAt({ partition, offset }: Place): string | undefined {
+    const [number, at] = this.#unread[partition]?.entries().find((one) => one[1] >= offset) ?? [];
+    return at === offset ? orderId(number!) : undefined;
   }
 
   /** The number of placed orders, with those that the shop has accepted since the last check. */

@@ -53,7 +53,8 @@ export class ShopWindow {
       this.#repeat(FAILURES_EVERY_MS, async (atMs) => {
         const options = { group: readers.payments.group, timeoutMs: CALL_MAX_MS, signal: stopping };
         const { failing, causes } = await kafka.admin.deadLetters(options);
-        this.#failures = { atMs, failing, causes };
+        const named = failing.map((one) => ({ ...one, orderId: this.logs.idAt(one) }));
+        this.#failures = { atMs, failing: named, causes };
       }),
     ]);
     this.#settled.close();

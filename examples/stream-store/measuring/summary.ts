@@ -22,6 +22,8 @@ export interface View {
   readonly stage: Stage | undefined;
   /** The four numbers must be equal once all orders are processed. */
   readonly check: Readonly<Record<"placed" | "paid" | "shipped" | "counted", number>>;
+  /** Orders with more than one payment. */
+  readonly repeated: number;
   readonly notified: number;
   readonly unreadable: number;
   readonly failures: Pick<DeadLetterList, "failing" | "causes">;
@@ -58,6 +60,7 @@ export function summaryOf(window: ShopWindow, views: LiveViews<LiveRows>): View 
     atMs,
     stage: state.stage ?? undefined,
     check: { placed, paid: check.paid, shipped: totals.shipped, counted },
+    repeated: check.repeated,
     notified: totals.notified,
     unreadable: totals.unreadable,
     failures: { failing: failures?.failing ?? [], causes: failures?.causes ?? [] },

@@ -10,7 +10,7 @@ import {
   type Moment,
   type Tone,
 } from "./moment.ts";
-import { whole } from "./words.ts";
+import { plural, whole } from "./words.ts";
 
 /** How long the caption tells of something that has just happened. */
 const NEWS_MS = 8000;
@@ -39,7 +39,10 @@ export class Narrator {
     | undefined;
   #controls = "";
   #onlyBrokerDown: number | undefined;
+  /** The last time at which the cluster had not recovered from the loss of several brokers. */
+  #outageMs = -Infinity;
   #deadLetters: number | undefined;
+  #repeated = 0;
   #lost = 0;
   #isReplaying = false;
   /** The last time at which payments was behind, and its lag then. */
@@ -47,6 +50,7 @@ export class Narrator {
   #isFalling = false;
 
   captionAt(moment: Moment): Caption {
+    this.#followOutage(moment);
     this.#followNews(moment);
     this.#followLag(moment);
     const wanted = this.#choose(moment);
@@ -58,7 +62,21 @@ export class Narrator {
     return this.#shown;
   }
 
-  #followNews({ state, nowMs }: Moment): void {
+  /** Brokers return one after another, so the last one looks as if it alone had been killed. */
+  #followOutage(moment: Moment): void {
+    const { state, nowMs } = moment;
+    const down = state.cluster?.brokers.filter(({ isUp }) => !isUp).length ?? 0;
+    const lasts =
+      this.#isAfterOutage(moment) && (down > 0 || ageOf(state.cluster, moment) !== undefined);
+    if (lasts || down > 1 || areAllBrokersDown(state)) this.#outageMs = nowMs;
+  }
+
+  #isAfterOutage({ nowMs }: Moment): boolean {
+    return nowMs - this.#outageMs < NEWS_MS;
+  }
+
+  #followNews(moment: Moment): void {
+    const { state, nowMs } = moment;
     const { check, cluster, replay, stage } = state;
     const down = cluster?.brokers.filter(({ isUp }) => !isUp);
     const controls = [paymentsScene(state)?.scene, stage?.isBlackFriday, down?.length].join();
@@ -68,7 +86,7 @@ export class Narrator {
     const back = down?.length === 0 ? this.#onlyBrokerDown : undefined;
     if (back !== undefined) this.#news = { tell: () => backScene(back), untilMs: nowMs + NEWS_MS };
     this.#onlyBrokerDown =
-      down?.length === 1 && !areAllBrokersDown(state) ? down[0]?.id : undefined;
+      down?.length === 1 && !this.#isAfterOutage(moment) ? down[0]?.id : undefined;
     const isReplaying = replay?.isRunning === true;
     if (isReplaying !== this.#isReplaying)
       this.#news = { tell: replayScene, untilMs: isReplaying ? Infinity : nowMs + NEWS_MS };
@@ -76,8 +94,10 @@ export class Narrator {
     if (check === null) return;
     if (check.deadLetters > (this.#deadLetters ?? Infinity))
       this.#news = { tell: poisonScene, untilMs: nowMs + NEWS_MS };
+    if (check.repeated > this.#repeated) this.#news = { tell: repeatScene, untilMs: Infinity };
     if (check.lost > this.#lost) this.#news = { tell: lossScene, untilMs: Infinity };
     this.#deadLetters = check.deadLetters;
+    this.#repeated = check.repeated;
     this.#lost = check.lost;
   }
 
@@ -104,13 +124,13 @@ export class Narrator {
       );
     }
     const news = nowMs < (this.#news?.untilMs ?? 0) ? this.#news?.tell(moment) : undefined;
-    if (news?.scene === "lost") return news;
+    if (news?.scene === "lost" || news?.scene === "repeated") return news;
     // More traffic raises the lag that counts as behind, so the lag itself must have fallen.
     const hasCaughtUp =
       nowMs - this.#behind.atMs < NEWS_MS &&
       (state.services.payments.lag?.records ?? Infinity) <= this.#behind.lag / 2;
     return (
-      brokerScene(moment) ??
+      brokerScene(moment, this.#isAfterOutage(moment)) ??
       news ??
       paymentsScene(state) ??
       lagScene(state, this.#isFalling) ??
@@ -134,12 +154,19 @@ function lossScene({ state }: Moment): Caption | undefined {
       );
 }
 
+function repeatScene({ state }: Moment): Caption | undefined {
+  const repeated = state.check?.repeated ?? 0;
+  if (repeated === 0) return undefined;
+  const effect = `The log has more than one for ${plural(repeated, "order")}.`;
+  return caption("repeated", "bad", "Payments were repeated.", effect);
+}
+
 function backScene(brokerId: number): Caption {
   const fact = `Broker ${brokerId} was killed, and is back.`;
   return caption("broker-back", "good", fact, "The others had copies of its partitions.");
 }
 
-function brokerScene(moment: Moment): Caption | undefined {
+function brokerScene(moment: Moment, isAfterOutage: boolean): Caption | undefined {
   const { state } = moment;
   const brokers = state.cluster?.brokers ?? [];
   const keeps = "The shop keeps new orders in its database.";
@@ -155,6 +182,10 @@ function brokerScene(moment: Moment): Caption | undefined {
       "Several brokers are down.",
       "The shop still accepts orders.",
     );
+  }
+  if (down !== undefined && isAfterOutage) {
+    const effect = "The cluster is recovering from its outage.";
+    return caption("recovering", "warn", `Broker ${down.id} is down.`, effect);
   }
   if (down !== undefined) {
     const isLed = state.log?.partitions.every(
@@ -209,8 +240,8 @@ function replayScene(moment: Moment): Caption | undefined {
     ? caption(
         "replayed",
         "good",
-        "The replay has counted the sales again.",
-        "It got the same totals.",
+        "The replay has counted again.",
+        "It got the totals that were live at its start.",
       )
     : caption(
         "replay-differs",

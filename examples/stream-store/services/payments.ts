@@ -4,10 +4,13 @@
  *
  * Processes each order exactly once: the payments and the offsets of their orders are in one transaction. After a crash
  * the transaction is aborted, consumers of `payments` never see its events, and the orders are read again. The gateway
- * recognises the orders that it has charged.
+ * recognises the orders that it has charged, and `FirstRecords` those that the log has twice.
  *
  * An order with an unknown voucher becomes a dead letter without retries. During an outage the gateway throws `RetryLater`, so orders wait.
  */
+import { join } from "node:path";
+import { openDatabase } from "../database.ts";
+import { FirstRecords } from "../first-records.ts";
 import { PaymentGateway } from "../payment-gateway.ts";
 import { headersFrom, runService } from "../service.ts";
 import { failedOrders, orders, payments, unreadableOrders } from "../topics.ts";
@@ -18,6 +21,8 @@ const RETRY_DELAY_MAX_MS = 5000;
 
 await runService("payments", async ({ kafka, stopping, folder, onMessage, send }) => {
   const gateway = new PaymentGateway(folder);
+  const database = openDatabase(join(folder, "payments-orders.db"));
+  const firstRecords = new FirstRecords(database);
   onMessage((message) => {
     if (message.kind === "gateway") gateway.state = message.state;
   });
@@ -35,8 +40,9 @@ await runService("payments", async ({ kafka, stopping, folder, onMessage, send }
       signal: stopping,
     },
     async (batch, call) => {
+      const firsts = firstRecords.among(batch, ({ value }) => value.id);
       const paid = await Promise.all(
-        batch.map(async ({ value: order, headers }) => {
+        firsts.map(async ({ value: order, headers }) => {
           const paidMs = await gateway.charge(order);
           const { id: orderId, region, item, quantity, amount } = order;
           return {
@@ -52,4 +58,5 @@ await runService("payments", async ({ kafka, stopping, folder, onMessage, send }
   send({ kind: "ready" });
   await worker.done;
   gateway.close();
+  database.close();
 });

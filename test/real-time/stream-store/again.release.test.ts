@@ -25,6 +25,7 @@ import {
   oneBroker,
   open,
   ordersOf,
+  place,
   request,
   running,
   tierFirstOrders,
@@ -45,6 +46,11 @@ async function takePort(): Promise<{ readonly port: number; readonly close: () =
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as net.AddressInfo;
   return { port, close: () => void server.close() };
+}
+
+/** A customer hears of the payment and of the shipment. */
+function isNotifiedOnce(view: View): boolean {
+  return isEven(view) && view.notified === 2 * view.check.placed;
 }
 
 before(async () => {
@@ -101,7 +107,7 @@ test("an order goes to a partition of its region, and what follows it carries it
 
 test("services that are killed in the middle of their work lose nothing", async () => {
   await act(show, { kind: "traffic", perSecond: 50 });
-  const names = ["inventory", "payments-1", "analytics", "fraud", "unpaid"];
+  const names = ["inventory", "notifications", "payments-1", "analytics", "fraud", "unpaid"];
   const pidsIn = ({ stage }: View): (number | undefined)[] =>
     names.map((name) => stage?.services.find((service) => service.name === name)?.pid);
   const before_ = await viewWhen(
@@ -117,7 +123,21 @@ test("services that are killed in the middle of their work lose nothing", async 
     return areOthers && view.check.shipped > before_.check.shipped + 20;
   });
   await act(show, { kind: "traffic", perSecond: 0 });
-  await viewWhen(show, "the sums are even", isEven);
+  await viewWhen(show, "the sums are even", isNotifiedOnce);
+});
+
+test("an order that the log has twice is paid, shipped and announced once", async () => {
+  await act(show, { kind: "traffic", perSecond: 0 });
+  const { partition, order } = (await ordersOf(show)).find((one) => one.order.region === "EU")!;
+  await using kafka = await connect(show.bootstrap, { clientId: "test" });
+  const again = { partition, key: order.id, value: JSON.stringify(order) };
+  await kafka.producer().send("shop.orders", again);
+  // One of two orders in a row follows it in its partition.
+  const last = Number([await place(show), await place(show)][1]!.slice("order-".length));
+  await viewWhen(show, "the next orders are paid", ({ check }) => check.paid === last);
+  const payments = await Array.fromAsync(kafka.consume("shop.payments", { until: "end" }));
+  assert.equal(payments.filter(({ key }) => String(key) === order.id).length, 1);
+  await viewWhen(show, "the sums are even", isNotifiedOnce);
 });
 
 test("drivers are on the map, and move", async () => {
@@ -426,6 +446,16 @@ test("after the loss of all disks the restored shop has the totals that --dry-ru
     (view) => isEven(view) && view.check.counted === kept.length + 1,
   );
   assert.equal(await interrupt(back), 0, back.problems());
+});
+
+test("--help lists the options, and a wrong option gets a reason", async () => {
+  for (const [args, said] of [
+    ["--help", /^it ended with 0: Usage: .*--console-port PORT/s],
+    ["--colour", /^it ended with 2: Unknown option '--colour'\n.*--help/],
+    ["--brokers many", /--brokers takes a whole number/],
+    ["--bootstrap 127.0.0.1:1 --console-port 1", /--console-port is for the brokers of the shop/],
+  ] as const)
+    await assert.rejects(open(args.split(" ")), { message: said });
 });
 
 test("where no broker answers it says so, and ends", async () => {

@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
+import { openDatabase } from "../../../examples/stream-store/database.ts";
+import { FirstRecords } from "../../../examples/stream-store/first-records.ts";
 import { OrderChecker, type Facts } from "../../../examples/stream-store/measuring/order-check.ts";
 import { RecordCounts } from "../../../examples/stream-store/measuring/record-counts.ts";
 import { SettledOrders } from "../../../examples/stream-store/measuring/settled-orders.ts";
@@ -104,7 +106,14 @@ test("each order is in the term that the definition gives, also after deletions,
       model.replay(checker);
       for (let round = 0; round < 30; round++) {
         for (let steps = random(8); steps > 0; steps--) model.step(random, checker);
-        const { placed, lostIds, ...terms } = checker.check(model.facts);
+        const {
+          placed,
+          lostIds,
+          deadIds,
+          repeated: _,
+          repeatedIds: _ids,
+          ...terms
+        } = checker.check(model.facts);
         const numbers = [...between(0, model.last)];
         const about = `seed ${seed}, start ${start}, round ${round}`;
         assert.equal(placed, model.last, about);
@@ -118,6 +127,9 @@ test("each order is in the term that the definition gives, also after deletions,
         }
         assert.equal(lostIds.length, Math.min(10, terms.lost), about);
         for (const id of lostIds) assert.equal(model.termOf(Number(id.slice(6))), "lost", about);
+        assert.equal(deadIds.length, Math.min(10, terms.deadLetters), about);
+        for (const id of deadIds)
+          assert.equal(model.termOf(Number(id.slice(6))), "deadLetters", about);
       }
       settled.close();
     }
@@ -139,6 +151,24 @@ test("a payment that is read before its order counts, and one without an order d
     lostIds: ["order-2"],
   });
   settled.close();
+});
+
+test("an order with several payments in the log counts as repeated", () => {
+  const settled = new SettledOrders(":memory:");
+  const checker = new OrderChecker(settled, between);
+  for (const number of [1, 2, 2, 2]) checker.sawPayment(number);
+  const facts = { desk: { last: 2, firstUnsent: 3 }, unreadFrom: [], firstLetter: 0 };
+  const expected = { paid: 2, lost: 0, repeated: 1, repeatedIds: ["order-2"] };
+  assert.partialDeepStrictEqual(checker.check(facts), expected);
+  settled.close();
+});
+
+test("only the first record of an order is processed, but that one each time it runs", () => {
+  const firstRecords = new FirstRecords(openDatabase(":memory:"));
+  const log = ["a", "b", "a", "c", "b"].map((id, offset) => ({ id, partition: 0, offset }));
+  const offsetsFrom = (start: number): number[] =>
+    firstRecords.among(log.slice(start), ({ id }) => id).map(({ offset }) => offset);
+  assert.deepEqual([0, 1, 4].map(offsetsFrom), [[0, 1, 3], [1, 3], []]);
 });
 
 test("a check does not look at the orders that wait", () => {

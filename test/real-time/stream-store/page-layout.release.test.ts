@@ -154,6 +154,20 @@ test("on a phone the button that the caption names is in sight, also beside the 
   }
 });
 
+test("on a phone the controls stay in place during Black Friday", async () => {
+  const rush = { ...scenes["black-friday-behind"], lag: 16_000 };
+  const tops = new Set<number | undefined>();
+  await using page = await openPage({ viewport: { width: 375, height: 740 } });
+  for (const staging of [scenes.healthy, rush, { ...rush, check: { paid: 23_456, inShop: 120 } }]) {
+    stage(staging);
+    const placed = stagedState(0, staging).check!.placed.toLocaleString("en");
+    await page.locator("#placed").getByText(placed).waitFor();
+    await untilScene(page, staging === scenes.healthy ? "healthy" : "black-friday-behind");
+    tops.add((await page.getByRole("switch").boundingBox())?.y);
+  }
+  assert.equal(tops.size, 1, [...tops].join());
+});
+
 test("both clicks of a double click on Black Friday count", async () => {
   stage(scenes.healthy);
   await using page = await openPage();

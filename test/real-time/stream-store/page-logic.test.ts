@@ -65,6 +65,14 @@ test("a killed broker is news even if it is back at once", () => {
   ]);
 });
 
+test("the last broker to return from an outage is not said to have been replaced by the others", () => {
+  const last = scenes["broker-killed"];
+  assert.deepEqual(
+    story([scenes["all-killed"], 3], [scenes["no-answer"], 10], [last, 10], [{}, 10], [last, 2]),
+    ["all-killed", "no-answer", "recovering", "healthy", "broker-killed"],
+  );
+});
+
 test("the caption does not say that no order was lost while the check has no result", () => {
   const checking = { check: { isChecking: true } };
   assert.deepEqual(story([scenes["catching-up"], 2], [checking, 5]), ["catching-up", "checking"]);

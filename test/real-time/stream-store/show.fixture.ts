@@ -47,7 +47,7 @@ export async function open(args: readonly string[], env: NodeJS.ProcessEnv = {})
         const match = /The shop is open: (\S+) +\(broker at ([^;]+);/.exec(output);
         if (match !== null) resolve(match);
       });
-      child.on("exit", (code) => reject(new Error(`it ended with ${code}: ${output}${problems}`)));
+      child.on("close", (code) => reject(new Error(`it ended with ${code}: ${output}${problems}`)));
     },
   );
   const opened = {
@@ -164,8 +164,8 @@ export async function* eventsOf(
   }
 }
 
-export const isEven = ({ check: { placed, paid, shipped, counted } }: View): boolean =>
-  placed > 0 && placed === paid && paid === shipped && shipped === counted;
+export const isEven = ({ check: { placed, paid, shipped, counted }, repeated }: View): boolean =>
+  repeated === 0 && placed > 0 && placed === paid && paid === shipped && shipped === counted;
 
 export interface SeenOrder {
   readonly partition: number;

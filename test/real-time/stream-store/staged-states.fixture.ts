@@ -64,11 +64,14 @@ function stagedTerms({ lag = 0, check }: Staging): Omit<OrderCheck, "atMs" | "is
     deadLetters: 0,
     discarded: 0,
     lost: 0,
+    repeated: 0,
     ...check,
   };
   const { paid, waiting, inShop, deadLetters, discarded, lost } = terms;
   const placed = paid + waiting + inShop + deadLetters + discarded + lost;
-  return { ...terms, placed, lostIds: lost > 0 ? ["order-7"] : [] };
+  const idsOf = (count: number): string[] => (count > 0 ? ["order-7"] : []);
+  const repeatedIds = idsOf(terms.repeated);
+  return { ...terms, placed, lostIds: idsOf(lost), deadIds: idsOf(deadLetters), repeatedIds };
 }
 
 function stagedTotals(atMs: number, paid: number, orders: number, payments: number): Totals {
@@ -206,6 +209,7 @@ export const scenes = {
   "all-killed": { downBrokers: [1, 2, 3], ageMs: 6000, check: { inShop: 30 } },
   "no-answer": { ageMs: 6000 },
   replay: { isReplaying: true },
+  repeated: { check: { repeated: 7 } },
   lost: {
     ...blackFriday,
     lag: 16_000,

@@ -145,6 +145,8 @@ test("an order from the form is accepted, shipped and counted, and a suspicious 
   await page.keyboard.type("12");
   await page.keyboard.press("Enter");
   await untilText("placed-order", /order-\d+ is accepted/);
+  const link = await page.locator("#placed-order a").getAttribute("href");
+  assert.match(link ?? "", /#\/follow\?find=order-\d+$/);
   const [id = ""] = (await page.locator("#placed-order").innerText()).split(" ");
   await page.keyboard.press("Escape");
   const { order } = (await ordersOf(show)).find((one) => one.order.id === id) ?? assert.fail(id);
@@ -232,6 +234,7 @@ test("poison orders become dead letters, and are paid after their rerun in the c
   await untilText("sum", "2 dead letters");
   await press(page, /^Failures .* 2 dead letters/);
   await untilText("causes", "2 dead letters UnknownVoucher");
+  await untilText("dead-orders", /^Set aside: order-\d+, order-\d+\.$/);
   const group = await openConsole("#/groups/shop.payments");
   const cause = group
     .getByRole("listitem")
@@ -316,7 +319,7 @@ test("when orders stop, all are paid, the sales equal the topic, and a replay ge
   await untilScene(page, "replayed");
   assert.equal(
     await page.locator("#replay-verdict").innerText(),
-    `Replay: ${orders.length.toLocaleString("en")} orders, ${salesIn()}. Same as live.`,
+    `Replay: ${orders.length.toLocaleString("en")} orders, ${salesIn()}. Same as live at its start.`,
   );
   takeWarnings(KILLED_BROKER_WARNINGS);
   assert.equal(printed(), "");

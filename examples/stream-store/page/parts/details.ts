@@ -12,6 +12,7 @@ import {
 } from "../drawing/dom.ts";
 import { ageOf, type Moment } from "../moment.ts";
 import { money, plural, whole } from "../words.ts";
+import { setOrders } from "./order-links.ts";
 
 const READERS = ["payments", "fraud", "analytics", "unpaid", "inventory", "notifications"] as const;
 const BEST_SELLERS = 8;
@@ -83,14 +84,13 @@ export function showDetails(moment: Moment): void {
 }
 
 function showTroubles({ state: { check, totals } }: Moment): void {
-  const { lost = 0, lostIds = [] } = check ?? {};
+  const { lost = 0, lostIds = [], repeated = 0, repeatedIds = [] } = check ?? {};
   const unreadable = totals?.unreadable ?? 0;
-  setShown("troubles", lost + unreadable > 0);
+  setShown("troubles", lost + repeated + unreadable > 0);
   setShown("lost-orders", lost > 0);
-  setText(
-    "lost-orders",
-    `Lost: ${lostIds.join(", ")}${lost > lostIds.length ? ` and ${whole(lost - lostIds.length)} more` : ""}.`,
-  );
+  setOrders("lost-orders", lostIds, { before: "Lost: ", count: lost });
+  setShown("repeated-orders", repeated > 0);
+  setOrders("repeated-orders", repeatedIds, { before: "Paid more than once: ", count: repeated });
   setShown("unreadable", unreadable > 0);
   setText(
     "unreadable",

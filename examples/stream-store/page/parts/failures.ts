@@ -3,6 +3,7 @@ import { post } from "../actions.ts";
 import { onPress, setAttribute, setEnabled, setList, setShown, setText } from "../drawing/dom.ts";
 import { ageOf, type Moment } from "../moment.ts";
 import { plural, whole } from "../words.ts";
+import { setOrders } from "./order-links.ts";
 
 function report(result: Promise<string>): void {
   result.then(
@@ -28,7 +29,7 @@ onPress("rerun", () =>
 );
 
 export function showFailures(moment: Moment): void {
-  const { failures, stage } = moment.state;
+  const { failures, stage, check } = moment.state;
   const causes = failures?.causes.filter(({ dead }) => dead > 0) ?? [];
   const dead = failures === null ? undefined : causes.reduce((sum, cause) => sum + cause.dead, 0);
   const retrying = failures?.failing.length;
@@ -40,10 +41,10 @@ export function showFailures(moment: Moment): void {
     age === undefined ? `${whole(retrying)} retrying · ${letters}` : `${letters} ${age}`,
   );
   setAttribute("open-failures", "data-tone", hasFailures ? "bad" : "plain");
-  setText(
-    "failing",
-    `${age === undefined ? "" : `As of ${age}: `}${retriesOf(moment, causes.length > 0)}`,
-  );
+  showRetries(moment, age === undefined ? "" : `As of ${age}: `, causes.length > 0);
+  const { deadIds = [], deadLetters: count = 0 } = check ?? {};
+  setShown("dead-orders", count > 0);
+  setOrders("dead-orders", deadIds, { before: "Set aside: ", count });
   setList(
     "causes",
     causes.map(({ name, message, dead: count }) => [
@@ -58,17 +59,19 @@ export function showFailures(moment: Moment): void {
   setAttribute("console-group", "href", new URL("#/groups/shop.payments", stage.console).href);
 }
 
-function retriesOf({ state: { failures } }: Moment, hasDeadLetters: boolean): string {
-  if (failures === null) return "…";
+function showRetries({ state: { failures } }: Moment, asOf: string, hasDeadLetters: boolean): void {
+  if (failures === null) return setText("failing", "…");
   const [oldest] = failures.failing.toSorted((a, b) => a.sinceMs - b.sinceMs);
   if (oldest === undefined) {
-    return hasDeadLetters
+    const hint = hasDeadLetters
       ? "A dead letter is an order that payments has set aside. Fix its cause, and run it again."
       : "No order fails. Send a poison order, or set the gateway to Down.";
+    return setText("failing", asOf + hint);
   }
-  const { topic, partition, offset, sinceMs, name } = oldest;
-  return (
-    `Payments retries ${plural(failures.failing.length, "order")}, and gives up none. ${topic}-${partition}@${offset} has been failing ` +
-    `since ${new Date(sinceMs).toLocaleTimeString()}, with the error ${name}.`
-  );
+  const { topic, partition, offset, sinceMs, name, orderId } = oldest;
+  const place = orderId === undefined ? `${topic}-${partition}@${offset}` : "";
+  setOrders("failing", orderId === undefined ? [] : [orderId], {
+    before: `${asOf}Payments retries ${plural(failures.failing.length, "order")}, and gives up none. ${place}`,
+    after: ` has been failing since ${new Date(sinceMs).toLocaleTimeString()}, with the error ${name}.`,
+  });
 }

@@ -35,10 +35,12 @@ function showSum({ state }: Moment, hasInShop: boolean): void {
 function showVerdict(moment: Moment): void {
   const { check } = moment.state;
   const age = ageOf(check, moment);
-  const isLoss = check !== null && check.lost > 0;
+  const { lost = 0, repeated = 0 } = check ?? {};
+  const isWrong = lost + repeated > 0;
+  const text = lost === 0 && repeated > 0 ? `${whole(repeated)} repeated` : `${whole(lost)} lost`;
   const isSure = check !== null && !check.isChecking && age === undefined;
   setAttribute("check", "data-stale", age !== undefined);
-  setAttribute("verdict", "data-tone", isLoss ? "bad" : isSure ? "good" : "plain");
-  setText("verdict-text", isLoss || isSure ? `${whole(check?.lost)} lost` : "checking");
+  setAttribute("verdict", "data-tone", isWrong ? "bad" : isSure ? "good" : "plain");
+  setText("verdict-text", isWrong || isSure ? text : "checking");
   setText("verdict-age", age === undefined ? "" : `as of ${age}`);
 }

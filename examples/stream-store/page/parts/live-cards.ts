@@ -35,7 +35,8 @@ function showReplayVerdict(moment: Moment): void {
     return;
   }
   const isSame = result.isSameAsLive === true;
-  const verdict = isSame ? "Same as live." : "Differs from live.";
+  // The figure above has grown since, and is only that of today.
+  const verdict = isSame ? "Same as live at its start." : "Differs from live at its start.";
   setText(
     "replay-verdict",
     `Replay: ${plural(result.orders, "order")}, ${money(result.revenue)}. ${verdict}`,

@@ -2,6 +2,7 @@
 import { ask, notify, post } from "../actions.ts";
 import { byId, onPress, setText } from "../drawing/dom.ts";
 import { money } from "../words.ts";
+import { setOrders } from "./order-links.ts";
 
 interface Catalog {
   readonly catalog: readonly { readonly item: string; readonly price: number }[];
@@ -35,7 +36,7 @@ export function startOrderForm(): void {
   byId("order").addEventListener("submit", (event) => {
     event.preventDefault();
     place("/api/orders", byId<HTMLInputElement>("quantity").valueAsNumber).then(
-      (id) => setText("placed-order", `${id} is accepted.`),
+      (id) => setOrders("placed-order", [id], { after: " is accepted." }),
       (thrown: Error) => setText("placed-order", thrown.message),
     );
   });
