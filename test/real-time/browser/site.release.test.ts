@@ -122,6 +122,14 @@ test("tables, pictures and code do not widen the page of a phone", async (t) => 
   }
 });
 
+test("a default of 32 bits has one line in the table of settings", async (t) => {
+  const page = await open(t, "reference/settings.html");
+  const heightOf = async (text: string): Promise<number | undefined> =>
+    (await page.locator("td > code").getByText(text, { exact: true }).first().boundingBox())
+      ?.height;
+  assert.equal(await heightOf("1073741824"), await heightOf("1"));
+});
+
 test("dead links fail the build, anchors are those of GitHub, and text stays text", async (t) => {
   const output = temporaryFolder(t);
   const index = [
