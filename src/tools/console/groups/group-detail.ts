@@ -64,14 +64,12 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   const ends = await endsOf(state, sorted);
   const waitingFor = waitedFor(description, known?.waitedFor);
   const commits = sorted.map(({ topic, partition }) => known?.commitOf(topic, partition));
-  const fetches = await fetchesOf(
-    state,
-    sorted.flatMap((one, index) =>
-      readersOf(readers.get(nameOfPartition(one)), commits[index], known?.joined).map(
-        ({ clientId, host }) => ({ ...one, clientId, host }),
-      ),
+  const asked = sorted.flatMap((one, index) =>
+    readersOf(readers.get(nameOfPartition(one)), commits[index], known?.joined).map(
+      ({ clientId, host }) => ({ ...one, clientId, host }),
     ),
   );
+  const fetches = await fetchesOf(state, asked);
   const memberMovedMs = movesOf(state, name, memberRows);
   const times = state.view.nextRecordTimes(name);
   const stalledSince = stallTimes(state, name);
@@ -81,13 +79,8 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
     const position = positions.get(key);
     const log = ends.get(key);
     if (log === undefined) return withoutEnds(partition, position);
-    const shown = {
-      of: partition,
-      position,
-      ends: log,
-      movedMs: stalledSince(partition),
-      nextRecordMs: times.get(key),
-    };
+    const timing = { movedMs: stalledSince(partition), nextRecordMs: times.get(key) };
+    const shown = { of: partition, position, ends: log, ...timing };
     if (description.type === "Share")
       return sharedPartitionOf(state, shown, memberRows, rerunTopics);
     const reader = readers.get(key);
