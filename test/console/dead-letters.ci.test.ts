@@ -4,11 +4,8 @@ import { test } from "node:test";
 import { remedyFor } from "../../src/libraries/client/failures/failure-text.ts";
 import { HIDDEN_ERROR, Masks } from "../../src/tools/console/messages/masks.ts";
 import type { AuditList } from "../../src/tools/console/shared/audit-api.ts";
-import type {
-  CauseList,
-  LetterPlan,
-  LetterProgress,
-} from "../../src/tools/console/shared/dead-letter-api.ts";
+import type { LetterPlan } from "../../src/tools/changes/declared/dead-letters.ts";
+import type { CauseList, LetterProgress } from "../../src/tools/console/shared/dead-letter-api.ts";
 import { causesCsv } from "../../src/tools/console/shared/dead-letter-csv.ts";
 import type { FlowSample } from "../../src/tools/console/shared/flow-api.ts";
 import type { GroupDetail } from "../../src/tools/console/shared/group-api.ts";
@@ -75,10 +72,14 @@ test("a rerun takes the letters of its dry run, once and for one group, and a di
     );
   assert.deepEqual(await counts(), ["Declined 2 0", "=Blocked 1 0"]);
   const cause = (await api.get<CauseList>(LETTERS)).causes[0]?.id;
-  const { value: plan } = await api.ask<LetterPlan>("POST", `${LETTERS}/rerun`, {
-    cause,
-    dryRun: true,
-  });
+  const { value: plan } = await api.ask<LetterPlan & { applied: false }>(
+    "POST",
+    `${LETTERS}/rerun`,
+    {
+      cause,
+      dryRun: true,
+    },
+  );
   assert.deepEqual([plan.letters, plan.applied], [2, false]);
   assert.deepEqual(
     plan.messages.map(({ letters }) => letters),

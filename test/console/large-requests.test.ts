@@ -35,7 +35,7 @@ test("other work runs while a long template is filled in", async (t) => {
     return nowMs;
   });
   const request = { key: null, value: "i{{now}}".repeat(500) };
-  await produce({ kafka, schemas: undefined }, "orders", request, t.signal);
+  await produce({ kafka, schemas: undefined }, "orders", request)(t.signal, () => undefined);
   assert.ok(filledBeforeOthers < 250, `after ${filledBeforeOthers} placeholders`);
   const [record] = await features.records();
   assert.equal(String(record?.value), `i${new Date(nowMs).toISOString()}`.repeat(500));

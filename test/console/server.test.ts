@@ -10,7 +10,7 @@ import type { OverviewSample } from "../../src/tools/console/shared/live-api.ts"
 import type {
   MessageDetail,
   MessagePage,
-  ReplayProgress,
+  WriteProgress,
 } from "../../src/tools/console/shared/message-api.ts";
 import type { TopicDetail } from "../../src/tools/console/shared/topic-api.ts";
 import { eventually } from "../../src/common/platform/simulated/eventually.fixture.ts";
@@ -186,9 +186,9 @@ test("a produced message has its key, value, headers and partition, and repeated
   );
 });
 
-function replay(range: object): Promise<ReplayProgress[]> {
+function replay(range: object): Promise<WriteProgress[]> {
   const request = jsonRequest("POST", range);
-  return console_.events<ReplayProgress>(
+  return console_.events<WriteProgress>(
     "/api/topics/orders/replay",
     "progress",
     ({ done }) => done,

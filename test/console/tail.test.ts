@@ -128,6 +128,20 @@ test("messages that it cannot show any more are counted or admitted", async () =
   );
 });
 
+test("a burst is shown as far as a page keeps it, and the rest is counted with its offsets", async () => {
+  await using features = await Features.start();
+  await using list = new LiveList(await features.console());
+  await features.eventually("it has begun", () => list.rates.length > 0);
+  const sum = (name: "records" | "left") => list.rates.reduce((all, rate) => all + rate[name], 0);
+  await features.write(jobs(60));
+  await features.eventually("it has read them", () => sum("records") === 60);
+  assert.deepEqual([list.values, list.rates.at(-1)?.offsets], [jobs(60), "0:0-59"]);
+  await features.write(jobs(700));
+  await features.eventually("it has read them", () => sum("records") === 760);
+  assert.ok(sum("left") >= 200);
+  assert.equal(list.values.length + sum("left"), 760);
+});
+
 test("a search continues with the message at which the registry was away", async () => {
   await using features = await Features.start({ schemas: true });
   const { encode } = await features.register("orders-value", ORDER);

@@ -123,8 +123,8 @@ test("the dry run of a route changes nothing, and its confirmation has one effec
     await checkDryRun(observed, route, run, () => features.write(["a new record"]));
     const [state, entries] = [observed.state(), await audit()];
     const repeated = await confirm();
-    if (response.includes("event: ")) assert.match(repeated, /^409.*PLAN_CONFIRMED/);
-    else assert.equal(repeated, response);
+    // A stream repeats only its last event.
+    assert.equal(repeated.split("event: ").at(-1), response.split("event: ").at(-1));
     assert.deepEqual([observed.state(), await audit()], [state, entries], route);
   }
 });

@@ -42,11 +42,13 @@ export class CurrentRows {
   /** @throws MoldauError if the records of the request depend on what the log cleaner has removed */
   static async open(
     cluster: Cluster,
-    { from, until, withUncommitted }: RangeRequest,
+    { from, until, offsets, withUncommitted }: RangeRequest,
     ranges: readonly PartitionRange[],
   ): Promise<CurrentRows> {
     if (withUncommitted === true)
       throw selectionRefusal("current rows are always committed", "Leave out one of the two.");
+    if (offsets !== undefined)
+      throw selectionRefusal("current rows cannot be chosen by a list of offsets", "Use a range.");
     if (from.kind === "last" || until.kind === "last") {
       const remedy = "Choose the rows by a time or an offset.";
       throw selectionRefusal("a range of current rows cannot be counted from the end", remedy);

@@ -18,6 +18,7 @@ import type { ConsumerRecord } from "../../libraries/client/reading/consumer-rec
 import { countText } from "../../common/core/quantity-text.ts";
 import { topicPartitionName, type TopicPartition } from "../../common/core/topic-partition.ts";
 import { offsetsWithin } from "./log-offsets.ts";
+import { cutSpans, isInSpans, joinSpans, type OffsetSpans } from "./offset-spans.ts";
 import { selectionRefusal } from "./refusal.ts";
 import type { Selection } from "./selection.ts";
 
@@ -31,7 +32,7 @@ const NAMES_MAX = 10;
 
 export type RangeRequest = Pick<
   Selection,
-  "topics" | "partitions" | "withUncommitted" | "from" | "until"
+  "topics" | "partitions" | "withUncommitted" | "from" | "until" | "offsets"
 >;
 
 /** The offsets of a selection in one partition. */
@@ -114,11 +115,38 @@ export async function resolveRanges(
     const [found, to] = [starts[index]!, ends[index]!];
     const start = isFromEnd ? Math.min(found, log.readableEnd) : found;
     const stop = Math.min(log.readableEnd, to + lateOffsets);
-    return { ...log, from: start, to, earlyRecords: 0, next: start, until: stop };
+    const range = { ...log, from: start, to, earlyRecords: 0, next: start, until: stop };
+    return request.offsets === undefined ? range : narrowedTo(request.offsets, range);
   });
-  const selected = { ranges, unavailable, accepts: timeFilterOf(request), transactionWaitMs };
+  const selected = { ranges, unavailable, accepts: filterOf(request), transactionWaitMs };
   if (until.kind !== "time" || withUncommitted || endsAtTransaction) return selected;
   return { ...selected, ranges: await endBeforeTransactions(cluster, ranges, until, call) };
+}
+
+/** The range as if its log ended after the last of these offsets. */
+function narrowedTo(offsets: OffsetSpans, range: PartitionRange): PartitionRange {
+  const own = offsets.get(range.partition) ?? [];
+  const [start, stop] = [own[0]?.from ?? range.end, own.at(-1)?.until ?? range.end];
+  if (start < range.first || (stop === Infinity ? start : stop) > range.end) {
+    const name = topicPartitionName(range.topic, range.partition);
+    throw selectionRefusal(
+      `${name} lacks some of the chosen offsets: it begins at ${range.first}, and ends before ${range.end}`,
+      "Its records may have been deleted. Choose those that are left.",
+    );
+  }
+  const [end, readableEnd] = [Math.min(range.end, stop), Math.min(range.readableEnd, stop)];
+  const from = Math.max(range.from, start);
+  return { ...range, from, next: from, until: Math.min(range.until, stop), end, readableEnd };
+}
+
+/** The offsets that reading may pass. Call it before the first record is read. */
+export function spansOf({ until, offsets }: RangeRequest, { ranges }: SelectedRanges): OffsetSpans {
+  const spans = ranges.map((range) => ({
+    partition: range.partition,
+    from: range.next,
+    until: until.kind === "time" ? range.readableEnd : range.until,
+  }));
+  return offsets === undefined ? joinSpans(spans) : cutSpans(offsets, spans);
 }
 
 /** A range of times need not wait for a transaction that has begun after it, unless a late record of the range is in or behind that. */
@@ -144,12 +172,13 @@ async function endBeforeTransactions(
 
 async function partitionsOf(
   cluster: Cluster,
-  { topics, partitions }: RangeRequest,
+  { topics, partitions, offsets }: RangeRequest,
   signal: AbortSignal | undefined,
 ): Promise<(TopicPartition & { readonly isLed: boolean })[]> {
   const described = await describeTopics(cluster, [...new Set(topics)], { signal });
   return valuesOf(described).flatMap(({ name: topic, partitions: all }) => {
-    const missing = partitions?.find((partition) => partition >= all.length);
+    const named = [...(partitions ?? []), ...(offsets?.keys() ?? [])];
+    const missing = named.find((partition) => partition >= all.length);
     if (missing !== undefined) {
       const remedy = `Choose from 0 to ${all.length - 1}.`;
       throw selectionRefusal(`${topic} has no partition ${missing}`, remedy, {
@@ -161,6 +190,13 @@ async function partitionsOf(
       .filter(({ partition }) => partitions?.includes(partition) !== false)
       .map(({ partition, leader }) => ({ topic, partition, isLed: leader !== null }));
   });
+}
+
+function filterOf(request: RangeRequest): SelectedRanges["accepts"] {
+  const { offsets } = request;
+  const isInTime = timeFilterOf(request);
+  if (offsets === undefined) return isInTime;
+  return (record, range) => (isInTime?.(record, range) ?? true) && isInSpans(offsets, record);
 }
 
 /** The timestamps of a partition may be out of order, so a record of the range may follow one that is later than the range. */

@@ -1,5 +1,6 @@
 import type { LogPosition } from "../../libraries/client/admin/log-positions.ts";
 import type { Comparison } from "./comparison.ts";
+import type { OffsetSpans } from "./offset-spans.ts";
 
 /** Decodes a key. Throws if its bytes are not of this type. */
 export type KeyType = (key: Buffer) => { readonly text: string; readonly json: unknown };
@@ -49,6 +50,8 @@ export interface Selection extends Conditions {
   readonly from: LogPosition;
   /** The selection ends before this position. */
   readonly until: LogPosition;
+  /** Takes only these offsets of the range. If one is no longer in its log, the selection is refused. */
+  readonly offsets?: OffsetSpans | undefined;
 }
 
 /** The parts of a record that users see. */

@@ -6,7 +6,7 @@ import type { ClusterInfo, NodesInfo } from "../../../src/tools/console/shared/c
 import type { FlowSample } from "../../../src/tools/console/shared/flow-api.ts";
 import type { GroupDetail, GroupPartition } from "../../../src/tools/console/shared/group-api.ts";
 import type { OverviewSample } from "../../../src/tools/console/shared/live-api.ts";
-import type { MessagePage, ReplayProgress } from "../../../src/tools/console/shared/message-api.ts";
+import type { MessagePage, WriteProgress } from "../../../src/tools/console/shared/message-api.ts";
 import type { SubjectList } from "../../../src/tools/console/shared/schema-api.ts";
 import type { TopicDetail } from "../../../src/tools/console/shared/topic-api.ts";
 import { jsonRequest, type ConsoleClient } from "../console-client.fixture.ts";
@@ -94,7 +94,7 @@ test("schemas × transactions: records of transactions are decoded, and a replay
   const all = await values(console_, "/api/topics/orders/messages?uncommitted=1");
   assert.deepEqual(all, ['{"id":1}', '{"id":2}']);
   const replay = jsonRequest("POST", { target: "copy", from: "earliest", to: "end" });
-  await console_.events<ReplayProgress>(
+  await console_.events<WriteProgress>(
     "/api/topics/orders/replay",
     "progress",
     ({ done }) => done,

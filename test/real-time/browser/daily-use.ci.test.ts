@@ -154,8 +154,8 @@ test("a replay starts with the selection of the page, and says what it cannot ap
     await page.keyboard.press("Escape");
   };
   await openReplay("partition=0&from=offset:5&to=offset:8");
-  assert.equal(await dialog.getByLabel("Partition").inputValue(), "0");
-  assert.equal(await dialog.getByText(/does not apply/).count(), 0);
+  await dialog.getByText("3 records will be copied. Offsets by partition: 0:5-7").waitFor();
+  assert.equal(await dialog.getByText(/cannot apply/).count(), 0);
   await assertCopies(3);
 
   const times: number[] = [];
@@ -175,7 +175,7 @@ test("a replay starts with the selection of the page, and says what it cannot ap
   await assertCopies(14);
 
   await openReplay("filter=true");
-  const notice = dialog.getByRole("note").filter({ hasText: "js: true does not apply here." });
+  const notice = dialog.getByRole("note").filter({ hasText: "A replay cannot apply js: true." });
   await notice.getByText("download them").waitFor();
   assert.ok(await notice.evaluate((note) => note.scrollWidth <= note.clientWidth));
   await page.keyboard.press("Escape");

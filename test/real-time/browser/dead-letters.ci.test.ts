@@ -4,7 +4,7 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { actionsIn, letter, markTopic, noteFailure } from "../../client/dead-letters.fixture.ts";
 import { violationsIn } from "./accessibility.fixture.ts";
-import { cluster, hurry, open, useConsole } from "./cluster.fixture.ts";
+import { cluster, hurry, load, open, useConsole } from "./cluster.fixture.ts";
 import { page, PHONE, useBrowser } from "./windows.fixture.ts";
 
 const MARKUP = `=<img src=x onerror=alert()> ${"x".repeat(100)}`;
@@ -57,11 +57,14 @@ test("the overview, Flow and the group's page name the failing record, and its e
   }
 });
 
-test("a topic lists the letters of a connector without buttons, and its CSV has no formula", async () => {
+test("a topic lists the letters of a connector with only a replay, and its CSV has no formula", async () => {
   await open("#/topics/dead/dead-letters");
   await causeWith(MARKUP).getByRole("button", { name: "Run again" }).waitFor();
-  assert.equal(await causeWith("connector sink").getByRole("button").count(), 0);
-  await causeWith("connector sink").waitFor();
+  assert.equal(await causeWith("connector sink").getByRole("button").innerText(), "Replay…");
+  await causeWith("connector sink").getByRole("button").click();
+  await page.getByRole("dialog").getByText("1 record will be copied.").waitFor();
+  assert.equal(await page.getByLabel("Target topic").inputValue(), "orders");
+  await page.keyboard.press("Escape");
   await assertPlainAndNarrow();
   const download = page.waitForEvent("download");
   await page.getByRole("button", { name: "Download the causes as CSV" }).click();
@@ -76,11 +79,10 @@ test("the dialog counts first, can be stopped and repeated, and changes only the
   assert.deepEqual(await violationsIn(page), []);
   await cluster.kafka.producer().send("dead", letter({ offset: 4 }));
   // The first request is held, so that there is time to stop it.
-  await page.route("**/rerun", () => undefined, { times: 1 });
+  await page.route(/rerun\?plan=/, () => undefined, { times: 1 });
   await dialog.getByRole("button", { name: "Run 2 letters again" }).click();
-  await dialog.getByRole("progressbar", { name: "0 of 2 queued" }).waitFor();
   await dialog.getByRole("button", { name: "Stop" }).click();
-  await dialog.getByRole("button", { name: "Count the rest" }).click();
+  await dialog.getByText("Stopped. 0 letters queued.").waitFor();
   await dialog.getByRole("button", { name: "Run 2 letters again" }).click();
   await hurry(dialog.getByText("2 letters queued.").waitFor());
   await dialog.getByRole("button", { name: "Done" }).click();
@@ -112,4 +114,23 @@ test("the dialog names the letters that stay dead because their key has a newer 
   await hurry(dialog.getByText("1 letter would overwrite a newer record").waitFor());
   await dialog.getByRole("button", { name: "Run 1 letter again" }).click();
   await hurry(dialog.getByText("has a newer record of their key: 1.").waitFor());
+});
+
+test("one letter runs again by its record, and one is discarded from its own dialog", async () => {
+  const { kafka } = cluster;
+  await kafka.admin.createTopic({ name: "dead-mail" });
+  const letters = [5, 6, 7].map((offset) => letter({ offset, group: "mail" }));
+  await kafka.producer().sendAll("dead-mail", letters);
+  await markTopic(kafka, { group: "mail", topic: "dead-mail" });
+  await load("#/groups/mail");
+  await hurry(causeWith("Declined").getByRole("button", { name: "Run again" }).click());
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Only the letter of this record").fill("orders-0@6");
+  await dialog.getByRole("button", { name: "Run 1 letter again" }).click();
+  await hurry(dialog.getByText("1 letter queued.").waitFor());
+  await load("#/topics/dead-mail/messages?at=0:0");
+  await dialog.getByRole("button", { name: "Discard" }).click();
+  await dialog.getByRole("button", { name: "Discard 1 letter" }).click();
+  await hurry(dialog.getByText("1 letter discarded.").waitFor());
+  assert.deepEqual(await actionsIn(kafka, "dead-mail"), ["rerun mail 6", "discard mail 5"]);
 });

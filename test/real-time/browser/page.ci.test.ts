@@ -377,7 +377,7 @@ test("producing at a rate shows its progress and can be stopped", async () => {
   await dialog.getByRole("button", { name: "Produce 100,000" }).click();
   await dialog.getByText(/^[1-9]\d* of 100,000/).waitFor();
   await dialog.getByRole("button", { name: "Stop" }).click();
-  await page.getByText("Stopped", { exact: true }).waitFor();
+  await dialog.getByRole("button", { name: /^Produce the remaining 99,/ }).waitFor();
   const ends = async (): Promise<number> => {
     const [end] = await cluster.kafka.admin.listOffsets([
       { topic: "slow", partition: 0, at: "latest" },
@@ -412,7 +412,7 @@ test("each way of closing a dialog stops its running action, and a click beside 
     await dialog.getByLabel("Number of records").fill("100000");
     await dialog.getByLabel("Records per second").fill("20");
     const [request] = await Promise.all([
-      page.waitForRequest((sent) => sent.method() === "POST" && sent.url().endsWith("/messages")),
+      page.waitForRequest((sent) => sent.url().endsWith("&stop=false")),
       dialog.getByRole("button", { name: "Produce 100,000" }).click(),
     ]);
     await page.mouse.click(1, 1);

@@ -178,7 +178,7 @@ test("a replay copies the matches of the selection, and names the condition that
   await addCondition("uncommitted");
   await tabTo(page.getByRole("button", { name: "Download or replay" }));
   await press("Enter", "ArrowUp", "Enter");
-  await page.getByRole("dialog").getByText("uncommitted does not apply here").waitFor();
+  await page.getByRole("dialog").getByText("A replay cannot apply uncommitted").waitFor();
   await page.getByRole("button", { name: "Replay", exact: true }).click();
   await page.getByText(`${matches.length} records copied`).waitFor();
   assert.deepEqual((await awkward.copiesIn("outbox-replay", "outbox")).sort(), matches);

@@ -351,16 +351,15 @@ test("code of the produce dialog writes the same messages", async () => {
 });
 
 test("code of the replay dialog copies the range", async () => {
-  await openLive("#/topics/orders");
-  await (await menuItem("Download or replay", "Replay")).click();
   const dialog = page.getByRole("dialog").first();
-  await dialog.getByLabel("Target topic").fill("again");
+  const openReplay = async (query: string): Promise<void> => {
+    await openLive(`#/topics/orders/messages?${query}`);
+    await (await menuItem("Download or replay", "Replay")).click();
+    await dialog.getByLabel("Target topic").fill("again");
+  };
+  await openReplay("");
   const all = await shown(dialog);
-  await dialog.getByLabel("Partition").selectOption("0");
-  const range = dialog.getByLabel("Records", { exact: true });
-  await range.selectOption("offset");
-  await dialog.getByLabel("From offset").fill("1");
-  await dialog.getByLabel(/^To offset/).fill("3");
+  await openReplay("partition=0&from=offset:1&to=offset:3");
   await dialog.getByLabel("Records per second").fill("100");
   const some = await shown(dialog);
   const countOf = async (): Promise<number> => {

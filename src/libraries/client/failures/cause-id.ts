@@ -1,9 +1,6 @@
 import { createHash } from "node:crypto";
 import { causeFrom, type Cause } from "./cause.ts";
 
-/** What `--cause` and the option `cause` accept. */
-export const CAUSE_ID = /^[\da-f]{8}$/;
-
 /** The cause of an error, with a short id that depends on nothing else. So the id stays valid while letters come and go. */
 export function identifyCause(error: Cause): Cause & { readonly id: string } {
   const { name, message } = causeFrom(error);

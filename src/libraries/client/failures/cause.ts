@@ -131,3 +131,6 @@ export function asLine(text: string, lengthMax: number): string {
     .slice(0, lengthMax)
     .toWellFormed();
 }
+
+/** The id of a cause, as `--cause` and the option `cause` accept it. */
+export const CAUSE_ID = /^[\da-f]{8}$/;

@@ -1,11 +1,12 @@
+import { identifyCause } from "../../../libraries/client/failures/cause-id.ts";
 import {
   readDeadLetter,
-  type DeadLetter,
+  type LetterRecord,
 } from "../../../libraries/client/failures/letter-formats.ts";
 import { headersToWrite } from "../../../libraries/client/topics/headers.ts";
 import type { RawRecord } from "../../../libraries/client/producer/records/producer-record.ts";
 
-export interface ReplayTarget {
+interface ReplayTarget {
   readonly topic: string;
   readonly partitions: number;
 }
@@ -25,9 +26,15 @@ export function returnDeadLetter(
 }
 
 /**
- * Whether an entry is a request or a marker about a record of the target. A replay skips these entries: a request
- * would repeat its letter, and a marker has no content.
+ * With a cause, a replay takes only its letters that have their record. Without one it skips only the requests and markers
+ * about the target's records: a request would repeat its letter, and a marker has no content.
  */
-export function isActionFor(letter: DeadLetter | undefined, target: string | undefined): boolean {
-  return letter !== undefined && letter.kind !== "letter" && letter.topic === target;
+export function isReplayed(
+  record: LetterRecord,
+  { cause, target }: Readonly<Record<"cause" | "target", string | undefined>>,
+): boolean {
+  const letter = readDeadLetter(record);
+  if (cause === undefined)
+    return letter === undefined || letter.kind === "letter" || letter.topic !== target;
+  return letter?.kind === "letter" && !letter.isShortened && identifyCause(letter).id === cause;
 }

@@ -1,4 +1,5 @@
 import type { Clock } from "../../../common/platform/clock.ts";
+import { sleep } from "../../../common/platform/waiting.ts";
 
 /** Timers are too inexact for shorter waits, which are added to the wait of the next record. */
 const WAIT_MIN_MS = 2;
@@ -23,15 +24,6 @@ export class RateLimit {
     this.#startedMs ??= nowMs;
     const dueMs = this.#startedMs + (this.#count / this.#perSecond) * 1000;
     this.#count++;
-    if (dueMs - nowMs <= WAIT_MIN_MS || signal?.aborted === true) return;
-    await new Promise<void>((resolve) => {
-      const finish = (): void => {
-        timer.cancel();
-        signal?.removeEventListener("abort", finish);
-        resolve();
-      };
-      const timer = this.#clock.setTimer(dueMs - nowMs, finish);
-      signal?.addEventListener("abort", finish);
-    });
+    if (dueMs - nowMs > WAIT_MIN_MS) await sleep(this.#clock, dueMs - nowMs, signal);
   }
 }

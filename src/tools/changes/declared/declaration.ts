@@ -12,6 +12,8 @@ export interface Flag<Name extends string = string> {
   readonly completes?: "topics" | "topic-configs" | readonly string[];
   /** The check gets the list of all values. */
   readonly repeatable?: boolean;
+  /** The flag selects what is changed, so a second value is refused. */
+  readonly selects?: true;
 }
 
 export interface Field<T> {

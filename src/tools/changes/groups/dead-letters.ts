@@ -16,7 +16,7 @@ import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { singleChange, type SingleChange } from "../single-change.ts";
 
-export interface LetterPlan extends SingleChange<RerunResult> {
+interface LetterPlan extends SingleChange<RerunResult> {
   readonly counted: RerunResult;
 }
 

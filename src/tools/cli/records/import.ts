@@ -3,6 +3,7 @@ import type {
   RecordMetadata,
 } from "../../../libraries/client/producer/records/producer-record.ts";
 import type { Producer } from "../../../libraries/client/producer/producer.ts";
+import { RECORD_ERRORS } from "../../changes/copies/topic-writer.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { finalCommand } from "../../../common/core/shell-word.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
@@ -27,14 +28,6 @@ import {
 
 /** Failures that are reported one by one; the others are only counted. */
 const REPORTED_FAILURES_MAX = 5;
-
-/** Errors that concern one record: the import continues after them. */
-const RECORD_ERRORS: ReadonlySet<string> = new Set([
-  "MESSAGE_TOO_LARGE",
-  "RECORD_LIST_TOO_LARGE",
-  "INVALID_RECORD",
-  "INVALID_TIMESTAMP",
-]);
 
 /** How to continue at a line of the first of these files, as text for the user. */
 export type HowToContinue = (line: number, files: readonly string[]) => string;

@@ -1,24 +1,9 @@
-import { identifyCause } from "../../../libraries/client/failures/cause-id.ts";
-import { readDeadLetter } from "../../../libraries/client/failures/letter-formats.ts";
-import { isActionFor } from "../../changes/copies/dead-letter-return.ts";
-import { parseCauseId } from "../parsing/dead-letter-choice.ts";
+import { isReplayed } from "../../changes/copies/dead-letter-return.ts";
+import { causeId } from "../../changes/input/dead-letters.ts";
 import type { RecordChoice } from "./record-choice.ts";
 
-/**
- * The rules of `replay` for dead letters. With a cause it takes only the letters with that cause that have
- * their record. Without one it takes everything except the requests and markers about the target's records.
- */
-export function letterChoice({
-  cause,
-  target,
-}: Readonly<Record<"cause" | "target", string | undefined>>): RecordChoice {
-  const id = cause === undefined ? undefined : parseCauseId(cause);
-  return {
-    matches(record) {
-      const letter = readDeadLetter(record);
-      return id === undefined
-        ? !isActionFor(letter, target)
-        : letter?.kind === "letter" && !letter.isShortened && identifyCause(letter).id === id;
-    },
-  };
+/** The rules of `replay` for dead letters. */
+export function letterChoice({ cause, target }: Parameters<typeof isReplayed>[1]): RecordChoice {
+  const rules = { cause: cause === undefined ? undefined : causeId(cause, "--cause"), target };
+  return { matches: (record) => isReplayed(record, rules) };
 }

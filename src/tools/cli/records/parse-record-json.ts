@@ -1,3 +1,4 @@
+import { parseBase64 } from "../../changes/input/base64.ts";
 import { isUtf8 } from "node:buffer";
 import { messageOf } from "../../../common/core/errors.ts";
 import {
@@ -280,10 +281,9 @@ function bytesOf(
   }
 }
 
-const BASE64 = /^[A-Za-z0-9+/_-]*={0,2}$/;
-
 function fromBase64(value: unknown, name: string, wrong: Complain): Buffer {
-  if (typeof value === "string" && BASE64.test(value)) return Buffer.from(value, "base64");
+  const bytes = typeof value === "string" ? parseBase64(value) : undefined;
+  if (bytes !== undefined) return bytes;
   throw wrong(`${name} is not Base64`);
 }
 

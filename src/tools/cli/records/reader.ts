@@ -12,11 +12,13 @@ import {
 import type { ReadingRules } from "../../../libraries/client/consumer/state/consumer-context.ts";
 import { KafkaError } from "../../../libraries/client/errors.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
+import type { OffsetSpans } from "../../selection/offset-spans.ts";
 import {
   awaitTransactions,
   earlyRecordNotes,
   offsetsOf,
   rangeNotes,
+  spansOf,
   type RangeRequest,
   type SelectedRanges,
 } from "../../selection/partition-ranges.ts";
@@ -44,7 +46,9 @@ const STOP_CODES: ReadonlySet<string> = new Set(["CANCELLED", "CLOSED"]);
 
 /** Receives the records of a reading. */
 export interface RecordSink {
-  take(records: readonly PrintableRecord[]): Promise<void>;
+  /** Gets the offsets that will be read, if there is one topic. */
+  begin?(offsets: OffsetSpans): void;
+  take(records: readonly PrintableRecord[]): Promise<void> | void;
   /** Called after every poll. */
   afterPoll?(atEnd: boolean): Promise<void>;
   /** Called after the last record. */
@@ -81,6 +85,7 @@ export async function read(from: ReadingFrom, sink: RecordSink): Promise<string[
   try {
     const selected = await rangesToRead(cluster, reading, request, signal);
     const { unavailable } = selected;
+    sink.begin?.(spansOf(request, selected));
     await printWarnings(terminal, startNotes(reading, request, selected));
     if (from.isCopied === true && !uncommitted && reading.limits.count === Infinity)
       await awaitTransactions(cluster, selected, signal);

@@ -3,6 +3,7 @@ import type { LogPosition } from "../../../libraries/client/admin/log-positions.
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { CONSUMER_NEEDS } from "../../../libraries/client/missing-permission.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
+import type { OffsetSpans } from "../../selection/offset-spans.ts";
 import {
   resolveRanges,
   unavailableNotes,
@@ -39,6 +40,7 @@ export interface Reading {
   readonly partitions: readonly number[] | undefined;
   readonly from: LogPosition;
   readonly until: LogPosition | undefined;
+  readonly offsets?: OffsetSpans | undefined;
   readonly limits: ReadLimits;
   readonly uncommitted: boolean;
   /** Reads the topics as tables. */
@@ -54,9 +56,9 @@ export function isEndless({ until, limits }: Reading): boolean {
 }
 
 export async function rangeRequestOf(cluster: Cluster, reading: Reading): Promise<RangeRequest> {
-  const { partitions, from, until = { kind: "latest" }, uncommitted } = reading;
+  const { partitions, from, until = { kind: "latest" }, offsets, uncommitted } = reading;
   const topics = await topicsToRead(cluster, reading);
-  return { topics, partitions, from, until, withUncommitted: uncommitted };
+  return { topics, partitions, from, until, offsets, withUncommitted: uncommitted };
 }
 
 /** The names of the topics; throws a problem for a topic or partition that does not exist. */

@@ -1,3 +1,4 @@
+import { parseBase64 } from "../../changes/input/base64.ts";
 import type { ValueOutline } from "../../../common/schemas/value-outline.ts";
 import { parseExactJson } from "../../../common/core/exact-json.ts";
 import { viewOf } from "../../../common/records/output.ts";
@@ -204,8 +205,9 @@ const otherEncoders: Readonly<Record<string, Encoder>> = {
     return Buffer.from(digits, "hex");
   },
   base64(text) {
-    if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text.trim())) throw new Error(`"${text}" is not base64`);
-    return Buffer.from(text.trim(), "base64");
+    const bytes = parseBase64(text.trim());
+    if (bytes === undefined) throw new Error(`"${text}" is not base64`);
+    return bytes;
   },
   json(text) {
     try {

@@ -30,16 +30,13 @@ export function outcomeOfError(error: unknown): ChangeOutcome {
   return { result: isPartial ? "partly" : "failed", code: problemOf(error).body.code };
 }
 
-/** Announces a change that continues after the response has begun. The signal stops the change. */
-export function continuing<T>(
-  context: Context,
-  signal: AbortSignal,
-  change: Promise<T>,
-): Promise<T> {
-  const ended = (): ChangeOutcome =>
-    signal.aborted ? { result: "partly", code: "STOPPED" } : { result: "done" };
-  laterOutcomes.set(context.req.raw, change.then(ended, outcomeOfError));
-  return change;
+/** Announces a change that continues after the response has begun, and resolves with its error. The signal stops the change. */
+export function continuing(context: Context, signal: AbortSignal, change: Promise<unknown>): void {
+  const ended = (error: unknown): ChangeOutcome => {
+    if (error !== undefined) return outcomeOfError(error);
+    return signal.aborted ? { result: "partly", code: "STOPPED" } : { result: "done" };
+  };
+  laterOutcomes.set(context.req.raw, change.then(ended));
 }
 
 /** The outcome of the change that the route has announced with {@link continuing}. */

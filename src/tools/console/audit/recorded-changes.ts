@@ -50,6 +50,8 @@ const CHANGES: readonly RecordedChange[] = [
     "from",
     "to",
     "conditions",
+    "offsets",
+    "cause",
   ]),
   change("DELETE /api/groups/:name", "delete group"),
   change("POST /api/groups/:name/offsets", "reset offsets", ["topics", "to", "shift"]),

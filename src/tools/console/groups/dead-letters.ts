@@ -3,15 +3,8 @@ import {
   ownerOfRerunGroup,
   rerunGroupOf,
 } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
-import { BadRequest, text } from "../shared/checks.ts";
-import { CAUSE_ID } from "../../../libraries/client/failures/cause-id.ts";
 import { HIDDEN_ERROR } from "../messages/masks.ts";
-import {
-  letterChoice,
-  type CauseList,
-  type CauseRow,
-  type LetterChoice,
-} from "../shared/dead-letter-api.ts";
+import type { CauseList, CauseRow } from "../shared/dead-letter-api.ts";
 import { warned } from "../shared/warned.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 
@@ -54,20 +47,4 @@ export function shareLettersVersion(
   if (reruns === undefined) return {};
   const numbers = [...reruns.committed.values(), ...(reruns.shareLags?.values() ?? [])];
   return { lettersVersion: numbers.flatMap((byPartition) => [...byPartition.values()]).join() };
-}
-
-/** Checks the body of a rerun or a discard, so that a mistake is refused before the response begins. */
-export function readChoice(body: Readonly<Record<string, unknown>>): LetterChoice {
-  const { all, cause, record } = body;
-  const given = [all, cause, record].filter((value) => value !== undefined);
-  if (given.length !== 1 || (all !== undefined && all !== true)) {
-    throw new BadRequest(
-      "It is not clear which dead letters are meant.",
-      'Give exactly one of "all": true, "cause" and "record".',
-    );
-  }
-  if (cause !== undefined && !CAUSE_ID.test(text(cause, "The cause"))) {
-    throw new BadRequest("The id of a cause has eight hexadecimal digits.");
-  }
-  return letterChoice(body);
 }

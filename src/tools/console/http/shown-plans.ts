@@ -20,6 +20,8 @@ interface Shown {
   readonly plan: unknown;
   /** Set while a confirmation runs, and for good once it has changed something. */
   response?: Promise<Response | undefined>;
+  /** Responds to a repetition, if the first response was a stream. */
+  repeat?: (context: Context) => Response;
 }
 
 interface Exchange {
@@ -63,7 +65,7 @@ export function shownPlans(random: Random): MiddlewareHandler {
       const first = await confirmed.response;
       if (first === undefined) continue;
       treatAsDryRun(context);
-      return first.clone();
+      return confirmed.repeat?.(context) ?? first.clone();
     }
     const { promise, resolve } = Promise.withResolvers<Response | undefined>();
     confirmed.response = promise;
@@ -72,7 +74,7 @@ export function shownPlans(random: Random): MiddlewareHandler {
     try {
       await next();
       if (context.res.ok || outcomeOfError(context.error).result === "partly")
-        kept = repetitionOf(context.res);
+        kept = confirmed.repeat ? context.res : context.res.clone();
     } finally {
       // After a refusal, the user may remove its cause and confirm again.
       if (kept === undefined) delete confirmed.response;
@@ -101,17 +103,15 @@ export function confirmedPlan<T>(context: Context): T | undefined {
   return exchanges.get(context.req.raw)?.confirmed?.plan as T | undefined;
 }
 
+/** A stream cannot be kept, so its route says how to respond if the confirmation is sent again. */
+export function repeatWith(context: Context, repeat: (repetition: Context) => Response): void {
+  const confirmed = exchanges.get(context.req.raw)?.confirmed;
+  if (confirmed !== undefined) confirmed.repeat = repeat;
+}
+
 function requestText(context: Context, secrets: readonly string[]): string {
   const fields = Object.entries(bodyRead(context))
     .filter(([name]) => name !== "dryRun" && !secrets.includes(name))
     .sort(([a], [b]) => (a < b ? -1 : 1));
   return `${context.req.method} ${context.req.path} ${JSON.stringify(fields)}`;
-}
-
-/** A stream of progress is not kept. */
-function repetitionOf(response: Response): Response {
-  if (!response.headers.get("content-type")?.startsWith("text/event-stream"))
-    return response.clone();
-  const message = "This plan was confirmed before, so the change is not repeated.";
-  return Response.json({ code: "PLAN_CONFIRMED", message }, { status: 409 });
 }

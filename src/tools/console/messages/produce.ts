@@ -2,29 +2,27 @@ import { WRITE_LARGE_RECORDS } from "../../../libraries/client/options/topic-lim
 import { isRegistryOutage } from "../../../common/schemas/registry-client.ts";
 import { messageOf, MoldauError } from "../../../common/core/errors.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
-import type {
-  RawRecord,
-  RecordMetadata,
-} from "../../../libraries/client/producer/records/producer-record.ts";
+import type { RawRecord } from "../../../libraries/client/producer/records/producer-record.ts";
+import { parseBase64 } from "../../changes/input/base64.ts";
 import { TopicWriter } from "../../changes/copies/topic-writer.ts";
+import { countOffsets, cutSpans, parseSpans } from "../../selection/offset-spans.ts";
 import { newUuid } from "../../../common/platform/uuid-v4.ts";
 import { BadRequest, list, numberIn, object, optional, text, wholeIn } from "../shared/checks.ts";
 import { schemaHeaderOf } from "../../../common/schemas/wire-format.ts";
 import type { ConsoleSchemas } from "../schemas/console-schemas.ts";
 import { encodeJson } from "../schemas/topic-schema.ts";
-import type { Produced, ProduceProgress, ProduceRequest } from "../shared/message-api.ts";
+import type { Produced, ProduceRequest } from "../shared/message-api.ts";
 import { schemaChoice, type SchemaChoice } from "../shared/schema-api.ts";
 import { Turns } from "../../../common/platform/turns.ts";
-import { afterChanges } from "../audit/change-outcome.ts";
+import type { Write } from "./writes.ts";
 
 const CALL_MAX_MS = 15_000;
 const REPEAT_MAX = 1_000_000;
 const RATE_MAX = 100_000;
-const PROGRESS_EVERY_MS = 250;
 const INT32_MAX = 2 ** 31 - 1;
 const PLACEHOLDERS = /\{\{(i|uuid|now)\}\}/g;
 
-/** Makes the keys or the values. */
+/** Makes the keys, the values or a header. */
 interface Maker {
   /** The bytes for the message with this index. */
   readonly make: (index: number) => Buffer | null | Promise<Buffer>;
@@ -38,40 +36,27 @@ interface Target {
   readonly schemas: ConsoleSchemas | undefined;
 }
 
-/**
- * Writes one message, or many from a template. If the signal is aborted, it stops and resolves with the messages written
- * so far. `onProgress` is called a few times per second.
- */
-export async function produce(
-  target: Target,
-  topic: string,
-  request: ProduceRequest,
-  signal: AbortSignal,
-  onProgress?: (progress: ProduceProgress) => Promise<void>,
-): Promise<Produced> {
-  const { kafka } = target;
-  const { clock } = kafka.cluster.platform;
-  const makeRecord = await recordMaker(target, topic, request);
-  const { count, perSecond } = repetitionOf(request);
-  const producer = kafka.producer(WRITE_LARGE_RECORDS);
-  const writer = new TopicWriter({ producer, topic, clock, perSecond, signal });
-  let last: RecordMetadata | undefined;
-  try {
-    let progressMs = clock.monotonicMs();
-    for (let index = 0; index < count && writer.error === undefined; index++) {
-      if (!(await writer.write(await makeRecord(index)))) break;
-      const nowMs = clock.monotonicMs();
-      if (onProgress === undefined || nowMs - progressMs < PROGRESS_EVERY_MS) continue;
-      progressMs = nowMs;
-      await onProgress({ count: writer.sent, total: count });
-    }
-  } catch (thrown) {
-    throw afterChanges(writer.sent, thrown);
-  } finally {
-    last = await writer.close();
-  }
-  if (writer.error !== undefined) throw afterChanges(writer.written, writer.error);
-  return { partition: last?.partition ?? 0, offset: last?.offset ?? -1, count: writer.sent };
+/** Writes one message, or many from a template. */
+export function produce(target: Target, topic: string, request: ProduceRequest): Write {
+  return async (signal, report) => {
+    const { kafka } = target;
+    const makeRecord = await recordMaker(target, topic, request);
+    const { indexes, perSecond } = repetitionOf(request);
+    const planned = { total: countOffsets(indexes) };
+    const writer = new TopicWriter(
+      kafka.producer(WRITE_LARGE_RECORDS),
+      topic,
+      kafka.cluster.platform.clock,
+      { perSecond, signal, onWritten: (copied) => report({ copied, ...planned, done: false }) },
+    );
+    writer.planned = indexes;
+    const written = await writer.run(async () => {
+      for (const { partition, from, until } of indexes.get(0) ?? [])
+        for (let offset = from; offset < until; offset++)
+          if (!(await writer.write(await makeRecord(offset), { partition, offset }))) return;
+    });
+    return { ...written, planned, nameOf: ({ offset }) => String(offset + 1), tellsPlace: true };
+  };
 }
 
 /** The dry run of {@link produce}: checks the topic and encodes the first message. */
@@ -85,7 +70,7 @@ export async function planProduce(
   const { partitions } = await target.kafka.admin.describeTopic(topic, { timeoutMs: CALL_MAX_MS });
   if (partition >= partitions.length)
     throw new BadRequest(`${topic} has no partition ${partition}.`);
-  return { count: repetitionOf(request).count };
+  return { count: countOffsets(repetitionOf(request).indexes) };
 }
 
 /** Validates the request, and returns a function that makes the record with a given index. */
@@ -96,26 +81,28 @@ async function recordMaker(
 ): Promise<(index: number) => Promise<RawRecord>> {
   const keys = await makerOf(target, topic, "key", request);
   const values = await makerOf(target, topic, "value", request);
-  const headers = headersOf(request.headers).filter(
-    ([name]) => name !== keys.outdatedHeader && name !== values.outdatedHeader,
+  const headers = headersOf(target, request).filter(
+    ({ name }) => name !== keys.outdatedHeader && name !== values.outdatedHeader,
   );
   const partition =
     request.partition === undefined
       ? {}
       : { partition: wholeIn(request.partition, 0, INT32_MAX, "The partition") };
-  return async (index) => ({
-    key: await keys.make(index),
-    value: await values.make(index),
-    headers,
-    ...partition,
-  });
+  return async (index) => {
+    const filled: [name: string, value: Buffer | null][] = [];
+    for (const { name, make } of headers) filled.push([name, await make(index)]);
+    const [key, value] = [await keys.make(index), await values.make(index)];
+    return { key, value, headers: filled, ...partition };
+  };
 }
 
-/** Number of messages and the limit per second. Throws {@link BadRequest} if one is out of range. */
-function repetitionOf({ repeat }: ProduceRequest): { count: number; perSecond: number } {
+/** The indexes of the messages, as the offsets of a partition 0, and the limit per second. Throws if one is out of range. */
+function repetitionOf({ repeat }: ProduceRequest) {
   const asked = repeat === undefined ? {} : object(repeat, '"repeat"');
+  const until = wholeIn(asked["count"] ?? 1, 1, REPEAT_MAX, "The number of records");
+  const rest = parseSpans(text(asked["rest"] ?? "0:0-", '"rest"'));
   return {
-    count: wholeIn(asked["count"] ?? 1, 1, REPEAT_MAX, "The number of records"),
+    indexes: cutSpans(rest, [{ partition: 0, from: 0, until }]),
     perSecond: numberIn(asked["perSecond"] ?? RATE_MAX, 0.1, RATE_MAX, "The rate"),
   };
 }
@@ -127,11 +114,20 @@ async function makerOf(
   request: ProduceRequest,
 ): Promise<Maker> {
   const content = request[part];
-  const bytes = bytesOf(content, `The ${part}`);
-  if (typeof content !== "string") return { make: () => bytes };
+  if (typeof content !== "string") return fixedMaker(content, `The ${part}`);
   const given = request[`${part}Schema`];
   const choice = given === null ? null : optional(schemaChoice)(given, "The schema");
   const encode = await encoderOf(schemas, topic, part, choice);
+  const maker = textMaker(kafka, request, content, encode);
+  return encode === undefined ? maker : { ...maker, outdatedHeader: schemaHeaderOf(part) };
+}
+
+function textMaker(
+  kafka: Kafka,
+  request: ProduceRequest,
+  content: string,
+  write = (written: string): Buffer => Buffer.from(written),
+): Maker {
   const { clock, random } = kafka.cluster.platform;
   const valueOf = (name: string, index: number): string => {
     if (name === "i") return String(index);
@@ -148,13 +144,9 @@ async function makerOf(
     }
     return written;
   };
-  const write = encode ?? ((written: string) => Buffer.from(written));
   const isFixed = request.placeholders === false || pieces.length === 1;
   const fixed = isFixed ? write(content) : undefined;
-  return {
-    make: (index) => fixed ?? filled(index).then(write),
-    ...(encode === undefined ? {} : { outdatedHeader: schemaHeaderOf(part) }),
-  };
+  return { make: (index) => fixed ?? filled(index).then(write) };
 }
 
 /** Encodes JSON with the chosen schema, by default the topic's; `undefined` if the text is written as it is. */
@@ -188,22 +180,22 @@ async function encoderOf(
   };
 }
 
-/** Bytes of a string, of {"base64": …} or null. */
-function bytesOf(content: unknown, what: string): Buffer | null {
-  if (content === null) return null;
-  if (typeof content === "string") return Buffer.from(content);
-  const { base64 } = object(content, what);
-  if (typeof base64 !== "string" || !/^[A-Za-z0-9+/]*={0,2}$/.test(base64)) {
-    throw new BadRequest(`${what} must be a string, {"base64": …} or null.`);
-  }
-  return Buffer.from(base64, "base64");
+/** Takes {"base64": …} or null. */
+function fixedMaker(content: unknown, what: string): Maker {
+  if (content === null) return { make: () => null };
+  const bytes = parseBase64(text(object(content, what)["base64"], `${what}'s "base64"`));
+  if (bytes === undefined) throw new BadRequest(`${what} is not valid Base64.`);
+  return { make: () => bytes };
 }
 
-function headersOf(headers: unknown): (readonly [name: string, value: Buffer | null])[] {
-  if (headers === undefined) return [];
-  return list(headers, '"headers"').map((item) => {
+function headersOf({ kafka }: Target, request: ProduceRequest): (Maker & { name: string })[] {
+  return list(request.headers ?? [], '"headers"').map((item) => {
     const { key, value = null } = object(item, "A header");
     const name = text(key, "The name of a header");
-    return [name, bytesOf(value, `The header ${name}`)];
+    const isText = typeof value === "string";
+    return {
+      name,
+      ...(isText ? textMaker(kafka, request, value) : fixedMaker(value, `The header ${name}`)),
+    };
   });
 }

@@ -2,6 +2,7 @@
 import type { Context } from "hono";
 import type { LogPosition } from "../../../libraries/client/admin/log-positions.ts";
 import { parseComparisons } from "../../selection/comparison.ts";
+import { parseSpans, type OffsetSpans } from "../../selection/offset-spans.ts";
 import type { RangeRequest } from "../../selection/partition-ranges.ts";
 import { ConditionRefusal } from "../../selection/refusal.ts";
 import type { Conditions, Selection } from "../../selection/selection.ts";
@@ -18,6 +19,7 @@ export interface RecordChoice extends Conditions {
   readonly beginning: Beginning;
   /** The records end before this position. Default: the end of the topic. */
   readonly to?: LogPosition | undefined;
+  readonly offsets?: OffsetSpans | undefined;
   /** Includes the records of open and aborted transactions. */
   readonly withUncommitted?: boolean;
   readonly rows?: Selection["rows"];
@@ -36,7 +38,7 @@ const CHOOSING = [
   "leftOut",
 ];
 const REPEATABLE = ["partition", "key", "search", "where", "rows", "leftOut"];
-const GUESSED = ["current", "until", "partitions", "key-is", "text", "grep"];
+const GUESSED = ["current", "until", "offsets", "partitions", "key-is", "text", "grep"];
 
 /** Refuses a parameter or a field that would choose records if the route took it. Other unknown names change no answer. */
 export function refuseUnusedChoices(given: object, taken: readonly string[]): void {
@@ -76,7 +78,7 @@ export function readRecordChoice(
   query: Query,
   conditions: readonly Condition[] = [],
 ): RecordChoice {
-  const { from = "newest", to = "" } = query;
+  const { from = "newest", to = "", offsets = "" } = query;
   const beginning = readBeginning(from);
   if (beginning === undefined) {
     const remedy = "Use newest, oldest, offset:N or time:MILLISECONDS.";
@@ -86,6 +88,7 @@ export function readRecordChoice(
     ...readConditions(conditions),
     beginning,
     to: to === "" ? undefined : readEnd(to),
+    offsets: offsets === "" ? undefined : parseSpans(offsets),
     isSearchedLater: query["filtered"] === "1",
   };
 }
@@ -140,6 +143,7 @@ export function rangeOf(topic: string, choice: Partial<RecordChoice>): RangeRequ
     withUncommitted: choice.withUncommitted === true,
     from: positionOf(beginning),
     until: to,
+    offsets: choice.offsets,
   };
 }
 

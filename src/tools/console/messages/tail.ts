@@ -3,6 +3,7 @@ import { messageOf } from "../../../common/core/errors.ts";
 import { Turns } from "../../../common/platform/turns.ts";
 import { newUuid } from "../../../common/platform/uuid-v4.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
+import { joinSpans, spansText } from "../../selection/offset-spans.ts";
 import { unavailableNotes, type RangeRequest } from "../../selection/partition-ranges.ts";
 import { RecordFilter } from "../../selection/record-filter.ts";
 import { matchesOf } from "../../selection/selection-scan.ts";
@@ -22,10 +23,10 @@ import { withFields } from "./with-fields.ts";
 
 const EVERY_MS = 250;
 const NOTES_EVERY_MS = 2000;
-/** Messages that a tail sends in that time: 200 a second. It only counts the rest. */
-const ROWS_MAX = 50;
-/** The same for messages that were written while the stream was closed: all that the list of a page keeps. */
-const MISSED_ROWS_MAX = 500;
+/** Messages that a tail sends on average. It only counts the rest. */
+const ROWS_PER_MS = 0.2;
+/** The same at once after a quiet time, and for those written while the stream was closed: all that the list of a page keeps. */
+const ROWS_MAX = 500;
 /** Records that are read to catch up. Older ones are only counted. */
 const MISSED_RECORDS_MAX = 100_000;
 const BATCH_MAX = 10_000;
@@ -47,6 +48,8 @@ export class Tail {
   #position: TailPosition | undefined;
   /** The page has a position that this server does not know. */
   #isLost: boolean;
+  /** The rows that could still be sent after the last ones. */
+  #allowance = { rows: ROWS_MAX, atMs: 0 };
 
   /** The query is that of `TailEvents`. `lastEventId` is the header of a browser that reconnects by itself. */
   constructor(
@@ -161,12 +164,14 @@ export class Tail {
     const missed = found.filter(
       ({ partition, offset }) => offset < (bounds.get(partition)?.end ?? 0),
     );
-    const rowsMax = ROWS_MAX + Math.min(MISSED_ROWS_MAX, missed.length);
+    const rowCount = Math.min(ROWS_MAX, missed.length + this.#allow(found.length - missed.length));
     const readMax = this.#columns.length === 0 ? this.#bytesMax : ROW_BYTES_MAX;
     // A backlog arrives partition by partition.
     const inOrder =
       missed.length === 0 ? found : found.toSorted((a, b) => a.timestamp - b.timestamp);
-    const raw = inOrder.slice(-rowsMax).map((record) => rowOf(record, state.masks, readMax));
+    const raw = inOrder
+      .slice(found.length - rowCount)
+      .map((record) => rowOf(record, state.masks, readMax));
     const read = withFields(await decoded(state, raw, readMax), this.#columns, this.#bytesMax);
     const rows =
       this.#range.withUncommitted === true ? await state.reader.marked(this.#topic, read) : read;
@@ -174,7 +179,23 @@ export class Tail {
     const id = this.#id();
     if (rows.length > 0) await out.send("message", rows, id);
     const rate = { records: batch.length, shown: rows.length, left: found.length - rows.length };
-    await out.send("rate", rate satisfies TailEvents["rate"], id);
+    const spans = found.map(({ partition, offset: from }) => ({
+      partition,
+      from,
+      until: from + 1,
+    }));
+    const place = found.length > 0 && { offsets: spansText(joinSpans(spans, Infinity)) };
+    await out.send("rate", { ...rate, ...place } satisfies TailEvents["rate"], id);
+  }
+
+  /** Returns how many of the wanted rows the limit lets through. */
+  #allow(wanted: number): number {
+    const atMs = this.#state.kafka.cluster.platform.clock.monotonicMs();
+    const before = this.#allowance;
+    const rows = Math.min(ROWS_MAX, before.rows + (atMs - before.atMs) * ROWS_PER_MS);
+    const allowed = Math.min(wanted, Math.floor(rows));
+    this.#allowance = { rows: rows - allowed, atMs };
+    return allowed;
   }
 
   #id(): string | undefined {

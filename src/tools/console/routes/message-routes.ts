@@ -1,13 +1,5 @@
 import type { Context, Hono } from "hono";
-import type {
-  MessageDetail,
-  MessageRow,
-  Produced,
-  ProduceProgress,
-  ProduceRequest,
-  ReplayProgress,
-  ReplayRequest,
-} from "../shared/message-api.ts";
+import type { MessageDetail, MessageRow } from "../shared/message-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { TextStream } from "../http/event-stream.ts";
 import { readCursor, type Cursor } from "../shared/message-cursor.ts";
@@ -16,13 +8,7 @@ import type { PageRequest } from "../messages/message-reader.ts";
 import { decoded, decodedRow } from "../messages/decoded-rows.ts";
 import type { RawRecord } from "../messages/message-row.ts";
 import type { FinishRows } from "../messages/page-rows.ts";
-import {
-  conditionsOf,
-  queryOf,
-  rangeOf,
-  readRecordChoice,
-  refuseUnusedChoices,
-} from "../messages/selection-query.ts";
+import { conditionsOf, queryOf, rangeOf, readRecordChoice } from "../messages/selection-query.ts";
 import { rangesOf } from "../messages/topic-bounds.ts";
 import { awaitTransactions } from "../../selection/partition-ranges.ts";
 import { endingAt } from "../messages/range-cursors.ts";
@@ -34,15 +20,11 @@ import { csvHead, csvLine } from "../shared/message-csv.ts";
 import { readColumns } from "../shared/message-fields.ts";
 import { PageNotes } from "../shared/page-notes.ts";
 import { LINE_BYTES_MAX, WHOLE_BYTES_MAX } from "../messages/payload.ts";
-import { problemOf } from "../http/problem.ts";
-import { planProduce, produce } from "../messages/produce.ts";
-import { planReplay, replay } from "../messages/replay.ts";
-import { readBody, wholeNumber } from "../http/request.ts";
-import { BadRequest, numberIn, text } from "../shared/checks.ts";
-import { continuing } from "../audit/change-outcome.ts";
+import { wholeNumber } from "../http/request.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 import { downloadMessages } from "../messages/download.ts";
-import { checkCopyStaysHidden } from "../messages/check-copy.ts";
-import { respondToAction } from "../http/respond.ts";
+import { writeRoutes } from "./write-routes.ts";
+import { readDeadLetter } from "../../../libraries/client/failures/letter-formats.ts";
 
 const LIMIT = 50;
 const LIMIT_MAX = 500;
@@ -81,7 +63,7 @@ export function messageRoutes(app: Hono, state: ConsoleState): void {
     return out.events(() => tail(out, out.signal));
   });
 
-  writingRoutes(app, state);
+  writeRoutes(app, state);
 }
 
 /** All messages of a request as a file: a JSON object per line for programs, or CSV for spreadsheets. */
@@ -137,77 +119,8 @@ function notesText(format: "ndjson" | "csv", notes: readonly string[]): string {
   return notes.map((note) => `note,${csvField(note)}\r\n`).join("");
 }
 
-/** Routes that write messages. */
-function writingRoutes(app: Hono, state: ConsoleState): void {
-  app.post("/api/topics/:name/messages", async (context) => {
-    const request = await readBody<ProduceRequest>(context, "key", "value");
-    const name = context.req.param("name");
-    return respondToAction(context, {
-      check: () => planProduce(state, name, request),
-      perform: () => sendProduced(context, state, name, request),
-    });
-  });
-
-  app.post("/api/topics/:name/replay", async (context) => {
-    const request = await readBody<ReplayRequest>(context, "target", "from", "to");
-    refuseUnusedChoices(context.req.query(), []);
-    refuseUnusedChoices(request, ["from", "to", "partition"]);
-    const target = text(request.target, "The target");
-    checkCopyStaysHidden(state.masks, { source: context.req.param("name"), target });
-    if (request.perSecond !== undefined) numberIn(request.perSecond, 1, 1_000_000, "The rate");
-    const name = context.req.param("name");
-    return respondToAction(context, {
-      check: () => planReplay(state, name, request),
-      perform: () => streamReplay(context, state, name, request),
-    });
-  });
-}
-
-async function sendProduced(
-  context: Context,
-  state: ConsoleState,
-  name: string,
-  request: ProduceRequest,
-): Promise<Response> {
-  if (context.req.header("accept") !== "text/event-stream") {
-    const done: Produced = await produce(state, name, request, context.req.raw.signal);
-    return context.json(done);
-  }
-  const out = state.streams.open();
-  return out.events(async () => {
-    try {
-      const onProgress = (progress: ProduceProgress): Promise<void> =>
-        out.send("progress", progress);
-      const writing = produce(state, name, request, out.signal, onProgress);
-      await out.send("done", await continuing(context, out.signal, writing));
-    } catch (thrown) {
-      await out.send("problem", problemOf(thrown).body);
-    }
-  });
-}
-
-function streamReplay(
-  context: Context,
-  state: ConsoleState,
-  name: string,
-  request: ReplayRequest,
-): Response {
-  const out = state.streams.open();
-  return out.events(async () => {
-    const onProgress = (progress: ReplayProgress): Promise<void> => out.send("progress", progress);
-    try {
-      const copying = replay(state, name, request, onProgress, out.signal);
-      await continuing(context, out.signal, copying);
-    } catch (thrown) {
-      const { message, remedy } = problemOf(thrown).body;
-      const error = remedy === undefined ? message : `${message.replace(/\.$/, "")}. ${remedy}`;
-      await onProgress({ copied: 0, total: 0, done: true, error });
-    }
-  });
-}
-
-function pageRequestOf(context: Context, topic: string, more?: readonly string[]): PageRequest {
-  const query = queryOf(context, undefined, more);
+function pageRequestOf(context: Context, topic: string, more: readonly string[] = []): PageRequest {
+  const query = queryOf(context, undefined, ["offsets", ...more]);
   const { limit, order = "time", complete, before, after, bytes, span, first } = query;
   if (first !== undefined && first !== "newest" && first !== "oldest")
     throw new BadRequest(`A list cannot begin with "${first}".`, "Use newest or oldest.");
@@ -264,11 +177,20 @@ async function detailOf(state: ConsoleState, record: RawRecord): Promise<Message
   const { topic, partition, offset } = record;
   const row = await decodedRow(state, record);
   const [message = row] = await reader.marked(topic, [row]);
-  if (record.key === null) return { message, scanned: 0 };
+  const letter = letterIn(record);
+  if (record.key === null) return { message, ...letter, scanned: 0 };
   const before = await reader.previousOf(topic, partition, offset, record.key);
   return {
     message,
+    ...letter,
     ...(before.record === undefined ? {} : { previous: await decodedRow(state, before.record) }),
     scanned: before.scanned,
   };
+}
+
+/** The list of causes shows the same fields, also with masks. */
+function letterIn(record: RawRecord): Pick<MessageDetail, "letter"> {
+  const { kind, identity, group, topic = "", partition, offset } = readDeadLetter(record) ?? {};
+  if (kind !== "letter" || identity === undefined || group === undefined) return {};
+  return { letter: { group, record: `${topic}-${partition}@${offset}` } };
 }

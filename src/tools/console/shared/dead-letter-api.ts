@@ -1,14 +1,8 @@
 /** Types of the console's API for dead letters. They repeat the client's, which the page cannot import. */
-import { fields, listOf, optional, text, whole } from "./checks.ts";
+import type { LetterCounts } from "../../changes/declared/dead-letters.ts";
+import type { RecordPosition } from "../../changes/input/dead-letters.ts";
 import type { Problem } from "./api.ts";
 import type { Warned } from "./warned.ts";
-
-export type RecordPosition = ReturnType<typeof recordPosition>;
-const recordPosition = fields({
-  topic: text,
-  partition: whole(0),
-  offset: whole(0, Number.MAX_SAFE_INTEGER),
-});
 
 /**
  * `GET /api/groups/:name/dead-letters` and `GET /api/topics/:name/dead-letters`. With `?progress=true` the response has
@@ -65,44 +59,12 @@ export interface CauseRow {
 
 export type LetterAction = "rerun" | "discard";
 
-/**
- * `POST /api/groups/:name/dead-letters/rerun` and `…/discard`. The body has one of `all`, `cause` and `record`. A dry run
- * is answered with {@link LetterPlan}, and a real one with `progress` events of the type {@link LetterProgress}.
- */
-export type LetterChoice = ReturnType<typeof letterChoice>;
-export const letterChoice = fields({
-  all: (value: unknown) => value === true || undefined,
-  /** The id of a cause. */
-  cause: optional(text),
-  /** The position of a record in its source topic. */
-  record: optional(recordPosition),
-  /** The dead letter topic, if the group has several. */
-  topic: optional(text),
-  /** The `ends` of a dry run. Later letters are left alone. */
-  before: optional(listOf(recordPosition)),
-});
-
-export interface LetterCounts {
-  /** The letters that were queued or discarded, or that would be. */
-  readonly letters: number;
-  /** The letters that stay dead, because they lack their record or because the topic refused their request. */
-  readonly shortened: number;
-  readonly tooLarge: number;
-  /** The letters that stay dead, because their compacted source has a newer record of their key. */
-  readonly superseded?: number | undefined;
-}
-
-export interface LetterPlan extends LetterCounts, Warned {
-  readonly applied: false;
-  readonly ends: readonly RecordPosition[];
-  /** The first ten different whole messages of the letters, the most frequent first. */
-  readonly messages: readonly { readonly message: string; readonly letters: number }[];
-}
-
+/** The `progress` events of a rerun or a discard. */
 export interface LetterProgress extends LetterCounts {
   /** From 0 to 1. */
   readonly share: number;
   /** Set in the last event. With `problem`, only the counted letters are known to be queued or discarded. */
   readonly done: boolean;
+  readonly isStopped?: boolean;
   readonly problem?: Problem;
 }

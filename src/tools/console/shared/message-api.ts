@@ -1,7 +1,6 @@
-/** Types of the console's API for reading, producing and replaying records. */
+/** Types of the console's API for reading and writing records. */
 
 import type { Problem } from "./api.ts";
-import type { Condition } from "./conditions.ts";
 import type { SchemaChoice, SchemaLabel } from "./schema-api.ts";
 import type { Warned } from "./warned.ts";
 
@@ -48,7 +47,8 @@ export interface MessageRow {
  * - `to`: the records end before `offset:N` or `time:MS`
  * - `first`: `newest` or `oldest`, the end of the range at which the list begins. With it, `from` is only the start of the range,
  *   and no page goes beyond it
- * - `partition`, `search`, `key`, `where`, `uncommitted`, `rows` and `leftOut`: see {@link Condition}
+ * - `partition`, `search`, `key`, `where`, `uncommitted`, `rows` and `leftOut`: see `Condition`
+ * - `offsets`: only these, such as `0:5-9,1:17`
  * - `limit`: 50 by default, at most 500
  * - `bytes`: limit for each key and value in the response, 2,048 by default, at most 1 MiB
  * - `before` or `after`: the cursor of another page
@@ -78,8 +78,8 @@ export interface MessagePage {
   readonly heldBack?: string;
 }
 /**
- * `GET /api/topics/:name/tail`: server-sent events with new messages, at most 200 a second. `rate` counts those that were
- * left out. Query parameters: the conditions, `columns` and `bytes` as for a page,
+ * `GET /api/topics/:name/tail`: server-sent events with new messages, up to 500 at once and 200 a second. `rate` counts
+ * those that were left out. Query parameters: the conditions, `columns` and `bytes` as for a page,
  * but `bytes` is at most 64 KiB.
  *
  * With the id of an event in `after`, or in the header `Last-Event-ID`, the stream continues after that event.
@@ -92,6 +92,8 @@ export interface TailEvents {
     readonly shown: number;
     /** Records that match the search but exceeded the limit. */
     readonly left: number;
+    /** The offsets from the first to the last match in each partition, if there is a match. */
+    readonly offsets?: string;
     /** Records that were written while the stream was closed, and are deleted or too many to read. */
     readonly skipped?: number;
     /** The position in `after` is not known any more, so the stream begins at the end of the topic. */
@@ -107,17 +109,18 @@ export interface MessageDetail {
   readonly message: MessageRow;
   /** Missing if the message has no key, or if the records read have no earlier one with that key. */
   readonly previous?: MessageRow;
+  /** If it is a dead letter of a worker: the group, and the position of its record as `orders-0@17`. */
+  readonly letter?: { readonly group: string; readonly record: string };
   readonly scanned: number;
 }
 /** A key, a value or the value of a header to write. A `null` value writes a tombstone. */
 export type Content = string | null | { readonly base64: string };
 /**
- * `POST /api/topics/:name/messages` answers with {@link Produced}. With `accept: text/event-stream` it sends events:
- * `progress` has {@link ProduceProgress}, `done` {@link Produced}, `problem` a `Problem`. Closing the connection
- * stops the producer.
+ * `POST /api/topics/:name/messages` answers with {@link Produced}. If it fails midway, the problem also has `count` and `rest`.
+ * With `accept: text/event-stream` it sends {@link WriteProgress} instead.
  */
 export interface ProduceRequest {
-  /** Key and value may have the placeholders `{{i}}`, `{{uuid}}` and `{{now}}`. */
+  /** Key, value and the values of headers may have the placeholders `{{i}}`, `{{uuid}}` and `{{now}}`. */
   readonly key: Content;
   readonly value: Content;
   /** `false` writes placeholders as they are. */
@@ -130,11 +133,8 @@ export interface ProduceRequest {
   readonly valueSchema?: SchemaChoice | null;
   readonly headers?: readonly { readonly key: string; readonly value: Content }[];
   readonly partition?: number;
-  readonly repeat?: { readonly count: number; readonly perSecond: number };
-}
-export interface ProduceProgress {
-  readonly count: number;
-  readonly total: number;
+  /** With the `rest` of a request that has not finished, only those records are written. */
+  readonly repeat?: { readonly count: number; readonly perSecond: number; readonly rest?: string };
 }
 /** Partition and offset of the last message, and the number of messages written. */
 export interface Produced {
@@ -142,22 +142,15 @@ export interface Produced {
   readonly offset: number;
   readonly count: number;
 }
-/** `POST /api/topics/:name/replay`: copies records of a range into a topic; answers with server-sent {@link ReplayProgress}. */
-export interface ReplayRequest {
-  readonly target: string;
-  readonly partition?: number;
-  /** Copies only the records that meet these. `uncommitted` and `filter` are refused. */
-  readonly conditions?: readonly Condition[];
-  readonly from: { readonly offset: number } | { readonly timeMs: number } | "earliest";
-  readonly to: { readonly offset: number } | { readonly timeMs: number } | "end";
-  /** Limit in records per second; no limit if missing. */
-  readonly perSecond?: number;
-}
-export interface ReplayProgress extends Warned {
+/** The `progress` events of a request that writes records. Closing the connection stops it. */
+export interface WriteProgress extends Warned, Partial<Pick<Produced, "partition" | "offset">> {
+  /** The records that the brokers have acknowledged. */
   readonly copied: number;
   readonly total: number;
   /** Set if `total` counts offsets, of which some may have no record to copy. */
   readonly isEstimate?: boolean;
   readonly done: boolean;
   readonly error?: string;
+  /** The records that are not written after an error or a stop, as `offsets` or `repeat.rest` takes them. */
+  readonly rest?: string;
 }

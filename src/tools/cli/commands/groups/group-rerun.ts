@@ -3,6 +3,7 @@ import {
   letterWarnings,
   planLetterAction,
 } from "../../../changes/groups/dead-letters.ts";
+import { letterChanges } from "../../../changes/declared/dead-letters.ts";
 import { applySingle } from "../../../changes/single-change.ts";
 import {
   actOnDeadLetters,
@@ -20,13 +21,13 @@ import { failureText, remedyFor } from "../../../../libraries/client/failures/fa
 import { countText } from "../../../../common/core/quantity-text.ts";
 import { shellWord } from "../../../../common/core/shell-word.ts";
 import type { Options } from "../../command-line/command.ts";
-import { selector, flag, givenOf } from "../../command-line/option.ts";
+import { flagsOf } from "../../command-line/declared-flags.ts";
+import { givenOf } from "../../command-line/option.ts";
 import type { ClusterCall } from "../../connection/with-cluster.ts";
-import { parseCauseId, parseRecordPosition } from "../../parsing/dead-letter-choice.ts";
 import { messageLines } from "../../resources/dead-letters.ts";
 import { namingMissingGroup } from "../../resources/groups.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { Problem, usageProblem } from "../../terminal/problem.ts";
+import { Problem, problemOf, usageProblem } from "../../terminal/problem.ts";
 import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
@@ -48,18 +49,6 @@ interface Run extends LetterAction {
 const NO_LETTERS: RerunCounts = { letters: 0, shortened: 0, tooLarge: 0 };
 const DONE = { rerun: "queued", discard: "discarded" } as const;
 
-const letterOptions = {
-  cause: selector({ takes: "id", about: "the letters with this cause, from group failures" }),
-  record: selector({ takes: "topic-partition@offset", about: "the letter of this record" }),
-  all: flag({ about: "all dead letters of the group" }),
-  topic: selector({
-    short: "t",
-    takes: "topic",
-    about: "only in this dead letter topic, if the group has several or names none",
-    completes: "topics",
-  }),
-};
-
 export const groupRerun = changeCommand({
   name: "group rerun",
   about: "Run dead letters again, in the group that failed and in no other",
@@ -67,7 +56,7 @@ export const groupRerun = changeCommand({
     "The letters are queued in the group's dead letter topic, and its members run them. You can interrupt and " +
     "repeat the command: no letter is queued twice.",
   args: [groupArgument],
-  options: letterOptions,
+  options: flagsOf(letterChanges.rerun),
   examples: [
     ["moldau group rerun billing --cause 3f2a91c0", "the letters with one cause"],
     ["moldau group rerun billing --record orders-0@17", "the letter of one record"],
@@ -82,7 +71,7 @@ export const groupDiscard = changeCommand({
   details:
     "The letters stay in the dead letter topic until retention deletes them. Queued letters still run.",
   args: [groupArgument],
-  options: letterOptions,
+  options: flagsOf(letterChanges.discard),
   examples: [["moldau group discard billing --cause 3f2a91c0", "the letters with one cause"]],
   run: (given): Promise<ExitCode> => runAction(given, "discard"),
 });
@@ -123,12 +112,7 @@ function choiceOf(group: string, options: CommandOptions): RerunOptions {
       `list the causes with: moldau group failures ${shellWord(group)}`,
     );
   }
-  return {
-    all,
-    topic,
-    cause: cause === undefined ? undefined : parseCauseId(cause),
-    record: record === undefined ? undefined : parseRecordPosition(record),
-  };
+  return { all, topic, cause, record };
 }
 
 async function call(run: Run, options: RerunOptions): Promise<RerunResult> {
@@ -181,9 +165,13 @@ async function apply(run: Run, change: () => Promise<RerunResult>): Promise<Exit
     await printWarnings(terminal, await letterWarnings(run.cluster, run, result));
   } catch (thrown) {
     const isStopped = isKafkaError(thrown) && thrown.code === "CANCELLED";
-    const message = `stopped after ${countText(run.counts.letters, "letter")}`;
-    const remedy = `repeat the command for the rest; no letter is ${DONE[action]} twice`;
-    error = isStopped ? new Problem("MLD3006", message, { remedy }) : thrown;
+    if (run.counts.letters === 0 && !isStopped) throw thrown;
+    const done = `stopped after ${countText(run.counts.letters, "letter")}`;
+    const again = `repeat the command for the rest; no letter is ${DONE[action]} twice`;
+    const { code, message, remedy } = problemOf(thrown);
+    error = isStopped
+      ? new Problem("MLD3006", done, { remedy: again })
+      : new Problem(code, `${message}; ${done}; ${again}`, { remedy, cause: thrown });
     if (run.counts.letters === 0) throw error;
   }
   const code = await reportOutcomes(

@@ -26,7 +26,7 @@ import { refuseAlways } from "../../command-line/flag-rules.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, nullable, shape } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
-import { parseRecordPosition } from "../../parsing/dead-letter-choice.ts";
+import { recordPosition } from "../../../changes/input/dead-letters.ts";
 import { parsePosition } from "../../parsing/log-position.ts";
 import { conditionsOf, serdeOf } from "../../records/conditions.ts";
 import type { PrintableRecord } from "../../records/printable.ts";
@@ -93,7 +93,8 @@ export const follow = queryCommand({
     const nowMs = terminal.platform.clock.nowMs();
     const { key } = conditionsOf(options);
     const traceId = options.trace === undefined ? undefined : parseTraceId(options.trace);
-    const place = options.record === undefined ? undefined : parseRecordPosition(options.record);
+    const place =
+      options.record === undefined ? undefined : recordPosition(options.record, "--record");
     if (place !== undefined && (key ?? traceId) !== undefined)
       throw usageProblem("name what to follow: either --record, or --key-is, --trace or both");
     const word = (place ?? key ?? traceId) === undefined ? wordOf(args) : undefined;

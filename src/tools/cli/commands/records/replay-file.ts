@@ -128,8 +128,9 @@ export function printPlan(
   options: ImportOptions,
   topic: string,
   count: number,
+  note?: string,
 ): Promise<ExitCode> {
-  const changes = [changeOf(topic, [difference("records", null, count)])];
+  const changes = [{ ...changeOf(topic, [difference("records", null, count)]), note }];
   return carryOut(terminal, options, { changes, apply: () => Promise.resolve([]) });
 }
 

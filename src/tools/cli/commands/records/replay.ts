@@ -1,20 +1,16 @@
+import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
+import { countText } from "../../../../common/core/quantity-text.ts";
+import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
+import { RateLimit } from "../../../changes/copies/rate-limit.ts";
+import { countRecords, Replay, type ReplaySource } from "../../../changes/copies/replay.ts";
+import { withFailedRecord, type Written } from "../../../changes/copies/topic-writer.ts";
 import { difference, type Outcome } from "../../../changes/plan.ts";
 import { copyReaderWarnings } from "../../../changes/risks/copy-readers.ts";
-import { CopyRetention } from "../../../../libraries/client/producer/copying/copy-retention.ts";
 import { MovedKeys, ShiftedOffsets } from "../../../changes/risks/copy-risks.ts";
-import { createTopicLike } from "../../../admin/create-topic-like.ts";
-import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
-import { WRITE_LARGE_RECORDS } from "../../../../libraries/client/options/topic-limits.ts";
-import { returnDeadLetter, type ReplayTarget } from "../../../changes/copies/dead-letter-return.ts";
-import { RateLimit } from "../../../changes/copies/rate-limit.ts";
-import { copyOfRecord, type SourceRecord } from "../../../changes/copies/record-copy.ts";
-import { TopicWriter } from "../../../changes/copies/topic-writer.ts";
-import { Producer } from "../../../../libraries/client/producer/producer.ts";
-import { countText } from "../../../../common/core/quantity-text.ts";
-import { ErrorCode } from "../../../../common/protocol/error-code.ts";
+import { parseSpans, spansText, type Place } from "../../../selection/offset-spans.ts";
 import { hasConditions } from "../../../selection/selection.ts";
 import { alias, type Options } from "../../command-line/command.ts";
-import { selector, choice, flag, text, whole } from "../../command-line/option.ts";
+import { selector, choice, flag, givenOf, text, whole } from "../../command-line/option.ts";
 import { refuseWith, refuseWithout, warnWith } from "../../command-line/flag-rules.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { mayWriteTo, OutputFile } from "../../files/write-file.ts";
@@ -28,7 +24,7 @@ import type { Reading } from "../../records/reading.ts";
 import { bothOf, choiceOf, type RecordChoice } from "../../records/record-choice.ts";
 import { recordToJson } from "../../records/record-json.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { Problem, usageProblem } from "../../terminal/problem.ts";
+import { Problem, problemOf, usageProblem } from "../../terminal/problem.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
@@ -38,7 +34,6 @@ import { readingOf } from "./consume.ts";
 import { producerOptions } from "./produce.ts";
 import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
 import { changeOf, fromFile, printPlan } from "./replay-file.ts";
-import type { RawRecord } from "../../../../libraries/client/producer/records/producer-record.ts";
 
 const { idle: _idle, "until-end": _untilEnd, ...readingToEnd } = readingOptions;
 
@@ -59,6 +54,10 @@ export const replay = changeCommand({
   options: {
     from: text({ takes: "position", about: `${POSITIONS_HELP} (default: earliest)` }),
     ...readingToEnd,
+    offsets: selector({
+      takes: "ranges",
+      about: "only these offsets, such as 0:5-9,1:17, from a dry run or a replay that stopped",
+    }),
     cause: selector({
       takes: "id",
       about: "only the dead letters with this cause, from group failures --topic",
@@ -100,7 +99,10 @@ export const replay = changeCommand({
     ["moldau replay --from-file orders.ndjson orders --dry-run", "count the records in the file"],
   ],
   rules: [
-    refuseWith("--from --until --partition --uncommitted --follow --to-file", "--from-file"),
+    refuseWith(
+      "--from --until --offsets --partition --uncommitted --follow --to-file",
+      "--from-file",
+    ),
     refuseWithout("--from-line", "--from-file"),
     warnWith("--follow", "--until"),
     refuseWith("--new-timestamps", "--to-file", "give it to the replay from the file"),
@@ -126,20 +128,9 @@ export const replay = changeCommand({
             letterChoice({ cause: options.cause, target }),
             decoder ? choiceOf(conditions, decoder) : undefined,
           );
-        const reading = { ...boundedReading(terminal, source, options), choice: choose() };
-        const perSecond = options.rate;
-        const replay = {
-          terminal,
-          options,
-          properties,
-          cluster,
-          source,
-          reading,
-          choose,
-          perSecond,
-          signal,
-        };
-        return target === undefined ? toFile(replay, file ?? "") : toTopic(replay, target);
+        const reading = boundedReading(terminal, source, options);
+        const run = { terminal, options, properties, cluster, source, reading, choose, signal };
+        return target === undefined ? toFile(run, file ?? "") : toTopic(run, target);
       }),
     );
   },
@@ -147,7 +138,7 @@ export const replay = changeCommand({
 
 export const recordReplay = alias("record replay", replay);
 
-interface Replay {
+interface Run {
   readonly terminal: Terminal;
   readonly options: Options<typeof replay>;
   readonly properties: ReadonlyMap<string, string>;
@@ -156,7 +147,6 @@ interface Replay {
   readonly reading: Reading;
   /** A choice counts the records that it sees, so each reading needs its own. */
   readonly choose: () => RecordChoice | undefined;
-  readonly perSecond: number | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -166,7 +156,8 @@ function boundedReading(
   source: string,
   options: Options<typeof replay>,
 ): Reading {
-  const reading = readingOf(terminal, [source], options, "earliest");
+  const offsets = options.offsets === undefined ? undefined : parseSpans(options.offsets);
+  const reading = { ...readingOf(terminal, [source], options, "earliest"), offsets };
   if (options.follow || reading.until !== undefined) return reading;
   return { ...reading, until: { kind: "latest" } };
 }
@@ -174,17 +165,19 @@ function boundedReading(
 const UNCOMMITTED_COPY =
   "The copy can have records of aborted and open transactions, and they look committed there. To copy only committed records, leave out";
 
-async function readSource(replay: Replay, sink: RecordSink): Promise<void> {
-  const { terminal, options, properties } = replay;
+async function readSource(run: Run, sink: RecordSink): Promise<void> {
+  const { terminal, options, properties } = run;
   if (options.uncommitted || fetchingOf(properties, false).isolation === "read_uncommitted") {
     const cause = options.uncommitted ? "--uncommitted" : "isolation.level=read_uncommitted";
     await printWarnings(terminal, [`${UNCOMMITTED_COPY} ${cause}.`]);
   }
-  await printWarnings(terminal, await read({ ...replay, isCopied: true }, sink));
+  const reading = { ...run.reading, choice: run.choose() };
+  await printWarnings(terminal, await read({ ...run, reading, isCopied: true }, sink));
 }
 
-async function toFile(replay: Replay, file: string): Promise<ExitCode> {
-  const { terminal, options, cluster, signal, perSecond = Infinity } = replay;
+async function toFile(run: Run, file: string): Promise<ExitCode> {
+  const { terminal, options, cluster, source, signal } = run;
+  const { rate: perSecond = Infinity } = options;
   const isDry = options["dry-run"];
   const rate = new RateLimit(cluster.platform.clock, isDry ? Infinity : perSecond);
   const isStdout = file === "-";
@@ -193,7 +186,7 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
   let count = 0;
   const shifted = new ShiftedOffsets();
   try {
-    await readSource(replay, {
+    await readSource(run, {
       async take(records) {
         for (const record of records) {
           await rate.next(signal);
@@ -213,116 +206,100 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
     await out?.release();
   }
   // The offsets of groups matter only for a copy of the whole topic.
-  if (
-    options.from === undefined &&
-    options.cause === undefined &&
-    !hasConditions(conditionsOf(options))
-  )
+  const isPart = givenOf(options, ["from", "offsets", "cause"]).length > 0;
+  if (!isPart && !hasConditions(conditionsOf(options)))
     await printWarnings(terminal, shifted.warnings());
-  const what = `${countText(count, "record")} of ${replay.source}`;
+  const what = `${countText(count, "record")} of ${source}`;
   const done = isDry ? `would write ${what} to ${file}` : `wrote ${what} to ${file}`;
   await write(terminal.stderr, `${paintFor(terminal, terminal.stderr).dim(done)}\n`);
-  const stopped = interruptionOf(replay);
-  if (stopped !== undefined) throw stopped;
+  if (signal.aborted && !options.follow) throw interruptionOf(source);
   return ExitCode.ok;
 }
 
 /** Only a copy that follows its source is complete when a signal ends it. */
-function interruptionOf({ signal, options, source }: Replay): Problem | undefined {
-  if (!signal.aborted || options.follow) return undefined;
+function interruptionOf(source: string): Problem {
   return new Problem("MLD3006", `stopped before the end of ${source}, so the copy lacks records`, {
     exitCode: ExitCode.partial,
   });
 }
 
 /** Copies the records, and reports the target topic as a change. */
-async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
-  const { terminal, options, properties, cluster, source, perSecond, signal } = replay;
+async function toTopic(run: Run, target: string): Promise<ExitCode> {
+  const { terminal, options, properties, cluster, source, signal } = run;
+  const { create, "keep-partitions": keepPartitions, "new-timestamps": newTimestamps } = options;
   await printWarnings(terminal, await copyReaderWarnings(cluster, { source, target }));
-  const moved = options["keep-partitions"]
-    ? undefined
-    : await MovedKeys.of(cluster, source, target);
-  const isDry = options["dry-run"];
-  if (options.create && !isDry) await createTopicLike(cluster, { source, target });
-  const [found] = await cluster.metadataOf([target]);
-  const isMissing = found?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  if (isDry && isMissing && !options.create)
+  const moved = keepPartitions ? undefined : await MovedKeys.of(cluster, source, target);
+  const how = { source, target, create, keepPartitions, newTimestamps };
+  const prepared = await Replay.prepare(cluster, how, options["dry-run"]);
+  if (prepared.partitions === 0 && !create)
     await printWarnings(terminal, [`There is no topic ${target}, so the replay needs --create.`]);
-  const partitions = isDry && isMissing ? 0 : (await cluster.topic(target)).partitions.length;
-  const copyOf = copierOf(options, { topic: target, partitions });
-  const hasNewTimes = options["new-timestamps"];
-  const retention = await CopyRetention.of(cluster, { source, target, hasNewTimes });
-  await printWarnings(terminal, retention.warnings);
-  await preview(replay, retention, copyOf);
-  if (isDry) {
-    let count = 0;
-    await readSource(replay, {
-      take(records) {
-        count += records.length;
-        return printWarnings(terminal, moved?.warningsFor(records) ?? []);
+  await printWarnings(terminal, prepared.retention.warnings);
+  const existing = { ...run.reading, until: run.reading.until ?? ({ kind: "latest" } as const) };
+  await prepared.checkRetention(async (sink, stop) => {
+    await read({ ...run, reading: { ...existing, choice: run.choose() }, signal: stop }, sink);
+  }, signal);
+  let planned = "";
+  const records: ReplaySource = (sink, stop) =>
+    readSource(
+      { ...run, signal: stop },
+      {
+        begin(offsets) {
+          planned = spansText(offsets);
+          sink.begin?.(offsets);
+        },
+        async take(batch) {
+          await printWarnings(terminal, moved?.warningsFor(batch) ?? []);
+          await sink.take(batch);
+        },
       },
-    });
-    return printPlan(terminal, options, target, count);
+    );
+  if (options["dry-run"]) {
+    const count = await countRecords(records, signal);
+    const note = `To leave out newer records, ${repetitionOf(run, planned, 0)}`;
+    return printPlan(terminal, options, target, count, count === 0 ? undefined : note);
   }
-  const { transactionTimeoutMs: _timeout, ...how } = producerOptions(options, properties);
-  const producer = new Producer(cluster, {
-    ...WRITE_LARGE_RECORDS,
-    ...how,
-    createTopics: false,
-    checkRetention: false,
-  });
-  const { clock } = cluster.platform;
-  const writer = new TopicWriter({ producer, topic: target, clock, perSecond, signal });
+  const { transactionTimeoutMs: _timeout, ...sending } = producerOptions(options, properties);
   return carryOut(terminal, options, {
     changes: [changeOf(target, [])],
     apply: async (): Promise<readonly Outcome[]> => {
-      const error = await readSource(replay, {
-        async take(records) {
-          await printWarnings(terminal, moved?.warningsFor(records) ?? []);
-          for (const record of records) {
-            const made = copyOf(record);
-            retention.check(made);
-            if (!(await writer.write(made))) return;
-          }
-        },
-      }).catch((thrown: unknown) => thrown);
-      await writer.close();
-      const differences = [difference("records", null, `+${writer.written}`)];
-      const failure = error ?? writer.error ?? interruptionOf(replay);
-      return [failure === undefined ? { differences } : { differences, error: failure }];
+      const written = await prepared.copy(records, { signal, perSecond: options.rate }, sending);
+      const differences = [difference("records", null, `+${written.count}`)];
+      return [{ differences, error: failureOf(run, written) }];
     },
   });
 }
 
-type Copier = (record: SourceRecord) => RawRecord;
-
-function copierOf(options: Options<typeof replay>, target: ReplayTarget): Copier {
-  const { "keep-partitions": keepPartition, "new-timestamps": newTimestamp } = options;
-  const how = { keepPartition, newTimestamp };
-  return (record) => {
-    const made = copyOfRecord(record, how);
-    return keepPartition ? made : returnDeadLetter(made, target);
-  };
+/** Says what is copied in spite of an error or a stop, and how to copy the rest. */
+function failureOf(run: Run, written: Written): unknown {
+  const { source, options } = run;
+  const { count, failed, rest, isAllSent } = written;
+  const error = written.error ?? (isAllSent || options.follow ? undefined : interruptionOf(source));
+  if (error === undefined || (count === 0 && failed === undefined)) return error;
+  const { code, message, remedy, exitCode } = problemOf(error);
+  const nameOf = ({ partition, offset }: Place): string =>
+    `${topicPartitionName(source, partition)}@${offset}`;
+  const copied = `${countText(count, "record")} ${count === 1 ? "is" : "are"} copied`;
+  // The remedy of the error comes last, because it may end in a command.
+  const again = `to copy only the rest, ${repetitionOf(run, spansText(rest), count)}`;
+  const parts = [withFailedRecord(written, nameOf, message), copied];
+  const hasRest = count > 0 && rest.size > 0;
+  return new Problem(code, [...parts, ...(hasRest && remedy ? [again] : [])].join("; "), {
+    remedy: remedy ?? (hasRest ? again : undefined),
+    exitCode: count === 0 ? exitCode : ExitCode.partial,
+    cause: error,
+  });
 }
 
-/** Reads the existing records until it is clear that the target keeps them. */
-async function preview(replay: Replay, retention: CopyRetention, copyOf: Copier): Promise<void> {
-  if (!retention.needsPreview) return;
-  const enough = new AbortController();
-  const reading: Reading = {
-    ...replay.reading,
-    until: replay.reading.until ?? { kind: "latest" },
-    choice: replay.choose(),
-  };
-  await read(
-    { ...replay, reading, signal: AbortSignal.any([replay.signal, enough.signal]) },
-    {
-      take(records) {
-        for (const record of records) retention.preview(copyOf(record));
-        if (!retention.needsPreview) enough.abort();
-        return Promise.resolve();
-      },
-    },
-  );
-  retention.endPreview();
+/** The flags that choose these offsets later, when a position such as `1h` or `-10` has moved. */
+function repetitionOf({ options, reading }: Run, offsets: string, copied: number): string {
+  const { from, until } = reading;
+  const flags = [
+    ...(from.kind === "time" ? [`--from s@${from.timestampMs}`] : []),
+    ...(until?.kind === "time" ? [`--until s@${until.timestampMs}`] : []),
+    ...(options.count === undefined ? [] : [`--count ${options.count - copied}`]),
+    `--offsets ${offsets}`,
+  ];
+  const given = givenOf(options, ["from", "until", "count", "offsets"]);
+  const without = given.length === 0 ? "" : `without your --${given.join(" and --")}, and `;
+  return `repeat the command ${without}with ${flags.join(" ")}`;
 }

@@ -48,6 +48,7 @@ export function Messages({
   const onRepeat = (): void => {
     const last = route.peek().query.get("last") ?? "";
     if (/^\d+$/.test(last)) setRecentRange(wantedOf(route.peek().query), Number(last), true);
+    setQuery({ page: "" });
     setSearches(searches + 1);
   };
   const { Content } = VIEWS[wanted.view];

@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { largest } from "../../../../common/core/lists.ts";
 import type { PartitionRow, TopicDetail, TopicRow } from "../../shared/topic-api.ts";
 import { Button } from "../parts/common/button.tsx";
@@ -117,7 +117,10 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
           topic={name}
           partitions={partitions}
           onClose={close}
-          onDone={() => setWritten(written + 1)}
+          onDone={() => {
+            setQuery({ page: "" });
+            setWritten(written + 1);
+          }}
         />
       ) : null}
       {dialog === "code" && !isBlocked ? (
@@ -157,12 +160,16 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
 }
 
 function Tabs({ name, tab }: { name: string; tab: string }): JSX.Element {
+  // The records keep their selection while another tab is open.
+  const selection = useMemo(() => ({ link: linkTo(["topics", name, "messages"]) }), [name]);
+  if (tab === "messages")
+    selection.link = linkTo(["topics", name, tab], {}, [...route.value.query]);
   return (
     <nav class="tabs" aria-label="Parts of the topic">
       {tabs.map(([key, title]) => (
         <a
           key={key}
-          href={linkTo(["topics", name, key])}
+          href={key === "messages" ? selection.link : linkTo(["topics", name, key])}
           {...(key === tab ? { "aria-current": "page" } : {})}
         >
           {title}

@@ -70,7 +70,7 @@ async function readCauses(
   }
 }
 
-export const INTERRUPTED: Problem = {
+const INTERRUPTED: Problem = {
   code: "UNREACHABLE",
   message: "The connection to the console's server ended before the work was done.",
 };

@@ -259,13 +259,13 @@ function nextLimit(limit: number, messages: readonly MessageRow[]): number {
 /** The request for a page. */
 export function pathOf(
   topic: string,
-  { from, to, first, conditions }: Wanted,
+  { from, to, first, offsets, conditions }: Wanted,
   cursor: PageCursor | undefined,
   more: Readonly<Record<string, string | number>>,
 ): string {
   const position =
     cursor &&
     ("older" in cursor ? { before: cursor.older, span: cursor.span } : { after: cursor.newer });
-  const query = { from, to, first, limit: PAGE, ...more, ...position };
+  const query = { from, to, first, offsets, limit: PAGE, ...more, ...position };
   return apiPath(["topics", topic, "messages"], query, pairsOf(conditions));
 }

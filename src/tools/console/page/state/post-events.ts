@@ -10,7 +10,7 @@ type TakeEvent = (kind: string, data: unknown) => void;
 export async function postForEvents(
   path: string,
   body: unknown,
-  signal: AbortSignal,
+  signal: AbortSignal | null,
   take: TakeEvent,
 ): Promise<void> {
   const response = await fetch(path, {

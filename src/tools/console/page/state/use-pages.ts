@@ -3,7 +3,8 @@ import type { Problem } from "../../shared/api.ts";
 import { problemOf } from "./api.ts";
 import { reconnects } from "./connection.ts";
 import { NOTHING, pathOf, readPage, type PageCursor, type Shown } from "./message-pages.ts";
-import { valuesOf, type Wanted } from "./wanted.ts";
+import { setQuery } from "./router.ts";
+import { isNarrowed, valuesOf, type Wanted } from "./wanted.ts";
 
 export interface Paged {
   readonly shown: Shown;
@@ -16,7 +17,7 @@ export interface Paged {
   readonly more: (direction: "older" | "newer") => void;
 }
 
-/** Loads pages of messages for the current address. */
+/** Loads pages of messages for the current address. A search adds its next page to the list, and a plain list turns to it. */
 export function usePages(topic: string, wanted: Wanted, times: number): Paged {
   const [shown, setShown] = useState<Shown>(NOTHING);
   const [isBusy, setBusy] = useState(true);
@@ -27,7 +28,7 @@ export function usePages(topic: string, wanted: Wanted, times: number): Paged {
   const reconnect = reconnects.value;
 
   const load = useCallback(
-    async (cursor: PageCursor | undefined) => {
+    async (cursor: PageCursor | undefined, isNew: boolean) => {
       running.current?.abort();
       const abort = new AbortController();
       running.current = abort;
@@ -36,7 +37,7 @@ export function usePages(topic: string, wanted: Wanted, times: number): Paged {
       setProblem(undefined);
       setShown((before) => ({ ...before, progress: 0 }));
       // The old rows stay until the first answer, but are no result of this request.
-      if (cursor === undefined) latest.current = NOTHING;
+      if (isNew) latest.current = NOTHING;
       try {
         await readPage(topic, wanted, cursor, latest.current, abort.signal, (page) => {
           latest.current = page;
@@ -45,7 +46,7 @@ export function usePages(topic: string, wanted: Wanted, times: number): Paged {
       } catch (thrown) {
         if (!abort.signal.aborted) {
           // The old messages do not belong to this request.
-          if (cursor === undefined) setShown(NOTHING);
+          if (isNew) setShown(NOTHING);
           setProblem(problemOf(thrown));
         }
       }
@@ -53,10 +54,12 @@ export function usePages(topic: string, wanted: Wanted, times: number): Paged {
     },
     [pathOf(topic, wanted, undefined, {}), valuesOf(wanted, "filter").join("\0"), wanted.columns],
   );
+  const page = isNarrowed(wanted) ? "" : wanted.page;
   useLayoutEffect(() => {
-    void load(undefined);
+    const [direction = "", cursor] = page.split(/:(.*)/);
+    void load(cursor === undefined ? undefined : cursorTo(direction, cursor), true);
     return () => running.current?.abort();
-  }, [load, times, reconnect]);
+  }, [load, page, times, reconnect]);
   return {
     shown,
     isBusy,
@@ -73,7 +76,13 @@ export function usePages(topic: string, wanted: Wanted, times: number): Paged {
     more: (direction) => {
       const cursor = shown[direction];
       if (cursor === undefined) return;
-      void load(direction === "older" ? { older: cursor } : { newer: cursor });
+      if (isNarrowed(wanted)) return void load(cursorTo(direction, cursor), false);
+      setQuery({ page: `${direction}:${cursor}` }, false);
+      scrollTo(0, 0);
     },
   };
+}
+
+function cursorTo(direction: string, cursor: string): PageCursor {
+  return direction === "older" ? { older: cursor } : { newer: cursor };
 }

@@ -1,4 +1,5 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { joinSpans, parseSpans, spansText } from "../../../selection/offset-spans.ts";
 import type { Problem } from "../../shared/api.ts";
 import type { MessageRow, TailEvents } from "../../shared/message-api.ts";
 import { writeColumns } from "../../shared/message-fields.ts";
@@ -18,12 +19,14 @@ interface Tail {
   readonly rows: readonly MessageRow[];
   readonly notes: readonly string[];
   readonly status: string;
+  /** The offsets of the matches since the list began, if there is one. */
+  readonly offsets: string | undefined;
   readonly problem: Problem | undefined;
 }
 
 /** New messages of the topic as they arrive. While it is paused the rows stay, and new ones wait. */
 export function useTail(topic: string, wanted: Wanted, isPaused: boolean): Tail {
-  const { rows, waiting, add, clear } = useRows(isPaused);
+  const { rows, counts, add, clear } = useRows(isPaused);
   const [seen, setSeen] = useState<TailEvents["rate"] | undefined>(undefined);
   const [trouble, setTrouble] = useState<Problem | undefined>(undefined);
   const [notes, setNotes] = useState<TailEvents["notes"]>([]);
@@ -82,12 +85,13 @@ export function useTail(topic: string, wanted: Wanted, isPaused: boolean): Tail 
       filter?.close();
     };
   }, [choice, sources.join("\0")]);
-  const counts = { found: isNarrowed(wanted) ? rows.length : undefined, waiting: waiting.length };
+  const found = isNarrowed(wanted) ? foundText(counts.added, seen?.left ?? 0, wanted) : "";
   return {
     rows,
     notes: [...notes, ...filterNotes],
     problem: failure ?? trouble,
-    status: trouble?.message ?? tailStatus(seen, isPaused, counts),
+    status: trouble?.message ?? tailStatus(seen, isPaused, found, counts.waiting),
+    offsets: seen?.offsets,
   };
 }
 
@@ -95,33 +99,50 @@ export function useTail(topic: string, wanted: Wanted, isPaused: boolean): Tail 
 function useRows(isPaused: boolean) {
   const [rows, setRows] = useState<readonly MessageRow[]>([]);
   const [waiting, setWaiting] = useState<readonly MessageRow[]>([]);
+  // The lists keep only the newest rows.
+  const [counts, setCounts] = useState({ added: 0, waiting: 0 });
   const takesRows = useRef(true);
   useLayoutEffect(() => {
     takesRows.current = !isPaused;
     if (isPaused) return;
     setRows((before) => [...waiting, ...before].slice(0, TAIL_MAX));
     setWaiting([]);
+    setCounts(({ added }) => ({ added, waiting: 0 }));
   }, [isPaused]);
-  const add = (more: readonly MessageRow[]): void =>
-    (takesRows.current ? setRows : setWaiting)((before) =>
+  const add = (more: readonly MessageRow[]): void => {
+    const isTaken = takesRows.current;
+    (isTaken ? setRows : setWaiting)((before) =>
       [...more.toReversed(), ...before].slice(0, TAIL_MAX),
     );
+    setCounts((before) => ({
+      added: before.added + more.length,
+      waiting: before.waiting + (isTaken ? 0 : more.length),
+    }));
+  };
   const clear = (): void => {
     setRows([]);
     setWaiting([]);
+    setCounts({ added: 0, waiting: 0 });
   };
-  return { rows, waiting, add, clear };
+  return { rows, counts, add, clear };
+}
+
+/** Only the browser runs JavaScript, so it has not checked the records that the server has left out. */
+function foundText(listed: number, left: number, wanted: Wanted): string {
+  const isPartial = left > 0 && valuesOf(wanted, "filter").length > 0;
+  return `, ${isPartial ? `at least ${format.count(listed)}` : format.count(listed + left)} found`;
 }
 
 function tailStatus(
   seen: TailEvents["rate"] | undefined,
   isPaused: boolean,
-  { found, waiting }: { readonly found: number | undefined; readonly waiting: number },
+  found: string,
+  waiting: number,
 ): string {
   if (seen === undefined) return "Connecting …";
   return (
     `${isPaused ? "Paused" : "Live"}: ${format.plural(seen.records, "new record")}` +
-    (found === undefined ? "" : `, ${format.count(found)} found`) +
+    found +
     (waiting > 0 ? `, ${format.count(waiting)} after the pause began` : "") +
     (seen.left > 0 ? `, ${format.count(seen.left)} not shown because of the rate limit` : "") +
     ((seen.skipped ?? 0) > 0
@@ -143,9 +164,11 @@ async function keep(
 }
 
 function sumOf(before: TailEvents["rate"], rate: TailEvents["rate"]): TailEvents["rate"] {
+  const both = parseSpans([before.offsets ?? [], rate.offsets ?? []].flat().join());
   return {
     ...before,
     ...rate,
+    ...(both.size > 0 && { offsets: spansText(joinSpans([...both.values()].flat(), Infinity)) }),
     records: before.records + rate.records,
     shown: before.shown + rate.shown,
     left: before.left + rate.left,

@@ -16,6 +16,10 @@ export interface Wanted {
   readonly to: string;
   /** The end of the range at which the list begins. If it is empty, the list begins at `from`, and can page back beyond it. */
   readonly first: string;
+  /** The page of a list without a search, as `older:CURSOR` or `newer:CURSOR`; empty for the first one. */
+  readonly page: string;
+  /** Only these offsets. The live list sets them for its download and its replay. */
+  readonly offsets?: string;
   readonly view: View;
   /** The count is by the field `by`, and adds up the field `sum`. */
   readonly by: string;
@@ -33,6 +37,7 @@ export function wantedOf(query: URLSearchParams): Wanted {
     from: text("from") || "newest",
     to: text("to"),
     first: text("first"),
+    page: text("page"),
     view: text("count") === "1" ? "count" : text("tail") === "1" ? "live" : "records",
     by: text("by"),
     sum: text("sum"),
@@ -48,7 +53,7 @@ function selectionLink(conditions: readonly Condition[], changes: Changes = {}):
   const { path, query } = route.peek();
   const others = [...query].filter((pair) => conditionsIn([pair]).length === 0);
   const pairs = conditions.map(({ name, value }) => [name, value] as const);
-  return linkTo(path, { ...Object.fromEntries(others), at: "", ...changes }, pairs);
+  return linkTo(path, { ...Object.fromEntries(others), at: "", page: "", ...changes }, pairs);
 }
 
 /** The conditions that a count applies. */

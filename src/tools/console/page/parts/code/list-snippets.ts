@@ -5,7 +5,7 @@ import type { PartitionRow } from "../../../shared/topic-api.ts";
 import { cluster } from "../../state/live.ts";
 import { isCurrent, isNarrowed, isNewestFirst, valuesOf, type Wanted } from "../../state/wanted.ts";
 import { conditionText, type Condition } from "../../../shared/conditions.ts";
-import type { ReplayRequest } from "../../../shared/message-api.ts";
+import type { ReplayRequest } from "../../../shared/replay-api.ts";
 import {
   flagsOf,
   addressFlag,
@@ -74,30 +74,20 @@ function refusalOf(
   return `${comment} No ${comment === "#" ? "command" : "program"} selects exactly these records.\n${gaps.join("")}`;
 }
 
-/** The command for a replay with conditions. */
-export function replayCommand(topic: string, request: ReplayRequest): string {
-  const { target, partition, from, to, perSecond } = request;
-  const conditions = [...(request.conditions ?? [])];
-  if (partition !== undefined) conditions.push({ name: "partition", value: String(partition) });
+export function replayCommand(topic: string, wanted: Wanted, request: ReplayRequest): string {
+  const { target, offsets = "", cause = "", perSecond } = request;
   const flags = [
-    "--create --keep-partitions",
-    ...rangeFlags(beginningOf(from) ?? { kind: "oldest" }, beginningOf(to)),
-    ...conditionFlags({ conditions }),
-    ...flagsOf({ "--rate": String(perSecond ?? "") }),
+    request.keepPartitions === false ? "--create" : "--create --keep-partitions",
+    ...(request.newTimestamps === true ? ["--new-timestamps"] : []),
+    ...wholeRangeFlags(wanted),
+    ...conditionFlags(wanted),
+    ...flagsOf({ "--offsets": offsets, "--cause": cause, "--rate": String(perSecond ?? "") }),
     ...clusterFlags(),
   ];
   const names = [topic, target].map(shellWord);
   const hasHyphen = topic.startsWith("-") || target.startsWith("-");
   const words = hasHyphen ? [...flags, "--", ...names] : [...names, ...flags];
-  return (
-    refusalOf({ conditions }, "#", ["filter", "uncommitted"]) ??
-    ["moldau replay", ...words].join(" ")
-  );
-}
-
-function beginningOf(position: ReplayRequest["from" | "to"]): Beginning | undefined {
-  if (typeof position === "string") return undefined;
-  return "offset" in position ? { kind: "offset", ...position } : { kind: "time", ...position };
+  return refusalOf(wanted, "#", ["filter", "uncommitted"]) ?? ["moldau replay", ...words].join(" ");
 }
 
 function wholeRangeFlags({ from, to }: Wanted): string[] {

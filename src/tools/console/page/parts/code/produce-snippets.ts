@@ -65,7 +65,7 @@ function schemaFlags(request: ProduceRequest): string {
 function produceCommand(topic: string, request: ProduceRequest, filling: Filling): string {
   const { key, value, headers = [], partition } = request;
   const textHeaders = headers.flatMap(({ key: name, value: content }) =>
-    typeof content === "string" ? [` -H ${shellWord(`${name}=${content}`)}`] : [],
+    typeof content === "string" ? [` -H ${filledWord(`${name}=${content}`, filling)}`] : [],
   );
   const encoded = [
     ...(isBytes(key) ? [" --encode key=base64"] : []),
@@ -168,7 +168,7 @@ function produceProgram(
           `headers: [${headers
             .map(
               ({ key: name, value: content }) =>
-                `[${literal(name)}, ${filledLiteral(content, "none")}]`,
+                `[${literal(name)}, ${filledLiteral(content, filling)}]`,
             )
             .join(", ")}]`,
         ]),

@@ -5,14 +5,17 @@ import { causesCsv } from "../../../shared/dead-letter-csv.ts";
 import { apiPath } from "../../state/api.ts";
 import { useCauses } from "../../state/dead-letters.ts";
 import * as format from "../../state/format.ts";
+import { topics } from "../../state/live.ts";
 import { linkTo } from "../../state/router.ts";
 import { saveFile } from "../../state/save-file.ts";
+import { wantedOf } from "../../state/wanted.ts";
 import { AsCode } from "../code/code.tsx";
 import { causesSnippets } from "../code/dead-letter-snippets.ts";
 import { Card, ProblemNotice } from "../common/page.tsx";
 import { Button } from "../common/button.tsx";
 import { Meter } from "../common/progress.tsx";
-import { LetterDialog, type LetterChange } from "./letter-dialog.tsx";
+import { ReplayDialog } from "../messages/replay-dialog.tsx";
+import { ActionButtons, LetterDialog, type LetterChange } from "./letter-dialog.tsx";
 
 /** The causes that are shown before the user asks for all. */
 const SHOWN_MAX = 20;
@@ -98,25 +101,6 @@ export function DeadLetters({
   );
 }
 
-function ActionButtons({
-  scope = "",
-  onChoose,
-}: {
-  scope?: string;
-  onChoose: (action: LetterAction) => void;
-}): JSX.Element {
-  return (
-    <>
-      <Button data-changes onClick={() => onChoose("rerun")}>
-        Run{scope} again
-      </Button>
-      <Button data-changes kind="danger" onClick={() => onChoose("discard")}>
-        Discard{scope}
-      </Button>
-    </>
-  );
-}
-
 function Cause({
   cause,
   namesGroup,
@@ -129,6 +113,7 @@ function Cause({
   const { id, name, message, group, writer, dead, queued, shortened, example, canRerun } = cause;
   const { letter, origin } = example;
   const [first, last] = [cause.firstMs, cause.lastMs].map(format.dateAndTime);
+  const [isReplaying, setReplaying] = useState(false);
   const link = linkTo(["topics", letter.topic, "messages"], {
     at: `${letter.partition}:${letter.offset}`,
   });
@@ -171,6 +156,20 @@ function Cause({
           <ActionButtons onChoose={onChoose} />
         </div>
       ) : null}
+      {!canRerun && dead > shortened && (
+        <Button data-changes onClick={() => setReplaying(true)}>
+          Replay…
+        </Button>
+      )}
+      {isReplaying && (
+        <ReplayDialog
+          topic={cause.topic}
+          partitions={topics.value.get(cause.topic)?.partitions ?? 0}
+          wanted={wantedOf(new URLSearchParams())}
+          cause={cause}
+          onClose={() => setReplaying(false)}
+        />
+      )}
     </li>
   );
 }
@@ -189,7 +188,7 @@ function Remarks({
     causes.some(({ queued }) => (queued ?? 0) > 0) &&
       "Queued letters run when a member of the group reads them.",
     causes.some(({ canRerun }) => !canRerun) &&
-      "Letters without buttons return only with a replay into their source topic, where every group gets them. The option --cause of moldau replay chooses one cause.",
+      "Letters that cannot run again return only with a replay into their source topic, where every group gets them.",
   ].filter((remark) => remark !== false);
   return remarks.length === 0 ? null : <p class="card-foot muted">{remarks.join(" ")}</p>;
 }

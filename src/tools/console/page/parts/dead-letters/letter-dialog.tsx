@@ -1,41 +1,29 @@
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { errorText } from "../../../../../libraries/client/failures/failure-text.ts";
-import type { Problem } from "../../../shared/api.ts";
-import type {
-  CauseRow,
-  LetterAction,
-  LetterChoice,
-  LetterCounts,
-  LetterPlan,
-  LetterProgress,
-} from "../../../shared/dead-letter-api.ts";
-import { apiPath, call, problemOf } from "../../state/api.ts";
-import { INTERRUPTED } from "../../state/dead-letters.ts";
+import {
+  letterChanges,
+  type LetterCounts,
+  type LetterPlan,
+} from "../../../../changes/declared/dead-letters.ts";
+import type { CauseRow, LetterAction, LetterProgress } from "../../../shared/dead-letter-api.ts";
 import * as format from "../../state/format.ts";
-import { postForEvents } from "../../state/post-events.ts";
-import { AsCode } from "../code/code.tsx";
-import { letterChangeSnippets } from "../code/dead-letter-snippets.ts";
-import { Dialog } from "../common/dialog.tsx";
 import { Button } from "../common/button.tsx";
-import { ProblemNotice } from "../common/page.tsx";
+import { Field } from "../common/field.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
+import { UnfinishedNotice, useLongChange } from "../common/long-change.tsx";
+import { useChange } from "../common/plan.tsx";
 import { Meter } from "../common/progress.tsx";
-import { LossNotice } from "../topics/loss-notice.tsx";
 
-/** Without a cause, all letters of the group are meant. */
+/** Without a cause or a record, all letters of the group are meant. */
 export interface LetterChange {
   readonly action: LetterAction;
   readonly group: string;
+  readonly topic?: string;
   readonly cause?: CauseRow;
+  /** As `orders-0@17`. */
+  readonly record?: string;
 }
-
-type Step =
-  | { readonly kind: "counting" }
-  | { readonly kind: "planned"; readonly plan: LetterPlan }
-  | { readonly kind: "running"; readonly plan: LetterPlan; readonly progress?: LetterProgress }
-  | { readonly kind: "done"; readonly counts: LetterCounts }
-  /** Without a problem, the user has stopped it. */
-  | { readonly kind: "unfinished"; readonly problem?: Problem };
 
 const WORDS = {
   rerun: {
@@ -55,87 +43,73 @@ const WORDS = {
   },
 } as const;
 
-/** Counts the chosen letters in a dry run, and then changes only those. */
-function useLetterChange(
-  { action, group }: LetterChange,
-  choice: LetterChoice,
-  onChanged: () => void,
-) {
-  const path = apiPath(["groups", group, "dead-letters", action]);
-  const [step, setStep] = useState<Step>({ kind: "counting" });
-  const running = useRef<AbortController | undefined>(undefined);
-  /** A repetition keeps the ends of the first dry run, so that it leaves out the letters that have failed again. */
-  const ends = useRef<Pick<LetterChoice, "before">>({});
-  const attempt = async (work: (signal: AbortSignal) => Promise<Step>): Promise<void> => {
-    const { signal } = (running.current = new AbortController());
-    const unfinished = (thrown: unknown): Step =>
-      signal.aborted ? { kind: "unfinished" } : { kind: "unfinished", problem: problemOf(thrown) };
-    setStep(await work(signal).catch(unfinished));
-  };
-  const count = (): Promise<void> =>
-    attempt(async (signal) => {
-      setStep({ kind: "counting" });
-      const body = { ...choice, ...ends.current, dryRun: true };
-      const plan = await call<LetterPlan>("POST", path, body, signal);
-      ends.current = { before: plan.ends, ...ends.current };
-      return { kind: "planned", plan };
-    });
-  const run = (plan: LetterPlan): Promise<void> =>
-    attempt(async (signal) => {
-      setStep({ kind: "running", plan });
-      let last: Step = { kind: "unfinished", problem: INTERRUPTED };
-      await postForEvents(path, { ...choice, ...ends.current }, signal, (_kind, data) => {
-        const progress = data as LetterProgress;
-        const { done, problem } = progress;
-        if (!done) setStep({ kind: "running", plan, progress });
-        else last = problem ? { kind: "unfinished", problem } : { kind: "done", counts: progress };
-      });
-      return last;
-    }).finally(onChanged);
-  const stop = (): void => running.current?.abort();
-  useEffect(() => {
-    void count();
-    return stop;
-  }, []);
-  return { step, count, run, stop };
+export function ActionButtons({
+  scope = "",
+  onChoose,
+}: {
+  scope?: string;
+  onChoose: (action: LetterAction) => void;
+}): JSX.Element {
+  return (
+    <>
+      <Button data-changes onClick={() => onChoose("rerun")}>
+        Run{scope} again
+      </Button>
+      <Button data-changes kind="danger" onClick={() => onChoose("discard")}>
+        Discard{scope}
+      </Button>
+    </>
+  );
 }
 
-/** Runs dead letters again or discards them. Closing the dialog stops the change. */
+/** Counts the chosen letters, and then runs only those again or discards them. Closing the dialog stops the change. */
 export function LetterDialog({
   change,
   onChanged,
   onClose,
 }: {
   change: LetterChange;
-  onChanged: () => void;
+  onChanged?: () => void;
   onClose: () => void;
 }): JSX.Element {
-  const { action, group, cause } = change;
-  const choice: LetterChoice = cause ? { cause: cause.id, topic: cause.topic } : { all: true };
-  const { step, count, run, stop } = useLetterChange(change, choice, onChanged);
+  const { action, group, cause, topic = cause?.topic } = change;
   const words = WORDS[action];
-  const button = (label: string, onClick: () => unknown, kind = ""): JSX.Element => (
-    <Button key={step.kind} kind={kind} onClick={onClick}>
-      {label}
-    </Button>
-  );
-  const next = (): JSX.Element => {
-    if (step.kind === "running") return button("Stop", stop);
-    if (step.kind === "unfinished") return button("Count the rest", count, "primary");
-    if (step.kind !== "planned" || step.plan.letters === 0) return button("Done", onClose);
-    const label = words.button(format.plural(step.plan.letters, "letter"));
-    return button(label, () => run(step.plan), action === "rerun" ? "primary" : "danger");
+  const [typed, setRecord] = useState(change.record ?? "");
+  /** The rest keeps the ends of the first plan, so that it leaves out the letters that have failed again. */
+  const [before, setBefore] = useState<LetterPlan["ends"]>();
+  const [result, setResult] = useState<LetterCounts>();
+  const record = typed.trim();
+  const choice = record ? { record } : cause ? { cause: cause.id } : { all: true };
+  const plan = useChange(letterChanges[action], { name: group, ...choice, topic, before });
+  const doneText = ({ letters }: LetterCounts): string =>
+    `${format.plural(letters, "letter")} ${words.done}.`;
+  const { progress, unfinished, asking, run } = useLongChange<LetterProgress>((last) => {
+    const { isStopped, problem } = last;
+    const error = problem && [problem.message, problem.remedy ?? []].flat().join(". ");
+    return isStopped || problem ? { done: doneText(last), error } : undefined;
+  }, plan.preview);
+  const confirm = async (signal: AbortSignal): Promise<void> => {
+    const last = await run(() => plan, signal).finally(onChanged);
+    if (last && !last.isStopped && !last.problem) setResult(last);
+    else setBefore(before ?? plan.answer?.ends);
   };
+  const count = plan.answer?.letters ?? 0;
+  const submit = {
+    label: asking ?? words.button(plan.answer ? format.plural(count, "letter") : "letters"),
+    run: confirm,
+    disabled: count === 0 && asking === undefined,
+    ...(action === "discard" && { kind: "danger" as const }),
+  };
+  const progressText = `${format.count(progress?.letters ?? 0)} of ${format.count(count)} ${words.done}`;
   return (
-    <Dialog
+    <FormDialog
       title={words.title}
+      submit={result ? undefined : submit}
+      {...(!result && { plan })}
+      canStop
+      buttons={result && <Button onClick={onClose}>Done</Button>}
+      code={plan.code}
       onClose={onClose}
-      foot={
-        <>
-          <AsCode of={letterChangeSnippets(action, group, cause?.id)} />
-          {step.kind === "counting" ? null : next()}
-        </>
-      }
     >
       <dl class="pairs">
         <div>
@@ -143,85 +117,79 @@ export function LetterDialog({
           <dd>{group}</dd>
         </div>
         <div>
-          <dt>Cause</dt>
-          <dd>{cause === undefined ? "all" : errorText(cause)}</dd>
+          <dt>{record ? "Record" : "Cause"}</dt>
+          <dd>{record || (cause === undefined ? "all" : errorText(cause))}</dd>
         </div>
       </dl>
+      {!result && change.record === undefined && (
+        <Field
+          label="Only the letter of this record (optional)"
+          class="mono"
+          placeholder="topic-partition@offset"
+          value={typed}
+          onInput={setRecord}
+        />
+      )}
+      <UnfinishedNotice of={unfinished} />
       <div class="page" style={{ gap: "8px" }} role="status">
-        <StepText step={step} action={action} />
+        {result ? (
+          <>
+            <strong>{doneText(result)}</strong>
+            <StillDead {...result} />
+          </>
+        ) : progress ? (
+          <>
+            <p>{progressText}</p>
+            <Meter share={progress.share} label={progressText} />
+          </>
+        ) : (
+          plan.answer && <Planned plan={plan.answer} action={action} />
+        )}
       </div>
-      {step.kind === "planned" ? <LossNotice losses={step.plan.warnings ?? []} /> : null}
-      {step.kind === "unfinished" && step.problem ? <ProblemNotice problem={step.problem} /> : null}
-    </Dialog>
+    </FormDialog>
   );
 }
 
-function StepText({ step, action }: { step: Step; action: LetterAction }): JSX.Element {
-  const words = WORDS[action];
-  if (step.kind === "counting") return <p class="muted">Counting the letters …</p>;
-  if (step.kind === "unfinished") {
-    return (
-      <p>
-        <strong>{step.problem === undefined ? "Stopped." : "Not finished."}</strong> You can repeat
-        this safely, because no letter is {words.done} twice.
+function StillDead({ shortened, superseded = 0, tooLarge }: LetterCounts): JSX.Element {
+  const reasons = [
+    [shortened, ", because they lack their record"],
+    [superseded, ", because their compacted topic has a newer record of their key"],
+    [tooLarge, " until you raise max.message.bytes of the dead letter topic"],
+  ] as const;
+  const lines = reasons.flatMap(([count, reason]) =>
+    count === 0 ? (
+      []
+    ) : (
+      <p key={reason}>
+        Letters that stay dead{reason}: {format.count(count)}.
       </p>
-    );
-  }
-  if (step.kind === "running") {
-    const { letters = 0, share = 0 } = step.progress ?? {};
-    const text = `${format.count(letters)} of ${format.count(step.plan.letters)} ${words.done}`;
-    return (
-      <>
-        <p>{text}</p>
-        <Meter share={share} label={text} />
-      </>
-    );
-  }
-  const {
-    letters,
-    shortened,
-    tooLarge,
-    superseded = 0,
-  } = step.kind === "done" ? step.counts : step.plan;
+    ),
+  );
+  return <>{lines}</>;
+}
+
+/** One cause can cover errors that differ only in a number, so the messages are listed. */
+function Planned({ plan, action }: { plan: LetterPlan; action: LetterAction }): JSX.Element {
+  const { messages, letters } = plan;
+  const others = messages.reduce((rest, one) => rest - one.letters, letters);
   return (
     <>
       <p>
         <strong>
-          {format.plural(letters, "letter")} {step.kind === "done" ? words.done : words.planned}.
+          {format.plural(letters, "letter")} {WORDS[action].planned}.
         </strong>{" "}
-        {step.kind === "planned" && letters > 0 ? words.about : ""}
+        {letters > 0 && WORDS[action].about}
       </p>
-      {step.kind === "planned" && letters > 0 ? <Messages plan={step.plan} /> : null}
-      {step.kind !== "done" || shortened === 0 ? null : (
-        <p>Letters that stay dead, because they lack their record: {format.count(shortened)}.</p>
-      )}
-      {step.kind !== "done" || superseded === 0 ? null : (
-        <p>
-          Letters that stay dead, because their compacted topic has a newer record of their key:{" "}
-          {format.count(superseded)}.
-        </p>
-      )}
-      {tooLarge === 0 ? null : (
-        <p>
-          Letters that stay dead until you raise max.message.bytes of the dead letter topic:{" "}
-          {format.count(tooLarge)}.
-        </p>
+      {letters > 0 && (
+        <ul class="cause-text small" aria-label="Errors of the letters">
+          {messages.map((one) => (
+            <li key={one.message}>
+              {format.plural(one.letters, "letter")}: {one.message}
+            </li>
+          ))}
+          {others === 0 ? null : <li>{format.plural(others, "letter")} with other errors</li>}
+        </ul>
       )}
     </>
-  );
-}
-
-/** One cause can cover errors that differ only in a number, such as a status code. */
-function Messages({ plan: { messages, letters } }: { plan: LetterPlan }): JSX.Element {
-  const others = messages.reduce((rest, one) => rest - one.letters, letters);
-  return (
-    <ul class="cause-text small" aria-label="Errors of the letters">
-      {messages.map((one) => (
-        <li key={one.message}>
-          {format.plural(one.letters, "letter")}: {one.message}
-        </li>
-      ))}
-      {others === 0 ? null : <li>{format.plural(others, "letter")} with other errors</li>}
-    </ul>
   );
 }

@@ -48,7 +48,8 @@ export function DownloadOrReplay({
   const isFiltered = valuesOf(wanted, "filter").length > 0;
   const isSearch = isNarrowed(wanted);
   const isPart = hasRange(wanted) || valuesOf(wanted, "partition").length > 0;
-  const what = isSearch ? "all matches" : isPart ? "the selected records" : "all records";
+  const whole = isSearch ? "all matches" : isPart ? "the selected records" : "all records";
+  const what = wanted.offsets === undefined ? whole : `the new ${isSearch ? "matches" : "records"}`;
   const link = (file: DownloadFormat) => ({
     href: downloadPath(topic, wanted, file, {}),
     download: `${topic}.${file}`,
@@ -110,7 +111,13 @@ function downloadPath(
   more: Readonly<Record<string, string>>,
 ): string {
   const layout = file === "csv" ? { columns: wanted.columns } : {};
-  const query = { from: startOf(wanted) || "oldest", to: wanted.to, ...layout, ...more };
+  const query = {
+    from: startOf(wanted) || "oldest",
+    to: wanted.to,
+    offsets: wanted.offsets,
+    ...layout,
+    ...more,
+  };
   return apiPath(["topics", topic, `messages.${file}`], query, pairsOf(wanted.conditions));
 }
 

@@ -16,6 +16,7 @@ import { headerText, PayloadView } from "./payload.tsx";
 import { isTyping } from "../frame/keys.tsx";
 import { messageSnippets } from "../code/snippets.ts";
 import { TransactionNotice } from "./transaction-mark.tsx";
+import { ActionButtons, LetterDialog, type LetterChange } from "../dead-letters/letter-dialog.tsx";
 import { ProduceDialog } from "./produce-dialog.tsx";
 
 /** At first, *Follow* searches this long before and after a record, as `moldau follow --record` does. */
@@ -62,8 +63,10 @@ export function MessageDialog({
       ({ truncated, decoded }) => truncated === true || decoded?.isCut === true,
     );
   const [isAgain, setAgain] = useState(false);
+  const [change, setChange] = useState<LetterChange>();
+  const letter = whole === detail?.message ? detail?.letter : undefined;
   useLayoutEffect(() => {
-    if (isAgain) return undefined;
+    if (isAgain || change) return undefined;
     const onKey = (event: KeyboardEvent): void => {
       // In wide content, arrow keys scroll.
       const isWithin = (event.target as Element).closest?.("pre, .table-wrap") ?? null;
@@ -73,7 +76,8 @@ export function MessageDialog({
     };
     addEventListener("keydown", onKey);
     return () => removeEventListener("keydown", onKey);
-  }, [onStep, isAgain]);
+  }, [onStep, isAgain, change]);
+  if (change) return <LetterDialog change={change} onClose={() => setChange(undefined)} />;
   if (isAgain && whole !== undefined) {
     return (
       <ProduceDialog
@@ -81,7 +85,6 @@ export function MessageDialog({
         partitions={partitions}
         begin={whole}
         onClose={() => setAgain(false)}
-        onDone={() => setAgain(false)}
       />
     );
   }
@@ -139,6 +142,14 @@ export function MessageDialog({
             </a>
           </div>
           <TransactionNotice row={whole} />
+          {letter && (
+            <div class="row" role="group" aria-label="Dead letter">
+              <span>
+                The dead letter of {letter.record} in the group {letter.group}
+              </span>
+              <ActionButtons onChoose={(action) => setChange({ action, ...letter, topic })} />
+            </div>
+          )}
           <PayloadView payload={whole.key} label="key" />
           <PayloadView key={`${partition} ${offset}`} payload={whole.value} label="value" />
           <HeaderTable message={whole} />

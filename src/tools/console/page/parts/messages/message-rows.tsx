@@ -112,8 +112,8 @@ function placeColumns({ rows, wanted }: RowsProps): Column[] {
   const turn = (): void =>
     setQuery(
       hasRange(wanted)
-        ? { from: startOf(wanted), first: other }
-        : { from: isNewest ? other : "", first: "" },
+        ? { from: startOf(wanted), first: other, page: "" }
+        : { from: isNewest ? other : "", first: "", page: "" },
       false,
     );
   return [

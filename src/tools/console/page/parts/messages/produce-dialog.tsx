@@ -1,25 +1,22 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { Problem } from "../../../shared/api.ts";
-import type {
-  MessageRow,
-  Produced,
-  ProduceProgress,
-  ProduceRequest,
-} from "../../../shared/message-api.ts";
-import { ApiError, apiPath, useGet } from "../../state/api.ts";
+import { countOffsets, parseSpans } from "../../../../selection/offset-spans.ts";
+import type { MessageRow, ProduceRequest, WriteProgress } from "../../../shared/message-api.ts";
+import { apiPath, useGet } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
-import { postForEvents } from "../../state/post-events.ts";
 import { produceSnippets } from "../code/produce-snippets.ts";
 import { Check, Field } from "../common/field.tsx";
 import { FormDialog } from "../common/form-dialog.tsx";
+import { UnfinishedNotice, useLongChange } from "../common/long-change.tsx";
+import { fetchPlan } from "../common/plan.tsx";
 import { CountProgress } from "../common/progress.tsx";
 import { partitionOptions } from "../topics/partition-options.ts";
-import { showToast, showProblem } from "../common/toast.tsx";
+import { showToast } from "../common/toast.tsx";
 import type { TopicSchemas } from "../../../shared/schema-api.ts";
 import { cluster } from "../../state/live.ts";
 import { exampleOf } from "../../state/schema-example.ts";
 import { contentOf, EncodingChoice, SchemaNote, usePart } from "./produce-part.tsx";
+import { unfinishedWrite } from "./unfinished-write.ts";
 
 type Header = NonNullable<ProduceRequest["headers"]>[number];
 
@@ -39,7 +36,8 @@ export function ProduceDialog({
   /** Fills the form with this message. */
   begin?: MessageRow;
   onClose: () => void;
-  onDone: () => void;
+  /** Called after records were written, also if the dialog stays open for the rest. */
+  onDone?: () => void;
 }): JSX.Element {
   const hasRegistry = cluster.value?.registry !== undefined;
   const asked = useGet<TopicSchemas>(
@@ -62,11 +60,17 @@ export function ProduceDialog({
   const [hasPlaceholders, setPlaceholders] = useState(begin === undefined);
   const [headers, setHeaders] = useState(begin === undefined ? "" : headerLines(begin));
   const kept = begin === undefined ? [] : otherHeaders(begin);
-  const [partition, setPartition] = useState("");
+  const [chosenPartition, setPartition] = useState<string>();
+  // The producer of the original may have another partitioner than the console.
+  const isSameKey = begin !== undefined && key.isOriginal;
+  const partition = chosenPartition ?? (isSameKey ? String(begin.partition) : "");
   const [isTombstone, setTombstone] = useState(begin?.value.kind === "null");
-  const [times, setTimes] = useState(1);
-  const [perSecond, setPerSecond] = useState(10);
-  const [progress, setProgress] = useState<ProduceProgress | undefined>(undefined);
+  const [typedTimes, setTimes] = useState("1");
+  const [perSecond, setPerSecond] = useState("10");
+  const times = Number(typedTimes);
+  const [rest, setRest] = useState<string>();
+  const path = apiPath(["topics", topic, "messages"]);
+  const writing = useLongChange<WriteProgress>((last) => unfinishedWrite(last, "written"));
   const allHeaders =
     begin !== undefined && headers === headerLines(begin)
       ? begin.headers.map(copyOf)
@@ -81,28 +85,31 @@ export function ProduceDialog({
     ...(hasPlaceholders ? {} : { placeholders: false }),
     ...(allHeaders.length === 0 ? {} : { headers: allHeaders }),
     ...(partition === "" ? {} : { partition: Number(partition) }),
-    ...(times > 1 ? { repeat: { count: times, perSecond } } : {}),
+    ...(times > 1
+      ? { repeat: { count: times, perSecond: Number(perSecond), ...(rest && { rest }) } }
+      : {}),
   };
   const run = async (signal: AbortSignal): Promise<void> => {
-    setProgress({ count: 0, total: times });
-    try {
-      const done = await write(topic, request, signal, setProgress);
-      showToast(
-        done.count === 1
-          ? `Written at offset ${format.count(done.offset)} of partition ${done.partition}`
-          : `${format.count(done.count)} records written`,
-      );
-      onDone();
-      onClose();
-    } catch (thrown) {
-      if (signal.aborted) {
-        showToast("Stopped", "Records written before remain in the topic.");
-        onDone();
-      } else showProblem(thrown);
-    }
-    setProgress(undefined);
+    const last = await writing.run(
+      () => fetchPlan([{ method: "POST", path, body: request }]),
+      signal,
+    );
+    if (last === undefined) return;
+    const { copied, partition: writtenTo, offset = 0 } = last;
+    if (copied > 0) onDone?.();
+    if (last.error ?? last.rest) return setRest(copied > 0 ? last.rest : rest);
+    showToast(
+      copied === 1
+        ? `Written at offset ${format.count(offset)} of partition ${writtenTo}`
+        : `${format.count(copied)} records written`,
+    );
+    onClose();
   };
-  const label = progress ? "Writing …" : times > 1 ? `Produce ${format.count(times)}` : "Produce";
+  const whole = times > 1 ? `Produce ${format.count(times)}` : "Produce";
+  const next = rest
+    ? `Produce the remaining ${format.count(countOffsets(parseSpans(rest)))}`
+    : whole;
+  const label = writing.asking ?? next;
   const mistake = mistakeIn(headers);
   const isBroken = !isTombstone && value.encoding === "text" && isBrokenJson(value.text);
   return (
@@ -189,8 +196,12 @@ export function ProduceDialog({
           type="number"
           min={1}
           max={1_000_000}
-          value={times}
-          onInput={(text) => setTimes(Number(text))}
+          required
+          value={typedTimes}
+          onInput={(text) => {
+            setTimes(text);
+            setRest(undefined);
+          }}
         />
         <Field
           label="Records per second"
@@ -199,8 +210,9 @@ export function ProduceDialog({
           max={100_000}
           step="any"
           disabled={times <= 1}
+          required
           value={perSecond}
-          onInput={(text) => setPerSecond(Number(text))}
+          onInput={setPerSecond}
         />
       </div>
       <Check checked={hasPlaceholders} onInput={setPlaceholders}>
@@ -209,28 +221,12 @@ export function ProduceDialog({
           new id and <code>{"{{now}}"}</code> the time.
         </span>
       </Check>
-      {progress === undefined || times <= 1 ? null : <CountProgress {...progress} />}
+      <UnfinishedNotice of={writing.unfinished} />
+      {writing.progress && times > 1 && (
+        <CountProgress count={writing.progress.copied} total={writing.progress.total} />
+      )}
     </FormDialog>
   );
-}
-
-async function write(
-  topic: string,
-  request: ProduceRequest,
-  signal: AbortSignal,
-  onProgress: (progress: ProduceProgress) => void,
-): Promise<Produced> {
-  let done: Produced | undefined;
-  let problem: Problem | undefined;
-  await postForEvents(apiPath(["topics", topic, "messages"]), request, signal, (kind, data) => {
-    if (kind === "progress") onProgress(data as ProduceProgress);
-    else if (kind === "done") done = data as Produced;
-    else problem = data as Problem;
-  });
-  if (problem !== undefined) throw new ApiError(problem, 0);
-  if (done === undefined)
-    throw new Error("The connection to the console broke while records were written.");
-  return done;
 }
 
 /** Whether a header can be edited as a line of the form. */

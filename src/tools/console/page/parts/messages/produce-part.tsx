@@ -19,6 +19,8 @@ export interface Part {
   /** The schema that can be chosen: that of the original message, or the topic's. */
   readonly label: SchemaLabel | undefined;
   readonly isEdited: boolean;
+  /** The text is that of the original message, even if it was typed again. */
+  readonly isOriginal: boolean;
   /** For the request. */
   readonly content: Content;
   readonly schema: SchemaChoice | null | undefined;
@@ -43,8 +45,10 @@ export function usePart({ original, newest, example, message = "" }: PartOptions
   const isBytes = original?.kind === "binary" && own === undefined;
   const byTopic = label === undefined ? (newest === "unknown" ? undefined : "text") : "schema";
   const encoding = chosen ?? (isBytes ? "base64" : byTopic);
-  const text = typed ?? (original === undefined ? example : textOf(original, encoding));
-  const shown = { text, setText, encoding, setEncoding, label, isEdited: typed !== undefined };
+  const initial = original === undefined ? example : textOf(original, encoding);
+  const text = typed ?? initial;
+  const edits = { isEdited: typed !== undefined, isOriginal: text === initial };
+  const shown = { text, setText, encoding, setEncoding, label, ...edits };
   if (original !== undefined && typed === undefined && own !== undefined && encoding === "schema") {
     return { ...shown, content: contentOf(original), schema: null };
   }

@@ -3,7 +3,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { absenceNote } from "../../../../selection/field.ts";
 import type { Problem } from "../../../shared/api.ts";
-import { chipsOf } from "../../../shared/conditions.ts";
+import { chipsOf, NOT_APPLIED } from "../../../shared/conditions.ts";
 import type { MessageRow } from "../../../shared/message-api.ts";
 import type { SearchAnswer } from "../../../shared/search-api.ts";
 import { useAnswer, type Asking } from "../../state/answer.ts";
@@ -190,7 +190,8 @@ export function CountView(props: ViewProps): JSX.Element {
 export function LiveView(props: ViewProps): JSX.Element {
   const { topic, wanted } = props;
   const [isPaused, setPaused] = useState(false);
-  const { rows, notes, status, problem } = useTail(topic, wanted, isPaused);
+  const { rows, notes, status, problem, offsets } = useTail(topic, wanted, isPaused);
+  const conditions = wanted.conditions.filter(({ name }) => !NOT_APPLIED.live[name]);
 
   useReport(props, problem, rows);
   return (
@@ -200,7 +201,12 @@ export function LiveView(props: ViewProps): JSX.Element {
           <Icon name="pause" size={16} /> <span class="wide-label">Pause</span>
         </Button>
         <ColumnsButton topic={topic} wanted={wanted} rows={rows} />
-        <DownloadOrReplay {...props} wanted={{ ...wanted, from: "newest", to: "" }} />
+        {offsets && (
+          <DownloadOrReplay
+            {...props}
+            wanted={{ ...wanted, conditions, from: "newest", to: "", offsets }}
+          />
+        )}
       </Tools>{" "}
       <SearchLine wanted={wanted} notes={notes}>
         {status}
