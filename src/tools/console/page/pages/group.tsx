@@ -43,6 +43,10 @@ export function Group({ name }: { name: string }): JSX.Element {
     return () => clearInterval(timer);
   }, []);
   const { value, problem } = detail.state.value;
+  const close = (): void => {
+    setDialog(undefined);
+    detail.reload();
+  };
   const isGone = problem !== undefined && value === undefined;
   const live = isGone ? undefined : (groups.value.get(name) ?? value);
   return (
@@ -121,20 +125,13 @@ export function Group({ name }: { name: string }): JSX.Element {
         </>
       )}
       {dialog === "reset" && value !== undefined ? (
-        <ResetDialog
-          detail={value}
-          onClose={() => setDialog(undefined)}
-          onDone={() => {
-            setDialog(undefined);
-            detail.reload();
-          }}
-        />
+        <ResetDialog detail={value} onClose={close} />
       ) : null}
       {typeof dialog === "object" && value !== undefined ? (
-        <SkipDialog detail={value} record={dialog} onClose={() => setDialog(undefined)} />
+        <SkipDialog detail={value} record={dialog} onClose={close} />
       ) : null}
       {dialog === "delete" ? (
-        <DeleteDialog name={name} onClose={() => setDialog(undefined)} />
+        <DeleteDialog name={name} onClose={close} />
       ) : null}
     </Page>
   );

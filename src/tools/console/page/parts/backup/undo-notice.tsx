@@ -17,7 +17,7 @@ export function UndoNotice(): JSX.Element | null {
   const latest = undoAdvice.value.find(({ undo }) => undo !== undefined)?.undo;
   const commands = undoAdvice.value.flatMap(({ undoCommands = [] }) => undoCommands);
   return (
-    <div class="notice" role="status">
+    <div class="notice undo" role="status">
       {latest && <span>You can undo a change: {latest.about}</span>}
       {commands.length > 0 && <span>To undo your changes from the backup, run:</span>}
       {commands.map((command) => (

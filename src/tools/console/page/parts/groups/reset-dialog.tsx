@@ -24,11 +24,9 @@ type Kind = "earliest" | "latest" | "time" | "shift" | "offsets";
 export function ResetDialog({
   detail,
   onClose,
-  onDone,
 }: {
   detail: GroupDetail;
   onClose: () => void;
-  onDone: () => void;
 }): JSX.Element {
   const [topic, setTopic] = useState("");
   const [kind, setKind] = useState<Kind>("earliest");
@@ -59,7 +57,7 @@ export function ResetDialog({
   const run = async (): Promise<void> => {
     await plan.confirm();
     showToast(`Offsets of ${name} reset`);
-    onDone();
+    onClose();
   };
   const hasMembers = detail.memberRows.length > 0;
   return (
