@@ -4,7 +4,7 @@ import { test } from "node:test";
 import type { Problem } from "../../src/tools/console/shared/api.ts";
 import type { UndoAdvice } from "../../src/tools/console/shared/backup-api.ts";
 import type { Warned } from "../../src/tools/console/shared/warned.ts";
-import { assertExit, Project } from "../cli/apply/project.fixture.ts";
+import { Project } from "../cli/apply/project.fixture.ts";
 import { commandsOf } from "../cli/pairs/commands.fixture.ts";
 import type { Answer, ConsoleClient } from "../console/console-client.fixture.ts";
 import { jobs, type Features } from "../console/pairs/features.fixture.ts";
@@ -223,6 +223,8 @@ test("a plan is confirmed only by its own request, also if that is sent twice at
   const { value } = await api.ask<Warned>("POST", path, { shift: -1, dryRun: true });
   const confirm = async (shift: number, id = value.planId): Promise<number> =>
     (await api.ask("POST", `${path}?plan=${id}`, { shift, dryRun: false })).status;
+  const ofNoTopic = { shift: -1, topics: [], dryRun: false };
+  assert.equal((await api.ask("POST", path, ofNoTopic)).status, 400);
   assert.deepEqual([await confirm(-3), await confirm(-1, "forgotten")], [400, 409]);
   const member = features.kafka.consume("orders", { group: "billing" });
   await member[Symbol.asyncIterator]().next();
@@ -269,12 +271,18 @@ test("a reset that fails midway says how to continue without a second shift", as
     assert.match(lost.value.undo?.about ?? "", /in 1 partition/);
     return lost.value.progress;
   };
-  const byCommand = async (): Promise<string> => {
-    const outcome = await project.as("eve").run("group reset mail --shift=-1 -y");
-    assertExit(outcome, 5);
-    return outcome.stderr;
+  const byCommand = (line: string) => async (): Promise<string> => {
+    const { code, stderr } = await project.as("eve").run(line);
+    assert.notEqual(code, 0, line);
+    return stderr;
   };
-  for (const reset of [byRoute, byCommand]) {
+  for (const reset of [
+    byRoute,
+    byCommand("group reset mail --shift=-1 -y"),
+    byCommand(
+      "kafka-consumer-groups --group mail --reset-offsets --all-topics --shift-by=-1 --execute",
+    ),
+  ]) {
     await moldau.ok("group seek mail orders:0=3 other:0=3 -y");
     const [, rest] =
       /were made: offset mail orders-0\. .* run: moldau (.*)/.exec((await reset()) ?? "") ?? [];

@@ -104,7 +104,7 @@ export async function planOffsetReset(
       const again = groups.map((group, index) => ({ ...resets[index]!, group }));
       return planOffsetReset(cluster, again, options);
     },
-    ...(resets.length === 1 && topicCount === 0 && { undo: undoOf, rest: restOf }),
+    ...(topicCount === 0 && { rest: restOf, ...(resets.length === 1 && { undo: undoOf }) }),
     async apply() {
       await refuseDeletedOffsets(cluster, open, call);
       const outcomes: Outcome[] = [];
@@ -131,8 +131,10 @@ function undoOf(made: readonly OffsetChange[]): Undo | undefined {
 }
 
 function restOf(failed: readonly OffsetChange[]): string {
-  const to = failed.map((move) => seekText(move, move.offset));
-  return commandLine(seekOffsets, { name: failed[0]!.group, to });
+  const byGroup = Map.groupBy(failed, ({ group }) => group);
+  return Array.from(byGroup, ([name, moves]) =>
+    commandLine(seekOffsets, { name, to: moves.map((move) => seekText(move, move.offset)) }),
+  ).join(" && ");
 }
 
 /** With an offset before its log, a group would follow `auto.offset.reset`, and could skip all records. */

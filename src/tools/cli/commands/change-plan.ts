@@ -18,6 +18,7 @@ import {
   type Change,
   type Outcome,
   type Plan,
+  type Result,
   type ChangeAction,
   type Difference,
 } from "../../changes/plan.ts";
@@ -144,11 +145,19 @@ export async function reportOutcomes<C extends Change>(
     items.map((item) => doneText(paint, item)).join(""),
   );
   const exitCode = conclude(terminal, options, plan.changes, outcomes);
-  // The items say what is done, so only a request that must not be repeated needs more.
-  const progress = plan.rest && progressOf(plan, resultsOf(plan, outcomes));
-  if (progress !== undefined && options.output !== "json" && options.output !== "ndjson")
-    await printWarnings(terminal, [progress]);
+  if (options.output !== "json" && options.output !== "ndjson")
+    await tellRest(terminal, plan, resultsOf(plan, outcomes));
   return exitCode;
+}
+
+/** After a failure midway, prints how to continue a request that must not be repeated. */
+export async function tellRest<C extends Change>(
+  terminal: Terminal,
+  plan: Pick<Plan<C>, "rest">,
+  results: readonly Result<C>[],
+): Promise<void> {
+  const progress = plan.rest && progressOf(plan, results);
+  if (progress !== undefined) await printWarnings(terminal, [progress]);
 }
 
 const COUNTS_OFFSETS = "These numbers count offsets, so there may be fewer records.\n";

@@ -13,7 +13,7 @@ import { escapeMessage } from "../terminal/control-characters.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
 import { canAsk, confirm } from "../terminal/prompt.ts";
 import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
-import { carryOut, type CommandPlan } from "./change-plan.ts";
+import { carryOut, tellRest, type CommandPlan } from "./change-plan.ts";
 import { applyPlan, openChanges, type Plan, type Result, type Change } from "../../changes/plan.ts";
 import { Problem } from "../terminal/problem.ts";
 
@@ -103,6 +103,7 @@ export async function applyWithUndo<C extends Change, Value>(
     const results = await applyPlan(plan);
     const made = results.filter(({ error, isPartial }) => error === undefined || isPartial);
     harmed = openChanges({ changes: made.map(({ change }) => change) });
+    await tellRest(terminal, plan, results);
     return results;
   } finally {
     await tellUndo(terminal, undo, harmed.flatMap(subjectsOf));

@@ -130,9 +130,7 @@ export function Group({ name }: { name: string }): JSX.Element {
       {typeof dialog === "object" && value !== undefined ? (
         <SkipDialog detail={value} record={dialog} onClose={close} />
       ) : null}
-      {dialog === "delete" ? (
-        <DeleteDialog name={name} onClose={close} />
-      ) : null}
+      {dialog === "delete" ? <DeleteDialog name={name} onClose={close} /> : null}
     </Page>
   );
 }
