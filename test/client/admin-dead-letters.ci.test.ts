@@ -347,6 +347,23 @@ test("whole messages are counted over all partitions, and the most frequent come
   ]);
 });
 
+test("the letters of an outage run again without those of bad requests", async (t) => {
+  const { kafka } = await open(
+    t,
+    [503, 400, 503, 401].map((status, offset) =>
+      letter({ offset, error: `order ${400 + offset}: the gateway answered ${status}` }),
+    ),
+  );
+  const { causes } = await kafka.admin.deadLetters({ group });
+  const outage = causes.find(({ message }) => message.endsWith("503")) ?? assert.fail();
+  await kafka.admin.rerunDeadLetters(group, { cause: outage.id });
+  assert.deepEqual(await causesOf(kafka), [
+    "order …: the gateway answered 400 1/0",
+    "order …: the gateway answered 401 1/0",
+    "order …: the gateway answered 503 0/2",
+  ]);
+});
+
 test("only the plan of a discard that has letters asks a question and warns of a loss", async (t) => {
   const { kafka } = await open(t, []);
   for (const [action, letters, question, warning] of [
