@@ -2,6 +2,7 @@
 import { departuresDocument } from "./departures-document.ts";
 import { formatsDocument } from "./formats-document.ts";
 import { wasmModule } from "../build/wasm-module.ts";
+import { permissionsDocument } from "./permissions-document.ts";
 import { modulePicture, producePicture } from "./pictures.ts";
 import { settingsDocument } from "./settings-document.ts";
 import { streamRulesDocument } from "./stream-rules-document.ts";
@@ -10,6 +11,7 @@ export const generatedDocuments: ReadonlyMap<string, () => string> = new Map([
   ["docs/reference/settings.md", settingsDocument],
   ["docs/internals/formats.md", formatsDocument],
   ["docs/reference/stream-rules.md", streamRulesDocument],
+  ["docs/security/permissions.md", permissionsDocument],
   ["docs/reference/kafka-differences.md", departuresDocument],
   ["docs/images/modules.svg", modulePicture],
   ["docs/images/produce.svg", producePicture],

@@ -97,6 +97,7 @@ export const SAMPLES: Readonly<Record<keyof typeof WORLDS, string>> = {
     schema check numbers @/uses.proto ? --import-path --reference
     schema check numbers @/text.avsc ? --output --template
     schema delete numbers --yes
+    schema restore gone
     schema compatibility
     schema compatibility numbers
     schema compatibility numbers FULL

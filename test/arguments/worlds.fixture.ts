@@ -136,6 +136,8 @@ const schemas: StartWorld = async (folder) => {
   await features.register("numbers", '"int"');
   await features.register("numbers", '"long"');
   await features.register("texts", '"string"');
+  for (const schema of ['"int"', '"long"']) await features.register("gone", schema);
+  await features.registry.delete("gone");
   await commandsOf(features).ok("acl create joe read topic:orders");
   return worldOf(features, { env: { MOLDAU_REGISTRY: REGISTRY } });
 };

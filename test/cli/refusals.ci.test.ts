@@ -5,12 +5,13 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { AuthorizationError } from "../../src/libraries/client/errors.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
-import { missingPermission, remedyForUser } from "../../src/libraries/client/missing-permission.ts";
+import { missingPermission } from "../../src/libraries/client/missing-permission.ts";
 import type { Problem } from "../../src/tools/console/shared/api.ts";
 import { ErrorCode } from "../../src/common/protocol/error-code.ts";
 import { Features, PASSWORD } from "../console/pairs/features.fixture.ts";
 import { scratchFolder } from "./moldau.fixture.ts";
 import { commandsOf } from "./pairs/commands.fixture.ts";
+import { remedyForUser } from "../../src/tools/admin/names/acl-text.ts";
 
 const GRANT = /moldau acl create (\S+) (.*)/;
 const GRANTS_MAX = 6;
@@ -200,9 +201,9 @@ test("names stay one word of the command, and never become a pattern", () => {
     });
     return remedyForUser(missing?.remedy ?? "", user);
   };
-  assert.match(remedyOf("a; b USER", "$& c"), /create 'User:\$& c' read 'group:a; b USER'$/);
+  assert.match(remedyOf("a; b USER", "$& c"), /create 'User:"\$& c"' read 'group:"a; b USER"'$/);
   assert.match(remedyOf("a", "-x"), /create User:-x read/);
   assert.match(remedyOf("a", "team:x"), /create User:team:x read/);
   assert.match(remedyOf("a", "*"), /create USER read/);
-  for (const group of ["*", "a*"]) assert.doesNotMatch(remedyOf(group, "bob"), GRANT);
+  assert.match(remedyOf("a*", "bob"), /create bob read 'group:"a\*"'$/);
 });

@@ -67,7 +67,7 @@ test("a worker that may not set from fails instead of skipping jobs", async () =
   for (const options of [{ group: "mail" }, { group: "jobs", from: "latest" }] as const) {
     await assert.rejects(worker.share("jobs", { ...options, deadLetter: false }).ready(), {
       code: "GROUP_AUTHORIZATION_FAILED",
-      remedy: new RegExp(`AlterConfigs on the group ${options.group}`),
+      remedy: new RegExp(`read,alter-configs group:${options.group}$`),
     });
   }
   assert.deepEqual(

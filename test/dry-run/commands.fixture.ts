@@ -164,6 +164,7 @@ export const ON_ONE_BROKER: readonly Step<Features>[] = [
   "schema show numbers",
   "schema check numbers @/text.avsc",
   "schema delete numbers -y",
+  "schema restore numbers",
   "acl create joe read topic:orders",
   "acl list",
   "acl delete topic:orders --principal joe -y",

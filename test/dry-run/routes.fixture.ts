@@ -64,6 +64,8 @@ export const ROUTES: readonly RouteStep[] = [
   ["PUT /api/schemas/numbers/compatibility", { level: "FULL" }],
   ["PUT /api/schemas/numbers/compatibility", { level: null }],
   ["PUT /api/schema-compatibility", { level: "NONE" }],
+  ["POST /api/schemas/numbers/delete", { isPermanent: false }],
+  ["POST /api/schemas/numbers/restore", {}],
   ["POST /api/schemas/numbers/delete", { isPermanent: true }],
   ["POST /api/connectors", connector],
   ["PUT /api/connectors/sink/config", connector],

@@ -305,7 +305,9 @@ test("a relay waits for each permission that the manual lists, and needs no othe
     await scene.kit.pause(4_000);
     assert.match(
       (await outbox.status()).lastError ?? "",
-      resourceName === "orders" ? /holds the events of the topic orders/ : /The relay needs/,
+      resourceName === "orders"
+        ? /holds the events of the topic orders/
+        : /acl create USER .* write txn:shop.outbox$/,
     );
     await admin.createAcls([{ resourceType, resourceName, operation, principal: "User:shop" }]);
   }

@@ -105,7 +105,7 @@ test("a successor waits while a plain predecessor runs, and finishes an interrup
   const interrupted = start(instance, { group: "b", idsOf: "a" });
   await standingBy(scene, interrupted);
   await former.stop();
-  await assert.rejects(finished(scene, interrupted), denied);
+  await assert.rejects(finished(scene, interrupted), { code: denied.code });
   await release(scene, { group: "b", from: "latest" }, "2");
   assert.deepEqual(await payments(), ["1", "2"]);
 });
@@ -198,7 +198,7 @@ test("a successor waits if it may not read the former offsets, or if they are go
     Promise.resolve([{ name: "a", error }]),
   );
   const denied = start(instance, { group: "b", idsOf: "a", from: "latest" });
-  await waiting(scene, denied, /may not read the offsets of "a".*Describe/);
+  await waiting(scene, denied, /may not read the offsets of "a".*USER describe group:a/);
   await denied.stop();
   denial.mock.restore();
   await admin.deleteGroups(["a"]);

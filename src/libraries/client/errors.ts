@@ -15,6 +15,7 @@ import {
   type ProtocolErrorName,
 } from "./error-facts.ts";
 import { missingPermission, type RefusedRequest } from "./missing-permission.ts";
+import { grantRemedy, type Permission } from "./permissions.ts";
 
 export type { ClientErrorCode, ErrorCause, KafkaErrorCode, ProtocolErrorName };
 
@@ -308,6 +309,21 @@ export function refusalOf<Thrown>(request: RequestContext, thrown: Thrown): Thro
   const context = { ...thrown.context, ...request };
   if (missingPermission(thrown.errorCode, context) === undefined) return thrown;
   return brokerError(thrown.errorCode, context);
+}
+
+/**
+ * Gives a refusal the command that grants all permissions of its component, and returns other errors unchanged. If a line of
+ * the former remedy begins with "Otherwise", that alternative stays.
+ */
+export function withGrant<Thrown>(
+  thrown: Thrown,
+  permissions: readonly Permission[],
+): Thrown | KafkaError {
+  if (!(thrown instanceof AuthorizationError)) return thrown;
+  const remedy =
+    grantRemedy(permissions) + (/\nOtherwise .*/s.exec(thrown.remedy ?? "")?.[0] ?? "");
+  const { message, code, errorCode, context, retriable, fatal, cause } = thrown;
+  return kafkaError(message, { code, errorCode, context, retriable, fatal, cause, remedy });
 }
 
 /** Whether the same call may succeed later. */

@@ -1,6 +1,6 @@
 /** Names the permission whose lack has caused a refusal. Brokers send only the type of the resource, so the rest follows from the request. */
-import { shellWord } from "../../common/core/shell-word.ts";
 import { ErrorCode } from "../../common/protocol/error-code.ts";
+import { grantRemedy, named } from "./permissions.ts";
 
 /** Operations by type of resource, in the words of `moldau acl create`. Several are separated by commas. */
 export interface Needs {
@@ -102,10 +102,6 @@ const REFUSED_TYPES: ReadonlyMap<number, keyof Needs> = new Map([
   [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "cluster"],
 ]);
 
-const GRANT = "Unless an ACL denies it, an administrator can allow it with: moldau acl create";
-/** Only the caller that has logged in can replace this word. */
-const ANY_USER = "USER";
-
 export interface MissingPermission {
   readonly sentence: string;
   readonly remedy: string;
@@ -123,25 +119,13 @@ export function missingPermission(
   const operations = request.needs?.[type] ?? NEEDS_OF_APIS[request.api ?? ""]?.[type];
   if (operations === undefined) return undefined;
   const lacks = `the user lacks the permission "${operations.replaceAll(",", '" or "')}" on`;
-  const grant = `${GRANT} ${ANY_USER} ${operations}`;
-  if (type === "cluster") return { sentence: `${lacks} the cluster`, remedy: `${grant} cluster` };
+  const grant = (resources: string[]): string => grantRemedy([[operations, resources]]);
+  if (type === "cluster") return { sentence: `${lacks} the cluster`, remedy: grant([type]) };
   const noun = type === "txn" ? "transactional id" : type;
   const name = type === "txn" ? request.transactionalId : request[type];
   if (name === undefined || name === "")
-    return { sentence: `${lacks} a ${noun} that it uses`, remedy: `${grant} ${type}:NAME` };
-  // The command would take the star for a pattern, and allow too much.
-  const remedy = name.endsWith("*")
-    ? "Ask an administrator for an ACL with exactly this name."
-    : `${grant} ${shellWord(`${type}:${name}`)}`;
-  return { sentence: `${lacks} the ${noun} ${name}`, remedy };
-}
-
-/** Puts the user's name into the command of a remedy. Other remedies stay as they are. */
-export function remedyForUser(remedy: string, user: string | undefined): string {
-  // An ACL for the user * would apply to all users.
-  if (user === undefined || user === "*") return remedy;
-  const word = shellWord(/^\w[^:]*$/.test(user) ? user : `User:${user}`);
-  return remedy.replace(`${GRANT} ${ANY_USER} `, () => `${GRANT} ${word} `);
+    return { sentence: `${lacks} a ${noun} that it uses`, remedy: grant(named(type, "NAME")) };
+  return { sentence: `${lacks} the ${noun} ${name}`, remedy: grant(named(type, name)) };
 }
 
 function onAll(operation: string): Needs {

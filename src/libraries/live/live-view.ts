@@ -1,4 +1,4 @@
-import { clientError } from "../client/errors.ts";
+import { clientError, withGrant } from "../client/errors.ts";
 import type { Kafka } from "../client/kafka.ts";
 import { bytes, callback, duration, MIB } from "../client/options/kinds.ts";
 import { declareOptions, invalidArgument } from "../client/options/options.ts";
@@ -9,7 +9,7 @@ import { messageOf } from "../../common/core/errors.ts";
 import type { Timer } from "../../common/platform/clock.ts";
 import { sleep } from "../../common/platform/waiting.ts";
 import { Feeds } from "./feeds.ts";
-import { codeOf, isTransient, Reading, type ReadingPlan } from "./reading.ts";
+import { codeOf, isTransient, Reading, viewPermissions, type ReadingPlan } from "./reading.ts";
 import { RowDecoder, type Callbacks, type LiveRecord } from "./row-decoder.ts";
 import type { Rows } from "./rows.ts";
 import { ALL, channelId, keyId, type LiveKey, type LiveSelection } from "./selection.ts";
@@ -230,7 +230,8 @@ class View implements LiveView {
 
   #report(thrown: unknown): void {
     const { kafka, topic } = this.#plan;
-    const error = thrown instanceof Error ? thrown : new Error(messageOf(thrown));
+    const given = thrown instanceof Error ? thrown : new Error(messageOf(thrown));
+    const error = withGrant(given, viewPermissions(topic.name));
     const code = codeOf(error);
     const facts = { topic: topic.name, reason: error.message };
     this.#error = error;
@@ -243,9 +244,9 @@ class View implements LiveView {
     const last = this.#warned;
     if (last !== undefined && last.code === code && atMs - last.atMs < WARN_EVERY_MS) return;
     this.#warned = { code, atMs };
-    const given = "remedy" in error && typeof error.remedy === "string" ? error.remedy : undefined;
+    const own = "remedy" in error && typeof error.remedy === "string" ? error.remedy : undefined;
     // The client's remedy may name an option that a view does not have.
-    const remedy = isTransient(error) ? "Check the brokers. The view keeps trying." : given;
+    const remedy = isTransient(error) ? "Check the brokers. The view keeps trying." : own;
     kafka.cluster.logger.warn("a live view cannot read its topic", { ...facts, remedy });
   }
 

@@ -17,6 +17,7 @@ import { sleep, untilAborted } from "../../common/platform/waiting.ts";
 import type { RowDecoder } from "./row-decoder.ts";
 import { Rows, type Row } from "./rows.ts";
 import { ALL } from "./selection.ts";
+import { named, type Permission } from "../client/permissions.ts";
 
 const PROBE_EVERY_MS = 1_000;
 /** A probe begins this long after the viewer that has asked for it, so that further viewers share it. */
@@ -230,6 +231,10 @@ export class Reading {
   #changed(what: string): MoldauError {
     return new MoldauError(`topic ${this.#plan.topic.name} ${what}`, { code: "TOPIC_CHANGED" });
   }
+}
+
+export function viewPermissions(topic: string): Permission[] {
+  return [["read", named("topic", topic)]];
 }
 
 /** The client may be of another copy of the package, so this does not check the class of the error. */

@@ -1,4 +1,5 @@
 import { MoldauError } from "../../common/core/errors.ts";
+import { quotedName } from "../../libraries/client/permissions.ts";
 
 /** A mistake in a declaration. */
 export class ApplyProblem extends MoldauError {
@@ -34,6 +35,15 @@ export function placed(where: string, thrown: unknown): unknown {
   return problemAt(where, thrown.message, remedy);
 }
 
+/** Parses a word of the declaration, and adds the place to an error. */
+export function at<T>(where: string, parse: () => T): T {
+  try {
+    return parse();
+  } catch (thrown) {
+    throw placed(where, thrown);
+  }
+}
+
 /** The declaration is valid, but the cluster cannot be changed to match it. */
 export function refusalAt(where: string, message: string, remedy?: string): MoldauError {
   return new MoldauError(`${where}: ${message}`, {
@@ -46,9 +56,7 @@ const QUOTED_LENGTH_MAX = 80;
 
 /** Quotes the user's text for a message, with escapes for characters that cannot be seen. */
 export function quoted(text: string): string {
-  const start = text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text;
-  return JSON.stringify(start).replace(
-    /[\p{Cf}\p{Cc}]|(?! )\p{Z}/gu,
-    (character) => `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, "0")}`,
+  return quotedName(
+    text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text,
   );
 }

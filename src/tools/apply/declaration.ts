@@ -1,7 +1,7 @@
 import type { AclPatternType, AclPermission } from "../../libraries/client/admin/acls.ts";
 import type { CompatibilityLevel } from "../../common/schemas/registry-client.ts";
 import type { ReferencedSchema, SchemaType } from "../../common/schemas/schema-format.ts";
-import type { AclOperationWord, AclResourceWord } from "./acl-words.ts";
+import type { AclOperationWord, AclResourceWord } from "../changes/input/acl.ts";
 import type { ApplyProblem } from "./apply-problem.ts";
 
 /** The checked content of a file. Each `where` is a place for messages, such as `kafka.yaml:12`. */

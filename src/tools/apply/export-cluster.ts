@@ -9,12 +9,11 @@ import { findSuspended, wantedEntries } from "../../libraries/client/admin/resto
 import { findTopicOwners } from "../admin/stream-programs/topic-owners.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { KafkaError } from "../../libraries/client/errors.ts";
-import { ApplyProblem } from "./apply-problem.ts";
 import { batchesOf } from "./batches.ts";
 import { exportSchemas } from "./export-schemas.ts";
 import { memoryFiles } from "./memory-files.ts";
 import type { Target } from "./observe.ts";
-import { checkedHost, checkedPrincipal, checkedResource, EXACT } from "./read-acls.ts";
+import { EXACT, exactAcl, principalWord } from "../changes/input/acl.ts";
 import { readDeclaration } from "./read-declaration.ts";
 import { aclName, operationText, resourceText, aclKey } from "../admin/names/acl-text.ts";
 import { canMatch } from "../admin/names/resource-operations.ts";
@@ -113,7 +112,7 @@ async function allAcls(cluster: Cluster, omissions: string[]): Promise<readonly 
 function rulesOf(all: readonly AclBinding[], omissions: string[]): Map<string, unknown[]> {
   const sorted = all.map((acl) => [aclKey(acl), acl] as const).sort(byName);
   const acls = sorted.flatMap(([, acl]) => {
-    if (hasWords(acl)) return [acl];
+    if (exactAcl(acl) !== undefined) return [acl];
     omissions.push(
       `The ACL ${JSON.stringify(aclName(acl))} has a principal, host or resource that a file cannot have.`,
     );
@@ -137,42 +136,12 @@ function rulesOf(all: readonly AclBinding[], omissions: string[]): Map<string, u
         ...(host === "*" ? {} : { host }),
       };
       const resource = resourceText(first);
-      rule.resources.push(
-        group.every(canMatch) ? written(resource, checkedResource) : EXACT + resource,
-      );
+      rule.resources.push(group.every(canMatch) ? resource : EXACT + resource);
       merged.set(key, rule);
     }
-    rules.set(written(principal, checkedPrincipal), [...merged.values()]);
+    rules.set(principalWord(principal), [...merged.values()]);
   }
   return rules;
-}
-
-/** A principal or a resource, with the prefix for unusual names if it needs that. */
-function written(text: string, check: (text: string) => unknown): string {
-  try {
-    check(text);
-    return text.startsWith(EXACT) ? EXACT + text : text;
-  } catch (thrown) {
-    if (thrown instanceof ApplyProblem) return EXACT + text;
-    throw thrown;
-  }
-}
-
-/** Whether the words for an ACL are read as the same ACL. A literal name that ends in `*` would become a prefix. */
-function hasWords(acl: AclBinding): boolean {
-  if (acl.operation === "unknown" || acl.permission === "unknown") return false;
-  try {
-    const read = {
-      ...acl,
-      ...checkedResource(EXACT + resourceText(acl)),
-      principal: checkedPrincipal(EXACT + acl.principal),
-      host: checkedHost(acl.host),
-    };
-    return aclKey(read) === aclKey(acl);
-  } catch (thrown) {
-    if (thrown instanceof ApplyProblem) return false;
-    throw thrown;
-  }
 }
 
 function yamlOf(content: unknown, omissions: readonly string[]): string {

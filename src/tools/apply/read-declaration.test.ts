@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { UserFiles } from "../../common/platform/disk.ts";
-import { principalOf } from "./acl-words.ts";
+import { principalOf } from "../changes/input/acl.ts";
 import type { Declaration } from "./declaration.ts";
 import { memoryFiles } from "./memory-files.ts";
 import { readDeclaration, readDeclarationForStart } from "./read-declaration.ts";
@@ -203,7 +203,7 @@ test("a name that looks like a mistake is refused, unless it is marked as exact"
     "group:a,b",
     "group:a;b",
     "group:$APP",
-    'group:"a"',
+    'group:"a',
     "group:[a]",
   ];
   const ofPrincipal = (name: string): string => `acls:\n  ${JSON.stringify(name)}: []`;
@@ -219,7 +219,10 @@ test("a name that looks like a mistake is refused, unless it is marked as exact"
   }
   for (const name of resources) {
     const [found] = (await read(ofResource(`exact:${name}`))).principals;
-    assert.deepEqual(found?.acls.map(aclName), [`deny User:x read ${name}`]);
+    assert.deepEqual(
+      found?.acls.map((acl) => acl.resourceName),
+      [name.replace(/^\w+:/, "")],
+    );
   }
 });
 

@@ -4,9 +4,10 @@ import { comparableSchema } from "../../common/schemas/compare-schemas.ts";
 import { COMPATIBILITY_LEVELS } from "../../common/schemas/registry-client.ts";
 import { inFile, schemaWithImports, type SchemaFile } from "../../common/schemas/schema-files.ts";
 import { SCHEMA_TYPES, type SchemaType } from "../../common/schemas/schema-format.ts";
-import { placed, problemAt, quoted } from "./apply-problem.ts";
+import { placed, at, problemAt, quoted } from "./apply-problem.ts";
 import type { DeclaredSubject } from "./declaration.ts";
 import { choiceOf, entriesOf, fieldsOf, scalarText, type Tree } from "./yaml-tree.ts";
+import { checkedName } from "../changes/input/name.ts";
 
 type SchemaFiles = Awaited<ReturnType<typeof schemaWithImports>>;
 
@@ -132,7 +133,10 @@ function subjectsOfImports(
     if (!names.has(name)) throw problemAt(where, `the schema does not import ${quoted(name)}`);
     const subject = scalarText(value, "the subject of a reference");
     if (/^\.{0,2}$/.test(subject)) throw problemAt(where, `${quoted(subject)} is not a subject`);
-    subjects.set(name, subject);
+    subjects.set(
+      name,
+      at(where, () => checkedName(subject, "the subject")),
+    );
   }
   return subjects;
 }

@@ -125,7 +125,7 @@ test("a change of settings makes a point first if it can delete records", () =>
     assert.doesNotMatch(await operator.ok("topic alter jobs -c retention.ms=-1"), /restore/);
   }));
 
-test("a deleted schema returns with the printed command, unless the command has said that it makes no point", () =>
+test("a permanently deleted schema returns with the printed command, unless the command has said that it makes no point", () =>
   withApplication(async (app, operator, tiered) => {
     const http = new SimHttp(tiered.cluster.world.clock);
     const registry = await startTestRegistry("node-1:9092", operator.platform(http));
@@ -134,9 +134,13 @@ test("a deleted schema returns with the printed command, unless the command has 
       operator.ok(`schema delete a --registry ${registry.url} ${flags}`, {
         platform: operator.platform(http),
       });
-    await app.undo(await remove("-y"));
+    await remove("-y");
+    await app.undo(await remove("--permanent -y"));
     await tiered.cluster.pause(10_000);
-    assert.match(await remove("-y -b node-1:1"), /"done".*No recovery point is made first/s);
+    assert.match(
+      await remove("--permanent -y -b node-1:1"),
+      /"done".*No recovery point is made first/s,
+    );
     await registry.close();
   }));
 

@@ -205,18 +205,18 @@ test("an export changes nothing in its own cluster, gives an empty one the same 
   "1.10": {}
 acls:
   "*": [{ allow: describe, resources: [topic:*] }]
-  User:CN=a b,O=c: [{ deny: all, resources: [cluster, "exact:group:a: #b*"], host: "::1" }]`;
+  User:CN=a b,O=c: [{ deny: all, resources: [cluster, "exact:group:a: #b*", 'group:"literal*"'], host: "::1" }]`;
   assertExit(await source.apply(TOPICS_WITH_IMPORTS + rest, "--yes"), 0);
   const acls = await source.acls();
   await source.features.register("other", ORDER);
   await source.features.kafka.admin.createAcls([
-    { resourceType: "group", resourceName: "literal*", principal: "User:x", operation: "read" },
+    { resourceType: "topic", resourceName: "literal*", principal: "User:x", operation: "read" },
   ]);
   const file = source.path("out/kafka.yaml");
   assertExit(
     await source.moldau.run(`apply ${file} --export`),
     0,
-    /subject "other"[^]*group:literal\*/,
+    /subject "other"[^]*topic:.*literal\*/,
   );
   const text = fs.readFileSync(file, "utf8");
   assert.match(text, /^# .*subject "other"/m);

@@ -162,7 +162,7 @@ test("the first and the last ACL of an open resource have the same warning in ev
   }
 });
 
-test("an ACL that a file refuses as misspelt has a warning in every other way", async () => {
+test("an ACL that a file refuses as misspelt is refused by the command and the console, and kafka-acls warns of it", async () => {
   await using project = await Project.start({ settings: WITH_AUTHORIZER });
   const page = await project.features.console();
   for (const [principal, resourceType, resourceName, host, mistake] of [
@@ -187,20 +187,30 @@ test("an ACL that a file refuses as misspelt has a warning in every other way", 
     );
     const names = { principal, resourceType, resourceName, host };
     const acl = { ...names, patternType: "literal", operation: "read", permission: "deny" };
-    await assertSame(
-      project,
-      page,
-      ["POST", "acls", { create: [acl], delete: [] }],
-      [
+    const { status } = await page.ask("POST", "/api/acls", {
+      create: [acl],
+      delete: [],
+      dryRun: true,
+    });
+    const { code } = await project.moldau.run(
+      `acl create ${principal} read ${resource} --deny --host ${host} --dry-run`,
+    );
+    assert.deepEqual(
+      [status, code],
+      mistake === undefined ? [200, 0] : [400, 2],
+      `${principal} ${resource}`,
+    );
+    assert.match(
+      await warningsOf(
+        project,
         `kafka-acls --add --deny-principal ${principal} --deny-host ${host} --operation Read --${resourceType} ${resourceName}`,
-        `acl create ${principal} read ${resource} --deny --host ${host}`,
-      ],
+      ),
       mistake === undefined ? /^$/ : new RegExp(`no request matches .* because a ${mistake} is`),
     );
   }
 });
 
-test("a quota for nobody has a warning, and an invalid one fails its dry run", async () => {
+test("a quota for nobody is refused unless kafka-configs sets it, and an invalid one fails its dry run", async () => {
   await using project = await Project.start();
   const page = await project.features.console();
   const quotas = { request_percentage: 50 };
@@ -209,9 +219,15 @@ test("a quota for nobody has a warning, and an invalid one fails its dry run", a
     ["user", "*"],
     ["client-id", "shop-*"],
   ] as const) {
-    const request = ["POST", "quotas", { entity: { [type]: name }, quotas }] as const;
-    const line = `quota set ${type}=${name} request_percentage=50`;
-    await assertSame(project, page, request, [line], /Probably no client has/);
+    const body = { entity: { [type]: name }, quotas, dryRun: true };
+    assert.equal((await page.ask("POST", "/api/quotas", body)).status, 400);
+    assertExit(
+      await project.moldau.run(`quota set ${type}=${name} request_percentage=50`),
+      2,
+      /no client has/,
+    );
+    const line = `kafka-configs --alter --${type.replace("-id", "")} ${name} --add-config request_percentage=50`;
+    assert.match(await warningsOf(project, line), /Probably no client has/);
     assert.equal(await warningsOf(project, `quota unset ${type}=${name}`), "");
   }
   for (const quota of ["connection_creation_rate=0", "producer_byte_rate=5MiB"])

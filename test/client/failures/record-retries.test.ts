@@ -42,7 +42,12 @@ async function open(retry: RetryOptions, onLetter?: () => Promise<void>) {
   const records: ConsumerRecord[] = [];
   for await (const record of kafka.consume("t", { until: "end" })) records.push(record);
   const policy = retryPolicyOf({ retry, deadLetter: dead })!;
-  const retries = new RecordRetries(kafka.cluster, "g", policy, onLetter);
+  const retries = new RecordRetries(
+    kafka.cluster,
+    "g",
+    policy,
+    onLetter && { onLetter, permissions: [] },
+  );
   const failures = new PartitionFailures(policy);
   const stop = new AbortController();
   const writing: boolean[] = [];

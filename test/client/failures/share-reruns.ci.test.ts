@@ -215,8 +215,7 @@ test("a worker that may only write letters continues, and runs them with the per
     await send("acls", 1);
     await using worker = await startWorker("acls", (job) => job.reject(), { username: "worker" });
     await untilListed("acls", new RegExp(`^${index + 1} dead`));
-    const remedy =
-      "Read on the topic acls-dead, and Read and AlterConfigs on the group acls.moldau-reruns";
+    const remedy = "group:acls.moldau-reruns read,write,create,describe-configs topic:acls-dead";
     assert.equal(worker.warnings.filter((line) => line.includes(remedy)).length, 1);
     await kafka.admin.createAcls(acls.map((acl) => ({ ...acl, principal: "User:worker" })));
   }

@@ -7,7 +7,6 @@ import { test } from "node:test";
 import { z } from "zod";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import {
-  isKafkaError,
   json,
   RetryLater,
   topic,
@@ -17,7 +16,7 @@ import {
 } from "../../../src/index.ts";
 import { runWith } from "../documented-program.fixture.ts";
 import { runCommand } from "./command.fixture.ts";
-import { dead, group, invoices, openShop, orders, refunds } from "./shop.fixture.ts";
+import { dead, group, openShop, orders, refunds } from "./shop.fixture.ts";
 
 type Shop = Awaited<ReturnType<typeof openShop>>;
 type Order = { readonly id: number };
@@ -135,35 +134,6 @@ test("the recipe for transactional batches keeps the order, and leaves out only 
     },
   });
   assert.deepEqual(await shop.invoiced(), [0, 2, 3, 4]);
-});
-
-test("after the two advised commands, a worker that may not create topics writes and reruns letters", async () => {
-  const users = { root: "secret", ada: { password: "secret", acls: [] } };
-  await using shop = await openShop("a", { users });
-  await runCommand(shop, "moldau acl create ada consumer topic:orders group:billing");
-  await runCommand(shop, "moldau acl create ada write 'txn:billing:*' topic:invoices");
-  const kafka = await shop.connect("ada");
-  const work = (): Promise<void> =>
-    kafka.worker(orders, { group, until: "end", transactional: true }, (order, { send }) => {
-      if (!order.isRerun) throw new Unprocessable("not yet");
-      return send(invoices, { value: order.value.id });
-    }).done;
-
-  const refusal = await work().catch((thrown: unknown) => thrown);
-  assert.ok(isKafkaError(refusal));
-  const commands = refusal.remedy?.match(/(?<=`)moldau [^`]*/g) ?? [];
-  assert.equal(commands.length, 2);
-  for (const command of commands) await runCommand(shop, command.replace("USER", "ada"));
-
-  await work();
-  assert.deepEqual(await shop.letters(), [0]);
-  await shop.kafka.admin.rerunDeadLetters(group, { all: true });
-  await work();
-  assert.deepEqual(await shop.invoiced(), [0]);
-  assert.deepEqual(
-    shop.warned(/./).map(({ message }) => message),
-    ["a record went to the dead letter topic"],
-  );
 });
 
 for (const protocol of ["consumer", "classic"] as const) {

@@ -14,7 +14,7 @@ import {
   type WorkerOptions,
 } from "../../../src/index.ts";
 import { Worker as WorkerClass } from "../../../src/libraries/client/worker/worker.ts";
-import { operationsFor } from "../../../src/tools/apply/acl-words.ts";
+import { operationsFor } from "../../../src/tools/changes/input/acl.ts";
 import { runWith } from "../documented-program.fixture.ts";
 import { KitScene, numbers, sorted } from "../kit-scene.fixture.ts";
 import { runCommand } from "./command.fixture.ts";
@@ -539,7 +539,7 @@ test("without its permissions a queue ends before its first job, and the role co
   const start = (): Worker => ada.worker(jobs, QUEUE, ({ value }) => done.push(value));
   for (const group of ["jobs", "jobs.moldau-reruns"]) {
     await assert.rejects(start().done, {
-      remedy: new RegExp(`AlterConfigs on the group ${group},`),
+      remedy: /read,alter-configs group:jobs group:jobs.moldau-reruns/,
     });
     await grant("group", group, "consumer");
   }

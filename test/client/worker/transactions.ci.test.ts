@@ -135,7 +135,7 @@ test("a missing permission rejects done, and makes no letter", async () => {
     const worker = copy(await shop.connect(name));
     await assert.rejects(worker.done, {
       code: /AUTHORIZATION_FAILED/,
-      remedy: name === "3" ? /write 'transactional-id:billing:\*'/ : /^(?!.*transactional-id)/,
+      remedy: /write 'txn:billing:\*'$/,
     });
     assert.partialDeepStrictEqual(worker.status(), { ready: false, alive: false });
   }

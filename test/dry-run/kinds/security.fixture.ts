@@ -96,13 +96,16 @@ export const SECURITY: Kinds = {
         ["POST /api/schemas/orders-value/delete", { isPermanent: true }],
         "schema delete orders-value --permanent -y",
       ],
-      warns: /^Consumers can no longer decode.*up to 3 records of orders.$/,
+      warns:
+        /^Consumers can no longer decode.*up to 3 records of orders.\nA backup can undo this only by restoring the whole registry.*$/,
     },
   ],
   withoutRow: {
     "They affect no existing schema or record.": [
       "schema register",
       "schema compatibility",
+      "schema restore",
+      "POST /api/schemas/:subject/restore",
       "POST /api/schemas/:subject/versions",
       "PUT /api/schemas/:subject/compatibility",
       "PUT /api/schema-compatibility",

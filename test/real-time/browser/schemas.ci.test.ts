@@ -105,6 +105,10 @@ test("a new subject may refer to another one", async () => {
   await open("#/schemas");
   await page.getByRole("button", { name: "Register a schema" }).click();
   const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Subject", { exact: true }).fill("orders-value ");
+  await dialog.getByLabel("Schema", { exact: true }).fill('"int"');
+  await dialog.getByRole("button", { name: "Register", exact: true }).click();
+  await dialog.getByText(/space at an end/).waitFor();
   await dialog.getByLabel("Subject", { exact: true }).fill("baskets/value");
   const schema = avroRecord("Basket", [["order", "Order"]]);
   await dialog.getByLabel("Schema", { exact: true }).fill(schema);
@@ -150,7 +154,7 @@ test("levels of compatibility are set for all subjects and for one", async () =>
   assert.deepEqual(await levels(), [full, 404, full]);
 });
 
-test("versions and subjects are deleted softly, then for good, after a confirmation", async () => {
+test("versions and subjects are deleted softly, restored, and deleted for good, after a confirmation", async () => {
   const dialog = page.getByRole("dialog");
   const confirm = async (subject: string): Promise<void> => {
     const button = dialog.getByRole("button", { name: "Delete", exact: true });
@@ -169,6 +173,14 @@ test("versions and subjects are deleted softly, then for good, after a confirmat
     .getByText(/reference/)
     .waitFor();
   await page.keyboard.press("Escape");
+  await page.getByLabel("Version", { exact: true }).selectOption("1");
+  await page.getByRole("button", { name: "Delete version 1" }).click();
+  await confirm("orders-value");
+  await page.getByRole("button", { name: "Restore version 1" }).waitFor();
+  await page.getByRole("button", { name: "Undo" }).click();
+  await dialog.getByRole("button", { name: "Undo" }).click();
+  await page.getByRole("button", { name: "Restore version 1" }).waitFor({ state: "detached" });
+  assert.deepEqual((await registry.call("GET", "/subjects/orders-value/versions"))[1], [1, 2, 3]);
   await page.getByLabel("Version", { exact: true }).selectOption("1");
   await page.getByRole("button", { name: "Delete version 1" }).click();
   await confirm("orders-value");

@@ -8,12 +8,18 @@ import { cluster, open, useConsole } from "./cluster.fixture.ts";
 import { DESKTOP, page, useBrowser } from "./windows.fixture.ts";
 
 useBrowser();
-useConsole({ settings: WITH_AUTHORIZER });
+useConsole({ settings: { ...WITH_AUTHORIZER, "sasl.enabled.mechanisms": "SCRAM-SHA-512" } });
 
 /** Unlike a click, a key does not wait until its button is enabled. */
 const press = (name: string | RegExp, within: Page | Locator = page) =>
   within.getByRole("button", { name, exact: true, disabled: false }).first().press("Enter");
+const NEW = "8192 iterations, password (hidden)";
 const dialog = () => page.getByRole("dialog");
+
+const assertRefused = async (reason: RegExp): Promise<void> => {
+  await page.keyboard.press("Enter");
+  await dialog().getByRole("alert").getByText(reason).waitFor();
+};
 
 /** Sends the form with the Enter key: first a preview, then the change. */
 async function previewAndSave(...expected: readonly string[]): Promise<void> {
@@ -30,25 +36,19 @@ test("ACLs are created, searched for, changed and deleted, each after a preview"
   await page.getByText("There are no ACLs.").waitFor();
   await press("Create ACLs");
   await page.keyboard.type("ada");
-  await dialog().getByLabel("Name (* for all)").focus();
+  await dialog().getByLabel("Name or prefix").focus();
   await page.keyboard.type("orders");
   await dialog().getByLabel("describe", { exact: true }).press("Space");
-  await dialog().getByLabel("Name (* for all)").focus();
-  await previewAndSave(
-    "allow User:ada from * to read topic orders",
-    "allow User:ada from * to describe topic orders",
-  );
+  await dialog().getByLabel("Name or prefix").focus();
+  await previewAndSave("allow User:ada read topic:orders", "allow User:ada describe topic:orders");
   await page.getByText("2 ACLs").waitFor();
   await page.getByLabel("Search ACLs").fill("describe");
   await page.getByText("1 ACL", { exact: true }).waitFor();
   await press(/^Change/);
   await dialog().getByLabel("describe", { exact: true }).press("Space");
   await dialog().getByLabel("write", { exact: true }).press("Space");
-  await dialog().getByLabel("Name (* for all)").focus();
-  await previewAndSave(
-    "allow User:ada from * to write topic orders",
-    "allow User:ada from * to describe topic orders",
-  );
+  await dialog().getByLabel("Name or prefix").focus();
+  await previewAndSave("allow User:ada write topic:orders", "allow User:ada describe topic:orders");
   assert.deepEqual((await admin.describeAcls()).map(({ operation }) => operation).sort(), [
     "read",
     "write",
@@ -56,10 +56,45 @@ test("ACLs are created, searched for, changed and deleted, each after a preview"
   await page.getByLabel("Search ACLs").fill("write");
   await press(/^Change/);
   await press("Preview deletion", dialog());
-  await dialog().getByText("allow User:ada from * to write topic orders").waitFor();
+  await dialog().getByText("allow User:ada write topic:orders").waitFor();
   await press("Delete", dialog());
   await page.getByText("Nothing matches.").waitFor();
   assert.equal((await admin.describeAcls()).length, 1);
+});
+
+test("a denial that would deny nothing is refused, and a row tells a prefix from a name with a star", async () => {
+  const { admin } = cluster.kafka;
+  const useless = {
+    resourceType: "topic",
+    resourceName: "sal*",
+    principal: "User:eve",
+    operation: "read",
+    permission: "deny",
+  } as const;
+  await admin.createAcls([useless]);
+  await press("Create ACLs");
+  await page.keyboard.type("eve");
+  await dialog().getByLabel("Permission", { exact: true }).selectOption("deny");
+  await dialog().getByLabel("Name or prefix").fill("salaries ");
+  await assertRefused(/space at an end/);
+  await dialog().getByLabel("Name or prefix").fill("sal*");
+  await previewAndSave("deny User:eve read topic:sal*");
+  const names = async () =>
+    (await admin.describeAcls({ principal: "User:eve" }))
+      .map((acl) => `${acl.patternType} ${acl.resourceName}`)
+      .sort();
+  assert.deepEqual(await names(), ["literal sal*", "prefixed sal"]);
+  for (const shown of ["topic:sal*", 'topic:"sal*" (matches nothing)']) {
+    await page.getByLabel("Search ACLs").fill(shown);
+    await page.getByText(shown, { exact: true }).waitFor();
+    await page.getByText("1 ACL", { exact: true }).waitFor();
+  }
+  await press(/^Change/);
+  await press("Preview deletion", dialog());
+  await press("Delete", dialog());
+  await page.getByText("Nothing matches.").waitFor();
+  assert.deepEqual(await names(), ["prefixed sal"]);
+  await admin.deleteAcls([{ principal: "User:eve" }]);
 });
 
 test("a consumer gets the rights for its topics and its group at once", async () => {
@@ -92,28 +127,26 @@ test("users get passwords, and lose them", async () => {
     );
   await open("#/security/users");
   await press("Create a user");
-  await page.keyboard.type("ada");
+  await page.keyboard.type("ada ");
   await page.keyboard.press("Tab");
   await page.keyboard.type("secret");
-  await previewAndSave("ada, SCRAM-SHA-512: password");
+  await assertRefused(/space at an end/);
+  await dialog().getByLabel("Name").fill("ada");
+  await previewAndSave(`ada, SCRAM-SHA-512: ${NEW}`);
   await page.getByText("1 user", { exact: true }).waitFor();
   assert.deepEqual(await users(), ["ada SCRAM-SHA-512"]);
   await press(/^Change/);
   await dialog().getByLabel("SCRAM-SHA-256").press("Space");
   await dialog().getByLabel("New password").fill("hidden");
   await previewAndSave(
-    "ada, SCRAM-SHA-512: new password, which replaces the old one",
-    "ada, SCRAM-SHA-256: password",
+    `ada, SCRAM-SHA-512: 8192 iterations → ${NEW}`,
+    `ada, SCRAM-SHA-256: ${NEW}`,
   );
   await page.getByText("SCRAM-SHA-256, SCRAM-SHA-512").waitFor();
   await press(/^Change/);
   await dialog().getByLabel("SCRAM-SHA-512").press("Space");
   await dialog().getByLabel("New password").fill("other");
-  await previewAndSave(
-    "ada, SCRAM-SHA-256: new password, which replaces the old one",
-    "ada, SCRAM-SHA-512: no login any more",
-  );
-  await press(/^Change/);
+  await assertRefused(/ada could not log in, because the brokers accept SCRAM-SHA-512/);
   await press("Preview deletion", dialog());
   await press("Delete", dialog());
   await page.getByText("There are no users with SCRAM passwords.").waitFor();
@@ -130,8 +163,8 @@ test("quotas are set and deleted", async () => {
     .fill("ada");
   await dialog()
     .getByLabel(/^Produced bytes/)
-    .fill("1000000");
-  await previewAndSave("user ada, default client-id, producer_byte_rate: 1000000");
+    .fill("1MB");
+  await previewAndSave("user=ada client=, producer_byte_rate: 1000000");
   await page.getByTitle("user ada, client id: all others").waitFor();
   await page.getByText("produce 1.0 MB/s").waitFor();
   await press(/^Change/);
@@ -142,8 +175,8 @@ test("quotas are set and deleted", async () => {
     .getByLabel(/^Time of requests/)
     .fill("50");
   await previewAndSave(
-    "user ada, default client-id, producer_byte_rate: 1000000",
-    "user ada, default client-id, request_percentage: 50",
+    "user=ada client=, producer_byte_rate: 1000000",
+    "user=ada client=, request_percentage: 50",
   );
   await page.getByText("requests 50 %").waitFor();
   assert.deepEqual(

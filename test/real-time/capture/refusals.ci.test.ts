@@ -12,6 +12,13 @@ import {
 import { testBroker } from "../../../src/testing/index.ts";
 import { postgresForFile } from "../postgres/server.fixture.ts";
 import { anyTable, CAPTURE_SERVER, CaptureScene } from "./capture-scene.fixture.ts";
+import {
+  assertExactGrant,
+  followGrant,
+  loginOf,
+  remedyOf,
+  SECURED,
+} from "../../security/grants.fixture.ts";
 
 const postgres = await postgresForFile(CAPTURE_SERVER);
 const ORDERS =
@@ -32,14 +39,10 @@ async function refusalOf(running: Capture): Promise<CaptureError> {
 }
 
 /** Runs the statements and commands at the end of a remedy. */
-async function follow(
-  scene: CaptureScene,
-  { remedy }: CaptureError,
-  flags: string[] = [],
-): Promise<void> {
+async function follow(scene: CaptureScene, { remedy }: CaptureError): Promise<void> {
   for (const line of remedy!.split("run:\n")[1]!.split("\n")) {
     if (!line.startsWith("moldau ")) await scene.run(line);
-    else await scene.moldau(line.slice("moldau ".length).replace("USER", "shop"), flags);
+    else await scene.moldau(line.slice("moldau ".length));
   }
 }
 
@@ -203,28 +206,22 @@ test("a topic with foreign records, more partitions or another policy is refused
   );
 });
 
-test("one refusal prints all permissions in the cluster", async () => {
+test("the command of a refusal grants exactly the permissions in the cluster", async () => {
   await using scene = await CaptureScene.open(postgres, ORDERS);
-  const users = { admin: "secret", shop: { password: "secret", acls: [] } };
-  await using broker = await testBroker({ network: "tcp", users });
-  const sasl = { mechanism: "PLAIN", username: "shop", password: "secret" } as const;
-  await using kafka = await connect(broker.bootstrap, { sasl });
+  await using broker = await testBroker({ network: "tcp", ...SECURED });
+  await using kafka = await connect(broker.bootstrap, loginOf("shop"));
+  await using root = await connect(broker.bootstrap, loginOf("root"));
   const options = { name: scene.name, database: scene.url, tables: [orders] };
-  scene.broker = broker;
-  const login = [
-    "security.protocol=SASL_PLAINTEXT",
-    "sasl.mechanism=PLAIN",
-    "sasl.username=admin",
-    "sasl.password=secret",
-  ];
-  await follow(
-    scene,
-    await refusalOf(capture(kafka, options)),
-    login.flatMap((one) => ["-X", one]),
-  );
-  await using running = capture(kafka, options);
-  await running.caughtUp();
-  assert.equal((await broker.topic(orders).records()).length, 1);
+  const since = await followGrant(broker, await remedyOf(capture(kafka, options).done));
+  // Only the second start finds the topics, and checks them.
+  for (const id of [2, 3]) {
+    await using running = capture(kafka, options);
+    await running.caughtUp();
+    await scene.run(`INSERT INTO orders (id) VALUES (${id})`);
+    await running.caughtUp();
+  }
+  assert.equal((await broker.topic(orders).records()).length, 3);
+  await assertExactGrant(broker, root, since);
 });
 
 test("mistakes in the arguments are refused at the call", async () => {

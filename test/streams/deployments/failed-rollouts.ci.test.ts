@@ -32,12 +32,13 @@ const BASIC: readonly TestAcl[] = [
   { resourceType: "group", resourceName: "*", operation: "describe" },
   { resourceType: "transactionalId", resourceName: "app-manifest", operation: "write" },
 ];
+const GRANT = /topic:source topic:global write,describe-configs topic:out .* write 'txn:app-\*'$/;
 const REFUSALS: readonly [user: string, StartOptions, object][] = [
-  ["source", {}, { code: "TOPIC_AUTHORIZATION_FAILED", remedy: /read topic:source/ }],
-  ["global", {}, { code: "TOPIC_AUTHORIZATION_FAILED", remedy: /read topic:global/ }],
-  ["sink", {}, { code: "TOPIC_AUTHORIZATION_FAILED", remedy: /write topic:out/ }],
-  ["group", {}, { code: "GROUP_AUTHORIZATION_FAILED" }],
-  ["transactions", {}, { code: "TRANSACTIONAL_ID_AUTHORIZATION_FAILED" }],
+  ["source", {}, { code: "TOPIC_AUTHORIZATION_FAILED", remedy: GRANT }],
+  ["global", {}, { code: "TOPIC_AUTHORIZATION_FAILED", remedy: GRANT }],
+  ["sink", {}, { code: "TOPIC_AUTHORIZATION_FAILED", remedy: GRANT }],
+  ["group", {}, { code: "GROUP_AUTHORIZATION_FAILED", remedy: GRANT }],
+  ["transactions", {}, { code: "TRANSACTIONAL_ID_AUTHORIZATION_FAILED", remedy: GRANT }],
   [
     "nothing",
     { sessionTimeoutMs: 500 },

@@ -158,7 +158,10 @@ test("a commit that is not authorized stops the instance", async () => {
   const running = await scene.start("a", counting());
   scene.faults.answer("Produce", "TOPIC_AUTHORIZATION_FAILED", { client: "a", times: Infinity });
   await scene.feed();
-  await assert.rejects(running.ended, { code: "TOPIC_AUTHORIZATION_FAILED" });
+  await assert.rejects(running.ended, {
+    code: "TOPIC_AUTHORIZATION_FAILED",
+    remedy: /write 'txn:app-\*'$/,
+  });
 });
 
 test("a signal cancels a start that waits, and releases the folder", async () => {

@@ -2,7 +2,13 @@ import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import { describeConfigs } from "../admin/configs.ts";
 import { createTopics } from "../admin/topics.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
-import { brokerError, isKafkaError, kafkaError, type KafkaError } from "../errors.ts";
+import {
+  AuthorizationError,
+  brokerError,
+  isKafkaError,
+  kafkaError,
+  type KafkaError,
+} from "../errors.ts";
 import { MIB } from "../options/kinds.ts";
 import { RECORD_BYTES_MAX } from "../options/topic-limits.ts";
 import { createCommandFor, POLICY_CODES, type TopicShape } from "../topics/create-command.ts";
@@ -46,7 +52,9 @@ export async function createDeadLetterTopic(
   if (!isKafkaError(cause) || cause.code === "TOPIC_ALREADY_EXISTS")
     return await untilListed(cluster, name, { signal });
   const create = createCommandFor({ name, partitions, replicationFactor, config });
-  const allow = `moldau acl create USER read,write,describe-configs topic:${name}`;
+  const lacksOnlyCreate =
+    cause instanceof AuthorizationError &&
+    known?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   throw kafkaError(
     `the program can neither find nor create its dead letter topic ${name}: ${cause.message}`,
     {
@@ -57,7 +65,7 @@ export async function createDeadLetterTopic(
         (cause.code === "INVALID_REPLICATION_FACTOR" && replicationFactor === undefined),
       cause,
       context: { topic: name },
-      remedy: `Create it with \`${create}\`. With ACLs, also run \`${allow}\`.`,
+      remedy: `${lacksOnlyCreate ? `${cause.remedy}\nOtherwise create` : "Create"} it with \`${create}\`.`,
     },
   );
 }

@@ -23,6 +23,7 @@ import {
   type LetterOrigin,
   type StoredLetter,
 } from "./letter-headers.ts";
+import { grantRemedy, named } from "../permissions.ts";
 
 /** The longest text of an error in a header, so that it does not make the dead letter too large. */
 const FACT_LENGTH_MAX = 2_000;
@@ -136,7 +137,7 @@ export class DeadLetterTopic {
       this.#cluster.logger.warn("it is not known whether the dead letter topic keeps its letters", {
         topic,
         reason: outcome?.error?.message,
-        remedy: "Give the program the permission DescribeConfigs on that topic.",
+        remedy: this.#grant,
       });
     }
     const policy = settings.get("cleanup.policy") ?? "";
@@ -267,8 +268,12 @@ export class DeadLetterTopic {
       code: thrown.code,
       cause: thrown,
       context: { topic },
-      remedy: "Give the consumer's user that permission.",
+      remedy: this.#grant,
     });
+  }
+
+  get #grant(): string {
+    return grantRemedy([["write,describe-configs", named("topic", this.#topic)]]);
   }
 }
 

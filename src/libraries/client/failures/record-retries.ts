@@ -17,6 +17,8 @@ import { readLetterEntry } from "./letter-headers.ts";
 import type { PartitionFailures } from "./partition-failures.ts";
 import { UnreadRequest } from "./rerun-decoder.ts";
 import { attemptsMaxFor, crashDelayMs, retryDelayMs, type RetryPolicy } from "./retry-policy.ts";
+import { AuthorizationError } from "../errors.ts";
+import { grantRemedy, type Permission } from "../permissions.ts";
 
 /** After this many errors a record counts as blocked, and its warning names a way out. */
 const BLOCKED_ERRORS = 6;
@@ -54,13 +56,20 @@ export type LetterListener = (letter: WrittenLetter) => Promise<void>;
 export class RecordRetries {
   /** Set for a worker, whose letters are logged as errors. */
   readonly #onLetter: LetterListener | undefined;
+  readonly #grant: string | undefined;
   readonly #cluster: Cluster;
   readonly #group: string;
   readonly #policy: RetryPolicy;
   readonly #deadLetters: DeadLetterTopic | undefined;
 
-  constructor(cluster: Cluster, group: string, policy: RetryPolicy, onLetter?: LetterListener) {
-    this.#onLetter = onLetter;
+  constructor(
+    cluster: Cluster,
+    group: string,
+    policy: RetryPolicy,
+    worker?: { readonly onLetter: LetterListener; readonly permissions: readonly Permission[] },
+  ) {
+    this.#onLetter = worker?.onLetter;
+    this.#grant = worker && grantRemedy(worker.permissions);
     this.#cluster = cluster;
     this.#group = group;
     this.#policy = policy;
@@ -154,6 +163,7 @@ export class RecordRetries {
           ...fields,
           reason,
           ...remedy,
+          ...(refusal instanceof AuthorizationError && this.#grant && { remedy: this.#grant }),
         });
       },
     });

@@ -1,6 +1,6 @@
 import { messageOf } from "../../../common/core/errors.ts";
 import { yieldToEventLoop } from "../../../common/platform/waiting.ts";
-import { clientError } from "../errors.ts";
+import { clientError, withGrant } from "../errors.ts";
 import { createDeadLetterTopic } from "../failures/create-dead-letter-topic.ts";
 import {
   DeadLetterTopic,
@@ -13,6 +13,7 @@ import type { AnyTopic } from "../topics/topic.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
 import type { ShareCore } from "./share-core.ts";
 import type { ShareRecord } from "./share-record.ts";
+import { remedyIn } from "../failures/cause.ts";
 
 /** The cause of a job that was moved without having run. It may be the one that kills the process, so it stays a suspect. */
 export const SUSPECT = {
@@ -139,9 +140,13 @@ export class FailedJobs {
       signal: closing,
       isWanted: () => job.lockRemainingMs > 0,
       onRefused: (thrown) => {
-        refusal = thrown;
+        refusal = withGrant(thrown, this.#core.permissions);
         const message = "a dead letter cannot be written; its job stays locked";
-        cluster.logger.error(message, { ...fields, reason: messageOf(thrown) });
+        cluster.logger.error(message, {
+          ...fields,
+          reason: messageOf(thrown),
+          remedy: remedyIn(refusal),
+        });
       },
     });
     if (!isWritten) throw refusal;

@@ -1,5 +1,4 @@
 import { messageOf } from "../../../common/core/errors.ts";
-import { shellWord } from "../../../common/core/shell-word.ts";
 import { configEntryOf, resourceTypes } from "../admin/config-values.ts";
 import { alterConfigs, describeConfigsCall } from "../admin/configs.ts";
 import { valuesOf } from "../admin/outcome.ts";
@@ -167,13 +166,7 @@ export class GroupSettings {
     const { code, errorCode } = cause;
     return kafkaError(
       `a member of the group ${group} lacks the permission to read or set ${START} and ${ISOLATION}, so it could skip waiting jobs or run aborted ones`,
-      {
-        code,
-        errorCode,
-        context: { group },
-        cause,
-        remedy: `Give it AlterConfigs on the group ${group}, as in: moldau acl create USER consumer ${shellWord(`group:${group}`)}`,
-      },
+      { code, errorCode, context: { group }, cause },
     );
   }
 }

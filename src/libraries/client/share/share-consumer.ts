@@ -13,7 +13,7 @@ import { CLOSE_DRAIN_MS } from "../reading/reading-core.ts";
 import { callInSpan, isThenable } from "../reading/record-work.ts";
 import type { LoopOwner } from "../reading/record-taker.ts";
 import { asDecoded, type TopicLike } from "../reading/topic-selection.ts";
-import { clientError } from "../errors.ts";
+import { clientError, withGrant } from "../errors.ts";
 import type { Topic } from "../topics/topic.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
@@ -219,8 +219,12 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
   }
 
   async #begin(): Promise<void> {
-    await this.#failedJobs?.prepare();
-    await this.#core.join();
+    try {
+      await this.#failedJobs?.prepare();
+      await this.#core.join();
+    } catch (thrown) {
+      throw withGrant(thrown, this.#core.permissions);
+    }
     void this.#reruns?.start();
   }
 

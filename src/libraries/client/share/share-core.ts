@@ -8,7 +8,7 @@ import { ReadingCore } from "../reading/reading-core.ts";
 import { TopicSelection, type TopicsToRead } from "../reading/topic-selection.ts";
 import { TopicTracker } from "../reading/topic-tracker.ts";
 import type { ConsumerMetrics } from "../diagnostics/client-metrics.ts";
-import { clientError, type KafkaError } from "../errors.ts";
+import { clientError, withGrant, type KafkaError } from "../errors.ts";
 import { checkDeadLetter } from "../failures/retry-policy.ts";
 import { EventSubscribers } from "../event-subscribers.ts";
 import { EpochMember } from "../group/epoch/epoch-member.ts";
@@ -29,6 +29,8 @@ import {
 import { SharePace } from "./share-pace.ts";
 import { SharePartition } from "./share-partition.ts";
 import type { ShareRecord } from "./share-record.ts";
+import type { Permission } from "../permissions.ts";
+import { memberPermissions } from "../reading/member-permissions.ts";
 
 /** An acknowledgement that the group refused. The records are delivered again, unless they were accepted before. */
 export interface RefusedAcknowledgement extends TopicPartition {
@@ -129,6 +131,17 @@ export class ShareCore
   get member(): ShareMember {
     const { group } = this.options;
     return { groupId: group, memberId: this.membership?.metadata.memberId ?? "" };
+  }
+
+  get permissions(): Permission[] {
+    const { group, deadLetter, onDecodeError } = this.options;
+    const targets = typeof onDecodeError === "object" ? [onDecodeError.deadLetter] : [];
+    const sources = this.selection.names ?? [];
+    return memberPermissions({ group, isShared: true, sources, deadLetter, targets });
+  }
+
+  override fail(thrown: unknown): void {
+    super.fail(withGrant(thrown, this.permissions));
   }
 
   get room(): number {

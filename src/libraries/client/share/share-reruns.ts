@@ -1,6 +1,6 @@
 import { messageOf } from "../../../common/core/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
-import { rerunGroupOf, rerunPermissionsText } from "../admin/dead-letters/rerun-group.ts";
+import { rerunGroupOf } from "../admin/dead-letters/rerun-group.ts";
 import { unreadableTopics } from "../admin/describe-topics.ts";
 import { groupLagOf } from "../admin/lag.ts";
 import type { Deadline } from "../cluster/deadline.ts";
@@ -9,6 +9,7 @@ import type { FailedJobs } from "./failed-jobs.ts";
 import { RerunReader } from "./rerun-reader.ts";
 import type { ShareCore } from "./share-core.ts";
 import { CONSUMER_NEEDS } from "../missing-permission.ts";
+import { grantRemedy } from "../permissions.ts";
 
 const RESTART_MS = 30_000;
 /** How long a member that leaves tries to get past its letters, and how often it asks. */
@@ -77,14 +78,13 @@ export class ShareReruns {
 
   async #run(signal: AbortSignal, onTried: () => void): Promise<void> {
     const { cluster, options } = this.#consumer;
-    const [group, topic] = [options.group, this.#topic];
+    const { group } = options;
     while (!signal.aborted) {
       const thrown = await this.#read(signal, onTried).catch((error: unknown) => error);
-      const remedy = `Give it ${rerunPermissionsText(group, topic)}, and restart it.`;
       if (this.#isNeeded && thrown instanceof AuthorizationError) {
         const message = `the worker lacks a permission for the reruns of the group ${group}, where failing jobs wait`;
         const { code, errorCode } = thrown;
-        this.#consumer.fail(kafkaError(message, { code, errorCode, cause: thrown, remedy }));
+        this.#consumer.fail(kafkaError(message, { code, errorCode, cause: thrown }));
         return onTried();
       }
       onTried();
@@ -93,7 +93,9 @@ export class ShareReruns {
       cluster.logger.warn("this worker cannot run dead letters again; its other jobs continue", {
         group,
         reason: messageOf(thrown),
-        remedy: this.#isDenied ? remedy : `It tries again in ${RESTART_MS / 1_000} seconds.`,
+        remedy: this.#isDenied
+          ? `Restart it once it has its permissions. ${grantRemedy(this.#consumer.permissions)}`
+          : `It tries again in ${RESTART_MS / 1_000} seconds.`,
       });
       await this.#leave(cluster.deadline());
       if (this.#isDenied) return;

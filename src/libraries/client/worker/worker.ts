@@ -5,7 +5,7 @@ import { TopicMismatch } from "../admin/ensure.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { ConsumerParts } from "../consumer/consumer-session.ts";
 import { Gauges } from "../diagnostics/gauges.ts";
-import { isRetriableError } from "../errors.ts";
+import { isKafkaError, isRetriableError, withGrant } from "../errors.ts";
 import { createDeadLetterTopic } from "../failures/create-dead-letter-topic.ts";
 import { loggable, RecordRetries, type LetterListener } from "../failures/record-retries.ts";
 import { consumerCloseOptions, type ConsumerCloseOptions } from "../reading/consumer-arguments.ts";
@@ -23,6 +23,9 @@ import { workerGauges } from "./worker-gauges.ts";
 import { WorkerLetters } from "./worker-letters.ts";
 import { workerSettingsOf, type WorkerOptions, type WorkerSettings } from "./worker-options.ts";
 import type { WorkerStatus } from "./worker-status.ts";
+import { nameOf } from "../failures/retry-policy.ts";
+import type { Permission } from "../permissions.ts";
+import { memberPermissions } from "../reading/member-permissions.ts";
 
 /** How long a stop waits for calls, and then for the brokers. Kubernetes kills a pod after 30 seconds. */
 const DRAIN_MS = 20_000;
@@ -96,7 +99,10 @@ export class Worker implements AsyncDisposable {
           });
     const { selection } = this.#reading;
     this.#unchecked = new Set(selection.declared);
-    this.#retries = new RecordRetries(cluster, settings.group, settings.retryPolicy, onLetter);
+    this.#retries = new RecordRetries(cluster, settings.group, settings.retryPolicy, {
+      onLetter,
+      permissions: this.#permissions(),
+    });
     this.#letters = new WorkerLetters(
       { cluster, selection, closing: this.#closed.signal },
       settings,
@@ -242,8 +248,33 @@ export class Worker implements AsyncDisposable {
 
   #fail(thrown: unknown): void {
     if (this.#stopRequest.signal.aborted) return;
-    this.#failure = { thrown };
+    const refused = isKafkaError(thrown) ? thrown.context.topic : undefined;
+    this.#failure = { thrown: withGrant(thrown, this.#permissions(refused)) };
     this.#beginStop(DRAIN_MS);
+  }
+
+  /** Only a refusal tells the name of a topic that matches a pattern, or to which the function sends. */
+  #permissions(refused?: string): Permission[] {
+    const { group, order, transactional, retryPolicy, consume } = this.#settings;
+    const { selection } = this.#reading;
+    const { deadLetter } = retryPolicy;
+    const { onDecodeError } = consume;
+    const found = refused === undefined || refused === deadLetter ? [] : [refused];
+    const read = found.filter((name) => selection.includes(name, false));
+    return [
+      ...memberPermissions({
+        group,
+        isShared: order === "none",
+        sources: selection.names ?? read,
+        deadLetter,
+        targets: [
+          ...(typeof onDecodeError === "object" ? [nameOf(onDecodeError.deadLetter)] : []),
+          ...(transactional && read.length === 0 ? found : []),
+        ],
+        isTransactional: transactional,
+      }),
+      ...(this.#extension?.permissions ?? []),
+    ];
   }
 
   #beginStop(drainMs: number): void {

@@ -1,6 +1,6 @@
 import { TopicMismatch } from "../../client/admin/ensure.ts";
 import { Gauges } from "../../client/diagnostics/gauges.ts";
-import { clientError, isKafkaError } from "../../client/errors.ts";
+import { AuthorizationError, clientError, isKafkaError } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
@@ -19,6 +19,8 @@ import { Connection } from "./database/connection.ts";
 import { ValueForms } from "./database/value-forms.ts";
 import { identifyDatabase, Recovery } from "./recovery.ts";
 import { ChangeStream } from "./stream/change-stream.ts";
+import { grantRemedy } from "../../client/permissions.ts";
+import { capturePermissions } from "../notes/permissions.ts";
 
 const RETRIES = { firstMs: 100, maxMs: 5_000 };
 /** An unknown role, a wrong password, or an unknown database. */
@@ -206,13 +208,7 @@ function refusalOf(
     return refusal(
       "Declare the topic as it is, or change it with moldau topic alter. If it has another purpose, set the table's option topic.",
     );
-  if (!isKafkaError(error) || !error.code.endsWith("_AUTHORIZATION_FAILED")) return undefined;
-  const topics = [group, ...tables.map(({ name }) => name)].map((name) => `topic:${name}`);
-  const grants = [
-    `read,write,create,describe-configs ${topics.join(" ")}`,
-    `read group:${group}`,
-    `write txn:${group}`,
-  ];
-  const commands = grants.map((grant) => `\nmoldau acl create USER ${grant}`);
-  return refusal(`With the name of the client's user in place of USER, run:${commands.join("")}`);
+  if (!(error instanceof AuthorizationError)) return undefined;
+  const topics = tables.map(({ name }) => name);
+  return refusal(grantRemedy(capturePermissions(group, topics)));
 }

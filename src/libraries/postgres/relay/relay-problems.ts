@@ -1,5 +1,5 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import { isKafkaError, isRetriableError } from "../../client/errors.ts";
+import { isKafkaError, isRetriableError, withGrant } from "../../client/errors.ts";
 import { messageWithCausesOf } from "../../client/failures/cause.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import { FailureLog, kafkaRemedyOf } from "../notes/failure-log.ts";
@@ -13,6 +13,7 @@ import {
   reportable,
 } from "../tables/database.ts";
 import type { EventRow } from "./batch.ts";
+import { relayPermissions } from "../notes/permissions.ts";
 
 const LAST_ERROR_LENGTH_MAX = 2_000;
 const CHECK_DATABASE = "Check the database, and the network between it and this service.";
@@ -49,14 +50,12 @@ export class RelayProblems {
   }
 
   failed(error: unknown): void {
-    const { name } = this.#settings;
-    const isDenied = isKafkaError(error) && error.code.endsWith("_AUTHORIZATION_FAILED");
-    const permissions = `The relay needs read and create on topic:${name}, read on group:${name}, and write on txn:${name}.`;
+    const explained = withGrant(error, relayPermissions(this.#settings));
     this.#report(
       null,
       "the outbox cannot send its events, and keeps trying",
       error,
-      isDenied ? permissions : (kafkaRemedyOf(error) ?? this.#databaseRemedyOf(error)),
+      kafkaRemedyOf(explained) ?? this.#databaseRemedyOf(error),
     );
   }
 
@@ -69,7 +68,8 @@ export class RelayProblems {
     const removal = `To give up this event, run: DELETE FROM ${this.#settings.schema}.events WHERE id = '${id}'`;
     const isOfEvent =
       !isRetriableError(error) && !(isKafkaError(error) && error.code === "TOPIC_MISMATCH");
-    const remedy = [kafkaRemedyOf(error), isOfEvent ? removal : undefined]
+    const explained = withGrant(error, relayPermissions(this.#settings, [topic]));
+    const remedy = [kafkaRemedyOf(explained), isOfEvent ? removal : undefined]
       .filter(Boolean)
       .join("\n");
     this.#report(

@@ -18,6 +18,7 @@ import {
   type OutboxCall,
   type OutboxWorkerOptions,
 } from "./worker-options.ts";
+import { named, type Permission } from "../../client/permissions.ts";
 
 /** A worker that has skipped this many records, and processed none, says why. */
 const SKIPS_TO_WARN = 10;
@@ -28,6 +29,7 @@ type Within = (open: OpenTransaction, run: (calls: OutboxCall) => unknown) => un
 /** Runs each call of a worker in a transaction of the database, which first claims the ids of the call's records. */
 export class DatabaseWorker implements WorkerExtension {
   readonly readingRules: GroupStart;
+  readonly permissions: readonly Permission[];
   readonly #context: WorkerContext;
   readonly #options: OutboxWorkerOptions;
   readonly #timeoutMs: number;
@@ -49,6 +51,8 @@ export class DatabaseWorker implements WorkerExtension {
     this.#options = options;
     this.#timeoutMs = outboxWorkerOptions.read(options).timeoutMs;
     this.readingRules = new GroupStart(context, selection, options);
+    const former = options.idsOf === undefined ? [] : named("group", options.idsOf);
+    this.permissions = [...context.permissions, ["describe", former]];
     this.#within = within;
     this.#schema = new SchemaWatch(context.database);
   }

@@ -20,6 +20,7 @@ import {
   type OutboxCall,
   type OutboxWorkerOptions,
 } from "./worker-options.ts";
+import { relayPermissions } from "../notes/permissions.ts";
 
 /** The relay and `status()` use up to this many connections. */
 const OTHER_CONNECTIONS = 2;
@@ -50,6 +51,7 @@ export class OutboxWorkers {
     const connections = new Slots(parts.kafka.cluster.platform.clock, settings.connections);
     this.#context = {
       ...parts,
+      permissions: relayPermissions(settings),
       keepIdsMs: settings.keepIdsMs,
       async hold(signal, work) {
         if (!(await connections.take(signal))) throw signal.reason;

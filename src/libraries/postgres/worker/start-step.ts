@@ -1,5 +1,6 @@
 /** Decides whether a worker may begin a topic. **No group repeats or skips another's work unless the program has chosen so.** */
 import { commandFor } from "../../../common/core/shell-word.ts";
+import { grantRemedy, named } from "../../client/permissions.ts";
 
 /** The predecessor of a group, from `idsOf` or from the stored succession. */
 export interface Former {
@@ -84,7 +85,7 @@ function ofSuccessor(facts: StartFacts, former: Former): StartProblem | undefine
   if (former.isDenied)
     return waiting(
       `it may not read the offsets of ${name}`,
-      `Give this user the permission Describe on that group, or ${copyingOffsets(former.group, group)}.`,
+      `Allow that, or ${copyingOffsets(former.group, group)}. ${grantRemedy([["describe", named("group", former.group)]])}`,
     );
   const reason = `${name} has no offsets, so it is unknown where that group has stopped`;
   if (from !== "unset") {

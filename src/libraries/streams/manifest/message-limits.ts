@@ -5,10 +5,11 @@ import {
   readSavedLimits,
 } from "../../client/admin/stream-programs/saved-limits.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
-import { KafkaError } from "../../client/errors.ts";
+import { KafkaError, withGrant } from "../../client/errors.ts";
 import { largest } from "../../../common/core/lists.ts";
 import type { Manifest } from "./manifest.ts";
 import type { Preparation } from "./preparation.ts";
+import { permissionsOf } from "./program-permissions.ts";
 
 /** A row is a little larger than its record, because of its slot and its due time. */
 const ROW_OVERHEAD_BYTES = 1_024;
@@ -61,7 +62,7 @@ export async function raiseMessageLimits(
         kafka.cluster.logger.warn("max.message.bytes of an internal topic cannot be raised", {
           topic,
           needed,
-          error,
+          error: withGrant(error, permissionsOf(preparation.plan)),
         });
       }
     }

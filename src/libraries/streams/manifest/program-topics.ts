@@ -9,6 +9,8 @@ import type { Preparation } from "./preparation.ts";
 import { refusal } from "./refusal.ts";
 import { createWithFallback, explainRefusal, type TopicRequest } from "./topic-creation.ts";
 import { settingChoices } from "./topic-settings.ts";
+import { grantRemedy } from "../../client/permissions.ts";
+import { permissionsOf } from "./program-permissions.ts";
 
 /** This many characters of a topic id have 48 random bits. */
 const STATE_SUFFIX_LENGTH = 8;
@@ -117,7 +119,7 @@ function requestsFor(
  * @throws KafkaError that is retriable, until the broker knows the new partitions
  */
 export async function growChangelogs(
-  { kafka, deadline }: Preparation,
+  { kafka, plan, deadline }: Preparation,
   topics: readonly InternalTopic[],
   found: ReadonlyMap<string, KnownTopic>,
 ): Promise<void> {
@@ -136,7 +138,7 @@ export async function growChangelogs(
       throw refusal(
         "PARTITIONS_CHANGED",
         `a source has more partitions than "${name}", and the program may not add any`,
-        `Grant the permission Alter on the program's topics, or give ${wanted.map(({ topic, count }) => `"${topic}" ${count}`).join(" and ")} partitions.`,
+        `Grant the permission Alter on the program's topics, or give ${wanted.map(({ topic, count }) => `"${topic}" ${count}`).join(" and ")} partitions. ${grantRemedy(permissionsOf(plan))}`,
       );
     }
     // Another instance may have been faster.

@@ -60,9 +60,7 @@ export async function verifyAcls(
     for (const [operation, topics] of needed) {
       if (allowed.includes(operation) || !topics.includes(topic)) continue;
       const detail = `the program "${plan.name}" is not allowed to ${operation} this topic`;
-      throw brokerError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, { topic }, detail, {
-        remedy: `Run \`moldau acl create USER ${operation} topic:${topic}\`.`,
-      });
+      throw brokerError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, { topic }, detail);
     }
   }
 }

@@ -87,7 +87,7 @@ export function explainRefusal(
     errorCode,
     context,
     cause,
-    remedy: [[...hints, advice].join(" "), ...commands].join("\n"),
+    remedy: [[...hints, advice].join(isDenied ? "\n" : " "), ...commands].join("\n"),
   });
 }
 

@@ -1,7 +1,8 @@
-import { clientError } from "../../client/errors.ts";
+import { clientError, withGrant } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { assert } from "../../../common/core/assert.ts";
 import type { PreparedProgram } from "../manifest/prepare.ts";
+import { permissionsOf } from "../manifest/program-permissions.ts";
 import { PlanOutdated } from "../placement/plan-outdated.ts";
 import { isDamage } from "../state/state-error.ts";
 import type { InstanceState } from "../state/state.ts";
@@ -319,9 +320,10 @@ export class Instance implements InstanceView {
     if (hasMore) this.#wake();
   }
 
-  #fail(error: unknown): void {
+  #fail(thrown: unknown): void {
     const { cluster, stopped } = this.#context;
     if (stopped.aborted) return;
+    const error = withGrant(thrown, permissionsOf(this.plan));
     if (isDamage(error) && this.#lifecycle === "open" && ++this.#damages <= DAMAGES_MAX) {
       cluster.logger.warn("damaged state is restored from its changelogs", {
         program: this.plan.name,

@@ -1,7 +1,9 @@
+import { withGrant } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { isObject } from "../../client/options/kinds.ts";
 import { invalidArgument } from "../../client/options/options.ts";
 import { prepareProgram, type PrepareOptions } from "../manifest/prepare.ts";
+import { permissionsOf } from "../manifest/program-permissions.ts";
 import { TakeoverDeferred } from "../manifest/takeover.ts";
 import { openEndpoint, type Endpoint } from "../queries/endpoint.ts";
 import type { TableQueries } from "../queries/queries.ts";
@@ -91,7 +93,7 @@ export async function startStreams(
     return await run(supervisor);
   } catch (thrown) {
     await Promise.allSettled([handover.end(), endpoint?.close(), state.close()]);
-    throw thrown;
+    throw withGrant(thrown, permissionsOf(plan));
   }
 }
 

@@ -1,4 +1,5 @@
-import { clientError } from "../../client/errors.ts";
+import { clientError, withGrant } from "../../client/errors.ts";
+import { permissionsOf } from "../manifest/program-permissions.ts";
 import { PlanOutdated } from "../placement/plan-outdated.ts";
 import type { Endpoint } from "../queries/endpoint.ts";
 import { Queries } from "../queries/queries.ts";
@@ -123,9 +124,10 @@ export class Supervisor {
       this.#current = this.#create({ ...opened, counted: this.#current.instance.counters() });
       this.queries.continueWith(this.#current.instance);
       return true;
-    } catch (error) {
+    } catch (thrown) {
       await parts?.state.close();
       if (signal.aborted) return false;
+      const error = withGrant(thrown, permissionsOf(plan));
       logStop(cluster.logger, plan.name, error);
       await this.#finish(error);
       throw error;

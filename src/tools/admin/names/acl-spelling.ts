@@ -1,6 +1,4 @@
 /** Kafka stores any text as the principal, host or resource of an ACL. These are the signs of a text that matches nothing. */
-import { parseIpAddress } from "../../../common/core/ip-address.ts";
-import type { AclBinding } from "../../../libraries/client/admin/acls.ts";
 
 const TOPIC_NAME = /^[\w.-]{1,249}$/;
 
@@ -26,26 +24,6 @@ export function isUnusualUser(name: string): boolean {
   return unusual.test(name) || name.startsWith("User:");
 }
 
-export function isHostRange(text: string): boolean {
-  const [, network = "", bits] = /^([^/]{1,45})\/(\d{1,3})$/.exec(text) ?? [];
-  return Number(bits) <= (parseIpAddress(network)?.length ?? -1) * 8;
-}
-
 export function isMisspeltUser(name: string): boolean {
   return name === "" || STRAY_TEXT.test(name) || isUserPattern(name) || isUnusualUser(name);
-}
-
-export function hasMisspeltPrincipal({ principal }: AclBinding): boolean {
-  return !principal.startsWith("User:") || isMisspeltUser(principal.slice("User:".length));
-}
-
-export function hasMisspeltResource(acl: AclBinding): boolean {
-  const name = acl.resourceName;
-  if (name === "*" && acl.patternType === "literal") return false;
-  if (acl.resourceType === "topic") return !hasTopicCharacters(name);
-  return name.includes("*") || STRAY_TEXT.test(name) || UNUSUAL_TEXT.test(name);
-}
-
-export function hasMisspeltHost({ host }: AclBinding): boolean {
-  return host !== "*" && !isHostRange(host) && parseIpAddress(host) === undefined;
 }

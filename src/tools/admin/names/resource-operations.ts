@@ -1,31 +1,32 @@
-import type { AclBinding, AclResourceType } from "../../../libraries/client/admin/acls.ts";
+import type { AclBinding, AclResourceType, NewAcl } from "../../../libraries/client/admin/acls.ts";
 import type { AclOperation } from "../../../libraries/client/admin/names/acl-operations.ts";
 
 /** The operations that Kafka checks for each type of resource. */
-export const RESOURCE_OPERATIONS: ReadonlyMap<AclResourceType, readonly AclOperation[]> = new Map([
-  [
-    "topic",
-    ["read", "write", "create", "delete", "alter", "describe", "describeConfigs", "alterConfigs"],
-  ],
-  ["group", ["read", "delete", "describe", "describeConfigs", "alterConfigs"]],
-  // Kafka's documentation leaves out `delete`, with which its controller lets a user delete every topic.
-  [
-    "cluster",
+export const RESOURCE_OPERATIONS: ReadonlyMap<AclResourceType, readonly NewAcl["operation"][]> =
+  new Map([
     [
-      "create",
-      "delete",
-      "alter",
-      "describe",
-      "clusterAction",
-      "describeConfigs",
-      "alterConfigs",
-      "idempotentWrite",
+      "topic",
+      ["read", "write", "create", "delete", "alter", "describe", "describeConfigs", "alterConfigs"],
     ],
-  ],
-  ["transactionalId", ["write", "describe", "twoPhaseCommit"]],
-  ["delegationToken", ["describe"]],
-  ["user", ["createTokens", "describeTokens"]],
-]);
+    ["group", ["read", "delete", "describe", "describeConfigs", "alterConfigs"]],
+    // Kafka's documentation leaves out `delete`, with which its controller lets a user delete every topic.
+    [
+      "cluster",
+      [
+        "create",
+        "delete",
+        "alter",
+        "describe",
+        "clusterAction",
+        "describeConfigs",
+        "alterConfigs",
+        "idempotentWrite",
+      ],
+    ],
+    ["transactionalId", ["write", "describe", "twoPhaseCommit"]],
+    ["delegationToken", ["describe"]],
+    ["user", ["createTokens", "describeTokens"]],
+  ]);
 
 /** An allow rule for an operation also allows the implied one. A deny rule implies nothing. */
 const IMPLIED: Readonly<Partial<Record<AclOperation, AclOperation>>> = {

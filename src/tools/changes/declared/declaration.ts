@@ -37,19 +37,26 @@ export type Typed<F extends Fields> = {
 
 type TextOf<T> = T extends readonly unknown[]
   ? readonly string[] | Readonly<Record<string, string | null>>
-  : string;
+  : string | (T extends Record<string, number | null> ? Record<string, string | null> : never);
 
 export interface Declaration<F extends Fields, Answer = unknown> {
   /** A parameter of the path is the field with its name. The other fields are the body. */
   readonly route: `${ChangeRequest["method"]} /api/${string}`;
   /** The words before the arguments. A function chooses them, followed by the arguments that do not follow from one field. */
-  readonly command: string | ((input: Input<F>) => readonly [string, ...string[]]);
+  readonly command:
+    | string
+    | ((input: Input<F>) => readonly [string, ...string[]])
+    /** For a request that stands for several commands. */
+    | { readonly lines: (input: Input<F>) => readonly CommandWords[] };
   readonly input: F;
   /** The statements that make the change with the client `kafka`, if the library can make it. */
   readonly program?: (input: Input<F>, plan: NoInfer<Answer> | undefined) => string | undefined;
   /** Stands only for the type of the route's own fields in its response. */
   readonly answer?: Answer | undefined;
 }
+
+/** The flags are quoted already, and each follows a space. */
+export type CommandWords = readonly [head: string, args: readonly string[], flags: string];
 
 export interface ChangeRequest {
   readonly method: "POST" | "PUT" | "PATCH" | "DELETE";
@@ -121,6 +128,10 @@ export function commandLine<F extends Fields, Answer>(
   connection = "",
 ): string {
   const { command, input } = declared;
+  if (typeof command === "object") {
+    const lines = command.lines(readInput(declared, typed));
+    return lines.map((words) => lineOf(words, connection)).join("\n");
+  }
   const [head, ...args] =
     typeof command === "string" ? [command] : command(readInput(declared, typed));
   const flags: string[] = [];
@@ -131,8 +142,12 @@ export function commandLine<F extends Fields, Answer>(
       else if (described !== undefined) flags.push(flagText(described, word));
     }
   }
+  return lineOf([head, args, flags.join("")], connection);
+}
+
+function lineOf([head, args, flags]: CommandWords, connection: string): string {
   const words = args.map(shellWord).join(" ");
-  const options = flags.join("") + connection;
+  const options = flags + connection;
   return args.some((word) => word.startsWith("-"))
     ? `moldau ${head}${options} -- ${words}`
     : `moldau ${head} ${words}${options}`;

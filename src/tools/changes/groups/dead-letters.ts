@@ -5,10 +5,7 @@ import {
   type RerunOptions,
   type RerunResult,
 } from "../../../libraries/client/admin/dead-letters/act-on-letters.ts";
-import {
-  rerunGroupOf,
-  rerunPermissionsText,
-} from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
+import { rerunGroupOf } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
 import { pushAll } from "../../../common/core/lists.ts";
 import { difference, type Change } from "../plan.ts";
 import { describeGroups } from "../../../libraries/client/admin/describe-groups.ts";
@@ -133,6 +130,6 @@ async function shareReaderWarnings(
     .filter((topic) => !read.has(topic))
     .map(
       (topic) =>
-        `No member of the group reads ${topic}. Queued letters run only when a worker newer than Moldau 0.4.0 has that topic as its deadLetter. With ACLs it needs ${rerunPermissionsText(group, topic)}.`,
+        `No member of the group reads ${topic}. Queued letters run only when a worker newer than Moldau 0.4.0 has that topic as its deadLetter. If the worker lacks a permission, its log has the command that grants it.`,
     );
 }

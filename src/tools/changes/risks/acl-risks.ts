@@ -1,11 +1,14 @@
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { AclBinding } from "../../../libraries/client/admin/acls.ts";
+import { unlessThrown } from "../../../common/core/errors.ts";
 import {
-  hasMisspeltHost,
-  hasMisspeltPrincipal,
-  hasMisspeltResource,
-} from "../../admin/names/acl-spelling.ts";
-import { aclName, ALL_USERS, resourceText } from "../../admin/names/acl-text.ts";
+  checkedHost,
+  checkedPrincipal,
+  checkedResource,
+  type Acl,
+  type WantedAcl,
+} from "../input/acl.ts";
+import { aclName, ALL_USERS, principalText, resourceText } from "../../admin/names/acl-text.ts";
 import { canMatch } from "../../admin/names/resource-operations.ts";
 import { isDenial, overlappingGroups, REQUEST_ACLS_MAX } from "./acl-order.ts";
 import { AclPatterns } from "./acl-patterns.ts";
@@ -18,10 +21,11 @@ import { listAcls } from "../../admin/list-acls.ts";
 
 const IF_OPEN = "If the brokers have allow.everyone.if.no.acl.found=true";
 
+/** These warnings are for `kafka-acls`, which must accept what Kafka accepts. */
 const SPELLING_RULES = [
-  [hasMisspeltPrincipal, "a principal is User: and one exact name"],
-  [hasMisspeltResource, "a resource is one exact name or prefix"],
-  [hasMisspeltHost, "a host is an IP address or a range"],
+  [checkedPrincipal, "a principal is User: and one exact name"],
+  [checkedResource, "a resource is one exact name or prefix"],
+  [({ host }: Acl) => checkedHost(host), "a host is an IP address or a range"],
 ] as const;
 
 /** The warnings for a change of ACLs. `known` has all present ACLs, if the caller has read them. */
@@ -49,9 +53,9 @@ export function aclRisks(state: AclState, edit: AclEdit): string[] {
       created.filter((acl) => !canMatch(acl)).map(quotedName),
       (list) => `No request matches ${list}, because the resource has no such operation.`,
     ),
-    ...SPELLING_RULES.flatMap(([isMisspelt, rule]) =>
+    ...SPELLING_RULES.flatMap(([check, rule]) =>
       sentenceAbout(
-        created.filter(isMisspelt).map(quotedName),
+        created.filter((acl) => !unlessThrown(() => check(acl as WantedAcl))).map(quotedName),
         (list) => `Probably no request matches ${list}, because ${rule}.`,
       ),
     ),
@@ -61,7 +65,7 @@ export function aclRisks(state: AclState, edit: AclEdit): string[] {
     ),
     ...sentenceAbout(
       [...overridingDenials(state, edit), ...deleted.filter((acl) => !isDenial(acl))].map(
-        (acl) => `${acl.principal} to ${resourceText(acl)}`,
+        (acl) => `${principalText(acl.principal)} to ${resourceText(acl)}`,
       ),
       (list) => `These users can lose access: ${list}.`,
     ),

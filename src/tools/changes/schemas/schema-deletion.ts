@@ -7,6 +7,8 @@ import { difference, type Change, type Outcome, type Plan } from "../plan.ts";
 import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 import { registrySubjects, UNSAVED_REGISTRY } from "../undo.ts";
+import { commandLine, requestOf } from "../declared/declaration.ts";
+import { restoreSchema } from "../declared/schemas.ts";
 
 export interface WantedDeletion {
   readonly subjects: readonly string[];
@@ -15,6 +17,8 @@ export interface WantedDeletion {
   readonly isPermanent: boolean;
   /** A registry deletes permanently only what is soft-deleted. This takes both steps. */
   readonly softDeletesFirst?: boolean;
+  /** Names the registry in the command that undoes the deletion. It follows a space. */
+  readonly registryFlag?: string;
 }
 
 export interface SubjectDeletion extends Change {
@@ -26,18 +30,22 @@ export interface SchemaDeletionPlan extends Plan<SubjectDeletion> {
   readonly deleted: ReadonlyMap<string, readonly number[]>;
 }
 
-/** Without a `cluster` that has the registry's topic, there is no undo, and the number of records is unknown. */
+const WHOLE_REGISTRY =
+  "A backup can undo this only by restoring the whole registry, which drops all schemas that were registered since.";
+
+/**
+ * A soft deletion is undone without a backup. A permanent one needs a `cluster` that has the registry's topic for its
+ * recovery point, and to count the records.
+ */
 export async function planSchemaDeletion(
   cluster: Cluster | undefined,
   registry: RegistryClient,
   wanted: WantedDeletion,
 ): Promise<SchemaDeletionPlan> {
   const { subjects, version, isPermanent } = wanted;
-  const saved = (cluster && (await orUnknown(registrySubjects(cluster, registry)))) ?? [];
-  const records =
-    cluster !== undefined && saved.length > 0 && isPermanent
-      ? await countTopics(cluster, subjects)
-      : undefined;
+  const saved =
+    (cluster && isPermanent && (await orUnknown(registrySubjects(cluster, registry)))) || [];
+  const records = cluster && saved.length > 0 ? await countTopics(cluster, subjects) : undefined;
   const which = version === undefined ? "" : ` version ${version}`;
   const changes = subjects.map(async (subject): Promise<SubjectDeletion> => {
     const versions = await orUnknown(
@@ -50,12 +58,14 @@ export async function planSchemaDeletion(
     const warning = isPermanent
       ? `Consumers can no longer decode the records that were written with ${count} of ${subject}, unless another subject has the same schema. ${records?.get(topicOf(subject)) ?? "The number of these records is unknown."}`
       : `Producers no longer find ${count} of ${subject}, but its records stay readable. A producer that registers its schema automatically adds it again.`;
-    const warnings = versions?.length === 0 ? [] : [warning];
+    const warnings =
+      versions?.length === 0 ? [] : [warning, ...(saved.length > 0 ? [WHOLE_REGISTRY] : [])];
     return {
       kind: "schema",
       name: subject + which,
       action: "delete",
       differences: [],
+      basis: { versions: versions?.join(", ") },
       warnings,
       subject,
     };
@@ -66,13 +76,26 @@ export async function planSchemaDeletion(
       await orMissing(() => registry.delete(subject, { version }));
     const versions = await registry.delete(subject, { version, permanent: isPermanent });
     deleted.set(subject, versions);
-    return { differences: [difference("versions", versions.join(", "), null)] };
+    return {
+      differences: [difference("versions", versions.join(", "), null)],
+      undoCommands: isPermanent
+        ? []
+        : [commandLine(restoreSchema, { subject, versions }, wanted.registryFlag)],
+    };
   };
   return {
     changes: await Promise.all(changes),
     question: `Delete ${subjects.join(", ")}${which}${isPermanent ? " permanently" : ""}?`,
     subjectsOf: () => saved,
-    undoObstacle: saved.length === 0 ? UNSAVED_REGISTRY : undefined,
+    undoObstacle: isPermanent && saved.length === 0 ? UNSAVED_REGISTRY : undefined,
+    undo([made]) {
+      if (made === undefined || isPermanent) return undefined;
+      const request = requestOf(restoreSchema, {
+        subject: made.subject,
+        versions: deleted.get(made.subject),
+      });
+      return { about: `Restore ${made.name}.`, request };
+    },
     apply: (open) =>
       Promise.all(open.map((change) => remove(change).catch((error: unknown) => ({ error })))),
     deleted,

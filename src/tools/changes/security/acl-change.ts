@@ -15,20 +15,19 @@ import { sentenceAbout } from "../risks/name-list.ts";
 import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 import { aclDigest, readAppliedAcls } from "./applied-acls.ts";
+import { requestOf, type Undo } from "../declared/declaration.ts";
+import { changeAcls } from "../declared/security.ts";
+import { exactAcl } from "../input/acl.ts";
 
 export interface WantedAcls {
-  readonly created?: readonly (AclBinding & NewAcl)[];
+  readonly created?: readonly AclBinding[];
   /** ACLs that the cluster has listed. */
   readonly deleted?: readonly AclBinding[];
   /** All ACLs of the cluster, if the caller has read them. An ACL among them is not created again. */
   readonly present?: readonly AclBinding[];
 }
 
-export type AclChange = Change &
-  (
-    | { readonly action: "create"; readonly acl: AclBinding & NewAcl }
-    | { readonly action: "delete"; readonly acl: AclBinding }
-  );
+export type AclChange = Change & { readonly action: "create" | "delete"; readonly acl: AclBinding };
 
 /** The creations come first and must all succeed, so that a client keeps its permissions while one ACL replaces another. */
 export async function planAclChange(
@@ -58,6 +57,21 @@ export async function planAclChange(
     ...(deleted.length > 0 && { question: `Delete ${countText(deleted.length, "ACL")}?` }),
     empty: "There are no such ACLs.",
     apply: (open) => applyChanges(cluster, open, call),
+    undo: undoOf,
+  };
+}
+
+function undoOf(made: readonly AclChange[]): Undo | undefined {
+  const { create: added = [], delete: removed = [] } = Object.groupBy(made, ({ action }) => action);
+  const create = removed.flatMap(({ acl }) => exactAcl(acl) ?? []);
+  if (made.length === 0 || create.length < removed.length) return undefined;
+  const names = (changes: readonly AclChange[]): string[] => changes.map(({ name }) => `"${name}"`);
+  return {
+    about: [
+      ...sentenceAbout(names(removed), (list) => `Create ${list} again.`),
+      ...sentenceAbout(names(added), (list) => `Delete ${list}.`),
+    ].join(" "),
+    request: requestOf(changeAcls, { create, delete: added.map(({ acl }) => acl) }),
   };
 }
 
@@ -66,7 +80,7 @@ async function applyChanges(
   changes: readonly AclChange[],
   call: CallOptions,
 ): Promise<Outcome[]> {
-  const acls = changes.flatMap(({ action, acl }) => (action === "create" ? acl : []));
+  const acls = changes.flatMap(({ action, acl }) => (action === "create" ? (acl as NewAcl) : []));
   const filters = changes.slice(acls.length).map(({ acl }) => acl as AclFilter);
   const creations = acls.length === 0 ? [] : await createAcls(cluster, acls, call);
   const failure = creations.find(({ error }) => error !== undefined);

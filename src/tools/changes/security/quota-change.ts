@@ -6,15 +6,12 @@ import {
   type QuotaEntity,
 } from "../../../libraries/client/admin/quotas.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { difference, type Change, type Plan } from "../plan.ts";
+import { difference, type Change, type Plan, type PlanOptions } from "../plan.ts";
 import { quotaRisks } from "../risks/client-limits.ts";
-
-export interface QuotaChangeOptions extends CallOptions {
-  /** The entity's quotas, if the caller has read them. A change that keeps them all is not sent. */
-  readonly present?: ClientQuotas["quotas"];
-  /** For a dry run: lets the controller check the change. */
-  readonly validates?: boolean;
-}
+import { requestOf } from "../declared/declaration.ts";
+import { changeQuotas } from "../declared/security.ts";
+import { checkedLogin } from "../input/name.ts";
+import { entityWords } from "../input/quota.ts";
 
 export async function readQuotas(
   cluster: Cluster,
@@ -25,20 +22,36 @@ export async function readQuotas(
   return found?.quotas ?? {};
 }
 
-/** Formats an entity as `user=ada client=app`. */
-export function entityText(entity: QuotaEntity): string {
-  return Object.entries(entity)
-    .map(([type, name]) => `${type === "client-id" ? "client" : type}=${name ?? ""}`)
-    .join(" ");
+/** Unlike `kafka-configs`, it refuses a quota that no client can have. */
+export async function planQuotas(
+  cluster: Cluster,
+  { entity, quotas }: QuotaAlteration,
+  options: PlanOptions,
+): Promise<Plan> {
+  if (Object.values(quotas).some((value) => value !== null))
+    for (const [type, name] of Object.entries(entity))
+      if (type !== "ip" && typeof name === "string") checkedLogin(name, `the ${type}`);
+  const present = await readQuotas(cluster, entity, { timeoutMs: options.timeoutMs });
+  return {
+    ...(await planQuotaChange(cluster, { entity, quotas }, options, present)),
+    undo([made]) {
+      if (made === undefined) return undefined;
+      const before = made.differences.map(({ field }) => [field, present[field] ?? null]);
+      const request = requestOf(changeQuotas, { entity, quotas: Object.fromEntries(before) });
+      return { about: `Give ${made.name} its former quotas.`, request };
+    },
+  };
 }
 
-/** The plan has one change, with a difference for each quota that gets another value. */
+/** The plan has one change, with a difference for each quota that gets another value than in `present`. */
 export async function planQuotaChange(
   cluster: Cluster,
   alteration: QuotaAlteration,
-  { present, validates = false, ...call }: QuotaChangeOptions = {},
+  { validates = false, timeoutMs }: PlanOptions,
+  present?: ClientQuotas["quotas"],
 ): Promise<Plan> {
   const { entity, quotas } = alteration;
+  const call = { timeoutMs };
   const differences = Object.entries(quotas)
     .map(([name, value]) =>
       difference(name, present === undefined ? "unknown" : present[name], value),
@@ -50,7 +63,7 @@ export async function planQuotaChange(
       : [];
   const change: Change = {
     kind: "quota",
-    name: entityText(entity),
+    name: entityWords(entity).join(" "),
     action: Object.values(quotas).every((value) => value === null) ? "unset" : "set",
     differences,
     ...(differences.length === 0 && { settled: { result: "unchanged" } }),

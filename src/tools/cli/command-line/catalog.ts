@@ -48,7 +48,7 @@ export const everydayEntries: readonly CatalogEntry[] = [
   entry("schema schemas", "register and check schemas", {
     "list show": () => import("../commands/records/schema.ts"),
     "register check": () => import("../commands/records/schema-register.ts"),
-    "delete compatibility": () => import("../commands/records/schema.ts"),
+    "delete restore compatibility": () => import("../commands/records/schema.ts"),
     types: () => import("../commands/records/schema-types.ts"),
   }),
   entry(

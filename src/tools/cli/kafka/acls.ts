@@ -1,8 +1,9 @@
 import {
   aclOperation,
+  CLUSTER_NAME,
   type AclOperationWord,
   type AclResourceWord,
-} from "../../apply/acl-words.ts";
+} from "../../changes/input/acl.ts";
 import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
 import { planAclChange } from "../../changes/security/acl-change.ts";
 import {
@@ -13,7 +14,6 @@ import {
   type NewAcl,
 } from "../../../libraries/client/admin/acls.ts";
 import { valueOf } from "../../../libraries/client/admin/outcome.ts";
-import { pushAll } from "../../../common/core/lists.ts";
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption } from "../command-line/common-options.ts";
 import { flag, text, texts } from "../command-line/option.ts";
@@ -149,15 +149,10 @@ async function listed(
       ? [{}]
       : resources.map((resource) => ({ ...resource, patternType: pattern }));
   const principals = options.principal;
-  const found: AclBinding[] = [];
-  for (const filter of filters) {
-    const acls = await describeAcls(cluster, filter);
-    pushAll(
-      found,
-      acls.filter(({ principal }) => principals.length === 0 || principals.includes(principal)),
-    );
-  }
-  return found;
+  const found = await Promise.all(filters.map((filter) => describeAcls(cluster, filter)));
+  return found
+    .flat()
+    .filter((acl) => principals.length === 0 || principals.includes(acl.principal));
 }
 
 function patternOf(options: Options<typeof kafkaAcls>): Pattern {
@@ -176,7 +171,7 @@ const RESOURCE_FLAGS = [
   ["delegation-token", "delegationToken"],
   ["user-principal", "user"],
 ] as const;
-const CLUSTER: Resource = { resourceType: "cluster", resourceName: "kafka-cluster" };
+const CLUSTER: Resource = { resourceType: "cluster", resourceName: CLUSTER_NAME };
 
 function resourcesOf(options: Options<typeof kafkaAcls>): Resource[] {
   const found = RESOURCE_FLAGS.flatMap(([flag, resourceType]) =>
@@ -193,21 +188,16 @@ function operationsOf(
   options: Options<typeof kafkaAcls>,
   { resourceType }: Resource,
 ): readonly AclOperationWord[] {
-  const operations = new Set<AclOperationWord>();
-  const add = (...words: AclOperationWord[]): void => {
-    for (const word of words) operations.add(word);
-  };
+  const operations: AclOperationWord[] = [];
   if (options.producer) {
-    if (resourceType === "topic") add("write", "describe", "create");
-    if (resourceType === "transactionalId") add("write", "describe");
+    if (resourceType === "topic") operations.push("write", "describe", "create");
+    if (resourceType === "transactionalId") operations.push("write", "describe");
     if (resourceType === "cluster" && (options.idempotent || hasPrincipals(options)))
-      add("idempotentWrite");
+      operations.push("idempotentWrite");
   }
-  if (options.consumer) {
-    if (resourceType === "topic") add("read", "describe");
-    if (resourceType === "group") add("read");
-  }
-  if (options.producer || options.consumer) return [...operations];
+  if (options.consumer && resourceType === "topic") operations.push("read", "describe");
+  if (options.consumer && resourceType === "group") operations.push("read");
+  if (options.producer || options.consumer) return [...new Set(operations)];
   const given = options.operation.map((text) => aclOperation(text.trim()));
   return given.length === 0 ? ["all"] : given;
 }

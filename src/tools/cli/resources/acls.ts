@@ -1,9 +1,4 @@
-import type { AclResource } from "../../apply/acl-words.ts";
-import {
-  describeAcls,
-  type AclBinding,
-  type AclFilter,
-} from "../../../libraries/client/admin/acls.ts";
+import { describeAcls, type AclBinding } from "../../../libraries/client/admin/acls.ts";
 import { operationText, resourceTypeText } from "../../admin/names/acl-text.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { KafkaError } from "../../../libraries/client/errors.ts";
@@ -32,17 +27,6 @@ export function aclRow(acl: AclBinding): AclRow {
     patternType: acl.patternType,
     host: acl.host,
   };
-}
-
-/** A filter for ACLs; fields that are undefined match everything. */
-export function filterFor(
-  resource: AclResource | undefined,
-  narrow: Pick<AclFilter, "principal" | "host" | "operation" | "permission">,
-  match: boolean,
-): AclFilter {
-  if (resource === undefined) return narrow;
-  const { resourceType, resourceName, patternType } = resource;
-  return { ...narrow, resourceType, resourceName, patternType: match ? "match" : patternType };
 }
 
 /** Says that a list is empty. Brokers with an authorizer leave out what the user may not describe, and do not say so. */

@@ -2,7 +2,7 @@ import { MoldauError, messageOf } from "../../../common/core/errors.ts";
 import { ExitCode } from "./exit-code.ts";
 import { paintFor, type Terminal } from "./terminal.ts";
 import { escapeMessage } from "./control-characters.ts";
-import { remedyForUser } from "../../../libraries/client/missing-permission.ts";
+import { remedyForUser } from "../../admin/names/acl-text.ts";
 import { loggedInUser } from "./logged-in-user.ts";
 import { hideLogins } from "../../../common/core/settings/hide-logins.ts";
 import { inChosenCluster } from "./chosen-cluster.ts";

@@ -70,6 +70,7 @@ const CHANGES: readonly RecordedChange[] = [
   change("POST /api/quotas", "change quotas", ["entity", "quotas"]),
   change("POST /api/schemas/:subject/versions", "register schema", ["type", "references"]),
   change("POST /api/schemas/:subject/delete", "delete schema", ["version", "isPermanent"]),
+  change("POST /api/schemas/:subject/restore", "restore schema", ["versions"]),
   change("PUT /api/schemas/:subject/compatibility", "set compatibility", ["level"]),
   change("PUT /api/schema-compatibility", "set compatibility of all subjects", ["level"]),
   change("POST /api/connectors", "create connector", ["config"], "name"),

@@ -3,7 +3,7 @@ import { MoldauError, messageOf } from "../../../common/core/errors.ts";
 import type { Problem } from "../shared/api.ts";
 import { RegistryRefusal } from "../../../common/schemas/registry-client.ts";
 import { ConditionRefusal } from "../../selection/refusal.ts";
-import { remedyForUser } from "../../../libraries/client/missing-permission.ts";
+import { remedyForUser } from "../../admin/names/acl-text.ts";
 
 type Status = 400 | 401 | 403 | 404 | 409 | 413 | 429 | 500 | 503;
 

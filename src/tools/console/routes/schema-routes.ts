@@ -2,20 +2,25 @@ import type { Context, Hono } from "hono";
 import { readBody } from "../http/request.ts";
 import { BadRequest } from "../shared/checks.ts";
 import type { ConsoleSchemas } from "../schemas/console-schemas.ts";
-import { planCompatibility, registerSchema, schemaIn } from "../schemas/schema-changes.ts";
-import {
-  schemaDeletion,
-  type CompatibilityChange,
-  type SubjectList,
-  type SchemaDeletion,
-} from "../shared/schema-api.ts";
+import { registerSchema } from "../schemas/schema-changes.ts";
+import { newSchema, type SubjectList } from "../shared/schema-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { isDryRun, treatAsDryRun } from "../http/dry-run.ts";
 import { planSchemaDeletion, versionsToDelete } from "../../changes/schemas/schema-deletion.ts";
-import { respond } from "../http/respond.ts";
+import { respond, serve } from "../http/respond.ts";
 import { singleChange } from "../../changes/single-change.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
 import { RegistryRefusal, type RegistryClient } from "../../../common/schemas/registry-client.ts";
+import type { Input } from "../../changes/declared/declaration.ts";
+import {
+  deleteSchema,
+  restoreSchema,
+  setCompatibility,
+  setDefaultCompatibility,
+} from "../../changes/declared/schemas.ts";
+import { checkedName } from "../../changes/input/name.ts";
+import { planCompatibility } from "../../changes/schemas/compatibility-change.ts";
+import { planSchemaRestore } from "../../changes/schemas/schema-restore.ts";
 
 /** The subjects of the schema registry, and their versions. */
 export function schemaRoutes(app: Hono, { schemas, kafka }: ConsoleState): void {
@@ -37,40 +42,39 @@ export function schemaRoutes(app: Hono, { schemas, kafka }: ConsoleState): void 
     if (body.dryRun === undefined && !isDryRun(context))
       throw new BadRequest('The request has no "dryRun".');
     const client = needed().clientForChanges();
-    const { subject } = context.req.param();
+    const subject = checkedName(context.req.param("subject"), "the subject");
     if (body.dryRun !== false) treatAsDryRun(context);
-    const schema = schemaIn(body);
+    const { type, ...content } = newSchema(body);
+    const schema = { schemaType: type, ...content };
     const change = { kind: "schema", name: subject, action: "create", differences: [] } as const;
     const plan = singleChange(change, () => registerSchema(client, subject, schema, false));
     return respond(context, kafka, plan, {
       body: () => plan.result() ?? registerSchema(client, subject, schema, true),
     });
   });
-  app.post("/api/schemas/:subject/delete", async (context) => {
-    const body = await readBody<SchemaDeletion>(context, "isPermanent");
-    return deleteSchema(
+  serve(app, deleteSchema, (input, context) =>
+    respondToDeletion(context, kafka, needed().clientForChanges(), input),
+  );
+  serve(app, restoreSchema, async ({ subject, versions }, context) =>
+    respond(
       context,
       kafka,
-      needed().clientForChanges(),
-      context.req.param("subject"),
-      schemaDeletion(body),
-    );
-  });
-  const setLevel = async (context: Context): Promise<Response> => {
-    const { level } = await readBody<CompatibilityChange>(context, "level");
-    const client = needed().clientForChanges();
-    return respond(context, kafka, planCompatibility(client, context.req.param("subject"), level));
-  };
-  app.put("/api/schemas/:subject/compatibility", setLevel);
-  app.put("/api/schema-compatibility", setLevel);
+      await planSchemaRestore(needed().clientForChanges(), subject, versions),
+    ),
+  );
+  serve(app, setCompatibility, async ({ subject, level }, context) =>
+    respond(context, kafka, await planCompatibility(needed().clientForChanges(), subject, level)),
+  );
+  serve(app, setDefaultCompatibility, async ({ level }, context) =>
+    respond(context, kafka, await planCompatibility(needed().clientForChanges(), undefined, level)),
+  );
 }
 
-async function deleteSchema(
+async function respondToDeletion(
   context: Context,
   kafka: Kafka,
   client: RegistryClient,
-  subject: string,
-  deletion: SchemaDeletion,
+  { subject, ...deletion }: Input<typeof deleteSchema.input>,
 ): Promise<Response> {
   const wanted = { ...deletion, subjects: [subject], softDeletesFirst: true };
   const plan = await planSchemaDeletion(kafka.cluster, client, wanted);

@@ -1,41 +1,70 @@
 import type { Hono } from "hono";
-import { changeAcls } from "../security/acl-change.ts";
-import { changeQuotas } from "../security/quota-change.ts";
-import { changeUser, usersOf } from "../security/user-change.ts";
-import type {
-  AclChange,
-  AclInfo,
-  QuotaChange,
-  QuotaInfo,
-  UserChange,
-} from "../shared/security-api.ts";
+import { valueOf } from "../../../libraries/client/admin/outcome.ts";
+import { aclKey } from "../../admin/names/acl-text.ts";
+import {
+  changeAcls,
+  changeQuotas,
+  changeUser,
+  type SecurityPlan,
+} from "../../changes/declared/security.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
+import type { Change, Result } from "../../changes/plan.ts";
+import { planAclChange } from "../../changes/security/acl-change.ts";
+import { planQuotas } from "../../changes/security/quota-change.ts";
+import { planPasswords } from "../../changes/security/user-change.ts";
+import { isDryRun, readChange } from "../http/dry-run.ts";
+import { planOptions, respond, serve } from "../http/respond.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import { readChange } from "../http/dry-run.ts";
 
-const CALL_MAX_MS = 15_000;
+const BOUNDS = { timeoutMs: 15_000 };
 
-/** ACLs, users with SCRAM credentials, and quotas. The cluster checks the rights of the user. */
+/** ACLs, users with SCRAM credentials, and quotas. The cluster checks the permissions of the user. */
 export function securityRoutes(app: Hono, { kafka }: ConsoleState): void {
-  const bounds = { timeoutMs: CALL_MAX_MS };
-  app.get("/api/acls", async (context) => {
-    const acls: readonly AclInfo[] = await kafka.admin.describeAcls({}, bounds);
-    return context.json(acls);
+  const { admin, cluster } = kafka;
+  app.get("/api/acls", async (context) => context.json(await admin.describeAcls({}, BOUNDS)));
+  serve(app, changeAcls, async ({ create, delete: unwanted }, context) => {
+    await readChange(context);
+    const present = await admin.describeAcls({}, BOUNDS);
+    const keys = new Set(unwanted.map(aclKey)).difference(new Set(create.map(aclKey)));
+    const deleted = present.filter((acl) => keys.has(aclKey(acl)));
+    const plan = await planAclChange(cluster, { created: create, deleted, present }, BOUNDS);
+    return respond(context, kafka, plan, { body });
   });
-  app.post("/api/acls", async (context) => {
-    const change = await readChange<AclChange>(context, "create", "delete");
-    return changeAcls(context, kafka, change);
+  app.get("/api/users", async (context) => {
+    const users = await admin.describeUserScramCredentials(null, BOUNDS);
+    return context.json(users.map((one) => ({ user: one.name, credentials: valueOf(one) })));
   });
-  app.get("/api/users", async (context) => context.json(await usersOf(kafka)));
-  app.post("/api/users", async (context) => {
-    const change = await readChange<UserChange>(context, "user", "set", "delete");
-    return changeUser(context, kafka, change);
+  serve(app, changeUser, async ({ password = "", ...input }, context) => {
+    await readChange(context);
+    if (input.set.length > 0 && password === "" && !isDryRun(context))
+      throw new BadRequest("The password is empty.");
+    // The console keeps the plan of a dry run, which must not have the password.
+    const wanted = { ...input, password: isDryRun(context) ? "" : password };
+    const plan = await planPasswords(cluster, wanted, planOptions(context));
+    return respond(context, kafka, plan, { body, secrets: ["password"] });
   });
-  app.get("/api/quotas", async (context) => {
-    const quotas = await kafka.admin.describeClientQuotas(undefined, bounds);
-    return context.json(quotas satisfies readonly QuotaInfo[]);
+  app.get("/api/quotas", async (context) =>
+    context.json(await admin.describeClientQuotas(undefined, BOUNDS)),
+  );
+  serve(app, changeQuotas, async (input, context) => {
+    await readChange(context);
+    return respond(context, kafka, await planQuotas(cluster, input, planOptions(context)), {
+      body,
+    });
   });
-  app.post("/api/quotas", async (context) => {
-    const change = await readChange<QuotaChange>(context, "entity", "quotas");
-    return changeQuotas(context, kafka, change);
+}
+
+/** A row for each difference, or for a change that has none. */
+function body(results: readonly Result<Change>[], applied: boolean): SecurityPlan {
+  const rows = results.flatMap(({ change, unchanged }): SecurityPlan["rows"] => {
+    const { name, differences } = change;
+    const action = change.action === "delete" ? "delete" : "create";
+    if (differences.length === 0)
+      return [{ action: unchanged === true ? "unchanged" : action, text: name }];
+    return differences.map(({ field, before, after }) => ({
+      action: after === null ? "delete" : before === null ? "create" : "change",
+      text: `${name}, ${field}: ${[before, after].filter((one) => one !== null).join(" → ")}`,
+    }));
   });
+  return { applied, rows };
 }

@@ -144,12 +144,8 @@ export class ConsoleSchemas {
     const subjects: SubjectList["subjects"][number][] = [];
     for (let at = 0; at < names.length; at += REQUESTS_MAX) {
       const some = names.slice(at, at + REQUESTS_MAX);
-      if (at >= DETAILED_MAX)
-        pushAll(
-          subjects,
-          some.map((name) => ({ name })),
-        );
-      else pushAll(subjects, await Promise.all(some.map((name) => this.#latest(name))));
+      const rows = some.map(async (name) => (at < DETAILED_MAX ? this.#latest(name) : { name }));
+      pushAll(subjects, await Promise.all(rows));
     }
     const live = new Set(names);
     return {

@@ -1,5 +1,5 @@
 /** Types of the console's API for schemas. */
-import { fields, listOf, optional, text, whole } from "./checks.ts";
+import { fields, listOf, oneOf, optional, text, whole } from "./checks.ts";
 
 /** The schema that a key or a value was written with. */
 export interface SchemaLabel {
@@ -80,18 +80,19 @@ const schemaUse = fields({
   version: whole(1),
 });
 
-export type SchemaInfo = ReturnType<typeof schemaInfo>;
-export const schemaInfo = fields({
+export interface SchemaInfo {
   /** `AVRO`, `PROTOBUF` or `JSON`. */
-  type: text,
+  readonly type: string;
+  readonly schema: string;
+  readonly references: readonly SchemaUse[];
+}
+
+/** `POST /api/schemas/:subject/versions`: checks a schema, and registers it if `dryRun` is false. */
+export const newSchema = fields({
+  type: oneOf("AVRO", "PROTOBUF", "JSON"),
   schema: text,
   references: listOf(schemaUse),
 });
-
-/** `POST /api/schemas/:subject/versions`: checks a schema, and registers it without `dryRun`. */
-export interface NewSchema extends SchemaInfo {
-  readonly dryRun: boolean;
-}
 
 export interface SchemaResult {
   /** Why the registry does not take the schema; nothing was written then. */
@@ -101,18 +102,3 @@ export interface SchemaResult {
   readonly id?: number;
   readonly wasKnown: boolean;
 }
-
-/** `PUT /api/schemas/:subject/compatibility` and `PUT /api/schema-compatibility` for all subjects. */
-export interface CompatibilityChange {
-  /** `null` for the level of all subjects. */
-  readonly level: string | null;
-}
-
-/** `POST /api/schemas/:subject/delete` */
-export type SchemaDeletion = ReturnType<typeof schemaDeletion>;
-export const schemaDeletion = fields({
-  /** All versions without it. */
-  version: optional(whole(1)),
-  /** Messages with its id cannot be read any more. */
-  isPermanent: (value: unknown) => value === true,
-});

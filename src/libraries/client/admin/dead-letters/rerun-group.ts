@@ -20,8 +20,3 @@ export function withoutRerunGroups<T>(rows: readonly T[], groupOf: (row: T) => s
   const included = new Set(rows.map((row) => rerunGroupOf(groupOf(row))));
   return rows.filter((row) => !included.has(groupOf(row)));
 }
-
-/** The permissions that a member needs for reruns, as a part of a sentence. */
-export function rerunPermissionsText(group: string, topic: string): string {
-  return `Read on the topic ${topic}, and Read and AlterConfigs on the group ${rerunGroupOf(group)}`;
-}

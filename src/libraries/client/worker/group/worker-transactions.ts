@@ -1,4 +1,3 @@
-import { shellWord } from "../../../../common/core/shell-word.ts";
 import {
   topicPartitionName,
   type TopicPartition,
@@ -9,7 +8,6 @@ import {
   AuthorizationError,
   clientError,
   isKafkaError,
-  kafkaError,
   TransactionError,
   UnsupportedError,
 } from "../../errors.ts";
@@ -161,19 +159,6 @@ export class WorkerTransactions {
     return refusal;
   }
 
-  #withRemedy(error: Error): Error {
-    if (!isKafkaError(error) || error.code !== "TRANSACTIONAL_ID_AUTHORIZATION_FAILED")
-      return error;
-    const { code, errorCode, context, message } = error;
-    const ids = shellWord(`transactional-id:${this.#group}:*`);
-    return kafkaError(message, {
-      code,
-      errorCode,
-      context,
-      remedy: `Run \`moldau acl create USER write ${ids}\`.`,
-    });
-  }
-
   #idOf({ topic, partition }: TopicPartition): string {
     // The name of a topic has no colon, so two groups never share an id.
     return `${this.#group}:${topicPartitionName(topic, partition)}`;
@@ -181,7 +166,7 @@ export class WorkerTransactions {
 
   /** **An outage of the brokers, a rebalance or a missing permission makes no dead letter.** */
   #retryLater(cause: unknown): RetryLater {
-    if (isFatal(cause)) this.#onFatal(this.#withRemedy(cause));
+    if (isFatal(cause)) this.#onFatal(cause);
     return new RetryLater("the transaction has failed", { cause });
   }
 }

@@ -10,25 +10,40 @@ import { withCluster } from "../../connection/with-cluster.ts";
 import type { UndoOptions, ConnectionOptions } from "../../command-line/common-options.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem } from "../../terminal/problem.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { write, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { carryOut } from "../change-plan.ts";
 import { carryOutWithUndo } from "../undo.ts";
+import { replannable } from "../../../changes/confirmation.ts";
+import { commandLine } from "../../../changes/declared/declaration.ts";
+import { restoreSchema } from "../../../changes/declared/schemas.ts";
+import { readByPeople } from "../../output/listing.ts";
+import { escapeMessage } from "../../terminal/control-characters.ts";
 
 const BRIEF_CONNECT = { timeoutMs: 5000, patienceMs: 200 };
 
-/** Also works without access to the brokers, but then makes no recovery point. */
+/** A permanent deletion also works without access to the brokers, but then makes no recovery point. */
 export async function deleteSchemas(
   terminal: Terminal,
   options: UndoOptions & ConnectionOptions,
   registry: RegistryClient,
   wanted: WantedDeletion,
 ): Promise<ExitCode> {
+  const planOn = (cluster?: Cluster) =>
+    replannable(() => planSchemaDeletion(cluster, registry, wanted));
+  if (!wanted.isPermanent) {
+    const plan = await planOn();
+    const exitCode = await carryOut(terminal, options, plan);
+    for (const [subject, versions] of readByPeople(terminal, options) ? plan.deleted : []) {
+      const command = commandLine(restoreSchema, { subject, versions }, wanted.registryFlag);
+      await write(terminal.stderr, `${escapeMessage(`To undo this, run: ${command}`)}\n`);
+    }
+    return exitCode;
+  }
   let isConnected = false;
   const run = async (cluster: Cluster): Promise<ExitCode> => {
     isConnected = true;
-    const plan = await planSchemaDeletion(cluster, registry, wanted);
-    return carryOutWithUndo(terminal, options, cluster, plan);
+    return carryOutWithUndo(terminal, options, cluster, await planOn(cluster));
   };
   try {
     return await withCluster(terminal, options, run, BRIEF_CONNECT);
@@ -36,5 +51,5 @@ export async function deleteSchemas(
     if (isConnected || !(error instanceof MoldauError || error instanceof Problem)) throw error;
   }
   await printWarnings(terminal, [UNSAVED_REGISTRY.message]);
-  return carryOut(terminal, options, await planSchemaDeletion(undefined, registry, wanted));
+  return carryOut(terminal, options, await planOn());
 }

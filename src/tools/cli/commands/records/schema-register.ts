@@ -26,6 +26,7 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { carryOut, changeShape } from "../change-plan.ts";
 import { fileOptions, registryOptions, subjectArgument } from "./schema-options.ts";
+import { checkedName } from "../../../changes/input/name.ts";
 
 type FileOptions = Options<typeof schemaCheck | typeof schemaRegister>;
 
@@ -55,6 +56,7 @@ class Upload {
     path: string,
     options: FileOptions,
   ): Promise<Upload> {
+    checkedName(subject, "the subject");
     const given = options.reference.map(referenceIn);
     const upload = new Upload(client, given);
     const texts = await new SchemaSerde(client).references(given);

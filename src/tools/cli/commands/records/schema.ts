@@ -9,7 +9,7 @@ import {
   outputOptions,
   undoOption,
 } from "../../command-line/common-options.ts";
-import { choice, flag, whole } from "../../command-line/option.ts";
+import { choice } from "../../command-line/option.ts";
 import { neededRegistry } from "../../connection/registry.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, shape, type ItemOf } from "../../output/shape.ts";
@@ -19,8 +19,13 @@ import { noteDryRun } from "../../terminal/dry-run.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { write, writesToFile } from "../../terminal/terminal.ts";
-import { changeShape } from "../change-plan.ts";
+import { carryOut, changeShape } from "../change-plan.ts";
 import { registryOptions, subjectArgument, versionOption } from "./schema-options.ts";
+import { shellWord } from "../../../../common/core/shell-word.ts";
+import { deleteSchema, restoreSchema } from "../../../changes/declared/schemas.ts";
+import { checkedName } from "../../../changes/input/name.ts";
+import { planSchemaRestore } from "../../../changes/schemas/schema-restore.ts";
+import { flagsOf } from "../../command-line/declared-flags.ts";
 
 /** Requests at the same time. */
 const REQUESTS_MAX = 20;
@@ -149,15 +154,15 @@ function readable({ type, schema }: SchemaRow): string {
   return type === "PROTOBUF" ? schema.trimEnd() : JSON.stringify(parseExactJson(schema), null, 2);
 }
 
+const deleteFlags = flagsOf(deleteSchema);
+
 export const schemaDelete = command({
   name: "schema delete",
   about: "Delete subjects, or one version",
   args: [{ name: "<subject...>", about: "such as orders-value" }],
   options: {
-    version: whole({ takes: "number", min: 1, about: "only this version", selects: true }),
-    permanent: flag({
-      about: "permanently delete what was soft-deleted, so that its ids are gone too",
-    }),
+    ...deleteFlags,
+    version: { ...deleteFlags.version, selects: true },
     ...undoOption,
     ...changeOptions,
     ...outputOptions,
@@ -176,8 +181,23 @@ export const schemaDelete = command({
     return deleteSchemas(terminal, options, client, {
       subjects,
       version,
-      isPermanent: options.permanent,
+      isPermanent: options.permanent === true,
+      registryFlag: options.registry === undefined ? "" : ` --registry ${shellWord(client.url)}`,
     });
+  },
+});
+
+export const schemaRestore = command({
+  name: "schema restore",
+  about: "Bring back soft-deleted versions of a subject, with their numbers and ids",
+  args: [subjectArgument],
+  options: { ...flagsOf(restoreSchema), ...changeOptions, ...outputOptions, ...registryOptions },
+  examples: [["moldau schema restore orders-value --version 2", "undo the deletion of a version"]],
+  changes: true,
+  shape: changeShape,
+  async run({ terminal, args: [subject = ""], options }): Promise<ExitCode> {
+    const client = await neededRegistry(terminal, options);
+    return carryOut(terminal, options, await planSchemaRestore(client, subject, options.version));
   },
 });
 
@@ -213,6 +233,7 @@ export const schemaCompatibility = command({
           `use one of ${COMPATIBILITY_LEVELS.join(", ")}`,
         );
       }
+      checkedName(name, "the subject");
       if (options["dry-run"]) {
         const before = await client.compatibility(subject);
         await write(terminal.stderr, `Would change the level from ${before} to ${level}.\n`);

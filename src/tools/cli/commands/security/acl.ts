@@ -2,29 +2,32 @@ import {
   ACL_OPERATIONS,
   aclOperation,
   aclResource,
-  CLUSTER_NAME,
-  operationsFor,
+  aclsOfWords,
+  checkedAcl,
+  checkedHost,
   principalOf,
-} from "../../../apply/acl-words.ts";
+} from "../../../changes/input/acl.ts";
+import { unlessThrown } from "../../../../common/core/errors.ts";
 import { planAclChange } from "../../../changes/security/acl-change.ts";
 import {
   describeAcls,
   type AclBinding,
   type AclFilter,
 } from "../../../../libraries/client/admin/acls.ts";
-import { aclName, resourceText } from "../../../admin/names/acl-text.ts";
+import { aclName, principalText, resourceText } from "../../../admin/names/acl-text.ts";
 import { listAcls } from "../../../admin/list-acls.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import type { Options } from "../../command-line/command.ts";
 import { selector, flag } from "../../command-line/option.ts";
 import { refuseWith, warnWithout } from "../../command-line/flag-rules.ts";
 import { printItems } from "../../output/listing.ts";
-import { aclRow, aclShape, filterFor, type AclRow } from "../../resources/acls.ts";
+import { aclRow, aclShape, type AclRow } from "../../resources/acls.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
 import { queryCommand } from "../query-command.ts";
+import { replannable } from "../../../changes/confirmation.ts";
 
 const aclFilters = {
   principal: selector({ takes: "name", about: "only for this principal, such as ada or User:ada" }),
@@ -43,7 +46,7 @@ const aclFilters = {
 };
 
 const resources =
-  "topic:orders, topic:orders-* (a prefix), topic:* (all topics), group:billing, txn:shop-*, cluster, token:…, user:…";
+  'topic:orders, topic:orders-* (a prefix), topic:* (all topics), group:billing, group:"a b" (exactly this name), txn:shop-*, cluster, token:…, user:…';
 
 export const aclList = queryCommand({
   name: "acl list",
@@ -59,19 +62,24 @@ export const aclList = queryCommand({
   async run({ terminal, args: resources, options, connect }): Promise<ExitCode> {
     const filters = filtersOf(resources, options);
     const cluster = await connect();
-    const items = (await find(cluster, filters)).map(aclRow);
+    const acls = new Map((await find(cluster, filters)).map((acl) => [aclRow(acl), acl]));
     await printItems<AclRow>(terminal, options, {
-      items,
+      items: [...acls.keys()],
       id: ({ principal }) => principal,
       empty: "There are no such ACLs.",
       columns: [
-        { field: "principal" },
+        { field: "principal", text: ({ principal }) => principalText(principal) },
         {
           field: "permission",
           color: ({ permission }) => (permission === "deny" ? "red" : "green"),
         },
         { field: "operation" },
-        { title: "resource", of: () => null, text: rowResource, peopleOnly: true },
+        {
+          title: "resource",
+          of: () => null,
+          text: (row) => resourceText(acls.get(row)!),
+          peopleOnly: true,
+        },
         { field: "resourceType", programsOnly: true },
         { field: "resourceName", programsOnly: true },
         { field: "patternType", programsOnly: true },
@@ -82,27 +90,26 @@ export const aclList = queryCommand({
   },
 });
 
-function rowResource({ resourceType, resourceName, patternType }: AclRow): string {
-  if (resourceType === "cluster") return "cluster";
-  return `${resourceType}:${resourceName}${patternType === "prefixed" ? "*" : ""}`;
-}
-
 function filtersOf(
   resources: readonly string[],
   options: Options<typeof aclDelete | typeof aclList>,
 ): AclFilter[] {
-  const principal = options.principal;
-  const operation = options.operation;
-  const permission = options.deny ? "deny" : options.allow ? "allow" : undefined;
-  const narrow = {
-    principal: principal === undefined ? undefined : principalOf(principal),
-    host: options.host,
-    operation: operation === undefined ? undefined : aclOperation(operation),
-    permission,
-  } as const;
-  const match = options.match;
-  if (resources.length === 0) return [filterFor(undefined, narrow, match)];
-  return resources.map((text) => filterFor(aclResource(text), narrow, match));
+  const { principal, host, operation, match } = options;
+  // `acl create` stores an IPv6 address as Java writes it, and `kafka-acls` as it was typed.
+  const hosts = new Set([host, host && (unlessThrown(() => checkedHost(host)) ?? host)]);
+  return [...hosts].flatMap((host) => {
+    const narrow = {
+      principal: principal === undefined ? undefined : principalOf(principal),
+      host,
+      operation: operation === undefined ? undefined : aclOperation(operation),
+      permission: options.deny ? "deny" : options.allow ? "allow" : undefined,
+    } as const;
+    if (resources.length === 0) return [narrow];
+    return resources.map((text) => {
+      const { resourceType, resourceName, patternType } = aclResource(text);
+      return { ...narrow, resourceType, resourceName, patternType: match ? "match" : patternType };
+    });
+  });
 }
 
 /** The ACLs that match any of the filters, sorted by principal and resource. */
@@ -128,7 +135,10 @@ export const aclCreate = changeCommand({
       about: `${ACL_OPERATIONS.join(", ")}; or producer or consumer, for all that these need`,
       completes: [...ACL_OPERATIONS, "producer", "consumer"],
     },
-    { name: "<resource...>", about: resources },
+    {
+      name: "<resource...>",
+      about: `${resources}; further operations apply to the resources after them`,
+    },
   ],
   options: {
     deny: flag({ about: "deny instead of allow; takes precedence over any ACL that allows" }),
@@ -143,25 +153,16 @@ export const aclCreate = changeCommand({
       "moldau acl create billing consumer topic:orders group:billing",
       "everything a consumer needs",
     ],
+    [
+      "moldau acl create ada read topic:orders write topic:invoices",
+      "other operations for each topic",
+    ],
     ["moldau acl create shop producer 'topic:orders-*' --dry-run", "show what a producer needs"],
   ],
-  async run({
-    terminal,
-    args: [who = "", operations = "", ...resources],
-    options,
-    connect,
-  }): Promise<ExitCode> {
-    const principal = principalOf(who);
-    const host = options.host ?? "*";
-    const permission = options.deny ? "deny" : "allow";
-    const wanted = resources.flatMap((text) => {
-      const { resourceName = CLUSTER_NAME, ...resource } = aclResource(text);
-      const rule = { ...resource, resourceName, principal, host, permission } as const;
-      return operationsFor(operations, rule.resourceType).map((operation) => ({
-        ...rule,
-        operation,
-      }));
-    });
+  async run({ terminal, args: [principal = "", ...words], options, connect }): Promise<ExitCode> {
+    const { host = "*", deny } = options;
+    const rule = { principal, host, permission: deny ? "deny" : "allow" } as const;
+    const wanted = aclsOfWords(rule, words).map(checkedAcl);
     const cluster = await connect();
     const present = await listAcls(cluster);
     return carryOut(terminal, options, await planAclChange(cluster, { created: wanted, present }));
@@ -185,7 +186,7 @@ export const aclDelete = changeCommand({
         "select ACLs with resources, --principal, --operation, --host, --allow or --deny",
       );
     const cluster = await connect();
-    const deleted = await find(cluster, filters);
-    return carryOut(terminal, options, await planAclChange(cluster, { deleted }));
+    const plan = async () => planAclChange(cluster, { deleted: await find(cluster, filters) });
+    return carryOut(terminal, options, await replannable(plan));
   },
 });

@@ -1,20 +1,16 @@
-import { entityText, planQuotaChange, readQuotas } from "../../../changes/security/quota-change.ts";
+import { entityWords, QUOTAS, quotaValues } from "../../../changes/input/quota.ts";
+import { planQuotas, readQuotas } from "../../../changes/security/quota-change.ts";
 import {
   describeClientQuotas,
   type ClientQuotas,
   type QuotaEntity,
-  type QuotaFilter,
 } from "../../../../libraries/client/admin/quotas.ts";
-import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
-import { BYTE_UNITS } from "../../../../common/core/byte-units.ts";
-import { nearest } from "../../../../common/core/nearest-name.ts";
 import { bytesText } from "../../../../common/core/quantity-text.ts";
-import type { ArgumentSpec, Options } from "../../command-line/command.ts";
+import type { ArgumentSpec } from "../../command-line/command.ts";
 import { printItems, readByPeople } from "../../output/listing.ts";
 import { field, shape, type ItemOf } from "../../output/shape.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
 import { queryCommand } from "../query-command.ts";
@@ -28,16 +24,8 @@ const ENTITY_WORDS: Readonly<Record<string, EntityType>> = {
   ip: "ip",
 };
 
-const QUOTAS = [
-  "producer_byte_rate",
-  "consumer_byte_rate",
-  "request_percentage",
-  "controller_mutation_rate",
-  "connection_creation_rate",
-] as const;
-
 /** Separates the entity, such as `user=ada client=app`, from the other arguments. */
-export function splitEntity(words: readonly string[]): {
+function splitEntity(words: readonly string[]): {
   readonly entity: QuotaEntity;
   readonly rest: readonly string[];
 } {
@@ -81,7 +69,7 @@ export const quotaList = queryCommand({
     const { entity, rest } = splitEntity(words);
     if (rest[0] !== undefined) throw notAnEntity(rest[0]);
     const cluster = await connect();
-    const found = await describeClientQuotas(cluster, filterFor(entity));
+    const found = await describeClientQuotas(cluster, entity);
     const isProgram = !readByPeople(terminal, options);
     const items = found.map(rowOf).sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
     await printItems<QuotaRow>(terminal, options, {
@@ -106,9 +94,7 @@ export const quotaList = queryCommand({
 });
 
 function wordsOf(entity: QuotaRow["entity"]): string {
-  return entityText(
-    Object.fromEntries(Object.entries(entity).map(([type, name]) => [type, name || null])),
-  );
+  return entityWords(entity).join(" ");
 }
 
 function quotaText(name: string, value: number | undefined): string | null {
@@ -120,10 +106,6 @@ function quotaText(name: string, value: number | undefined): string | null {
 function rowOf({ entity, quotas }: ClientQuotas): QuotaRow {
   const names = Object.entries(entity).map(([type, name]) => [type, name ?? ""]);
   return { entity: Object.fromEntries(names), quotas };
-}
-
-function filterFor(entity: QuotaEntity): QuotaFilter | undefined {
-  return Object.keys(entity).length === 0 ? undefined : entity;
 }
 
 function notAnEntity(word: string): Error {
@@ -150,33 +132,19 @@ export const quotaSet = changeCommand({
   async run({ terminal, args: words, options, connect }): Promise<ExitCode> {
     const { entity, rest } = splitEntity(words);
     if (Object.keys(entity).length === 0) throw notAnEntity(words[0] ?? "");
-    const quotas = Object.fromEntries(rest.map(parseQuota));
+    const pairs = rest
+      .map((word) => word.split(/=(.*)/s))
+      .map(([name, value = ""]) => [name, value]);
+    const quotas = quotaValues(Object.fromEntries(pairs), "The quotas");
     if (rest.length === 0) throw usageProblem("the quota is missing", `write ${QUOTAS[0]}=10MiB`);
-    const cluster = await connect();
-    return alter(terminal, options, cluster, entity, quotas);
+    const plan = await planQuotas(
+      await connect(),
+      { entity, quotas },
+      { validates: options["dry-run"] },
+    );
+    return carryOut(terminal, options, plan);
   },
 });
-
-/** Parses a quota such as `producer_byte_rate=10MiB`. */
-export function parseQuota(text: string): [name: string, value: number] {
-  const match = /^([\w-]+)=(\d+(?:\.\d+)?)\s*([a-z]*)%?$/i.exec(text);
-  const name = match?.[1]?.replaceAll("-", "_") ?? "";
-  const known = QUOTAS.find((one) => one === name);
-  if (match === null || known === undefined) {
-    const near = nearest(name || text, QUOTAS);
-    throw usageProblem(
-      `"${text}" is not a quota`,
-      near === undefined
-        ? `write name=number, with one of ${QUOTAS.join(", ")}`
-        : `did you mean: ${near}`,
-    );
-  }
-  const unit = BYTE_UNITS[(match[3] ?? "").toLowerCase()];
-  if (unit === undefined || (unit !== 1 && !known.endsWith("_byte_rate"))) {
-    throw usageProblem(`"${text}" has the wrong unit "${match[3]}"`);
-  }
-  return [known, Number(match[2]) * unit];
-}
 
 export const quotaUnset = changeCommand({
   name: "quota unset",
@@ -188,20 +156,9 @@ export const quotaUnset = changeCommand({
     const { entity, rest } = splitEntity(words);
     if (Object.keys(entity).length === 0) throw notAnEntity(words[0] ?? "");
     const cluster = await connect();
-    const before = await readQuotas(cluster, entity);
-    const names = rest.length === 0 ? Object.keys(before) : rest;
-    const quotas = Object.fromEntries(names.map((name) => [name.replaceAll("-", "_"), null]));
-    return alter(terminal, options, cluster, entity, quotas);
+    const names = rest.length === 0 ? Object.keys(await readQuotas(cluster, entity)) : rest;
+    const quotas = quotaValues(Object.fromEntries(names.map((name) => [name, null])), "The quotas");
+    const plan = await planQuotas(cluster, { entity, quotas }, { validates: options["dry-run"] });
+    return carryOut(terminal, options, plan);
   },
 });
-
-async function alter(
-  terminal: Terminal,
-  options: Options<typeof quotaSet | typeof quotaUnset>,
-  cluster: Cluster,
-  entity: QuotaEntity,
-  quotas: Readonly<Record<string, number | null>>,
-): Promise<ExitCode> {
-  const facts = { present: await readQuotas(cluster, entity), validates: options["dry-run"] };
-  return carryOut(terminal, options, await planQuotaChange(cluster, { entity, quotas }, facts));
-}

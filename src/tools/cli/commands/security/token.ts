@@ -1,4 +1,4 @@
-import { principalOf } from "../../../apply/acl-words.ts";
+import { principalOf } from "../../../changes/input/acl.ts";
 import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
 import {
   createDelegationToken,
@@ -16,6 +16,7 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
 import { queryCommand } from "../query-command.ts";
+import { countText } from "../../../../common/core/quantity-text.ts";
 
 function timeText(timestampMs: number): string {
   return new Date(timestampMs).toISOString();
@@ -59,21 +60,9 @@ export const tokenList = queryCommand({
 });
 
 /** Without the password. */
-function rowOf({
-  tokenId,
-  owner,
-  renewers,
-  expiryTimestamp,
-  maxTimestamp,
-}: DelegationToken): TokenRow {
-  const expires = timeText(expiryTimestamp);
-  return {
-    id: tokenId,
-    owner,
-    renewers: [...renewers],
-    expires,
-    latestEnd: timeText(maxTimestamp),
-  };
+function rowOf({ tokenId: id, owner, renewers, ...times }: DelegationToken): TokenRow {
+  const [expires, latestEnd] = [timeText(times.expiryTimestamp), timeText(times.maxTimestamp)];
+  return { id, owner, renewers: [...renewers], expires, latestEnd };
 }
 
 export const tokenCreate = changeCommand({
@@ -87,15 +76,14 @@ export const tokenCreate = changeCommand({
   },
   examples: [["moldau token create --lifetime 8h", "a login for a job of one day"]],
   async run({ terminal, options, connect }): Promise<ExitCode> {
-    const owner = options.owner;
+    const owner = options.owner === undefined ? undefined : principalOf(options.owner);
     const renewers = options.renewer.map(principalOf);
-    const maxLifetimeMs = options.lifetime;
     const cluster = await connect();
     return carryOut(terminal, options, {
       changes: [
         {
           kind: "token",
-          name: owner === undefined ? "yourself" : principalOf(owner),
+          name: owner ?? "yourself",
           action: "create",
           differences: renewers.length === 0 ? [] : [difference("renewers", null, renewers.join())],
         },
@@ -103,8 +91,8 @@ export const tokenCreate = changeCommand({
       apply: async () => {
         const token = await createDelegationToken(cluster, {
           renewers,
-          ...(owner === undefined ? {} : { owner: principalOf(owner) }),
-          ...(maxLifetimeMs === undefined ? {} : { maxLifetimeMs }),
+          owner,
+          maxLifetimeMs: options.lifetime,
         });
         return [{ differences: secretsOf(token) }];
       },
@@ -125,16 +113,16 @@ interface TokenChange extends Change {
   readonly token: DelegationToken;
 }
 
-async function tokensNamed(cluster: Cluster, ids: readonly string[]): Promise<DelegationToken[]> {
-  const all = await describeDelegationTokens(cluster);
-  return ids.map((id) => {
-    const token = all.find(({ tokenId }) => tokenId === id);
-    if (token !== undefined) return token;
-    throw notFound(
-      "token",
-      id,
-      all.map(({ tokenId }) => tokenId),
-    );
+async function changesOf(
+  cluster: Cluster,
+  ids: readonly string[],
+  action: Change["action"],
+): Promise<TokenChange[]> {
+  const all = new Map((await describeDelegationTokens(cluster)).map((one) => [one.tokenId, one]));
+  return ids.map((name) => {
+    const token = all.get(name);
+    if (token === undefined) throw notFound("token", name, [...all.keys()]);
+    return { kind: "token", name, action, differences: [], token };
   });
 }
 
@@ -147,17 +135,14 @@ export const tokenRenew = changeCommand({
   },
   examples: [["moldau token renew HHbvO3rRQ4qVEGOsOSsAzw --for 1d", "one more day"]],
   async run({ terminal, args: ids, options, connect }): Promise<ExitCode> {
-    const renewPeriodMs = options.for;
     const cluster = await connect();
-    const changes = (await tokensNamed(cluster, ids)).map((token): TokenChange => {
-      return { kind: "token", name: token.tokenId, action: "alter", differences: [], token };
-    });
     return carryOut(terminal, options, {
-      changes,
+      changes: await changesOf(cluster, ids, "alter"),
       apply: (open) =>
         each(open, async ({ token }) => {
-          const period = renewPeriodMs === undefined ? {} : { renewPeriodMs };
-          const end = await renewDelegationToken(cluster, token.hmac, period);
+          const end = await renewDelegationToken(cluster, token.hmac, {
+            renewPeriodMs: options.for,
+          });
           const before = timeText(token.expiryTimestamp);
           return { differences: [difference("expires", before, timeText(end))] };
         }),
@@ -173,12 +158,9 @@ export const tokenDelete = changeCommand({
   examples: [["moldau token delete HHbvO3rRQ4qVEGOsOSsAzw", "asks for confirmation"]],
   async run({ terminal, args: ids, options, connect }): Promise<ExitCode> {
     const cluster = await connect();
-    const changes = (await tokensNamed(cluster, ids)).map((token): TokenChange => {
-      return { kind: "token", name: token.tokenId, action: "delete", differences: [], token };
-    });
     return carryOut(terminal, options, {
-      changes,
-      question: `Delete ${changes.length === 1 ? "1 token" : `${changes.length} tokens`}?`,
+      changes: await changesOf(cluster, ids, "delete"),
+      question: `Delete ${countText(ids.length, "token")}?`,
       apply: (open) =>
         each(open, async ({ token }) => {
           await expireDelegationToken(cluster, token.hmac);

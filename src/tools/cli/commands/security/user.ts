@@ -1,11 +1,11 @@
-import { planUserChange } from "../../../changes/security/user-change.ts";
+import { replannable } from "../../../changes/confirmation.ts";
+import { planPasswords, planUserChange } from "../../../changes/security/user-change.ts";
 import {
   describeUserScramCredentials,
   type ScramAlteration,
   type ScramMechanism,
 } from "../../../../libraries/client/admin/scram-users.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
-import { NEW_USER_ITERATIONS } from "../../../../common/core/scram-iterations.ts";
 import type { Options } from "../../command-line/command.ts";
 import { text, texts, whole } from "../../command-line/option.ts";
 import { passwordIn } from "../../connection/secure.ts";
@@ -20,6 +20,8 @@ import type { Terminal } from "../../terminal/terminal.ts";
 import { changeCommand } from "../change-command.ts";
 import { carryOut } from "../change-plan.ts";
 import { queryCommand } from "../query-command.ts";
+import { userText } from "../../../admin/names/acl-text.ts";
+import { oneOf } from "../../../changes/input/checks.ts";
 
 const userShape = shape("User", "one user with SCRAM credentials", {
   user: field.text("name of the user"),
@@ -49,7 +51,7 @@ export const userList = queryCommand({
       id: ({ user }) => user,
       empty: "There are no users with SCRAM credentials. Create one with: moldau user set ada",
       columns: [
-        { field: "user" },
+        { field: "user", text: ({ user }) => userText(user) },
         {
           title: "credentials",
           of: ({ credentials }) =>
@@ -81,14 +83,8 @@ async function usersOf(cluster: Cluster, names: readonly string[]): Promise<User
   return rows.sort((a, b) => (a.user < b.user ? -1 : 1));
 }
 
-function mechanismsOf(
-  options: Options<typeof userDelete | typeof userSet>,
-): readonly ScramMechanism[] {
-  return options.mechanism.map((text) => {
-    const found = SCRAM_MECHANISMS.find((one) => one === text.toUpperCase());
-    if (found !== undefined) return found;
-    throw usageProblem(`there is no --mechanism "${text}"`, `use ${SCRAM_MECHANISMS.join(", ")}`);
-  });
+function mechanismsOf(given: readonly string[]): readonly ScramMechanism[] {
+  return given.map((name) => oneOf(...SCRAM_MECHANISMS)(name.toUpperCase(), "--mechanism"));
 }
 
 const mechanism = texts({
@@ -120,15 +116,12 @@ export const userSet = changeCommand({
     ["pwgen 24 1 | moldau user set ada --new-password-file -", "from another program"],
   ],
   async run({ terminal, args: [user = ""], options, connect }): Promise<ExitCode> {
-    const iterations = options.iterations ?? NEW_USER_ITERATIONS;
-    const asked = mechanismsOf(options);
+    const asked = mechanismsOf(options.mechanism);
     const mechanisms: readonly ScramMechanism[] = asked.length === 0 ? ["SCRAM-SHA-512"] : asked;
     const password = options["dry-run"] ? "" : await newPassword(terminal, options, user);
-    const cluster = await connect();
-    // A dry run must fail for a user who has no permissions on the cluster.
-    if (options["dry-run"]) await describeUserScramCredentials(cluster, null);
-    const alterations = mechanisms.map((mechanism) => ({ user, mechanism, iterations, password }));
-    return carryOut(terminal, options, await planUserChange(cluster, alterations));
+    const wanted = { user, set: mechanisms, delete: [], password, iterations: options.iterations };
+    const plan = await planPasswords(await connect(), wanted, { validates: options["dry-run"] });
+    return carryOut(terminal, options, plan);
   },
 });
 
@@ -159,7 +152,7 @@ export const userDelete = changeCommand({
   options: { mechanism: { ...mechanism, about: `only ${mechanism.about}` } },
   examples: [["moldau user delete ada", "asks for confirmation"]],
   async run({ terminal, args: users, options, connect }): Promise<ExitCode> {
-    const only = mechanismsOf(options);
+    const only = mechanismsOf(options.mechanism);
     const cluster = await connect();
     const alterations: ScramAlteration[] = [];
     for (const { user, credentials } of await usersOf(cluster, users)) {
@@ -169,6 +162,10 @@ export const userDelete = changeCommand({
         alterations.push({ user, mechanism: known, password: null });
       }
     }
-    return carryOut(terminal, options, await planUserChange(cluster, alterations));
+    return carryOut(
+      terminal,
+      options,
+      await replannable(() => planUserChange(cluster, alterations)),
+    );
   },
 });

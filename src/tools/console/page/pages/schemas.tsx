@@ -7,7 +7,11 @@ import { Button } from "../parts/common/button.tsx";
 import { Input, Search } from "../parts/common/field.tsx";
 import { Table } from "../parts/common/table.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
-import { CompatibilityDialog, DeleteSchemaDialog } from "../parts/schemas/schema-dialogs.tsx";
+import {
+  CompatibilityDialog,
+  DeletedActions,
+  DeleteSchemaDialog,
+} from "../parts/schemas/schema-dialogs.tsx";
 import { RegisterSchemaDialog } from "../parts/schemas/schema-register-dialog.tsx";
 import { subjectSnippets, subjectsSnippets } from "../parts/code/schema-snippets.ts";
 import { apiPath, useGet } from "../state/api.ts";
@@ -120,7 +124,6 @@ function DeletedSubjects({
   of: SubjectList;
   onDone: () => void;
 }): JSX.Element | null {
-  const [doomed, setDoomed] = useState<string | undefined>(undefined);
   if (deleted.length === 0) return null;
   return (
     <Card title="Deleted">
@@ -133,32 +136,13 @@ function DeletedSubjects({
           {deleted.map((name) => (
             <li key={name} class="row spread">
               <span style={{ overflowWrap: "anywhere", minWidth: 0 }}>{name}</span>
-              {mayChange === true ? (
-                <Button
-                  data-changes
-                  kind="small"
-                  aria-label={`Delete ${name} permanently`}
-                  onClick={() => setDoomed(name)}
-                >
-                  Delete permanently
-                </Button>
-              ) : null}
+              {mayChange === true && (
+                <DeletedActions name={name} url={url} subject={name} onDone={onDone} />
+              )}
             </li>
           ))}
         </ul>
       </details>
-      {doomed === undefined ? null : (
-        <DeleteSchemaDialog
-          url={url}
-          subject={doomed}
-          isDeleted
-          onClose={() => setDoomed(undefined)}
-          onDone={() => {
-            setDoomed(undefined);
-            onDone();
-          }}
-        />
-      )}
     </Card>
   );
 }
@@ -273,19 +257,22 @@ export function Subject({ name }: { name: string }): JSX.Element {
           </Card>
           {value.deleted.length === 0 ? null : (
             <Card title="Deleted versions">
-              <div class="row">
+              <ul class="plain-list">
                 {value.deleted.map((number) => (
-                  <Button
-                    key={number}
-                    data-changes
-                    kind="small"
-                    disabled={!value.mayChange}
-                    onClick={() => setDialog({ kind: "delete", version: number, isDeleted: true })}
-                  >
-                    Delete version {number} permanently
-                  </Button>
+                  <li key={number} class="row spread">
+                    Version {number}
+                    {value.mayChange && (
+                      <DeletedActions
+                        name={`version ${number}`}
+                        url={value.url}
+                        subject={value.name}
+                        version={number}
+                        onDone={reload}
+                      />
+                    )}
+                  </li>
                 ))}
-              </div>
+              </ul>
             </Card>
           )}
           <OpenDialog
@@ -307,7 +294,7 @@ export function Subject({ name }: { name: string }): JSX.Element {
 
 type SubjectDialog =
   | { readonly kind: "register" | "level" }
-  | { readonly kind: "delete"; readonly version?: number; readonly isDeleted?: boolean };
+  | { readonly kind: "delete"; readonly version?: number };
 
 function SubjectActions({ onOpen }: { onOpen: (dialog: SubjectDialog) => void }): JSX.Element {
   return (
@@ -368,7 +355,6 @@ function OpenDialog({
           url={url}
           subject={name}
           version={dialog.version}
-          isDeleted={dialog.isDeleted === true}
           onClose={onClose}
           onDone={() => onDone(dialog.version === undefined)}
         />

@@ -1,6 +1,15 @@
-import type { ComponentChildren, JSX } from "preact";
+import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { AclInfo, QuotaInfo, UserInfo } from "../../shared/security-api.ts";
+import type { AclBinding } from "../../../../libraries/client/admin/acls.ts";
+import type { ClientQuotas } from "../../../../libraries/client/admin/quotas.ts";
+import {
+  operationText,
+  principalText,
+  resourceText,
+  userText,
+} from "../../../admin/names/acl-text.ts";
+import { hasTopicCharacters } from "../../../admin/names/acl-spelling.ts";
+import type { ItemDialogProps } from "../parts/security/change-dialog.tsx";
 import { AclDialog } from "../parts/security/acl-dialog.tsx";
 import { AuditLog } from "../parts/security/audit-log.tsx";
 import { AsCode, Code } from "../parts/code/code.tsx";
@@ -10,24 +19,17 @@ import { Search } from "../parts/common/field.tsx";
 import { LongList, ordered, type Column } from "../parts/common/long-list.tsx";
 import { Card, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
 import { entityText, QuotaDialog } from "../parts/security/quota-dialog.tsx";
-import {
-  aclsSnippets,
-  operationText,
-  quotasSnippets,
-  resourceText,
-  usersSnippets,
-} from "../parts/code/security-snippets.ts";
+import { aclsSnippets, quotasSnippets, usersSnippets } from "../parts/code/security-snippets.ts";
 import type { Snippets } from "../parts/code/snippets.ts";
-import { UserDialog } from "../parts/security/user-dialog.tsx";
+import { UserDialog, type UserInfo } from "../parts/security/user-dialog.tsx";
 import { useGet } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";
 
-interface Dialog<T> {
-  readonly onClose: () => void;
-  readonly onDone: () => void;
-  /** What to change; `undefined` for something new. */
-  readonly item: T | undefined;
+/** A column whose text is shown, ordered and searched. */
+interface TextColumn<T> extends Omit<Column<T>, "cell" | "order"> {
+  readonly text: (item: T) => string;
+  readonly badge?: (item: T) => string;
 }
 
 /** One of the lists. */
@@ -37,57 +39,48 @@ interface List<T> {
   readonly about: string;
   readonly add: string;
   readonly nothing: string;
-  readonly columns: readonly Column<T>[];
-  readonly keyOf: (item: T) => string;
-  readonly nameOf: (item: T) => string;
+  readonly columns: readonly TextColumn<T>[];
   readonly snippets: () => Snippets;
-  readonly dialog: (dialog: Dialog<T>) => ComponentChildren;
+  readonly dialog: (props: ItemDialogProps<T>) => JSX.Element;
 }
 
-const acls: List<AclInfo> = {
+/** Kafka's tools can create an ACL for a name that no topic can have. */
+function resourceCell(acl: AclBinding): string {
+  const isUseless = acl.resourceType === "topic" && !hasTopicCharacters(acl.resourceName);
+  const text = resourceText(acl);
+  return isUseless && text !== "topic:*" ? `${text} (matches nothing)` : text;
+}
+
+const acls: List<AclBinding> = {
   noun: "ACL",
   path: "api/acls",
   about: "What users may do. A denial overrides any permission, and super users need no ACL.",
   add: "Create ACLs",
   nothing: "There are no ACLs. Only super users can use the cluster.",
-  keyOf: (acl) => JSON.stringify(acl),
-  nameOf: (acl) => `${acl.principal} ${operationText(acl.operation)} ${resourceText(acl)}`,
   snippets: aclsSnippets,
-  dialog: ({ item, ...rest }) => <AclDialog acl={item} {...rest} />,
+  dialog: AclDialog,
   columns: [
     {
       key: "principal",
       title: "User",
       width: "minmax(48px, 2fr)",
-      order: ({ principal }) => principal,
-      cell: ({ principal }) => <strong title={principal}>{principal.replace(/^User:/, "")}</strong>,
+      text: ({ principal }) => principalText(principal).replace(/^User:/, ""),
     },
     {
       key: "operation",
       title: "May",
       width: "minmax(64px, 2fr)",
-      order: ({ permission, operation }) => `${operation} ${permission}`,
-      cell: ({ permission, operation }) => (
-        <span class={`badge ${permission === "deny" ? "bad" : "good"}`}>
-          {permission === "deny" ? "not " : ""}
-          {operationText(operation)}
-        </span>
-      ),
+      text: ({ permission, operation }) =>
+        (permission === "deny" ? "not " : "") + operationText(operation),
+      badge: ({ permission }) => (permission === "deny" ? "bad" : "good"),
     },
-    {
-      key: "resource",
-      title: "Resource",
-      width: "minmax(56px, 3fr)",
-      order: resourceText,
-      cell: (acl) => <span title={resourceText(acl)}>{resourceText(acl)}</span>,
-    },
+    { key: "resource", title: "Resource", width: "minmax(56px, 3fr)", text: resourceCell },
     {
       key: "host",
       title: "From",
       width: "minmax(80px, 1fr)",
       isOptional: true,
-      order: ({ host }) => host,
-      cell: ({ host }) => (host === "*" ? "anywhere" : host),
+      text: ({ host }) => (host === "*" ? "anywhere" : host),
     },
   ],
 };
@@ -98,51 +91,40 @@ const users: List<UserInfo> = {
   about: "Users who log in with SCRAM. Their passwords are in the cluster, salted and hashed.",
   add: "Create a user",
   nothing: "There are no users with SCRAM passwords.",
-  keyOf: ({ user }) => user,
-  nameOf: ({ user }) => user,
   snippets: usersSnippets,
-  dialog: ({ item, ...rest }) => <UserDialog user={item} {...rest} />,
+  dialog: UserDialog,
   columns: [
-    {
-      key: "user",
-      title: "User",
-      width: "minmax(80px, 1fr)",
-      order: ({ user }) => user,
-      cell: ({ user }) => <strong title={user}>{user}</strong>,
-    },
+    { key: "user", title: "User", width: "minmax(80px, 1fr)", text: ({ user }) => userText(user) },
     {
       key: "credentials",
       title: "Logins with",
       width: "minmax(110px, 2fr)",
-      cell: ({ credentials }) => credentials.map(({ mechanism }) => mechanism).join(", "),
+      text: ({ credentials }) => credentials.map(({ mechanism }) => mechanism).join(", "),
     },
   ],
 };
 
-const quotas: List<QuotaInfo> = {
+const quotas: List<ClientQuotas> = {
   noun: "quota",
   path: "api/quotas",
   about:
     "Limits for each broker. The most specific one applies: user and client id, user, client id.",
   add: "Set quotas",
   nothing: "There are no quotas.",
-  keyOf: ({ entity }) => JSON.stringify(entity),
-  nameOf: ({ entity }) => entityText(entity),
   snippets: quotasSnippets,
-  dialog: ({ item, ...rest }) => <QuotaDialog quota={item} {...rest} />,
+  dialog: QuotaDialog,
   columns: [
     {
       key: "entity",
       title: "For",
       width: "minmax(90px, 1fr)",
-      order: ({ entity }) => entityText(entity),
-      cell: ({ entity }) => <strong title={entityText(entity)}>{entityText(entity)}</strong>,
+      text: ({ entity }) => entityText(entity),
     },
     {
       key: "quotas",
       title: "Limits",
       width: "minmax(90px, 2fr)",
-      cell: ({ quotas: values }) => <span title={limitsText(values)}>{limitsText(values)}</span>,
+      text: (item) => limitsText(item.quotas),
     },
   ],
 };
@@ -155,7 +137,7 @@ const limitWords: Readonly<Record<string, string>> = {
   connection_creation_rate: "connections",
 };
 
-function limitsText(values: QuotaInfo["quotas"]): string {
+function limitsText(values: ClientQuotas["quotas"]): string {
   return Object.entries(values)
     .map(([name, value]) => {
       const amount = name.endsWith("_byte_rate")
@@ -219,6 +201,16 @@ function NoAuthorizer(): JSX.Element {
   );
 }
 
+function columnOf<T>({ text, badge, ...column }: TextColumn<T>, at: number): Column<T> {
+  const Tag = at === 0 ? "strong" : "span";
+  const cell = (item: T): JSX.Element => (
+    <Tag class={badge && `badge ${badge(item)}`} title={text(item)}>
+      {text(item)}
+    </Tag>
+  );
+  return { ...column, order: text, cell };
+}
+
 function ListPage<T>({ tab, of }: { tab: keyof typeof tabs; of: List<T> }): JSX.Element {
   const { query } = route.value;
   const { state, reload } = useGet<readonly T[]>(of.path);
@@ -231,17 +223,25 @@ function ListPage<T>({ tab, of }: { tab: keyof typeof tabs; of: List<T> }): JSX.
     key: query.get("by") ?? of.columns[0]?.key ?? "",
     descending: query.get("desc") === "1",
   };
-  const found = all?.filter((item) => JSON.stringify(item).toLowerCase().includes(search)) ?? [];
+  const rowText = (item: T): string => of.columns.map(({ text }) => text(item)).join(" ");
+  const found =
+    all?.filter((item) => (rowText(item) + JSON.stringify(item)).toLowerCase().includes(search)) ??
+    [];
   const columns: readonly Column<T>[] = [
-    ...of.columns,
+    ...of.columns.map(columnOf),
     {
       key: "change",
       title: "",
       width: "74px",
       isNumber: true,
       cell: (item) => (
-        <Button data-changes kind="small" onClick={() => open({ item })}>
-          Change<span class="visually-hidden"> {of.nameOf(item)}</span>
+        <Button
+          data-changes
+          kind="small"
+          aria-label={`Change ${rowText(item)}`}
+          onClick={() => open({ item })}
+        >
+          Change
         </Button>
       ),
     },
@@ -288,7 +288,7 @@ function ListPage<T>({ tab, of }: { tab: keyof typeof tabs; of: List<T> }): JSX.
                 label={tabs[tab]}
                 rows={ordered(found, columns, order)}
                 columns={columns}
-                keyOf={of.keyOf}
+                keyOf={(item) => JSON.stringify(item)}
                 order={order}
                 onOrder={({ key, descending }) =>
                   setQuery({ by: key, desc: descending ? 1 : undefined })
@@ -298,16 +298,16 @@ function ListPage<T>({ tab, of }: { tab: keyof typeof tabs; of: List<T> }): JSX.
           </Card>
         </>
       )}
-      {opened === undefined
-        ? null
-        : of.dialog({
-            item: opened.item,
-            onClose: close,
-            onDone: () => {
-              close();
-              reload();
-            },
-          })}
+      {opened && (
+        <of.dialog
+          item={opened.item}
+          onClose={close}
+          onDone={() => {
+            close();
+            reload();
+          }}
+        />
+      )}
     </Page>
   );
 }

@@ -1,6 +1,8 @@
-import type { SchemaDeletion, SchemaInfo } from "../../../shared/schema-api.ts";
+import type { SchemaInfo } from "../../../shared/schema-api.ts";
 import { cluster } from "../../state/live.ts";
 import { addressFlag, literal, shellWord, type Snippets } from "./snippets.ts";
+import { commandLine, type Input } from "../../../../changes/declared/declaration.ts";
+import { deleteSchema } from "../../../../changes/declared/schemas.ts";
 
 const CONTENT_TYPE = "application/vnd.schemaregistry.v1+json";
 const ENDINGS: Readonly<Record<string, string>> = { AVRO: "avsc", PROTOBUF: "proto", JSON: "json" };
@@ -36,17 +38,17 @@ const authorization = \`Basic \${Buffer.from(login).toString("base64")}\`;\n`
 }
 
 /** The registry gets the login of the cluster. */
-const flag = (url: string): string =>
+export const registryFlags = (url: string): string =>
   ` --registry ${shellWord(url)}${(cluster.value?.login ?? cluster.value?.connection?.profile) === undefined ? "" : addressFlag()}`;
 const pathOf = (subject: string): string => `subjects/${encodeURIComponent(subject)}`;
 
 export const subjectsSnippets = (url: string): Snippets => ({
-  cli: `moldau schema list${flag(url)}`,
+  cli: `moldau schema list${registryFlags(url)}`,
   typescript: requests(url, [["GET", "subjects"]]),
 });
 
 export const subjectSnippets = (url: string, subject: string, version: number): Snippets => ({
-  cli: `moldau schema show ${shellWord(subject)} --version ${version}${flag(url)}`,
+  cli: `moldau schema show ${shellWord(subject)} --version ${version}${registryFlags(url)}`,
   typescript: requests(url, [["GET", `${pathOf(subject)}/versions/${version}`]]),
 });
 
@@ -71,7 +73,7 @@ export function registerSnippets(
     cli: `cat > ${shellWord(`./${file}`)} <<'${end}'
 ${schema}
 ${end}
-moldau schema register ${word} ${shellWord(`./${file}`)} --type ${type}${uses}${flag(url)}`,
+moldau schema register ${word} ${shellWord(`./${file}`)} --type ${type}${uses}${registryFlags(url)}`,
     typescript: requests(url, [["POST", `${pathOf(subject)}/versions`, JSON.stringify(body)]]),
   };
 }
@@ -84,27 +86,28 @@ export function compatibilitySnippets(
   const path = subject === undefined ? "config" : `config/${encodeURIComponent(subject)}`;
   const body = JSON.stringify({ compatibility: level });
   return {
-    cli: `moldau schema compatibility ${shellWord(subject ?? "-")} ${level}${flag(url)}`,
+    cli: `moldau schema compatibility ${shellWord(subject ?? "-")} ${level}${registryFlags(url)}`,
     typescript: requests(url, [["PUT", path, body]]),
   };
 }
 
 export function deleteSchemaSnippets(
   url: string,
-  subject: string,
-  { version, isPermanent }: SchemaDeletion,
+  { subject, version, isPermanent }: Input<typeof deleteSchema.input>,
   isDeleted: boolean,
 ): Snippets {
-  const which = version === undefined ? "" : ` --version ${version}`;
   const path = `${pathOf(subject)}${version === undefined ? "" : `/versions/${version}`}`;
   // A version is deleted for good only after it was deleted softly.
   const steps = [...(isDeleted ? [] : [""]), ...(isPermanent ? ["permanent"] : [])];
   return {
     cli: steps
-      .map((step) => {
-        const how = step === "" ? "" : ` --${step}`;
-        return `moldau schema delete ${shellWord(subject)}${which}${how}${flag(url)}`;
-      })
+      .map((step) =>
+        commandLine(
+          deleteSchema,
+          { subject, version, isPermanent: step !== "" },
+          registryFlags(url),
+        ),
+      )
       .join("\n"),
     typescript: requests(
       url,

@@ -1,13 +1,23 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { CompatibilityChange, SchemaDeletion } from "../../../shared/schema-api.ts";
-import { apiPath, call } from "../../state/api.ts";
+import { commandLine, requestOf } from "../../../../changes/declared/declaration.ts";
+import {
+  deleteSchema,
+  restoreSchema,
+  setCompatibility,
+  setDefaultCompatibility,
+} from "../../../../changes/declared/schemas.ts";
 import { Check, Field, type Option } from "../common/field.tsx";
 import { FormDialog } from "../common/form-dialog.tsx";
-import { compatibilitySnippets, deleteSchemaSnippets } from "../code/schema-snippets.ts";
+import {
+  compatibilitySnippets,
+  deleteSchemaSnippets,
+  registryFlags,
+} from "../code/schema-snippets.ts";
 import { showToast } from "../common/toast.tsx";
-import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
+import { UndoOutlook } from "../backup/undo.tsx";
 import { usePlan } from "../common/plan.tsx";
+import { Button } from "../common/button.tsx";
 
 /** Each level with its meaning. */
 const LEVELS = {
@@ -43,13 +53,13 @@ export function CompatibilityDialog({
 }): JSX.Element {
   // An empty text is the level of all subjects.
   const [level, setLevel] = useState(hasOwn ? before : "");
+  const plan = usePlan([
+    subject === undefined
+      ? requestOf(setDefaultCompatibility, { level })
+      : requestOf(setCompatibility, { subject, level: level === "" ? null : level }),
+  ]);
   const run = async (): Promise<void> => {
-    const path =
-      subject === undefined
-        ? "api/schema-compatibility"
-        : apiPath(["schemas", subject, "compatibility"]);
-    const body: CompatibilityChange = { level: level === "" ? null : level };
-    await call("PUT", path, body);
+    await plan.confirm();
     showToast("Compatibility level set");
     onDone();
   };
@@ -58,6 +68,7 @@ export function CompatibilityDialog({
   return (
     <FormDialog
       title={`Compatibility of ${subject ?? "all subjects"}`}
+      plan={plan}
       submit={{ label: "Save", run }}
       code={level === "" ? undefined : compatibilitySnippets(url, subject, level)}
       onClose={onClose}
@@ -72,7 +83,16 @@ export function CompatibilityDialog({
   );
 }
 
-/** Deletes a version or a subject. */
+interface DeletedProps {
+  readonly url: string;
+  readonly subject: string;
+  /** `undefined` for the whole subject. */
+  readonly version?: number | undefined;
+  readonly onClose: () => void;
+  readonly onDone: () => void;
+}
+
+/** Deletes a version or a subject. `isDeleted` says that it is already soft-deleted. */
 export function DeleteSchemaDialog({
   url,
   subject,
@@ -80,26 +100,13 @@ export function DeleteSchemaDialog({
   isDeleted = false,
   onClose,
   onDone,
-}: {
-  url: string;
-  subject: string;
-  /** `undefined` for the whole subject. */
-  version?: number | undefined;
-  /** Whether the subject or version is already soft-deleted. */
-  isDeleted?: boolean;
-  onClose: () => void;
-  onDone: () => void;
-}): JSX.Element {
+}: DeletedProps & { isDeleted?: boolean }): JSX.Element {
   const [isPermanent, setPermanent] = useState(isDeleted);
-  const deletion: SchemaDeletion = {
-    isPermanent,
-    ...(version === undefined ? {} : { version }),
-  };
-  const path = apiPath(["schemas", subject, "delete"]);
-  const plan = usePlan([{ method: "POST", path, body: deletion }]);
+  const deletion = { subject, isPermanent, ...(version !== undefined && { version }) };
+  const plan = usePlan([requestOf(deleteSchema, deletion)]);
   const what = version === undefined ? "all versions" : `version ${version}`;
   const run = async (): Promise<void> => {
-    await callWithUndo("POST", path, deletion);
+    await plan.confirm();
     showToast(`${version === undefined ? subject : `Version ${version}`} deleted`);
     onDone();
   };
@@ -109,7 +116,7 @@ export function DeleteSchemaDialog({
       plan={plan}
       confirm={{ noun: "subject", name: subject }}
       submit={{ label: "Delete", kind: "danger", run }}
-      code={deleteSchemaSnippets(url, subject, deletion, isDeleted)}
+      code={deleteSchemaSnippets(url, deletion, isDeleted)}
       onClose={onClose}
     >
       <p>
@@ -121,7 +128,71 @@ export function DeleteSchemaDialog({
           Delete permanently
         </Check>
       )}
-      <UndoOutlook />
+      {isPermanent ? <UndoOutlook /> : <p class="muted">You can restore it later.</p>}
     </FormDialog>
+  );
+}
+
+/** Brings back a soft-deleted version, or all versions of a subject. */
+function RestoreSchemaDialog({
+  url,
+  subject,
+  version,
+  onClose,
+  onDone,
+}: DeletedProps): JSX.Element {
+  const input = { subject, versions: version === undefined ? undefined : [version] };
+  const plan = usePlan([requestOf(restoreSchema, input)]);
+  const run = async (): Promise<void> => {
+    await plan.confirm();
+    onDone();
+  };
+  return (
+    <FormDialog
+      title={`Restore ${version === undefined ? subject : `version ${version}`}`}
+      plan={plan}
+      submit={{ label: "Restore", run }}
+      code={{ cli: commandLine(restoreSchema, input, registryFlags(url)) }}
+      onClose={onClose}
+    >
+      <p>Each version returns with its number and its id.</p>
+    </FormDialog>
+  );
+}
+
+/** The buttons of a soft-deleted version or subject. */
+export function DeletedActions({
+  name,
+  onDone,
+  ...deleted
+}: Omit<DeletedProps, "onClose"> & { name: string }): JSX.Element {
+  const [opened, open] = useState<"restore" | "delete" | undefined>(undefined);
+  const onClose = (): void => open(undefined);
+  const finish = (): void => {
+    onClose();
+    onDone();
+  };
+  const props = { ...deleted, onClose, onDone: finish };
+  return (
+    <span class="row">
+      <Button
+        data-changes
+        kind="small"
+        aria-label={`Restore ${name}`}
+        onClick={() => open("restore")}
+      >
+        Restore
+      </Button>
+      <Button
+        data-changes
+        kind="small"
+        aria-label={`Delete ${name} permanently`}
+        onClick={() => open("delete")}
+      >
+        Delete permanently
+      </Button>
+      {opened === "restore" && <RestoreSchemaDialog {...props} />}
+      {opened === "delete" && <DeleteSchemaDialog {...props} isDeleted />}
+    </span>
   );
 }

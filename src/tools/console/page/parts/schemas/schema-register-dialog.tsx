@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { NewSchema, SchemaInfo, SchemaResult, SchemaUse } from "../../../shared/schema-api.ts";
+import type { SchemaInfo, SchemaResult, SchemaUse } from "../../../shared/schema-api.ts";
 import { apiPath, call } from "../../state/api.ts";
 import { Button } from "../common/button.tsx";
 import { Field } from "../common/field.tsx";
@@ -38,9 +38,8 @@ export function RegisterSchemaDialog({
   const [result, setResult] = useState<SchemaResult | undefined>(undefined);
   const info = { type, schema, references };
   const send = async (dryRun: boolean): Promise<void> => {
-    const body: NewSchema = { ...info, dryRun };
     const path = apiPath(["schemas", subject, "versions"]);
-    const answer = await call<SchemaResult>("POST", path, body);
+    const answer = await call<SchemaResult>("POST", path, { ...info, dryRun });
     setResult(answer);
     if (dryRun || answer.wasKnown || answer.problems.length > 0) return;
     showToast(`Version ${answer.version} of ${subject} registered`);

@@ -1,9 +1,9 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { QuotaInfo } from "../../../shared/security-api.ts";
-import * as format from "../../state/format.ts";
-import { ChangeDialog } from "./change-dialog.tsx";
-import { quotaSnippets } from "../code/security-snippets.ts";
+import type { ClientQuotas, QuotaEntity } from "../../../../../libraries/client/admin/quotas.ts";
+import { userText } from "../../../../admin/names/acl-text.ts";
+import { changeQuotas } from "../../../../changes/declared/security.ts";
+import { ChangeDialog, type ItemDialogProps } from "./change-dialog.tsx";
 import { Field } from "../common/field.tsx";
 
 const ofClients = {
@@ -25,14 +25,9 @@ const typeNames = { user: "User", "client-id": "Client id", ip: "Address" } as c
 
 /** Sets the quotas of an entity. */
 export function QuotaDialog({
-  quota,
-  onClose,
-  onDone,
-}: {
-  quota?: QuotaInfo | undefined;
-  onClose: () => void;
-  onDone: () => void;
-}): JSX.Element {
+  item: quota,
+  ...handlers
+}: ItemDialogProps<ClientQuotas>): JSX.Element {
   const [kind, setKind] = useState<Kind>("user");
   const [names, setNames] = useState<Readonly<Record<string, string>>>({});
   const [values, setValues] = useState<Readonly<Record<string, string>>>(() =>
@@ -40,33 +35,28 @@ export function QuotaDialog({
       Object.entries(quota?.quotas ?? {}).map(([name, value]) => [name, String(value)]),
     ),
   );
-  const entity: QuotaInfo["entity"] =
+  const entity: QuotaEntity =
     quota?.entity ??
     Object.fromEntries(kinds[kind].types.map((type) => [type, names[type] || null]));
   const labels: Readonly<Record<string, string>> = "ip" in entity ? ofAddresses : ofClients;
   const quotas = Object.fromEntries(
-    Object.keys(labels).flatMap((name): [string, number | null][] => {
+    Object.keys(labels).flatMap((name): [string, string | null][] => {
       const value = values[name] ?? "";
-      if (value !== "") return [[name, Number(value)]];
+      if (value !== "") return [[name, value]];
       return quota !== undefined && name in quota.quotas ? [[name, null]] : [];
     }),
   );
-  const change = { entity, quotas };
   const none = Object.fromEntries(Object.keys(quota?.quotas ?? {}).map((name) => [name, null]));
-  const deletion = { entity, quotas: none };
   return (
     <ChangeDialog
       title={quota === undefined ? "Set quotas" : `Quotas of ${entityText(entity)}`}
-      path="api/quotas"
-      change={{ body: change, snippets: quotaSnippets(change) }}
-      deletion={
-        quota === undefined ? undefined : { body: deletion, snippets: quotaSnippets(deletion) }
-      }
-      onClose={onClose}
-      onDone={onDone}
+      declared={changeQuotas}
+      input={{ entity, quotas }}
+      deletion={quota && { entity, quotas: none }}
+      {...handlers}
     >
       {quota === undefined ? (
-        <div class="fields">
+        <div class="fields end">
           <Field
             label="For"
             autofocus
@@ -89,15 +79,8 @@ export function QuotaDialog({
         {Object.entries(labels).map(([name, label]) => (
           <Field
             key={name}
-            label={
-              name.endsWith("_byte_rate") && Number(values[name] ?? 0) >= 1000
-                ? `${label} (${format.bytes(Number(values[name]))})`
-                : label
-            }
-            type="number"
-            min={0}
-            step="any"
-            placeholder="no limit"
+            label={label}
+            placeholder={name.endsWith("_byte_rate") ? "no limit, or 10MiB" : "no limit"}
             value={values[name] ?? ""}
             onInput={(text) => setValues({ ...values, [name]: text })}
           />
@@ -108,11 +91,11 @@ export function QuotaDialog({
 }
 
 /** `user ada, client id app`; `user: all others` for a default. */
-export function entityText(entity: QuotaInfo["entity"]): string {
+export function entityText(entity: QuotaEntity): string {
   return Object.entries(entity)
     .map(([type, name]) => {
       const word = type === "client-id" ? "client id" : type === "ip" ? "address" : type;
-      return name === null ? `${word}: all others` : `${word} ${name}`;
+      return typeof name === "string" ? `${word} ${userText(name)}` : `${word}: all others`;
     })
     .join(", ");
 }
