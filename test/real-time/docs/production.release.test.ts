@@ -1,5 +1,7 @@
 /** Runs docs/operate/production.md, and then the recipes to which it links, all on the same cluster. */
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
@@ -11,6 +13,7 @@ import { Site } from "./secured-site.fixture.ts";
 
 const { clock } = machinePlatform;
 const ORDERS_PER_STEP = 12;
+const PORTS = 17;
 
 /** The two applications of the page, each with its own login. */
 class Shop {
@@ -51,9 +54,8 @@ function untilDown(prometheus: Prometheus, nodes: number): Promise<unknown> {
   return eventually(clock, `${nodes} nodes are down`, () => prometheus.firing(), options);
 }
 
-test("a cluster from the page gets a fourth node, loses a disk and recovers from a bad deployment", async () => {
-  await using site = new Site(await reservePort(9));
-  const shop = new Shop(site);
+/** Follows the page up to its ACLs. */
+async function setUp(site: Site): Promise<void> {
   await site.follow("production-files", (line) =>
     line.replace(/^moldau secure.*/, "$& --port 9092"),
   );
@@ -64,7 +66,48 @@ test("a cluster from the page gets a fourth node, loses a disk and recovers from
   await site.follow("production-copy");
   // The page starts the nodes as services, which ../systems/systemd/tls.fixture.ts tries.
   await site.startAll([1, 2, 3]);
-  for (const step of ["login", "acls", "backup"]) await site.follow(`production-${step}`);
+  for (const step of ["login", "acls"]) await site.follow(`production-${step}`);
+}
+
+test("the registry and the console of the page have HTTPS and logins, obey the ACLs, and outlast a node", async () => {
+  await using site = new Site(await reservePort(PORTS));
+  await setUp(site);
+  writeFileSync(join(site.folder, "order.avsc"), '"string"');
+  writeFileSync(join(site.folder, "password"), "ada's password");
+  await site.follow("production-schemas");
+  await site.follow("production-console", (line) =>
+    line.replace(/^moldau user set.*/, "$& --new-password-file password"),
+  );
+  const status = (address: string, flags = ""): Promise<string> =>
+    site.type(
+      `curl -sS --noproxy '*' --cacert moldau-data-secure/authority.pem -b cookies -c cookies -o answer -w '%{http_code}' ${flags} https://${address}`,
+    );
+  assert.equal(await status("one:8081/subjects"), "401");
+  assert.equal(await status("one:8443/api/cluster"), "401");
+
+  await site.kill(1);
+  const registry = "--registry https://one:8081,https://two:8081,https://three:8081";
+  await site.as("shop", `produce orders "tea" ${registry} -b two:9092`);
+  const read = await site.as("billing", `consume orders -e -o ndjson ${registry} -b two:9092`);
+  assert.equal(jsonLines(read)[0]?.["value"], "tea");
+  await assert.rejects(site.as("shop", `schema compatibility - NONE ${registry}`), /refuses/);
+
+  writeFileSync(
+    join(site.folder, "login"),
+    JSON.stringify({ user: "ada", password: "ada's password" }),
+  );
+  assert.equal(await status("two:8443/api/session", "--json @login"), "200");
+  for (const path of ["cluster", "topics/orders", "schemas/orders-value", "topics/orders/messages"])
+    assert.equal(await status(`two:8443/api/${path}`), "200", path);
+  assert.match(await site.type("cat answer"), /tea/);
+  assert.equal(await status("two:8443/api/topics", `--json '{"name":"mine"}'`), "403");
+});
+
+test("a cluster from the page gets a fourth node, loses a disk and recovers from a bad deployment", async () => {
+  await using site = new Site(await reservePort(PORTS));
+  const shop = new Shop(site);
+  await setUp(site);
+  await site.follow("production-backup");
   await shop.sell("first");
   await assert.rejects(site.as("billing", "produce orders a"), /create billing write topic:orders/);
   await assert.rejects(site.as("shop", "topic list -X sasl.password=wrong"), /MLD3020/);

@@ -1,5 +1,6 @@
 /** Runs recipes for the machines of `moldau secure` in a shell. Each machine is a folder and a loopback address of Linux. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readProperties } from "../../../src/tools/cli/files/read-file.ts";
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
@@ -11,9 +12,19 @@ const HOSTS = [
   ..."operator one two three four five six seven eight".split(" "),
   ...["new", "spare", "staging"].map((name) => `${name}.example.com`),
 ];
-const SMALL = "--set rlmm.config.remote.log.metadata.topic.num.partitions=1 --console off";
+const SMALL = "--set rlmm.config.remote.log.metadata.topic.num.partitions=1";
 /** A test that monitors its nodes has only one cluster, which leaves this port free. */
 const MONITOR_PORT_OFFSET = 3;
+/** The registry and the console have HTTPS only on all interfaces, so each machine needs two ports of its own. */
+const HTTP_PORT_OFFSET = 7;
+const HTTP_ADDRESS = /\b127\.0\.0\.(\d):(8081|8443)\b/g;
+const UNIT = readFileSync(
+  new URL("../../../deploy/systemd/moldau.service", import.meta.url),
+  "utf8",
+);
+const UNIT_VARIABLES = [...UNIT.matchAll(/^Environment=(MOLDAU_\w+)=(.*)/gm)];
+/** The flags of the service would override its variables. */
+const UNIT_FLAGS = /^ExecStart=.*server\.properties(.*) --ready-file/m.exec(UNIT)![1];
 /** Stands for the machine of the read-only copy. */
 export const COPY = -1;
 const PROGRAMS = `set -e
@@ -35,7 +46,9 @@ export class Site implements AsyncDisposable {
   readonly #nodes = new Map<number, BrokerProcess>();
   readonly #port: number;
   /** The variables of all machines. */
-  readonly env: Record<string, string> = {};
+  readonly env: Record<string, string> = Object.fromEntries(
+    UNIT_VARIABLES.map((found) => found.slice(1)),
+  );
 
   constructor(port: number) {
     this.#port = port;
@@ -52,6 +65,10 @@ export class Site implements AsyncDisposable {
         HOSTS.includes(word) ? `127.0.0.${HOSTS.indexOf(word)}` : word,
       )
       .replaceAll(/\b9([012])92\b/g, (_port, at: string) => String(this.#port + 3 * Number(at)))
+      .replaceAll(HTTP_ADDRESS, (_address, machine: string, port: string) => {
+        const offset = HTTP_PORT_OFFSET + 2 * Number(machine) + Number(port === "8443");
+        return `127.0.0.${machine}:${this.#port + offset}`;
+      })
       .replaceAll(/\b9404\b/g, String(this.#port + MONITOR_PORT_OFFSET))
       .replaceAll("s3://logs/shop", join(this.#scratch.path, "bucket"));
   }
@@ -76,7 +93,7 @@ export class Site implements AsyncDisposable {
       assert.equal(code, 0, `${line}\n${stdout}${stderr}`);
       return stdout;
     }
-    const args = `${line} ${SMALL}`.split(" ").slice(1);
+    const args = `${line}${UNIT_FLAGS} ${SMALL}`.split(" ").slice(1);
     if (machine > 0) {
       // Only here do the nodes share a machine, so they cannot listen on all interfaces.
       const listeners = readProperties(join(cwd, "server.properties")).get("listeners")!;
@@ -88,10 +105,11 @@ export class Site implements AsyncDisposable {
   }
 
   #envOf(machine: number): Record<string, string> {
-    const own = Object.entries(this.env).map(([name, value]) => [
-      name,
-      name === "MOLDAU_MONITOR" ? this.local(value.replace("0.0.0.0", HOSTS[machine]!)) : value,
-    ]);
+    const own = Object.entries(this.env).map(([name, value]) => {
+      if (!value.startsWith("0.0.0.0:")) return [name, value];
+      const address = this.local(value.replace("0.0.0.0", HOSTS[machine]!));
+      return [name, name === "MOLDAU_MONITOR" ? address : address.replace(/.*:/, "0.0.0.0:")];
+    });
     return { XDG_CONFIG_HOME: this.folder, ...Object.fromEntries(own) };
   }
 

@@ -40,6 +40,7 @@ const connection: Page = {
         ["MOLDAU_TIER", "same as --tier of moldau start"],
         ["MOLDAU_MONITOR", "same as --monitor of moldau start"],
         ["MOLDAU_APPLY", "same as --apply of moldau start"],
+        ["MOLDAU_CONSOLE", "same as --console of moldau start"],
         ["MOLDAU_SCHEMA_REGISTRY", "same as --schema-registry of moldau start"],
         ["MOLDAU_CONSOLE_URL", "same as --console-url and --public-url"],
         ["MOLDAU_CONSOLE_LOGIN", "same as --console-login and --login"],

@@ -159,7 +159,7 @@ async function configure(container: Container): Promise<void> {
   await container.shell("install -d -o moldau -g moldau /srv/bucket");
   container.write("/etc/moldau/environment", "NODE_OPTIONS=--require=/usr/local/lib/observer.cjs");
   const unit = await container.shell("cat deploy/systemd/moldau.service");
-  await editUnit(container, unit.replace("--console off", FLAGS), "--full");
+  await editUnit(container, unit.replace("--ready-file", `${FLAGS} $&`), "--full");
   await editUnit(container, "[Service]\nReadWritePaths=/srv/bucket");
 }
 

@@ -106,16 +106,17 @@ export const dev = command({
 async function startAndServe(
   terminal: Terminal,
   file: string | undefined,
-  given: StartOptions,
+  flags: StartOptions,
   temporary: string | undefined,
   input?: Readable,
 ): Promise<ExitCode> {
+  const given = withVariables(terminal, flags);
   checkConsoleOptions(terminal, given);
   const forPeople = terminal.stdout.isTTY === true;
   const { configuration, secured } = readSecuredConfiguration(terminal, file, given);
   const { loaded, environment } = configuration;
   const declared = await readStartDeclaration(terminal, given, loaded.config);
-  const options = withNeededRegistry(withRegistryOf(terminal, given), declared, loaded.config);
+  const options = withNeededRegistry(given, declared, loaded.config);
   const clientConfig = secured === undefined ? {} : { clientConfig: adminConfig(secured) };
   const cluster = clusterToStart(terminal.platform.disk, loaded.config, options);
   const warnings = await prepareSecuredAddress(terminal, secured, loaded.config, options);
@@ -176,11 +177,14 @@ async function prepareSecuredAddress(
   return prepareAddress(platform, { folder, config, hasAdvertisedFlag: advertised !== undefined });
 }
 
-/** `MOLDAU_SCHEMA_REGISTRY` stands for the flag, which the scripts of the image cannot pass. */
-function withRegistryOf({ env }: Terminal, options: StartOptions): StartOptions {
-  const address =
-    options["schema-registry"] ?? (env["MOLDAU_SCHEMA_REGISTRY"]?.trim() || undefined);
-  return { ...options, "schema-registry": address };
+/** These variables stand for flags, which neither the scripts of the image nor an environment file of systemd can pass. */
+function withVariables({ env }: Terminal, options: StartOptions): StartOptions {
+  const given = (name: string): string | undefined => env[name]?.trim() || undefined;
+  return {
+    ...options,
+    console: options.console ?? given("MOLDAU_CONSOLE"),
+    "schema-registry": options["schema-registry"] ?? given("MOLDAU_SCHEMA_REGISTRY"),
+  };
 }
 
 /** The console and the schema registry of a single node. */
