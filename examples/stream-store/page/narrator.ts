@@ -45,7 +45,7 @@ export class Narrator {
   #repeated = 0;
   #lost = 0;
   #isReplaying = false;
-  /** The last time at which payments was behind, and its lag then. */
+  /** The last time at which payments was behind, and its highest lag up to then. */
   #behind = { atMs: -Infinity, lag: 0 };
   #isFalling = false;
 
@@ -104,7 +104,8 @@ export class Narrator {
   #followLag({ state, history, nowMs }: Moment): void {
     const lag = state.services.payments.lag?.records;
     if (lag === undefined || !isBehind(lag, state)) return;
-    this.#behind = { atMs: nowMs, lag };
+    const earlier = nowMs - this.#behind.atMs < NEWS_MS ? this.#behind.lag : 0;
+    this.#behind = { atMs: nowMs, lag: Math.max(lag, earlier) };
     // The lag falls in steps, one for each commit, so a small change is no trend.
     const before = TREND_MS.map(
       (ms) => history.findLast(({ atMs }) => atMs <= nowMs - ms)?.lags.payments ?? lag,

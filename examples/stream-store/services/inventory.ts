@@ -42,7 +42,8 @@ await runService("inventory", async ({ kafka, stopping, folder, send }) => {
     {
       group: "shop.inventory",
       transactional: true,
-      batch: { max: BATCH_MAX },
+      // A transaction for each event would keep the brokers busy.
+      batch: { max: BATCH_MAX, withinMs: 1000 },
       // Only the database or the brokers can fail here, so no payment is given up.
       deadLetter: false,
       onDecodeError: { deadLetter: unreadablePayments.name },

@@ -8,7 +8,8 @@ await runService("notifications", async ({ kafka, stopping, send }) => {
     {
       group: "shop.notifications",
       transactional: true,
-      batch: { max: 500 },
+      // A transaction for each event would keep the brokers busy.
+      batch: { max: 500, withinMs: 1000 },
       // Only the brokers can fail here, so no event is given up.
       deadLetter: false,
       onDecodeError: "skip",

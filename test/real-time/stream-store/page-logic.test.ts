@@ -42,6 +42,11 @@ test("the caption follows payments from its stop until it has caught up", () => 
   );
 });
 
+test("payments has caught up even if the last step of its lag is small", () => {
+  const steps = [500, 21, 19].map((lag) => [{ lag, lagBefore: 600 }, 2] as const);
+  assert.deepEqual(story(...steps), ["catching-up", "caught-up"]);
+});
+
 test("a lag that grows slowly is not called catching up", () => {
   const creeping = { ...scenes["black-friday-behind"], lagBefore: 2950 };
   assert.deepEqual(story([scenes["catching-up"], 2], [creeping, 5]), [
