@@ -60,6 +60,7 @@ const VALUES: Readonly<Record<string, string>> = {
   "--key-is": "k1 none",
   "--trace": "TRACE",
   "--cause": "CAUSE none",
+  "replay --offsets": "0:1 0:1-2",
   "--topic": "copy orders",
   "--group": "billing app",
   "--point": "POINT 1.999",
@@ -225,7 +226,7 @@ export function valuesOf(
 const EXCUSED: Readonly<Record<string, string>> = {
   "What it asks for holds anyway": `--describe --offsets, lag --once, --delete --execute, --delete-offsets --execute,
     kafka-log-dirs --describe, --line-reader, --producer --operation, --consumer --operation,
-    count --all-records, --current --until-end`,
+    count --all-records, --current --until-end, replay copy --create`,
   "It depends on the records": `produce --empty-is-null, produce --null, produce --count, produce --format,
     produce --encode, --key-column --key, replay --keep-partitions, dead --partition, --key-deserializer`,
   "It depends on the speed of the input":
