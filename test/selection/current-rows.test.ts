@@ -69,7 +69,7 @@ async function listed(kafka: Kafka, topic: string, first: "newest" | "oldest"): 
 }
 
 async function checkAnswers(kafka: Kafka, topic: string, rows: Row[], timeMs: number) {
-  const time = { kind: "time", timestampMs: timeMs } as const;
+  const time = { kind: "time", timeMs } as const;
   for (const [choice, isChosen] of [
     [{}, () => true],
     [{ where: parseComparisons("value.amount < 50") }, (row: Row) => row.amount < 50],

@@ -1,5 +1,5 @@
 import { Readable } from "node:stream";
-import type { LogPosition } from "../../src/libraries/client/admin/log-positions.ts";
+import type { LogPosition } from "../../src/common/core/topic-partition.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import type { ConsumerRecord } from "../../src/libraries/client/reading/consumer-record.ts";
 import type { TestBrokerOptions } from "../../src/testing/index.ts";
@@ -108,7 +108,7 @@ export class Logs implements AsyncDisposable {
   }
 
   time(seconds: number): LogPosition {
-    return { kind: "time", timestampMs: this.#timeMs(seconds) };
+    return { kind: "time", timeMs: this.#timeMs(seconds) };
   }
 
   resolve(

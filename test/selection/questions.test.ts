@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { test } from "node:test";
-import type { LogPosition } from "../../src/libraries/client/admin/log-positions.ts";
+import type { LogPosition } from "../../src/common/core/topic-partition.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import { Masks } from "../../src/tools/console/messages/masks.ts";
 import { avro, selectRecords, topic } from "../../src/index.ts";
@@ -27,8 +27,8 @@ import { KitScene, numbers } from "../client/kit-scene.fixture.ts";
 const ALL = { from: { kind: "earliest" }, until: { kind: "latest" } } as const;
 const TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";
 
-function at(timestampMs: number): LogPosition {
-  return { kind: "time", timestampMs };
+function at(timeMs: number): LogPosition {
+  return { kind: "time", timeMs };
 }
 
 function decoderWith(masks: readonly string[]): RecordDecoder {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimRandom } from "../../src/common/platform/simulated/random.ts";
-import type { LogPosition } from "../../src/libraries/client/admin/log-positions.ts";
+import type { LogPosition } from "../../src/common/core/topic-partition.ts";
 import { Consumer } from "../../src/libraries/client/consumer/consumer.ts";
 import { heldBackNotes } from "../../src/tools/console/messages/topic-bounds.ts";
 import { offsetsWithin, resolvePositions } from "../../src/tools/selection/log-offsets.ts";
@@ -23,7 +23,7 @@ const DAY_MS = 86_400_000;
 /** Whether a record lies at a position or after it. `shown` are all records of its log that a reader gets. */
 function isFrom(at: LogPosition, record: Entry, shown: readonly Entry[]): boolean {
   if (at.kind === "offset") return record.offset >= at.offset;
-  if (at.kind === "time") return record.timestamp >= at.timestampMs;
+  if (at.kind === "time") return record.timestamp >= at.timeMs;
   if (at.kind === "last") return shown.length - shown.indexOf(record) <= at.count;
   return at.kind === "earliest";
 }
@@ -151,7 +151,7 @@ test("a range of times counts the records that are more than a second early, and
 });
 
 test("only a range that ends before it begins is called empty", () => {
-  const time = (timestampMs: number): LogPosition => ({ kind: "time", timestampMs });
+  const time = (timeMs: number): LogPosition => ({ kind: "time", timeMs });
   const kinds = [offset, time, (place: number) => last(9 - place)];
   for (const [start, end] of kinds.flatMap((a) => kinds.map((b) => [a, b] as const))) {
     const notes = [4, 5, 6].map((at) =>
@@ -228,7 +228,7 @@ test("a partition whose offsets are unknown is named, unless the caller must get
 test("a position is within its log, and the last records are found behind many aborted ones", async () => {
   await using logs = await Logs.write(["1 1 | 2 3 a4*300 c5 a6*40"]);
   const { end } = logs.logs[0]!;
-  const before1970 = { kind: "time", timestampMs: -1 } as const;
+  const before1970 = { kind: "time", timeMs: -1 } as const;
   for (const [at, expected] of [
     [offset(0), 2],
     [offset(9_999), end],

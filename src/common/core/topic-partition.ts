@@ -60,4 +60,4 @@ export type LogPosition =
   /** The first of the last `count` records that a reader gets. Markers, aborted records and gaps do not count. */
   | { readonly kind: "last"; readonly count: number }
   /** The first record with this timestamp (milliseconds since 1970) or a later one. */
-  | { readonly kind: "time"; readonly timestampMs: number };
+  | { readonly kind: "time"; readonly timeMs: number };

@@ -124,9 +124,9 @@ class Tally {
     this.#sum = sum && new FieldReader(sum, decoder);
     this.#totals = new ValueTotals({ isBySum: sum !== undefined, bytesMax: memoryBytes });
     // The chart shows the whole range that was asked for, so that a time without records is visible.
-    const untilMs = until.kind === "time" ? Math.min(nowMs, until.timestampMs - 1) : nowMs;
-    if (from.kind !== "time" || from.timestampMs <= 0 || from.timestampMs > untilMs) return;
-    this.#series.cover(from.timestampMs);
+    const untilMs = until.kind === "time" ? Math.min(nowMs, until.timeMs - 1) : nowMs;
+    if (from.kind !== "time" || from.timeMs <= 0 || from.timeMs > untilMs) return;
+    this.#series.cover(from.timeMs);
     this.#series.cover(untilMs);
   }
 

@@ -2,7 +2,7 @@
 import { listTopics, unreadableTopics } from "../../libraries/client/admin/describe-topics.ts";
 import { isInternalTopic } from "../admin/names/internal-topics.ts";
 import { findTopicOwners } from "../admin/stream-programs/topic-owners.ts";
-import type { LogPosition } from "../../libraries/client/admin/log-positions.ts";
+import type { LogPosition } from "../../common/core/topic-partition.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { readDeadLetter, type DeadLetter } from "../../libraries/client/failures/letter-formats.ts";
 import type { ConsumerRecord } from "../../libraries/client/reading/consumer-record.ts";
@@ -73,9 +73,8 @@ export interface TrailOptions<Shown> extends QuestionOptions {
 
 /** Where a timeline begins by default: a day before a time, or before its end if that is earlier. */
 export function dayBefore(timeMs: number, until: LogPosition): LogPosition {
-  const timestampMs =
-    Math.min(timeMs, until.kind === "time" ? until.timestampMs : timeMs) - TRAIL_REACH_MS;
-  return timestampMs > 0 ? { kind: "time", timestampMs } : { kind: "earliest" };
+  const fromMs = Math.min(timeMs, until.kind === "time" ? until.timeMs : timeMs) - TRAIL_REACH_MS;
+  return fromMs > 0 ? { kind: "time", timeMs: fromMs } : { kind: "earliest" };
 }
 
 /** @throws MoldauError if the text is neither a trace id nor a header `traceparent` */

@@ -96,7 +96,7 @@ async function offsetsOfTimes(
   const queries = lookups.flatMap((lookup) => {
     const { topic, partition, at } = lookup;
     if (at.kind !== "time") return [];
-    return { lookup, topic, partition, at: { timestamp: Math.max(0, at.timestampMs) } };
+    return { lookup, topic, partition, at: { timestamp: Math.max(0, at.timeMs) } };
   });
   const found = valuesOf(await listOffsets(cluster, queries, options));
   return new Map(

@@ -4,8 +4,12 @@ import {
   listLogBounds,
   logBounds,
   type LogBounds,
-  type LogPosition,
 } from "../../libraries/client/admin/log-positions.ts";
+import {
+  type LogPosition,
+  topicPartitionName,
+  type TopicPartition,
+} from "../../common/core/topic-partition.ts";
 import { valueOf, valuesOf } from "../../libraries/client/admin/outcome.ts";
 import { PartitionIndex } from "../../libraries/client/admin/requests/partition-index.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
@@ -16,7 +20,6 @@ import { AuthorizationError } from "../../libraries/client/errors.ts";
 import { READ_LARGE_BATCHES } from "../../libraries/client/options/topic-limits.ts";
 import type { ConsumerRecord } from "../../libraries/client/reading/consumer-record.ts";
 import { countText } from "../../common/core/quantity-text.ts";
-import { topicPartitionName, type TopicPartition } from "../../common/core/topic-partition.ts";
 import { offsetsWithin } from "./log-offsets.ts";
 import { cutSpans, isInSpans, joinSpans, type OffsetSpans } from "./offset-spans.ts";
 import { selectionRefusal } from "./refusal.ts";
@@ -153,7 +156,7 @@ export function spansOf({ until, offsets }: RangeRequest, { ranges }: SelectedRa
 async function endBeforeTransactions(
   cluster: Cluster,
   ranges: readonly PartitionRange[],
-  { timestampMs }: { readonly timestampMs: number },
+  { timeMs }: { readonly timeMs: number },
   call: { readonly timeoutMs: number | undefined; readonly signal: AbortSignal | undefined },
 ): Promise<PartitionRange[]> {
   const stable = await logBounds(cluster, ranges, { ...call, readCommitted: true });
@@ -164,7 +167,7 @@ async function endBeforeTransactions(
     const held = { ...call, ranges: canEnd ? [{ ...range, next, until: range.end }] : [] };
     const consume = { isolation: "read_uncommitted" } as const;
     for await (const records of readRanges(cluster, range.topic, held, consume))
-      canEnd &&= records.every(({ timestamp }) => timestamp >= timestampMs);
+      canEnd &&= records.every(({ timestamp }) => timestamp >= timeMs);
     ended.push(canEnd ? { ...range, until: next, readableEnd: next } : range);
   }
   return ended;
@@ -202,8 +205,8 @@ function filterOf(request: RangeRequest): SelectedRanges["accepts"] {
 /** The timestamps of a partition may be out of order, so a record of the range may follow one that is later than the range. */
 function timeFilterOf({ from, until }: RangeRequest): SelectedRanges["accepts"] {
   if (from.kind !== "time" && until.kind !== "time") return undefined;
-  const fromMs = from.kind === "time" ? from.timestampMs : -Infinity;
-  const untilMs = until.kind === "time" ? until.timestampMs : Infinity;
+  const fromMs = from.kind === "time" ? from.timeMs : -Infinity;
+  const untilMs = until.kind === "time" ? until.timeMs : Infinity;
   return ({ offset, timestamp }, range) => {
     const isBeforeEnd = timestamp < untilMs;
     if (offset >= range.to && untilMs < Infinity && isBeforeEnd) readOnFrom(range, offset + 1);
@@ -264,7 +267,7 @@ export function rangeNotes(
 
 export function emptyRangeNotes({ from, until }: RangeRequest): string[] {
   const isReversed =
-    (from.kind === "time" && until.kind === "time" && until.timestampMs < from.timestampMs) ||
+    (from.kind === "time" && until.kind === "time" && until.timeMs < from.timeMs) ||
     (from.kind === "offset" && until.kind === "offset" && until.offset < from.offset) ||
     (from.kind === "last" && until.kind === "last" && until.count > from.count);
   return isReversed ? ["The range is empty, because it ends before it begins."] : [];

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import type { LogPosition } from "../../libraries/client/admin/log-positions.ts";
+import type { LogPosition } from "../../common/core/topic-partition.ts";
 import { PartitionIndex } from "../../libraries/client/admin/requests/partition-index.ts";
 import { startsOf } from "../../libraries/client/consumer/read-ranges.ts";
 import type { Kafka } from "../../libraries/client/kafka.ts";
@@ -223,7 +223,7 @@ function notTextNote({ topic }: ConsumerRecord, part: Part): string {
 
 function logPositionOf(place: NonNullable<SelectOptions["from"]>): LogPosition {
   if (typeof place === "string") return { kind: place };
-  if ("time" in place) return { kind: "time", timestampMs: Number(place.time) };
+  if ("time" in place) return { kind: "time", timeMs: Number(place.time) };
   if ("last" in place) return { kind: "last", count: place.last };
   return { kind: "offset", offset: place.offset };
 }

@@ -1,4 +1,4 @@
-import type { LogPosition } from "../../libraries/client/admin/log-positions.ts";
+import type { LogPosition } from "../../common/core/topic-partition.ts";
 import type { Comparison } from "./comparison.ts";
 import type { OffsetSpans } from "./offset-spans.ts";
 

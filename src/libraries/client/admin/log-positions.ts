@@ -3,8 +3,6 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { listOffsets, type ListOffsetsOptions, type OffsetQuery } from "./offsets.ts";
 import { partitionOutcome, valueOf, type PartitionOutcome } from "./outcome.ts";
 
-export type { LogPosition };
-
 /** A position in one partition. */
 export interface PositionQuery extends TopicPartition {
   readonly at: LogPosition;

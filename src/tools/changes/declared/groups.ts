@@ -62,7 +62,7 @@ export const resetOffsets = declare({
     const topics = choices?.map(({ topic }) => topic);
     if (count !== undefined) return shiftProgram(name, count, topics);
     if (to === undefined || !("kind" in to)) return undefined;
-    const place = to.kind === "time" ? { time: to.timestampMs } : to.kind;
+    const place = to.kind === "time" ? { time: to.timeMs } : to.kind;
     const values = [name, place, ...(topics === undefined ? [] : [{ topics }])];
     return `console.log(await kafka.admin.resetGroupOffsets(${values.map(literal).join(", ")}));`;
   },
@@ -116,7 +116,7 @@ function targetOrSeeks(value: unknown, what: string): Target | readonly Seek[] {
   if (typeof value !== "object") return target(value, what);
   if (Array.isArray(value)) return listOf(seek)(value, what);
   const given = object(value, what);
-  if ("timeMs" in given) return { kind: "time", timestampMs: offset(given.timeMs, '"timeMs"') };
+  if ("timeMs" in given) return { kind: "time", timeMs: offset(given.timeMs, '"timeMs"') };
   if ("shift" in given) return { kind: "shift", count: shift(given.shift, '"shift"') };
   return listOf(fields({ topic: text, partition: whole(0), offset }))(
     given.offsets,

@@ -1,10 +1,10 @@
-import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
-import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import {
-  logBounds,
+  topicPartitionName,
+  type TopicPartition,
   type LogPosition,
-  type PartitionOffset,
-} from "../../../libraries/client/admin/log-positions.ts";
+} from "../../../common/core/topic-partition.ts";
+import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
+import { logBounds, type PartitionOffset } from "../../../libraries/client/admin/log-positions.ts";
 import type { ListOffsetsOptions } from "../../../libraries/client/admin/offsets.ts";
 import { resolvePositions } from "../../selection/log-offsets.ts";
 

@@ -23,7 +23,7 @@ export function position(value: unknown, what: string): Position {
 }
 
 export function resolveAge(at: Position, nowMs: number): LogPosition {
-  return at.kind === "age" ? { kind: "time", timestampMs: Math.round(nowMs - at.ageMs) } : at;
+  return at.kind === "age" ? { kind: "time", timeMs: Math.round(nowMs - at.ageMs) } : at;
 }
 
 /** Reads the position that a command has for a flag. */
@@ -34,7 +34,7 @@ export function parsePosition(given: string, nowMs: number, flag: string): LogPo
 /** Reads the time that a command has for a flag. */
 export function parseInstant(given: string, nowMs: number, flag: string): number {
   const at = timeOrAge(given, `--${flag}`, TIMES);
-  return at.kind === "age" ? Math.round(nowMs - at.ageMs) : at.timestampMs;
+  return at.kind === "age" ? Math.round(nowMs - at.ageMs) : at.timeMs;
 }
 
 function timeOrAge(
@@ -44,8 +44,8 @@ function timeOrAge(
 ): Extract<Position, { kind: "time" | "age" }> {
   const ageMs = /[a-z]$/.test(given) ? parseDuration(given) : undefined;
   if (ageMs !== undefined) return { kind: "age", ageMs };
-  const timestampMs = /^[se]@\d+$/.test(given) ? Number(given.slice(2)) : parseTime(given);
-  if (timestampMs !== undefined) return { kind: "time", timestampMs };
+  const timeMs = /^[se]@\d+$/.test(given) ? Number(given.slice(2)) : parseTime(given);
+  if (timeMs !== undefined) return { kind: "time", timeMs };
   throw new BadRequest(`${what} does not understand "${given}"`, `Use ${forms}.`);
 }
 
@@ -58,8 +58,8 @@ export function parseTime(given: string): number | undefined {
   const date = given.slice(0, DATE_LENGTH);
   if (new Date(date).getUTCDate() !== Number(date.slice(-2))) return undefined;
   // JavaScript takes a date alone as UTC, but a date with a time as local time.
-  const timestampMs = Date.parse(
+  const timeMs = Date.parse(
     given.length === DATE_LENGTH ? `${given}T00:00` : given.replace(" ", "T"),
   );
-  return Number.isNaN(timestampMs) ? undefined : timestampMs;
+  return Number.isNaN(timeMs) ? undefined : timeMs;
 }

@@ -35,7 +35,7 @@ export async function lateRestoreWarnings(
     firstMs = Math.min(firstMs, record.timestamp);
   }
   if (count === 0) return [];
-  const at = timeText(Math.min(firstMs - 1, until.kind === "time" ? until.timestampMs : Infinity));
+  const at = timeText(Math.min(firstMs - 1, until.kind === "time" ? until.timeMs : Infinity));
   const remedy = isOfCluster
     ? `restore the cluster again with --at ${at}.`
     : `restore again, repeat this command, and correct the groups as the plans of both restores say: ${commandFor("topic restore", topic, ["--groups", "--replace", `--at ${at}`])}`;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { RecordView } from "../../../common/records/record-cursor.ts";
-import type { LogPosition } from "../../../libraries/client/admin/log-positions.ts";
+import type { LogPosition } from "../../../common/core/topic-partition.ts";
 import { DISORDER_MS_MAX } from "../../selection/partition-ranges.ts";
 import { isCutOff, SelectionPass, type NewerSelection } from "./newer-selection.ts";
 
@@ -19,7 +19,7 @@ function recordAt(offset: number, timestamp = offset, value: string | null = "v"
 }
 
 const offset = (place: number): LogPosition => ({ kind: "offset", offset: place });
-const time = (place: number): LogPosition => ({ kind: "time", timestampMs: place });
+const time = (place: number): LogPosition => ({ kind: "time", timeMs: place });
 
 async function select(
   selection: NewerSelection,

@@ -1,7 +1,6 @@
 /** Decides which of the removed records a user has selected. A wrong record cannot be taken back, so doubts end in a refusal. */
-import type { LogPosition } from "../../../libraries/client/admin/log-positions.ts";
+import { type LogPosition, topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
-import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import type { RecordView } from "../../../common/records/record-cursor.ts";
 import { DISORDER_MS_MAX } from "../../selection/partition-ranges.ts";
 import { RecordDecoder } from "../../selection/record-decoder.ts";
@@ -157,12 +156,12 @@ export function isCutOff(place: Place, { from, until }: NewerSelection): boolean
 }
 
 function hasReached({ offset, timestamp }: Place, position: LogPosition): boolean {
-  if (position.kind === "time") return timestamp >= position.timestampMs;
+  if (position.kind === "time") return timestamp >= position.timeMs;
   return position.kind === "offset" ? offset >= position.offset : position.kind === "earliest";
 }
 
 function isGap(from: LogPosition | undefined, until: LogPosition | undefined): boolean {
-  if (from?.kind === "time" && until?.kind === "time") return until.timestampMs < from.timestampMs;
+  if (from?.kind === "time" && until?.kind === "time") return until.timeMs < from.timeMs;
   return from?.kind === "offset" && until?.kind === "offset" && until.offset < from.offset;
 }
 

@@ -17,7 +17,7 @@ import { command, type Options } from "../command-line/command.ts";
 import { flag, pairs, text, texts, whole } from "../command-line/option.ts";
 import { warnAlways, warnWithout } from "../command-line/flag-rules.ts";
 import { stringifyJson } from "../output/listing.ts";
-import { parseNumbers } from "../parsing/name-patterns.ts";
+import { parseNumbers } from "../../changes/input/partitions.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write } from "../terminal/terminal.ts";

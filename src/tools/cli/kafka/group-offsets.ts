@@ -7,7 +7,7 @@ import { wantedIn } from "../commands/groups/group-reset.ts";
 import { noOffsets } from "../files/offsets-csv.ts";
 import { readText } from "../files/read-file.ts";
 import { parseIsoDuration } from "../parsing/duration.ts";
-import { parseTime } from "../parsing/log-position.ts";
+import { parseTime } from "../../changes/input/position.ts";
 import { flag, whole, text, type Values } from "../command-line/option.ts";
 import { refuseWith, warnWith, warnWithout, type FlagRule } from "../command-line/flag-rules.ts";
 import { partitionsOf } from "../resources/topics.ts";
@@ -35,7 +35,7 @@ import { pushAll } from "../../../common/core/lists.ts";
 import { reportKeptTopics } from "./group-deletion.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
 import { messageOf } from "../../../common/core/errors.ts";
-import { parsePartitions } from "../parsing/name-patterns.ts";
+import { parsePartitions } from "../../changes/input/partitions.ts";
 import { BadRequest } from "../../changes/input/checks.ts";
 
 /** The topics that the flags of a tool name. */
@@ -331,8 +331,7 @@ function targetOf(options: Values<typeof offsetResets>, nowMs: number): OffsetTa
     case "by-duration": {
       const given = options["by-duration"] ?? "";
       const durationMs = parseIsoDuration(given);
-      if (durationMs !== undefined)
-        return { kind: "time", timestampMs: Math.round(nowMs - durationMs) };
+      if (durationMs !== undefined) return { kind: "time", timeMs: Math.round(nowMs - durationMs) };
       throw usageProblem(
         `--by-duration does not understand "${given}"`,
         "write PnDTnHnMnS, such as P1DT2H",
@@ -342,8 +341,8 @@ function targetOf(options: Values<typeof offsetResets>, nowMs: number): OffsetTa
       const given = (options["to-datetime"] ?? "").replace(/T.*[+-]\d\d$/, "$&:00");
       // In Kafka's tool, times without a zone are UTC.
       const hasZone = /(?:Z|[+-]\d\d:?\d\d)$/.test(given);
-      const timestampMs = parseTime(hasZone ? given : `${given}Z`);
-      if (timestampMs !== undefined) return { kind: "time", timestampMs };
+      const timeMs = parseTime(hasZone ? given : `${given}Z`);
+      if (timeMs !== undefined) return { kind: "time", timeMs };
       throw usageProblem(
         `--to-datetime does not understand "${given}"`,
         "write YYYY-MM-DDThh:mm:ss.sss",

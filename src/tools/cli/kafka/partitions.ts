@@ -26,7 +26,7 @@ import { flag, text, whole } from "../command-line/option.ts";
 import { refuseWith, warnWith, warnWithout } from "../command-line/flag-rules.ts";
 import { entriesIn, partitionsIn } from "../files/partitions-json.ts";
 import { readText } from "../files/read-file.ts";
-import { parseNumbers } from "../parsing/name-patterns.ts";
+import { parseNumbers } from "../../changes/input/partitions.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";

@@ -66,5 +66,3 @@ function remedyFor(noun: string, name: string, names: readonly string[]): string
   const near = nearest(name, names);
   return near === undefined ? listRemedy(noun) : `did you mean: ${near}`;
 }
-
-export { parseNumbers, parsePartitions } from "../../changes/input/partitions.ts";

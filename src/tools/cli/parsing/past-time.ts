@@ -1,7 +1,7 @@
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { durationText } from "./duration.ts";
-import { parseInstant } from "./log-position.ts";
+import { parseInstant } from "../../changes/input/position.ts";
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;

@@ -1,5 +1,5 @@
 /** Runs the consumer of `consume`, `tail` and `replay`, with their limits and commits. */
-import type { LogPosition } from "../../../libraries/client/admin/log-positions.ts";
+import { type LogPosition, topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { isInternalTopic } from "../../admin/names/internal-topics.ts";
 import { findTopicOwners } from "../../admin/stream-programs/topic-owners.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
@@ -11,7 +11,6 @@ import {
 } from "../../../libraries/client/consumer/read-ranges.ts";
 import type { ReadingRules } from "../../../libraries/client/consumer/state/consumer-context.ts";
 import { KafkaError } from "../../../libraries/client/errors.ts";
-import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import type { OffsetSpans } from "../../selection/offset-spans.ts";
 import {
   awaitTransactions,
@@ -263,6 +262,6 @@ function startOf(position: LogPosition): NonNullable<ConsumeOptions["from"]> {
     case "last":
       return { last: position.count };
     case "time":
-      return { time: position.timestampMs };
+      return { time: position.timeMs };
   }
 }

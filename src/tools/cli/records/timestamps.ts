@@ -1,4 +1,4 @@
-import { parseTime } from "../parsing/log-position.ts";
+import { parseTime } from "../../changes/input/position.ts";
 import { usageProblem } from "../terminal/problem.ts";
 
 /** Numbers in this range are days in early 1970 as milliseconds, but the years 2001 to 2286 as seconds. */

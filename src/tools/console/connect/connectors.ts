@@ -1,5 +1,5 @@
 import { MoldauError } from "../../../common/core/errors.ts";
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 import { HIDDEN_ERROR } from "../messages/masks.ts";
 import type {
   ConnectorCheck,

@@ -1,4 +1,4 @@
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 import type { ConnectorConfig } from "../shared/connect-api.ts";
 
 /** Replaces a secret in a configuration. */

@@ -2,7 +2,7 @@ import type { Context, MiddlewareHandler } from "hono";
 import { nearestName } from "../../../common/core/nearest-name.ts";
 import { mayChange } from "./guard.ts";
 import { bodyText, readBody } from "./request.ts";
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 
 const FIELD = "dryRun";
 const REMEDY = 'Write "dryRun": true in the body, or ?dryRun=true in the URL.';

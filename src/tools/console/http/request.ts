@@ -1,5 +1,5 @@
 import type { Context } from "hono";
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 
 /** Limit of a request's body: enough for a message of 1 MiB, the usual maximum, in Base64. */
 export const BODY_BYTES_MAX = 2 * 1024 * 1024;

@@ -1,6 +1,6 @@
 import type { Context, MiddlewareHandler } from "hono";
 import { randomUuid, type Random } from "../../../common/platform/random.ts";
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 import { isDryRun, treatAsDryRun } from "./dry-run.ts";
 import { mayChange } from "./guard.ts";
 import { bodyRead } from "./request.ts";

@@ -8,7 +8,7 @@ import {
 import type { Kafka } from "../../../libraries/client/kafka.ts";
 import type { UndoAdvice } from "../shared/backup-api.ts";
 import { isDryRun } from "./dry-run.ts";
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 
 /**
  * Makes a recovery point before a route destroys records or offsets. If that fails in a cluster with a

@@ -1,4 +1,4 @@
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 import type { Masks } from "./masks.ts";
 
 /** Refuses a replay or a restore into a topic that would show the hidden fields of the source. */

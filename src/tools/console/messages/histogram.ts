@@ -169,12 +169,12 @@ async function axisOf(
 ): Promise<{ readonly fromMs: number; readonly stepMs: number; readonly bars: number }> {
   const firstMs =
     from.kind === "time"
-      ? from.timestampMs
+      ? from.timeMs
       : smallest(
           marks.map(({ timestamp }) => timestamp),
           Infinity,
         );
-  let lastMs = until.kind === "time" ? until.timestampMs - 1 : nowMs + 2 * DISORDER_MS_MAX;
+  let lastMs = until.kind === "time" ? until.timeMs - 1 : nowMs + 2 * DISORDER_MS_MAX;
   // The largest timestamp may be in the bucket.
   if (until.kind !== "time" && marks.every(({ log }) => log.inBucket === 0)) {
     const found = await lookUpIfKnown(

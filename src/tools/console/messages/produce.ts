@@ -7,7 +7,15 @@ import { parseBase64 } from "../../changes/input/base64.ts";
 import { TopicWriter } from "../../changes/copies/topic-writer.ts";
 import { countOffsets, cutSpans, parseSpans } from "../../selection/offset-spans.ts";
 import { newUuid } from "../../../common/platform/uuid-v4.ts";
-import { BadRequest, list, numberIn, object, optional, text, wholeIn } from "../shared/checks.ts";
+import {
+  BadRequest,
+  list,
+  numberIn,
+  object,
+  optional,
+  text,
+  wholeIn,
+} from "../../changes/input/checks.ts";
 import { schemaHeaderOf } from "../../../common/schemas/wire-format.ts";
 import type { ConsoleSchemas } from "../schemas/console-schemas.ts";
 import { encodeJson } from "../schemas/topic-schema.ts";

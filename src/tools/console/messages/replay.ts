@@ -1,5 +1,4 @@
-import type { LogPosition } from "../../../libraries/client/admin/log-positions.ts";
-import { topicPartitionName } from "../../../common/core/topic-partition.ts";
+import { type LogPosition, topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { isReplayed } from "../../changes/copies/dead-letter-return.ts";
 import { countRecords, Replay, type ReplaySource } from "../../changes/copies/replay.ts";
 import { copyReaderWarnings } from "../../changes/risks/copy-readers.ts";
@@ -130,5 +129,5 @@ function selectionOf(topic: string, request: ReplayRequest): Selection {
 function positionOf(place: ReplayRequest["from" | "to"]): LogPosition {
   if (typeof place === "string") return { kind: place === "end" ? "latest" : place };
   if ("offset" in place) return { kind: "offset", offset: place.offset };
-  return { kind: "time", timestampMs: place.timeMs };
+  return { kind: "time", timeMs: place.timeMs };
 }

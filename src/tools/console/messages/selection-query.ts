@@ -1,12 +1,12 @@
 /** Reads the query parameters with which all routes choose records. */
 import type { Context } from "hono";
-import type { LogPosition } from "../../../libraries/client/admin/log-positions.ts";
+import type { LogPosition } from "../../../common/core/topic-partition.ts";
 import { parseComparisons } from "../../selection/comparison.ts";
 import { parseSpans, type OffsetSpans } from "../../selection/offset-spans.ts";
 import type { RangeRequest } from "../../selection/partition-ranges.ts";
 import { ConditionRefusal } from "../../selection/refusal.ts";
 import type { Conditions, Selection } from "../../selection/selection.ts";
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 import { CONDITIONS_MAX, conditionsIn, problemIn, type Condition } from "../shared/conditions.ts";
 import { readBeginning, type Beginning } from "../shared/message-cursor.ts";
 
@@ -148,8 +148,9 @@ export function rangeOf(topic: string, choice: Partial<RecordChoice>): RangeRequ
 }
 
 function positionOf(beginning: Beginning): LogPosition {
-  if (beginning.kind === "time") return { kind: "time", timestampMs: beginning.timeMs };
-  return beginning.kind === "offset" ? beginning : { kind: "earliest" };
+  return beginning.kind === "offset" || beginning.kind === "time"
+    ? beginning
+    : { kind: "earliest" };
 }
 
 function readEnd(text: string): LogPosition {

@@ -26,7 +26,7 @@ import type { Timer } from "../../../common/platform/clock.ts";
 import type { LogDirRow, MoveRow, NodeRow, NodesInfo } from "../shared/cluster-api.ts";
 import { logDirUsage } from "../state/broker-rows.ts";
 import { healthInfoOf } from "../state/warnings.ts";
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 import { CLIENTS } from "../../../common/protocol/stall-report.ts";
 import { planJob, type JobChange } from "../../changes/placement/job-plan.ts";
 import type { Change, Plan } from "../../changes/plan.ts";

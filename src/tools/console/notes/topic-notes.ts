@@ -3,7 +3,7 @@ import { readRanges } from "../../../libraries/client/consumer/read-ranges.ts";
 import { KafkaError } from "../../../libraries/client/errors.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
-import { BadRequest, list, text } from "../shared/checks.ts";
+import { BadRequest, list, text } from "../../changes/input/checks.ts";
 import type { MessageReader } from "../messages/message-reader.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import {

@@ -2,7 +2,7 @@ import type { Context, Hono } from "hono";
 import { MoldauError } from "../../../common/core/errors.ts";
 import type { Connectors } from "../connect/connectors.ts";
 import { readBody, wholeNumber } from "../http/request.ts";
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 import { newConnector, type NewConnector, type ConnectorList } from "../shared/connect-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { respondToAction } from "../http/respond.ts";

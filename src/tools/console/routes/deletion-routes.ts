@@ -10,7 +10,7 @@ import { planTopicDeletion } from "../../changes/topics/topic-deletion.ts";
 import { planTopicEmptying, type Emptying } from "../../changes/topics/topic-emptying.ts";
 import { problemOf } from "../http/problem.ts";
 import { planOptions, respond, serve } from "../http/respond.ts";
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 
 /** Names in one request. The page sends more requests for more of them, and shows its progress. */

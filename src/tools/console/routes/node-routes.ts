@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
 import { readBody } from "../http/request.ts";
-import { BadRequest, bytes, listOf, text, whole } from "../shared/checks.ts";
+import { BadRequest, bytes, listOf, text, whole } from "../../changes/input/checks.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { isDryRun, readChange } from "../http/dry-run.ts";
 import { respond, serve } from "../http/respond.ts";

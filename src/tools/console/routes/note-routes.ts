@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
 import { readBody } from "../http/request.ts";
-import { wholeIn } from "../shared/checks.ts";
+import { wholeIn } from "../../changes/input/checks.ts";
 import type { TopicNoteChange } from "../shared/topic-note.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { respondToAction } from "../http/respond.ts";

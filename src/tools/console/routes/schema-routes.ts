@@ -1,6 +1,6 @@
 import type { Context, Hono } from "hono";
 import { readBody } from "../http/request.ts";
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 import type { ConsoleSchemas } from "../schemas/console-schemas.ts";
 import { registerSchema } from "../schemas/schema-changes.ts";
 import { newSchema, type SubjectList } from "../shared/schema-api.ts";

@@ -9,7 +9,7 @@ import { search, type AnswerOptions, type Bars } from "../messages/search.ts";
 import { searchInTurn } from "../messages/search-turns.ts";
 import { conditionsOf, queryOf, rangeOf, readRecordChoice } from "../messages/selection-query.ts";
 import { PAGE_WAIT_MS } from "../messages/topic-bounds.ts";
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 import { NOT_APPLIED } from "../shared/conditions.ts";
 import type { SearchProgress } from "../shared/search-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";

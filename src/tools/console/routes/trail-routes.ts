@@ -14,7 +14,7 @@ import { HIDDEN_ERROR } from "../messages/masks.ts";
 import { releaseRecord, type RawRecord } from "../messages/message-row.ts";
 import { beginningOf, LINE_BYTES_MAX, payloadOf, WHOLE_BYTES_MAX } from "../messages/payload.ts";
 import { queryOf, readRecordChoice, selectionOf } from "../messages/selection-query.ts";
-import { BadRequest } from "../shared/checks.ts";
+import { BadRequest } from "../../changes/input/checks.ts";
 import type { MessageRow } from "../shared/message-api.ts";
 import type { TrailAnswer, TrailRow } from "../shared/trail-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
@@ -76,7 +76,7 @@ async function trailOf(
   return {
     ...(key === undefined ? {} : { key: payloadOf(key, WHOLE_BYTES_MAX) }),
     ...(traceId === undefined ? {} : { traceId }),
-    ...(from?.kind === "time" ? { fromMs: from.timestampMs } : {}),
+    ...(from?.kind === "time" ? { fromMs: from.timeMs } : {}),
     ...trail,
     steps: trail.steps.map((step) => ({
       ...step,

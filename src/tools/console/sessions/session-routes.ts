@@ -6,7 +6,7 @@ import { cookiePath, forwardedAddress, isExposed, usesHttps } from "../http/forw
 import { problem } from "../http/guard.ts";
 import { problemOf } from "../http/problem.ts";
 import { readBody } from "../http/request.ts";
-import { BadRequest, text } from "../shared/checks.ts";
+import { BadRequest, text } from "../../changes/input/checks.ts";
 import type { Sharing } from "../http/sharing.ts";
 import type { ProviderAddress, SessionInfo } from "../shared/api.ts";
 import type { Session } from "./session.ts";

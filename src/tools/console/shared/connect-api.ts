@@ -1,5 +1,5 @@
 /** Types of the console's API for connectors and their settings. */
-import { BadRequest, fields, mapOf, text } from "./checks.ts";
+import { BadRequest, fields, mapOf, text } from "../../changes/input/checks.ts";
 
 /** A connector of Kafka Connect, or one of its tasks. */
 interface ConnectorPart {

@@ -1,5 +1,5 @@
 /** Types of the console's API for schemas. */
-import { fields, listOf, oneOf, optional, text, whole } from "./checks.ts";
+import { fields, listOf, oneOf, optional, text, whole } from "../../changes/input/checks.ts";
 
 /** The schema that a key or a value was written with. */
 export interface SchemaLabel {

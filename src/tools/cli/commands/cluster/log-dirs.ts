@@ -9,7 +9,8 @@ import { selector, choice } from "../../command-line/option.ts";
 import { freeText, printItems } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
-import { matching, parseNumbers } from "../../parsing/name-patterns.ts";
+import { matching } from "../../parsing/name-patterns.ts";
+import { parseNumbers } from "../../../changes/input/partitions.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { queryCommand } from "../query-command.ts";
 

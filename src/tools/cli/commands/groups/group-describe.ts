@@ -15,7 +15,7 @@ import { printItems, readByPeople, type Listing } from "../../output/listing.ts"
 import { nestedListing } from "../../output/nested-listing.ts";
 import { renderTable, type Column } from "../../output/table.ts";
 import { isCsvFormat } from "../../parsing/choices.ts";
-import { parsePartitions } from "../../parsing/name-patterns.ts";
+import { parsePartitions } from "../../../changes/input/partitions.ts";
 import { capturesOf, captureText } from "../../resources/captures.ts";
 import { stateColor } from "../../resources/group-filter.ts";
 import { lagNote, totalLag } from "../../resources/group-lag.ts";

@@ -2,7 +2,7 @@ import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import type { Options } from "../../command-line/command.ts";
 import { groupDescribe, itemOf, printDescriptions } from "./group-describe.ts";
 import { groupsWithLag, refuseOtherTypes } from "../../resources/groups.ts";
-import type { parsePartitions } from "../../parsing/name-patterns.ts";
+import type { parsePartitions } from "../../../changes/input/partitions.ts";
 import type { GroupDescriptionItem } from "./group-shape.ts";
 import {
   describeFound,

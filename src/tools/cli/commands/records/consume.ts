@@ -12,8 +12,8 @@ import { choice, flag, givenOf, text, texts } from "../../command-line/option.ts
 import { refuseWith, warnWith } from "../../command-line/flag-rules.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { isCsvFormat, RECORD_FORMATS } from "../../parsing/choices.ts";
-import { parsePosition } from "../../parsing/log-position.ts";
-import { parseNumbers } from "../../parsing/name-patterns.ts";
+import { parsePosition } from "../../../changes/input/position.ts";
+import { parseNumbers } from "../../../changes/input/partitions.ts";
 import { conditionsOf, serdeOf } from "../../records/conditions.ts";
 import { readerGone } from "../../records/pipe-reader.ts";
 import type { PrintableRecord } from "../../records/printable.ts";

@@ -1,4 +1,4 @@
-import type { LogPosition } from "../../../../libraries/client/admin/log-positions.ts";
+import type { LogPosition } from "../../../../common/core/topic-partition.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import type { Position } from "../../../../libraries/client/consumer/consumer-options.ts";
 import type { DeadLetter } from "../../../../libraries/client/failures/letter-formats.ts";
@@ -27,7 +27,7 @@ import { printItems } from "../../output/listing.ts";
 import { field, nullable, shape } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
 import { recordPosition } from "../../../changes/input/dead-letters.ts";
-import { parsePosition } from "../../parsing/log-position.ts";
+import { parsePosition } from "../../../changes/input/position.ts";
 import { conditionsOf, serdeOf } from "../../records/conditions.ts";
 import type { PrintableRecord } from "../../records/printable.ts";
 import { throwUndecodable } from "../../records/record-choice.ts";
@@ -118,7 +118,7 @@ export const follow = queryCommand({
       return recordToJson(record, { key: schemas?.decoder, value: schemas?.decoder });
     };
     const label = (at: LogPosition, given: string = at.kind): string =>
-      at.kind === "time" ? timeText(at.timestampMs, false, nowMs) : given;
+      at.kind === "time" ? timeText(at.timeMs, false, nowMs) : given;
     return answerQuestion(
       terminal,
       (asking) => followRecord(cluster, request, { ...asking, decoder, show }),
@@ -188,8 +188,8 @@ async function startAt(
 
 /** A record without a timestamp has -1, so its search has no limits. */
 function dayAfter(timeMs: number, nowMs: number): LogPosition {
-  const timestampMs = timeMs + TRAIL_REACH_MS;
-  return timeMs >= 0 && timestampMs < nowMs ? { kind: "time", timestampMs } : { kind: "latest" };
+  const untilMs = timeMs + TRAIL_REACH_MS;
+  return timeMs >= 0 && untilMs < nowMs ? { kind: "time", timeMs: untilMs } : { kind: "latest" };
 }
 
 function factsOf(step: TrailStep<unknown>) {

@@ -5,7 +5,7 @@ import { resolvePositions } from "../../../selection/log-offsets.ts";
 import { text } from "../../command-line/option.ts";
 import { partitionsIn } from "../../files/partitions-json.ts";
 import { readInput } from "../../files/read-file.ts";
-import { parsePosition } from "../../parsing/log-position.ts";
+import { parsePosition } from "../../../changes/input/position.ts";
 import { partitionsOf } from "../../resources/topics.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";

@@ -294,8 +294,8 @@ function failureOf(run: Run, written: Written): unknown {
 function repetitionOf({ options, reading }: Run, offsets: string, copied: number): string {
   const { from, until } = reading;
   const flags = [
-    ...(from.kind === "time" ? [`--from s@${from.timestampMs}`] : []),
-    ...(until?.kind === "time" ? [`--until s@${until.timestampMs}`] : []),
+    ...(from.kind === "time" ? [`--from s@${from.timeMs}`] : []),
+    ...(until?.kind === "time" ? [`--until s@${until.timeMs}`] : []),
     ...(options.count === undefined ? [] : [`--count ${options.count - copied}`]),
     `--offsets ${offsets}`,
   ];

@@ -1,11 +1,11 @@
 import { planKeepNewer } from "../../../changes/restore/keep-newer.ts";
-import type { LogPosition } from "../../../../libraries/client/admin/log-positions.ts";
+import type { LogPosition } from "../../../../common/core/topic-partition.ts";
 import { hasConditions } from "../../../selection/selection.ts";
 import { shownRegistry } from "../../command-line/common-options.ts";
 import { selector, choice, flag, text, texts } from "../../command-line/option.ts";
 import { refuseWith } from "../../command-line/flag-rules.ts";
-import { parsePosition } from "../../parsing/log-position.ts";
-import { parseNumbers } from "../../parsing/name-patterns.ts";
+import { parsePosition } from "../../../changes/input/position.ts";
+import { parseNumbers } from "../../../changes/input/partitions.ts";
 import { readPastTime } from "../../parsing/past-time.ts";
 import { conditionOptions, conditionsOf, recordDecoderOf } from "../../records/conditions.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
@@ -84,5 +84,5 @@ function positionOf(
   if (given === undefined) return undefined;
   const position = parsePosition(given, terminal.platform.clock.nowMs(), name);
   if (position.kind !== "time") return position;
-  return { kind: "time", timestampMs: readPastTime(terminal, given, name) };
+  return { kind: "time", timeMs: readPastTime(terminal, given, name) };
 }

@@ -3,7 +3,7 @@ import type { Options } from "../../command-line/command.ts";
 import { waitOptions } from "../../command-line/common-options.ts";
 import { selector } from "../../command-line/option.ts";
 import type { ClusterCall } from "../../connection/with-cluster.ts";
-import { parseNumbers } from "../../parsing/name-patterns.ts";
+import { parseNumbers } from "../../../changes/input/partitions.ts";
 import { allTopicNames, missingTopic, topicNames } from "../../resources/topics.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";

@@ -4,7 +4,7 @@ import { flag, text } from "../../command-line/option.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
-import { parsePosition } from "../../parsing/log-position.ts";
+import { parsePosition } from "../../../changes/input/position.ts";
 import { partitionsOf } from "../../resources/topics.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { queryCommand } from "../query-command.ts";

@@ -4,7 +4,7 @@ import type { UndoAdvice } from "../../../shared/backup-api.ts";
 import { call, problemOf } from "../../state/api.ts";
 import { health } from "../../state/live.ts";
 import type { ChangeRequest } from "../../../../changes/declared/declaration.ts";
-import { BadRequest } from "../../../shared/checks.ts";
+import { BadRequest } from "../../../../changes/input/checks.ts";
 
 /** How to undo the user's changes, newest first, until the user dismisses them. */
 export const undoAdvice = signal<readonly UndoAdvice[]>([]);

@@ -13,7 +13,7 @@ import { Field, Input, type Option } from "../common/field.tsx";
 import { FormDialog } from "../common/form-dialog.tsx";
 import { ProblemNotice } from "../common/page.tsx";
 import { showProblem, showToast } from "../common/toast.tsx";
-import { BadRequest } from "../../../shared/checks.ts";
+import { BadRequest } from "../../../../changes/input/checks.ts";
 
 const CLASS = "connector.class";
 

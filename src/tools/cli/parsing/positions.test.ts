@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as fc from "fast-check";
-import type { LogPosition } from "../../../libraries/client/admin/log-positions.ts";
-import { parsePosition, parseTime } from "./log-position.ts";
+import type { LogPosition } from "../../../common/core/topic-partition.ts";
+import { parsePosition, parseTime } from "../../changes/input/position.ts";
 import { parsePastTime } from "./past-time.ts";
 import { problemOf } from "../terminal/problem.ts";
 
@@ -21,15 +21,15 @@ test("a position can be written in several ways", () => {
     ["0", { kind: "offset", offset: 0 }],
     ["9007199254740991", { kind: "offset", offset: Number.MAX_SAFE_INTEGER }],
     ["-10", { kind: "last", count: 10 }],
-    ["s@1700000000000", { kind: "time", timestampMs: 1_700_000_000_000 }],
-    ["e@17", { kind: "time", timestampMs: 17 }],
-    ["90s", { kind: "time", timestampMs: NOW_MS - 90_000 }],
-    ["1h30m", { kind: "time", timestampMs: NOW_MS - 5_400_000 }],
-    ["7d", { kind: "time", timestampMs: NOW_MS - 604_800_000 }],
-    ["2026-01-31T12:00Z", { kind: "time", timestampMs: NOW_MS }],
-    ["2026-01-31 12:00:00.250+00:00", { kind: "time", timestampMs: NOW_MS + 250 }],
-    ["2026-01-31T12:00", { kind: "time", timestampMs: new Date(2026, 0, 31, 12).getTime() }],
-    ["2026-01-31", { kind: "time", timestampMs: new Date(2026, 0, 31).getTime() }],
+    ["s@1700000000000", { kind: "time", timeMs: 1_700_000_000_000 }],
+    ["e@17", { kind: "time", timeMs: 17 }],
+    ["90s", { kind: "time", timeMs: NOW_MS - 90_000 }],
+    ["1h30m", { kind: "time", timeMs: NOW_MS - 5_400_000 }],
+    ["7d", { kind: "time", timeMs: NOW_MS - 604_800_000 }],
+    ["2026-01-31T12:00Z", { kind: "time", timeMs: NOW_MS }],
+    ["2026-01-31 12:00:00.250+00:00", { kind: "time", timeMs: NOW_MS + 250 }],
+    ["2026-01-31T12:00", { kind: "time", timeMs: new Date(2026, 0, 31, 12).getTime() }],
+    ["2026-01-31", { kind: "time", timeMs: new Date(2026, 0, 31).getTime() }],
   ];
   for (const [text, meant] of expected) assert.deepEqual(position(text), meant, text);
 });
@@ -55,7 +55,7 @@ test("offsets, counts and times are read as they are written", async () => {
     fc.property(fc.maxSafeNat(), (number) => {
       assert.deepEqual(position(String(number)), { kind: "offset", offset: number });
       assert.deepEqual(position(`-${number}`), { kind: "last", count: number });
-      assert.deepEqual(position(`s@${number}`), { kind: "time", timestampMs: number });
+      assert.deepEqual(position(`s@${number}`), { kind: "time", timeMs: number });
     }),
   );
   const date = fc.date({ min: new Date(0), max: new Date("2999-12-31"), noInvalidDate: true });

@@ -1,1 +1,0 @@
-export { parseInstant, parsePosition, parseTime } from "../../changes/input/position.ts";

@@ -1,1 +1,0 @@
-export * from "../../changes/input/checks.ts";
