@@ -39,8 +39,8 @@ export function withoutErrorMessages(value: unknown, text: string): string | und
 }
 
 /**
- * What `JSON.parse` would return for the text of a usual value, without writing that text. Only the objects that have a `Date` or
- * `undefined` are copied. Returns `undefined` for other values.
+ * What `JSON.parse` would return for the text of a usual value, without writing that text. It is a copy, so a getter cannot
+ * change it later. Returns `undefined` for other values.
  */
 export function asParsed(value: unknown, depth = 0): unknown {
   if (typeof value !== "object" || value === null)
@@ -48,14 +48,13 @@ export function asParsed(value: unknown, depth = 0): unknown {
   if (depth > UNCHECKED_DEPTH_MAX || hasOriginalDigits()) return undefined;
   if (!Array.isArray(value)) return objectAsParsed(value as JsonObject, depth + 1);
   if ("toJSON" in value || Object.getPrototypeOf(value) !== Array.prototype) return undefined;
-  let copy: unknown[] | undefined;
-  for (let index = 0; index < value.length; index++) {
-    const item: unknown = value[index];
-    const parsed = asParsed(item, depth + 1);
+  const copy: unknown[] = value.slice();
+  for (let index = 0; index < copy.length; index++) {
+    const parsed = asParsed(copy[index], depth + 1);
     if (parsed === undefined) return undefined;
-    if (parsed !== item) (copy ??= [...value])[index] = parsed;
+    copy[index] = parsed;
   }
-  return copy ?? value;
+  return copy;
 }
 
 function objectAsParsed(object: JsonObject, depth: number): unknown {
@@ -65,20 +64,17 @@ function objectAsParsed(object: JsonObject, depth: number): unknown {
       : undefined;
   }
   if (Reflect.getPrototypeOf(object) !== Object.prototype) return undefined;
-  let copy: Record<string, unknown> | undefined;
-  let count = 0;
-  for (const name in object) {
-    if (!Object.prototype.hasOwnProperty.call(object, name)) return undefined;
-    count++;
-    const field = object[name];
+  const copy: Record<string, unknown> = { ...object };
+  for (const name in copy) {
+    if (!Object.prototype.hasOwnProperty.call(copy, name)) return undefined;
+    const field = copy[name];
     if (typeof field === "string" || isJsonPrimitive(field)) continue;
     const parsed = asParsed(field, depth);
-    if (field === undefined) Reflect.deleteProperty((copy ??= { ...object }), name);
+    if (field === undefined) Reflect.deleteProperty(copy, name);
     else if (parsed === undefined) return undefined;
-    else if (parsed !== field) define((copy ??= { ...object }), name, parsed);
+    else copy[name] = parsed;
   }
-  // The text lacks the properties that are not enumerable.
-  return copy ?? (Object.getOwnPropertyNames(object).length === count ? object : undefined);
+  return copy;
 }
 
 /** A quick check for the usual values, which need no conversion. */

@@ -197,3 +197,20 @@ test("the common formats of strings are checked, and other formats are annotatio
       assert.throws(() => schema.encode({ [format]: value }), /must match format/, value);
   }
 });
+
+test("a value that changes while it is read is never written in a form that the schema rejects", async () => {
+  const number = { type: "number" };
+  const schema = await parseSchema(
+    "JSON",
+    JSON.stringify({ properties: { a: number, list: { items: number } } }),
+  );
+  for (let fittingReads = 1; fittingReads <= 4; fittingReads++) {
+    const changing = (holder: object, key: string): object => {
+      let reads = 0;
+      const get = (): unknown => (++reads <= fittingReads ? 1 : "text");
+      return Object.defineProperty(holder, key, { get, enumerable: true });
+    };
+    for (const value of [changing({}, "a"), { list: changing([0], "0") }])
+      assert.doesNotMatch(Buffer.from(schema.encode(value)).toString(), /text/);
+  }
+});
