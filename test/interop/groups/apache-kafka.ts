@@ -5,6 +5,7 @@ import { differentialPart } from "../parts/differential.ts";
 import { keyStoresPart } from "../parts/key-stores.ts";
 import { loginsPart } from "../parts/logins.ts";
 import { refusedLoginsPart } from "../parts/refused-logins.ts";
+import { swapBlocksPart } from "../parts/swap-blocks.ts";
 import { swapPart } from "../parts/swap.ts";
 import { tieringPart } from "../parts/tiering.ts";
 import { searchBarPart } from "../parts/search-bar.ts";
@@ -22,5 +23,6 @@ export const apacheKafka: Group = [
     "clean stop",
     "kill -9",
   ]),
+  swapBlocksPart,
   searchBarPart,
 ];

@@ -12,7 +12,10 @@ const SHARED = "swap-shared";
 const PARTITIONS = 4;
 const RECORDS = 20;
 
-async function withKafka(broker: Broker, run: (kafka: Kafka) => Promise<void>): Promise<void> {
+export async function withKafka(
+  broker: Broker,
+  run: (kafka: Kafka) => Promise<void>,
+): Promise<void> {
   const kafka = await connect(broker.bootstrap, { clientId: "swap-groups", timeoutMs: 30_000 });
   try {
     await run(kafka);

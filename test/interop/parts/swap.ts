@@ -84,7 +84,7 @@ function sameFiles(now: Map<string, string>, before: Map<string, string>, what: 
 }
 
 /** One data directory under one broker after another. */
-class Directory {
+export class Directory {
   readonly #context: PartContext;
   readonly #dataDir: string;
   readonly #logPath: string;
