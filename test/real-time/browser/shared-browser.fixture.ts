@@ -4,13 +4,8 @@ import { Socket } from "node:net";
 import type { Browser } from "playwright-core";
 import { launchBrowser } from "./chromium.fixture.ts";
 
-const LESS_WORK = [
-  // Without memory for tiles, Chromium lays a page out but draws no pixels. Remove this line to take a screenshot.
-  "--force-gpu-mem-available-mb=0",
-  // These two save messages between processes.
-  "--in-process-gpu",
-  "--enable-features=NetworkServiceInProcess2",
-];
+/** Without memory for tiles, Chromium lays a page out but draws no pixels. Remove this option to take a screenshot. */
+const LESS_WORK = ["--force-gpu-mem-available-mb=0"];
 
 interface Launched {
   readonly browser: Browser;
