@@ -15,7 +15,7 @@ import type { NodeConfiguration } from "./node-configuration.ts";
 import type { StartDeclaration } from "./start-declaration.ts";
 import { monitorAddress, startMonitor } from "./start-monitor.ts";
 import { portInUse, startProblem } from "./start-problem.ts";
-import { compileEarlierWhenBusy } from "./v8-options.ts";
+import { optimizeWhenBusy } from "./v8-options.ts";
 
 const VOTER_PORT_IN_USE =
   "the port in controller.quorum.voters is in use, so the controller listens at another one, where other nodes do not find it";
@@ -68,7 +68,7 @@ export async function startOwnNode(
     if (hosted === undefined) await port?.close();
   }
   if (hosted === undefined) return undefined;
-  hosted.closeLast(compileEarlierWhenBusy(platform.clock));
+  hosted.closeLast(optimizeWhenBusy(platform.clock));
   if (port === undefined) return { hosted, facts: {} };
   port.monitor.started();
   hosted.closeLast(port);

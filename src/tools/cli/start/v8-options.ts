@@ -2,16 +2,21 @@
 import type { Clock } from "../../../common/platform/clock.ts";
 import { saveCompiledCode } from "../../../common/platform/node/code-cache/save-code.ts";
 
-/**
- * A gigabyte takes only a few thousand requests, and V8's defaults (400 and 3,000 calls) would leave their code
- * unoptimized for many gigabytes.
- */
-const EARLY_COMPILATION = [
+export const BUSY_OPTIONS = [
+  // A gigabyte takes only a few thousand requests. V8's defaults (400 and 3,000 calls) would leave their code unoptimized for long.
   "--invocation-count-for-maglev=50",
   "--invocation-count-for-turbofan=300",
+  // Records take little of the heap, so V8 takes even a busy node for idle, and shrinks the heap after eight seconds. That
+  // drops the shapes of short-lived objects, and all optimized code that uses them.
+  "--memory-reducer-delay-ms=300000",
+  "--retain-maps-for-n-gc=1000",
+  // Otherwise a small heap has so little room that each full collection is followed by the next.
+  "--heap-growing-percent=200",
 ];
 const CHECK_INTERVAL_MS = 1000;
-/** A node is busy if its event loop works for this long in one interval. An idle node needs a few milliseconds. */
+/** The event loop of an idle node works less in one interval. */
+const IDLE_MS = 20;
+/** A node is busy once it has worked this much more, in one interval or in several that follow each other. */
 const BUSY_MS = 150;
 
 export interface V8Process {
@@ -29,25 +34,27 @@ const thisProcess: V8Process = {
 };
 
 /**
- * Makes V8 optimize code earlier, from the first second in which the node is busy. Until then the defaults stay, because
- * compiling costs an idle node memory, and because other options invalidate the code cache of the start. An option
- * that the user has given to Node is left alone.
+ * Makes V8 optimize code earlier and keep it, once the node is busy. Until then the defaults stay, because they save an
+ * idle node memory, and because other options invalidate the code cache of the start. An option that the user has given
+ * to Node is left alone.
  */
-export function compileEarlierWhenBusy(
+export function optimizeWhenBusy(
   clock: Pick<Clock, "setTimer">,
   v8 = thisProcess,
 ): { close(): Promise<void> } {
   let beforeMs = v8.loopBusyMs();
+  let workedMs = 0;
   let timer = clock.setTimer(CHECK_INTERVAL_MS, check);
   function check(): void {
     const busyMs = v8.loopBusyMs() - beforeMs;
     beforeMs += busyMs;
-    if (busyMs < BUSY_MS) {
+    workedMs = busyMs > IDLE_MS ? workedMs + busyMs - IDLE_MS : 0;
+    if (workedMs < BUSY_MS) {
       timer = clock.setTimer(CHECK_INTERVAL_MS, check);
       return;
     }
     const given = new Set(v8.execArgv.map(nameOf));
-    for (const flag of EARLY_COMPILATION) if (!given.has(nameOf(flag))) v8.setFlag(flag);
+    for (const flag of BUSY_OPTIONS) if (!given.has(nameOf(flag))) v8.setFlag(flag);
   }
   return { close: () => Promise.resolve(timer.cancel()) };
 }
