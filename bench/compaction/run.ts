@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { root } from "../../test/interop/cache.ts";
 import { TITLES, type Contestant } from "../broker/contestant.ts";
+import { enterOwnNetwork } from "../broker/network.ts";
 import { Nodes } from "../broker/nodes.ts";
 import { untilCompiled } from "../broker/warm-up.ts";
 import { median, printConditions, printTable, saveTable, summary, type Table } from "../report.ts";
@@ -84,6 +85,7 @@ export async function measureCompaction(args: readonly string[]): Promise<void> 
   const { quick, save, target, baseline } = parseArgs({ args: [...args], options: FLAGS }).values;
   if (save && (quick || target !== "both")) refuse("--save needs both products, without --quick");
   const contestants = contestantsOf(target, baseline);
+  await enterOwnNetwork();
   printConditions();
   const inputs = makeInputs(quick ? KEYS / 4 : KEYS);
   const columns = new Map<string, Figures>();
