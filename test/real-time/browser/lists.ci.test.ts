@@ -1,6 +1,7 @@
 /** Tests the lists of topics and groups in a real browser: several rows at once. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Route } from "playwright-core";
 import { violationsIn } from "./accessibility.fixture.ts";
 import { cluster, console_, hurry, open, useConsole } from "./cluster.fixture.ts";
 import { DESKTOP, page, PHONE, useBrowser } from "./windows.fixture.ts";
@@ -146,9 +147,13 @@ test("several topics are emptied and deleted after a preview", async () => {
   assert.equal(await cell("1 record deleted").count(), 2);
   await button("Done").click();
   await page.getByLabel("Select all rows").check();
+  // Another client deletes one of them before the preview. After it, the whole plan would be out of date.
+  const deleteFirst = async (route: Route): Promise<void> => {
+    await cluster.kafka.admin.deleteTopic("tmp-2");
+    await route.continue();
+  };
+  await page.route("**/api/bulk*", deleteFirst, { times: 1 });
   await button("Delete topics").click();
-  // Another client deletes one of them first.
-  await cluster.kafka.admin.deleteTopic("tmp-2");
   await confirm.fill("3");
   await page.getByText("Checking what this changes").waitFor({ state: "detached" });
   await page.keyboard.press("Enter");
