@@ -1,6 +1,5 @@
 import { planUnregistration } from "../../changes/cluster/unregistration.ts";
 import { describeCluster } from "../../../libraries/client/admin/brokers.ts";
-import { largest } from "../../../common/core/lists.ts";
 import { apiOf } from "../../../common/protocol/apis.ts";
 import { command } from "../command-line/command.ts";
 import { dryRunOption } from "../command-line/common-options.ts";
@@ -63,26 +62,19 @@ export const kafkaClusterListEndpoints = kafkaCommand({
     const brokers = isOfControllers
       ? Array.from(cluster.brokers, ([id, node]) => ({ id, ...node, isFenced: false }))
       : (await describeCluster(cluster, { includeFencedBrokers })).brokers;
-    const hostWidth = largest(
-      brokers.map(({ host }) => host.length),
-      "HOST".length,
-    );
-    const columns = [
-      { title: "ID", width: 10 },
-      { title: "HOST", width: hostWidth },
-      { title: "PORT", width: 10 },
-      { title: "RACK", width: 10 },
-      ...(isOfControllers ? [] : [{ title: "STATE", width: 10 }]),
-      { title: "ENDPOINT_TYPE", width: 15 },
-    ];
-    const rows = brokers.map(({ id, host, port, rack, isFenced }) => [
-      String(id),
-      host,
-      String(port),
-      rack ?? "null",
-      ...(isOfControllers ? ["controller"] : [isFenced ? "fenced" : "unfenced", "broker"]),
+    const table = kafkaTable(brokers, [
+      { title: "ID", of: ({ id }) => id, width: 10 },
+      { title: "HOST", of: ({ host }) => host, width: 0 },
+      { title: "PORT", of: ({ port }) => port, width: 10 },
+      { title: "RACK", of: ({ rack }) => rack ?? "null", width: 10 },
+      !isOfControllers && {
+        title: "STATE",
+        of: ({ isFenced }) => (isFenced ? "fenced" : "unfenced"),
+        width: 10,
+      },
+      { title: "ENDPOINT_TYPE", of: () => (isOfControllers ? "controller" : "broker") },
     ]);
-    await write(terminal.stdout, kafkaTable(columns, rows));
+    await write(terminal.stdout, table);
     return ExitCode.ok;
   },
 });

@@ -4,7 +4,7 @@ import type {
   GroupMember,
 } from "../../../libraries/client/admin/group-descriptions.ts";
 import { listGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
-import { listGroups, type GroupListing } from "../../../libraries/client/admin/groups.ts";
+import { listGroups } from "../../../libraries/client/admin/groups.ts";
 import { groupLagOf, type GroupLag } from "../../../libraries/client/admin/lag.ts";
 import { offsetsToEnd } from "../resources/group-lag.ts";
 import { assignmentText } from "../../admin/names/assignment-text.ts";
@@ -28,16 +28,7 @@ import {
   resetOffsets,
   type NamedTopics,
 } from "./group-offsets.ts";
-import {
-  column,
-  kafkaCommand,
-  kafkaOptions,
-  kafkaTable,
-  oneAction,
-  onlyOne,
-  warn,
-  type KafkaColumn,
-} from "./options.ts";
+import { kafkaCommand, kafkaOptions, kafkaTable, oneAction, onlyOne, warn } from "./options.ts";
 
 const ACTIONS = [
   "list",
@@ -166,13 +157,12 @@ async function list(
     await write(terminal.stdout, found.map(({ group }) => `${group}\n`).join(""));
     return;
   }
-  const columns: readonly (KafkaColumn & { readonly of: (group: GroupListing) => string })[] = [
-    { title: "GROUP", width: 15, of: ({ group }) => group },
-    ...(withType ? [{ title: "TYPE", width: 20, of: ({ type }: GroupListing) => type }] : []),
-    ...(withState ? [{ title: "STATE", width: 20, of: ({ state }: GroupListing) => state }] : []),
-  ];
-  const rows = found.map((group) => columns.map(({ of }) => of(group)));
-  await write(terminal.stdout, kafkaTable(columns, rows));
+  const table = kafkaTable(found, [
+    { title: "GROUP", of: ({ group }) => group },
+    withType && { title: "TYPE", of: ({ type }) => type, width: 20 },
+    withState && { title: "STATE", of: ({ state }) => state, width: 20 },
+  ]);
+  await write(terminal.stdout, table);
 }
 
 async function describe(
@@ -205,10 +195,6 @@ function missing(group: string): Problem {
   return new Problem("MLD3011", `Group ${group} not found.`, { exitCode: ExitCode.notFound });
 }
 
-function cellText(value: number | string | null | undefined): string {
-  return value === null || value === undefined || value === "" ? "-" : String(value);
-}
-
 async function offsetsTable(
   cluster: Cluster,
   { group, partitions }: GroupLag,
@@ -218,100 +204,56 @@ async function offsetsTable(
   const epochOf = ({ topic, partition }: TopicPartition): number | null =>
     found?.value?.find((one) => one.topic === topic && one.partition === partition)?.leaderEpoch ??
     null;
-  const columns = [
-    column("GROUP"),
-    column("TOPIC"),
-    column("PARTITION", 10),
-    ...(verbose ? [column("LEADER-EPOCH")] : []),
-    column("CURRENT-OFFSET"),
-    column("LOG-END-OFFSET"),
-    column("LAG"),
-    column("CONSUMER-ID"),
-    column("HOST"),
-    column("CLIENT-ID", 0),
-  ];
-  const rows = partitions.map((row) => [
-    group,
-    row.topic,
-    String(row.partition),
-    ...(verbose ? [cellText(epochOf(row))] : []),
-    cellText(row.committed),
-    cellText(row.end),
-    cellText(offsetsToEnd(row)),
-    cellText(row.member?.memberId),
-    row.member === null ? "-" : `/${row.member.host}`,
-    cellText(row.member?.clientId),
+  return kafkaTable(partitions, [
+    { title: "GROUP", of: () => group },
+    { title: "TOPIC", of: ({ topic }) => topic },
+    { title: "PARTITION", of: ({ partition }) => partition, width: 10 },
+    verbose && { title: "LEADER-EPOCH", of: epochOf },
+    { title: "CURRENT-OFFSET", of: ({ committed }) => committed },
+    { title: "LOG-END-OFFSET", of: ({ end }) => end },
+    { title: "LAG", of: offsetsToEnd },
+    { title: "CONSUMER-ID", of: ({ member }) => member?.memberId || "-" },
+    { title: "HOST", of: ({ member }) => member && `/${member.host}` },
+    { title: "CLIENT-ID", of: ({ member }) => member?.clientId || "-", width: 0 },
   ]);
-  return kafkaTable(columns, rows);
-}
-
-function epochsOf(group: AnyGroupDescription): {
-  readonly group: number | null;
-  readonly target: number | null;
-} {
-  if (group.type !== "Consumer") return { group: null, target: null };
-  return { group: group.groupEpoch, target: group.assignmentEpoch };
 }
 
 function stateTable(description: AnyGroupDescription, verbose: boolean): string {
-  const { group, coordinator, coordinatorId, assignor, state, members } = description;
-  const epochs = epochsOf(description);
-  const columns = [
-    column("GROUP"),
-    column("COORDINATOR (ID)", 25),
-    column("ASSIGNMENT-STRATEGY", 20),
-    column("STATE", 20),
-    ...(verbose ? [column("GROUP-EPOCH"), column("TARGET-ASSIGNMENT-EPOCH", 25)] : []),
-    column("#MEMBERS", 0),
-  ];
-  const row = [
-    group,
-    `${coordinator}  (${coordinatorId})`,
-    cellText(assignor),
-    state,
-    ...(verbose ? [cellText(epochs.group), cellText(epochs.target)] : []),
-    String(members.length),
-  ];
-  return kafkaTable(columns, [row]);
+  const epochs = description.type === "Consumer" ? description : undefined;
+  const items = [description];
+  return kafkaTable(items, [
+    { title: "GROUP", of: ({ group }) => group },
+    {
+      title: "COORDINATOR (ID)",
+      of: (one) => `${one.coordinator}  (${one.coordinatorId})`,
+      width: 25,
+    },
+    { title: "ASSIGNMENT-STRATEGY", of: ({ assignor }) => assignor || "-", width: 20 },
+    { title: "STATE", of: ({ state }) => state, width: 20 },
+    verbose && { title: "GROUP-EPOCH", of: () => epochs?.groupEpoch },
+    verbose && { title: "TARGET-ASSIGNMENT-EPOCH", of: () => epochs?.assignmentEpoch, width: 25 },
+    { title: "#MEMBERS", of: ({ members }) => members.length, width: 0 },
+  ]);
 }
 
-/** An empty last column: Kafka's tool prints a blank at the end of these lines. */
-const END: KafkaColumn = { title: "", width: 0 };
-
 function membersTable(description: AnyGroupDescription, verbose: boolean): string {
-  const { group, members } = description;
+  const members: readonly (GroupMember & Partial<ConsumerGroupMember>)[] = description.members;
   const withInstance = members.some(({ instanceId }) => instanceId !== null);
-  const columns = [
-    column("GROUP"),
-    column("CONSUMER-ID"),
-    ...(withInstance ? [column("GROUP-INSTANCE-ID")] : []),
-    column("HOST"),
-    column("CLIENT-ID"),
-    column("#PARTITIONS"),
-    ...(verbose
-      ? [
-          column("CURRENT-EPOCH"),
-          column("CURRENT-ASSIGNMENT", 20),
-          column("TARGET-EPOCH"),
-          column("TARGET-ASSIGNMENT", 20),
-        ]
-      : [END]),
-  ];
-  const rows = members.map((member: GroupMember & Partial<ConsumerGroupMember>) => [
-    group,
-    member.memberId,
-    ...(withInstance ? [cellText(member.instanceId)] : []),
-    `/${member.host}`,
-    member.clientId,
-    String(member.assignment.length),
-    ...(verbose
-      ? [
-          cellText(member.memberEpoch),
-          cellText(assignmentText(member.assignment)),
-          cellText(epochsOf(description).target),
-          cellText(assignmentText(member.targetAssignment ?? [])),
-        ]
-      : [""]),
+  const targetEpoch = description.type === "Consumer" ? description.assignmentEpoch : null;
+  const listed = (partitions?: readonly TopicPartition[] | null): string =>
+    assignmentText(partitions ?? []) || "-";
+  return kafkaTable(members, [
+    { title: "GROUP", of: () => description.group },
+    { title: "CONSUMER-ID", of: ({ memberId }) => memberId },
+    withInstance && { title: "GROUP-INSTANCE-ID", of: ({ instanceId }) => instanceId || "-" },
+    { title: "HOST", of: ({ host }) => `/${host}` },
+    { title: "CLIENT-ID", of: ({ clientId }) => clientId },
+    { title: "#PARTITIONS", of: ({ assignment }) => assignment.length },
+    verbose && { title: "CURRENT-EPOCH", of: ({ memberEpoch }) => memberEpoch },
+    verbose && { title: "CURRENT-ASSIGNMENT", of: (one) => listed(one.assignment), width: 20 },
+    verbose && { title: "TARGET-EPOCH", of: () => targetEpoch },
+    verbose && { title: "TARGET-ASSIGNMENT", of: (one) => listed(one.targetAssignment), width: 20 },
+    // Kafka's tool prints a blank at the end of these lines.
+    !verbose && { title: "", of: () => "", width: 0 },
   ]);
-  return kafkaTable(columns, rows);
 }

@@ -32,6 +32,7 @@ import {
 } from "./options.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
 import type { ClusterCall } from "../connection/with-cluster.ts";
+import { ZERO_UUID } from "../../../common/core/uuid.ts";
 
 export const kafkaLogDirs = kafkaCommand({
   name: "kafka-log-dirs",
@@ -291,26 +292,14 @@ export const kafkaMetadataQuorumDescribe = kafkaCommand({
         facts.map(([name, value]) => `${name.padEnd(24)}${value}\n`).join(""),
       );
     } else {
-      const isForPeople = options["human-readable"];
-      const rows = [...item.voters, ...item.observers].map((row) =>
-        replicationRow(row, isForPeople, terminal.platform.clock.nowMs()),
-      );
-      await write(terminal.stdout, tabTable(REPLICATION_HEADER, rows));
+      const rows = [...item.voters, ...item.observers];
+      const nowMs = terminal.platform.clock.nowMs();
+      await write(terminal.stdout, replicationTable(rows, options["human-readable"], nowMs));
     }
     return ExitCode.ok;
   },
 });
 
-const REPLICATION_HEADER = [
-  "NodeId",
-  "DirectoryId",
-  "LogEndOffset",
-  "Lag",
-  "LastFetchTimestamp",
-  "LastCaughtUpTimestamp",
-  "Status",
-];
-const NO_DIRECTORY = "AAAAAAAAAAAAAAAAAAAAAA";
 const ROLE_WORDS = { leader: "Leader", voter: "Follower", observer: "Observer" } as const;
 
 function nodeText({ id, directoryId, endpoints }: QuorumReplicaRow): string {
@@ -319,20 +308,20 @@ function nodeText({ id, directoryId, endpoints }: QuorumReplicaRow): string {
   return `{"id": ${id}${directory}${endpoints.length === 0 ? "" : `, "endpoints": [${list}]`}}`;
 }
 
-function replicationRow(row: QuorumReplicaRow, isForPeople: boolean, nowMs: number): string[] {
+function replicationTable(rows: QuorumReplicaRow[], isForPeople: boolean, nowMs: number): string {
   const time = (timestamp: number | null): string => {
     if (timestamp === null) return "-1";
     return isForPeople ? `${Math.max(0, nowMs - timestamp)} ms ago` : String(timestamp);
   };
-  return [
-    String(row.id),
-    row.directoryId ?? NO_DIRECTORY,
-    String(row.logEndOffset),
-    String(row.lag),
-    time(row.lastFetchTimestamp),
-    time(row.lastCaughtUpTimestamp),
-    ROLE_WORDS[row.role],
-  ];
+  return tabTable(rows, {
+    NodeId: (row) => row.id,
+    DirectoryId: (row) => row.directoryId ?? ZERO_UUID,
+    LogEndOffset: (row) => row.logEndOffset,
+    Lag: (row) => row.lag,
+    LastFetchTimestamp: (row) => time(row.lastFetchTimestamp),
+    LastCaughtUpTimestamp: (row) => time(row.lastCaughtUpTimestamp),
+    Status: (row) => ROLE_WORDS[row.role],
+  });
 }
 
 export const kafkaMetadataQuorumRemoveController = kafkaCommand({

@@ -15,7 +15,7 @@ import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import { printWarnings } from "../terminal/warnings.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { needed, column, kafkaTable, oneAction, refuseFlags, warn } from "./options.ts";
+import { needed, kafkaTable, oneAction, refuseFlags, warn } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
 import {
   isShareGroup,
@@ -133,13 +133,15 @@ export async function deleteOffsets(
   const said = isAllDone
     ? `Request succeeded for deleting offsets from group ${group}.`
     : `Error: Encountered some partition-level error, see the follow-up details.`;
-  const columns = [column("TOPIC"), column("PARTITION", 10), column("STATUS")];
-  const rows = outcomes.map(({ change: { topic, partition }, error }) => [
-    topic,
-    String(partition),
-    error === undefined ? "Successful" : `Error: ${messageOf(error)}`,
+  const table = kafkaTable(outcomes, [
+    { title: "TOPIC", of: ({ change }) => change.topic },
+    { title: "PARTITION", of: ({ change }) => change.partition, width: 10 },
+    {
+      title: "STATUS",
+      of: ({ error }) => (error === undefined ? "Successful" : `Error: ${messageOf(error)}`),
+    },
   ]);
-  await write(terminal.stdout, `${said}\n\n${kafkaTable(columns, rows)}`);
+  await write(terminal.stdout, `${said}\n\n${table}`);
   return isAllDone ? ExitCode.ok : ExitCode.partial;
 }
 
@@ -284,19 +286,13 @@ function movesCsv(moves: readonly OffsetChange[], withGroups: boolean): string {
 }
 
 function movesTable(moves: readonly OffsetChange[]): string {
-  const columns = [
-    column("GROUP"),
-    column("TOPIC"),
-    column("PARTITION", 10),
-    column("NEW-OFFSET", 0),
-  ];
-  const rows = moves.map(({ group, topic, partition, offset }) => [
-    group,
-    topic,
-    `${partition}`,
-    `${offset}`,
+  const table = kafkaTable(moves, [
+    { title: "GROUP", of: ({ group }) => group },
+    { title: "TOPIC", of: ({ topic }) => topic },
+    { title: "PARTITION", of: ({ partition }) => partition, width: 10 },
+    { title: "NEW-OFFSET", of: ({ offset }) => offset, width: 0 },
   ]);
-  return `\n${kafkaTable(columns, rows)}`;
+  return `\n${table}`;
 }
 
 const SPECIFICATIONS = [

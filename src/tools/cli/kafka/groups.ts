@@ -8,12 +8,6 @@ import { usageProblem } from "../terminal/problem.ts";
 import { write } from "../terminal/terminal.ts";
 import { kafkaCommand, kafkaOptions, kafkaTable } from "./options.ts";
 
-const COLUMNS = [
-  { title: "GROUP", width: 20 },
-  { title: "TYPE", width: 20 },
-  { title: "PROTOCOL", width: 20 },
-] as const;
-
 /** Lists groups of all types. */
 export const kafkaGroups = kafkaCommand({
   name: "kafka-groups",
@@ -43,10 +37,13 @@ export const kafkaGroups = kafkaCommand({
       ...(types === undefined ? {} : { types }),
       ...(protocol === undefined ? {} : { protocolTypes: [protocol] }),
     });
-    const rows = groups
-      .filter(({ protocolType }) => !options.consumer || protocolType === "consumer")
-      .map(({ group, type, protocolType }) => [group, type, protocolType]);
-    await write(terminal.stdout, kafkaTable(COLUMNS, rows));
+    const shown = groups.filter((one) => !options.consumer || one.protocolType === "consumer");
+    const table = kafkaTable(shown, [
+      { title: "GROUP", of: ({ group }) => group, width: 20 },
+      { title: "TYPE", of: ({ type }) => type, width: 20 },
+      { title: "PROTOCOL", of: ({ protocolType }) => protocolType, width: 20 },
+    ]);
+    await write(terminal.stdout, table);
     return ExitCode.ok;
   },
 });

@@ -1,4 +1,3 @@
-import { largest } from "../../../common/core/lists.ts";
 import type { Command } from "../command-line/command.ts";
 import type { ConnectionOptions } from "../command-line/common-options.ts";
 import {
@@ -148,51 +147,55 @@ export function kafkaCommand<O extends Declarations>(
   };
 }
 
+/** Without a value the cell has a dash. */
+type CellOf<T> = (item: T) => string | number | null | undefined;
+
 /** A column in the output of Kafka's tools. */
-export interface KafkaColumn {
+interface KafkaColumn<T> {
   readonly title: string;
-  /** Minimum width; longer cells widen the column. With 0 the last column is not padded. */
-  readonly width: number;
+  readonly of: CellOf<T>;
+  /** Minimum width, by default 15; longer cells widen the column. With 0 the last column is not padded. */
+  readonly width?: number;
 }
 
-export function column(title: string, width = 15): KafkaColumn {
-  return { title, width };
-}
-
-/** Formats columns padded with blanks, with a blank between them. */
-export function kafkaTable(
-  columns: readonly KafkaColumn[],
-  rows: readonly (readonly string[])[],
+/** Formats columns padded with blanks, with a blank between them. A column that is `false` is left out. */
+export function kafkaTable<T>(
+  items: readonly T[],
+  all: readonly (KafkaColumn<T> | false)[],
 ): string {
-  const widths = columns.map(({ title, width }, index) =>
-    largest(
-      rows.map((row) => row[index]?.length ?? 0),
-      Math.max(width, title.length),
-    ),
-  );
-  const isFilled = (columns.at(-1)?.width ?? 0) > 0;
-  const lines = [columns.map(({ title }) => title), ...rows].map((cells) =>
-    cells.map((cell, index) => {
-      const isOpen = index === cells.length - 1 && !isFilled;
-      return isOpen ? cell : cell.padEnd(widths[index] ?? 0);
-    }),
-  );
-  return lines.map((cells) => `${cells.join(" ")}\n`).join("");
+  const columns = all.filter((column) => column !== false);
+  const cells = columns.map(({ title, of, width = 15 }, index) => {
+    const texts = columnTexts(title, of, items);
+    return index === columns.length - 1 && width === 0 ? texts : padded(texts, width);
+  });
+  return sideBySide(cells, " ", "\n");
 }
 
-/** Formats columns as wide as their widest cell, with a tab after each. */
-export function tabTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
-  const widths = header.map((title, index) =>
-    largest(
-      rows.map((row) => row[index]?.length ?? 0),
-      title.length,
-    ),
+/** Formats columns as wide as their widest cell, with a tab after each. The keys are their titles. */
+export function tabTable<T>(
+  items: readonly T[],
+  columns: Readonly<Record<string, CellOf<T>>>,
+): string {
+  const cells = Object.entries(columns).map(([title, of]) => columnTexts(title, of, items));
+  return sideBySide(
+    cells.map((texts) => padded(texts)),
+    "\t",
+    "\t\n",
   );
-  return [header, ...rows]
-    .map(
-      (cells) => `${cells.map((cell, index) => `${cell.padEnd(widths[index] ?? 0)}\t`).join("")}\n`,
-    )
-    .join("");
+}
+
+function columnTexts<T>(title: string, of: CellOf<T>, items: readonly T[]): string[] {
+  return [title, ...items.map((item) => String(of(item) ?? "-"))];
+}
+
+function padded(texts: readonly string[], widthMin = 0): string[] {
+  const width = texts.reduce((widest, { length }) => Math.max(widest, length), widthMin);
+  return texts.map((text) => text.padEnd(width));
+}
+
+function sideBySide(columns: readonly (readonly string[])[], gap: string, end: string): string {
+  const [first = []] = columns;
+  return first.map((_, row) => columns.map((texts) => texts[row]).join(gap) + end).join("");
 }
 
 /** Prints a warning of Kafka's tools. */

@@ -27,15 +27,7 @@ import {
   resetOffsets,
   type NamedTopics,
 } from "./group-offsets.ts";
-import {
-  column,
-  kafkaCommand,
-  kafkaOptions,
-  kafkaTable,
-  oneAction,
-  onlyOne,
-  warn,
-} from "./options.ts";
+import { kafkaCommand, kafkaOptions, kafkaTable, oneAction, onlyOne, warn } from "./options.ts";
 
 const ACTIONS = ["list", "describe", "delete", "reset-offsets", "delete-offsets"] as const;
 
@@ -136,10 +128,10 @@ async function list(
   const found = await listGroups(cluster, { ...groupFilter(options), types: ["Streams"] });
   const text =
     options.state !== undefined
-      ? kafkaTable(
-          [column("GROUP"), column("STATE", 0)],
-          found.map(({ group, state }) => [group, state]),
-        )
+      ? kafkaTable(found, [
+          { title: "GROUP", of: ({ group }) => group },
+          { title: "STATE", of: ({ state }) => state, width: 0 },
+        ])
       : found.map(({ group }) => `${group}\n`).join("");
   await write(terminal.stdout, text);
 }
@@ -170,47 +162,39 @@ async function describe(
   await write(terminal.stdout, table);
 }
 
-function stateTable(
-  { group, coordinator, coordinatorId, state, members, ...epochs }: StreamsGroupDescription,
-  isVerbose: boolean,
-): string {
-  const columns = [
-    column("GROUP"),
-    column("COORDINATOR (ID)", 25),
-    column("STATE", 25),
-    ...(isVerbose ? [column("GROUP-EPOCH"), column("TARGET-ASSIGNMENT-EPOCH", 25)] : []),
-    column("#MEMBERS", 0),
-  ];
-  const row = [
-    group,
-    `${coordinator} (${coordinatorId})`,
-    state,
-    ...(isVerbose ? [String(epochs.groupEpoch), String(epochs.assignmentEpoch)] : []),
-    String(members.length),
-  ];
-  return kafkaTable(columns, [row]);
+function stateTable(description: StreamsGroupDescription, isVerbose: boolean): string {
+  const items = [description];
+  return kafkaTable(items, [
+    { title: "GROUP", of: ({ group }) => group },
+    {
+      title: "COORDINATOR (ID)",
+      of: (one) => `${one.coordinator} (${one.coordinatorId})`,
+      width: 25,
+    },
+    { title: "STATE", of: ({ state }) => state, width: 25 },
+    isVerbose && { title: "GROUP-EPOCH", of: ({ groupEpoch }) => groupEpoch },
+    isVerbose && { title: "TARGET-ASSIGNMENT-EPOCH", of: (one) => one.assignmentEpoch, width: 25 },
+    { title: "#MEMBERS", of: ({ members }) => members.length, width: 0 },
+  ]);
 }
 
 function membersTable(group: StreamsGroupDescription, isVerbose: boolean): string {
-  const columns = [
-    column("GROUP"),
-    ...(isVerbose ? [column("TARGET-ASSIGNMENT-EPOCH", 25), column("TOPOLOGY-EPOCH", 14)] : []),
-    column("MEMBER"),
-    ...(isVerbose ? [column("MEMBER-PROTOCOL"), column("MEMBER-EPOCH")] : []),
-    column("PROCESS"),
-    column("CLIENT-ID"),
-    column("ASSIGNMENTS", 0),
-  ];
-  const rows = group.members.map((member) => [
-    group.group,
-    ...(isVerbose ? [String(group.assignmentEpoch), String(member.topologyEpoch)] : []),
-    member.memberId,
-    ...(isVerbose ? [member.isClassic ? "classic" : "streams", String(member.memberEpoch)] : []),
-    member.processId,
-    member.clientId,
-    tasksText(member.tasks, "") + (isVerbose ? tasksText(member.targetTasks, "TARGET-") : ""),
+  return kafkaTable(group.members, [
+    { title: "GROUP", of: () => group.group },
+    isVerbose && { title: "TARGET-ASSIGNMENT-EPOCH", of: () => group.assignmentEpoch, width: 25 },
+    isVerbose && { title: "TOPOLOGY-EPOCH", of: ({ topologyEpoch }) => topologyEpoch, width: 14 },
+    { title: "MEMBER", of: ({ memberId }) => memberId },
+    isVerbose && { title: "MEMBER-PROTOCOL", of: (one) => (one.isClassic ? "classic" : "streams") },
+    isVerbose && { title: "MEMBER-EPOCH", of: ({ memberEpoch }) => memberEpoch },
+    { title: "PROCESS", of: ({ processId }) => processId },
+    { title: "CLIENT-ID", of: ({ clientId }) => clientId },
+    {
+      title: "ASSIGNMENTS",
+      of: ({ tasks, targetTasks }) =>
+        tasksText(tasks, "") + (isVerbose ? tasksText(targetTasks, "TARGET-") : ""),
+      width: 0,
+    },
   ]);
-  return kafkaTable(columns, rows);
 }
 
 /** Formats tasks as `ACTIVE: 0:[0,1]; 1:[0]; STANDBY: 1:[1]; `. */
@@ -231,24 +215,20 @@ async function offsetsTable(cluster: Cluster, group: string, isVerbose: boolean)
   const [lag] = await groupLagOf(cluster, [group]);
   if (lag?.error !== undefined) throw lag.error;
   const [offsets] = isVerbose ? await listGroupOffsets(cluster, [group]) : [];
-  const text = (value: number | null | undefined): string => String(value ?? "-");
-  const columns = [
-    column("GROUP"),
-    column("TOPIC"),
-    column("PARTITION", 10),
-    ...(isVerbose
-      ? [column("CURRENT-OFFSET"), column("LEADER-EPOCH"), column("LOG-END-OFFSET")]
-      : []),
-    column("OFFSET-LAG", isVerbose ? 15 : 0),
-  ];
-  const partitions = lag?.value.partitions ?? [];
-  const rows = partitions.map((row) => {
-    const { topic, partition, committed, end } = row;
-    // All records of a partition without an offset are ahead.
-    const behind = committed === null ? row.lag : offsetsToEnd(row);
-    const known = offsets?.value?.find((one) => one.topic === topic && one.partition === partition);
-    const details = [text(committed), text(known?.leaderEpoch), text(end)];
-    return [group, topic, String(partition), ...(isVerbose ? details : []), text(behind)];
-  });
-  return kafkaTable(columns, rows);
+  const epochOf = ({ topic, partition }: TopicPartition) =>
+    offsets?.value?.find((one) => one.topic === topic && one.partition === partition)?.leaderEpoch;
+  return kafkaTable(lag?.value.partitions ?? [], [
+    { title: "GROUP", of: () => group },
+    { title: "TOPIC", of: ({ topic }) => topic },
+    { title: "PARTITION", of: ({ partition }) => partition, width: 10 },
+    isVerbose && { title: "CURRENT-OFFSET", of: ({ committed }) => committed },
+    isVerbose && { title: "LEADER-EPOCH", of: epochOf },
+    isVerbose && { title: "LOG-END-OFFSET", of: ({ end }) => end },
+    {
+      title: "OFFSET-LAG",
+      // All records of a partition without an offset are ahead.
+      of: (row) => (row.committed === null ? row.lag : offsetsToEnd(row)),
+      width: isVerbose ? 15 : 0,
+    },
+  ]);
 }

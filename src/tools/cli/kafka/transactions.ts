@@ -7,7 +7,7 @@ import {
   listTransactions,
 } from "../../../libraries/client/admin/transactions.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { dryRunOption } from "../command-line/common-options.ts";
 import { text, whole } from "../command-line/option.ts";
 import { warnWith } from "../command-line/flag-rules.ts";
@@ -42,14 +42,13 @@ export const kafkaTransactionsList = kafkaCommand({
       ...(duration === undefined || duration < 0 ? {} : { runningLongerThanMs: duration }),
       ...(pattern === undefined ? {} : { transactionalIdPattern: pattern }),
     });
-    const rows = found.map(({ transactionalId, coordinatorId, producerId, state }) => [
-      transactionalId,
-      String(coordinatorId),
-      String(producerId),
-      state,
-    ]);
-    const header = ["TransactionalId", "Coordinator", "ProducerId", "TransactionState"];
-    await write(terminal.stdout, tabTable(header, rows));
+    const table = tabTable(found, {
+      TransactionalId: (one) => one.transactionalId,
+      Coordinator: (one) => one.coordinatorId,
+      ProducerId: (one) => one.producerId,
+      TransactionState: (one) => one.state,
+    });
+    await write(terminal.stdout, table);
     return ExitCode.ok;
   },
 });
@@ -65,33 +64,20 @@ export const kafkaTransactionsDescribe = kafkaCommand({
     const cluster = await connect();
     const [outcome] = await describeTransactions(cluster, [id]);
     if (outcome === undefined) return ExitCode.notFound;
-    const found = valueOf(outcome);
-    const { startTimestamp } = found;
-    const header = [
-      "CoordinatorId",
-      "TransactionalId",
-      "ProducerId",
-      "ProducerEpoch",
-      "TransactionState",
-      "TransactionTimeoutMs",
-      "CurrentTransactionStartTimeMs",
-      "TransactionDurationMs",
-      "TopicPartitions",
-    ];
-    const row = [
-      String(found.coordinatorId),
-      id,
-      String(found.producerId),
-      String(found.producerEpoch),
-      found.state,
-      String(found.timeoutMs),
-      startTimestamp === null ? "None" : String(startTimestamp),
-      startTimestamp === null ? "None" : String(terminal.platform.clock.nowMs() - startTimestamp),
-      found.partitions
-        .map(({ topic, partition }) => topicPartitionName(topic, partition))
-        .join(","),
-    ];
-    await write(terminal.stdout, tabTable(header, [row]));
+    const nowMs = terminal.platform.clock.nowMs();
+    const table = tabTable([valueOf(outcome)], {
+      CoordinatorId: (one) => one.coordinatorId,
+      TransactionalId: (one) => one.transactionalId,
+      ProducerId: (one) => one.producerId,
+      ProducerEpoch: (one) => one.producerEpoch,
+      TransactionState: (one) => one.state,
+      TransactionTimeoutMs: (one) => one.timeoutMs,
+      CurrentTransactionStartTimeMs: (one) => one.startTimestamp ?? "None",
+      TransactionDurationMs: (one) =>
+        one.startTimestamp === null ? "None" : nowMs - one.startTimestamp,
+      TopicPartitions: (one) => one.partitions.map(nameOfPartition).join(","),
+    });
+    await write(terminal.stdout, table);
     return ExitCode.ok;
   },
 });
@@ -113,23 +99,15 @@ export const kafkaTransactionsDescribeProducers = kafkaCommand({
     const brokerId = options["broker-id"];
     const [outcome] = await describeProducers(cluster, [place], { brokerId });
     const producers = outcome === undefined ? [] : valueOf(outcome);
-    const header = [
-      "ProducerId",
-      "ProducerEpoch",
-      "LatestCoordinatorEpoch",
-      "LastSequence",
-      "LastTimestamp",
-      "CurrentTransactionStartOffset",
-    ];
-    const rows = producers.map((producer) => [
-      String(producer.producerId),
-      String(producer.producerEpoch),
-      String(producer.coordinatorEpoch ?? -1),
-      String(producer.lastSequence),
-      String(producer.lastTimestamp),
-      String(producer.currentTransactionStartOffset ?? "None"),
-    ]);
-    await write(terminal.stdout, tabTable(header, rows));
+    const table = tabTable(producers, {
+      ProducerId: (one) => one.producerId,
+      ProducerEpoch: (one) => one.producerEpoch,
+      LatestCoordinatorEpoch: (one) => one.coordinatorEpoch ?? -1,
+      LastSequence: (one) => one.lastSequence,
+      LastTimestamp: (one) => one.lastTimestamp,
+      CurrentTransactionStartOffset: (one) => one.currentTransactionStartOffset ?? "None",
+    });
+    await write(terminal.stdout, table);
     return ExitCode.ok;
   },
 });
@@ -158,27 +136,17 @@ export const kafkaTransactionsFindHanging = kafkaCommand({
     const partitions = await candidates(cluster, topic, options.partition, brokerId);
     const nowMs = terminal.platform.clock.nowMs();
     const found = await findHanging(cluster, partitions, minutes * MINUTE_MS, nowMs, brokerId);
-    const header = [
-      "Topic",
-      "Partition",
-      "ProducerId",
-      "ProducerEpoch",
-      "CoordinatorEpoch",
-      "StartOffset",
-      "LastTimestamp",
-      "Duration(min)",
-    ];
-    const rows = found.map((one) => [
-      one.topic,
-      String(one.partition),
-      String(one.producerId),
-      String(one.producerEpoch),
-      String(one.coordinatorEpoch ?? -1),
-      String(one.startOffset),
-      String(one.lastTimestamp),
-      String(Math.floor((nowMs - one.lastTimestamp) / MINUTE_MS)),
-    ]);
-    await write(terminal.stdout, tabTable(header, rows));
+    const table = tabTable(found, {
+      Topic: (one) => one.topic,
+      Partition: (one) => one.partition,
+      ProducerId: (one) => one.producerId,
+      ProducerEpoch: (one) => one.producerEpoch,
+      CoordinatorEpoch: (one) => one.coordinatorEpoch ?? -1,
+      StartOffset: (one) => one.startOffset,
+      LastTimestamp: (one) => one.lastTimestamp,
+      "Duration(min)": (one) => Math.floor((nowMs - one.lastTimestamp) / MINUTE_MS),
+    });
+    await write(terminal.stdout, table);
     return ExitCode.ok;
   },
 });
