@@ -27,6 +27,12 @@ export interface ArgumentSpec {
   readonly completes?: Completes;
 }
 
+/** An argument that selects names by patterns. */
+export function patternsArgument(name: string, completes?: Completes): ArgumentSpec {
+  const about = "regular expressions that match whole names";
+  return { name, about, ...(completes && { completes }) };
+}
+
 /** A command line and its explanation. */
 export type Example = readonly [command: string, about: string];
 

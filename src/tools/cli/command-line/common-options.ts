@@ -1,6 +1,6 @@
 import { DEFAULT_BOOTSTRAP, OUTPUT_FORMATS, SASL_MECHANISMS } from "../parsing/choices.ts";
 import { warnWith } from "./flag-rules.ts";
-import { allRare, choice, duration, flag, pairs, text, type Values } from "./option.ts";
+import { allRare, choice, duration, flag, pairs, text, fileName, type Values } from "./option.ts";
 import { moveReplicas } from "../../changes/declared/moves.ts";
 import { flagsOf } from "./declared-flags.ts";
 
@@ -44,25 +44,13 @@ export const moreConnectionOptions = {
     section,
   }),
   tls: flag({ about: "encrypt, and verify the broker's certificate", section }),
-  ca: text({
-    takes: "file",
+  ca: fileName({
     about: "PEM file of the CA that signed the broker's certificate (default: the system's)",
     rules: [warnWith("--ca", "--insecure")],
-    completes: "files",
     section,
   }),
-  cert: text({
-    takes: "file",
-    about: "PEM file with this client's certificate",
-    completes: "files",
-    section,
-  }),
-  "cert-key": text({
-    takes: "file",
-    about: "PEM file with its private key",
-    completes: "files",
-    section,
-  }),
+  cert: fileName({ about: "PEM file with this client's certificate", section }),
+  "cert-key": fileName({ about: "PEM file with its private key", section }),
   insecure: flag({ about: "encrypt, without verifying the certificate", section }),
   "sasl-mechanism": text({
     takes: "name",
@@ -71,16 +59,12 @@ export const moreConnectionOptions = {
     section,
   }),
   user: text({ takes: "name", about: "user to log in as (default: $MOLDAU_USER)", section }),
-  "password-file": text({
-    takes: "file",
+  "password-file": fileName({
     about: "file with the password; - for stdin (default: $MOLDAU_PASSWORD, or a prompt)",
-    completes: "files",
     section,
   }),
-  "command-config": text({
-    takes: "file",
+  "command-config": fileName({
     about: "properties file of a Kafka client, as for Kafka's own tools",
-    completes: "files",
     section,
   }),
   registry: text({

@@ -81,6 +81,11 @@ export function text(described: WithValue): Option<string | undefined> {
   return single(described, (given) => given);
 }
 
+/** The name of a file, which the shell completes. */
+export function fileName(described: Switch): Option<string | undefined> {
+  return text({ ...described, takes: "file", completes: "files" });
+}
+
 /** A text that selects what the command works on. */
 export function selector(described: WithValue): Option<string | undefined> {
   return text({ ...described, selects: true });

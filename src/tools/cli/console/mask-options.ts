@@ -1,4 +1,4 @@
-import { text, texts } from "../command-line/option.ts";
+import { texts, fileName } from "../command-line/option.ts";
 
 /** Options of a console that hides fields of records. `hides` begins the help of the first one. */
 export function maskOptions(hides: string) {
@@ -7,11 +7,7 @@ export function maskOptions(hides: string) {
       takes: "field,…",
       about: `${hides} fields of records: value.email, or orders*:value.email`,
     }),
-    "mask-file": text({
-      takes: "file",
-      about: "a file with such fields, one per line",
-      completes: "files",
-    }),
+    "mask-file": fileName({ about: "a file with such fields, one per line" }),
     "unmask-for": texts({ takes: "user,…", about: "users who see all fields" }),
   };
 }

@@ -3,37 +3,24 @@ import { describeCluster } from "../../../libraries/client/admin/brokers.ts";
 import { apiOf } from "../../../common/protocol/apis.ts";
 import { command } from "../command-line/command.ts";
 import { dryRunOption } from "../command-line/common-options.ts";
-import { flag, text, whole } from "../command-line/option.ts";
+import { flag, text, whole, fileName } from "../command-line/option.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write } from "../terminal/terminal.ts";
-import { kafkaCommand, kafkaOptions, kafkaTable, needed } from "./options.ts";
+import { kafkaCommand, kafkaOptions, kafkaTable, needed, formerConfig } from "./options.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
-
-/** The old name of `--command-config` in some of the tools. */
-const oldConfig = text({
-  takes: "file",
-  about: "the old name of --command-config",
-  hidden: true,
-  completes: "files",
-});
 
 /** kafka-cluster.sh has short flags, unlike the others. */
 const clusterFlags = {
   "bootstrap-server": text({ short: "b", takes: "host:port,…", about: "addresses of brokers" }),
-  "command-config": text({
-    short: "c",
-    takes: "file",
-    about: "properties file of a client",
-    completes: "files",
-  }),
+  "command-config": fileName({ short: "c", about: "properties file of a client" }),
   "bootstrap-controller": text({
     short: "C",
     takes: "host:port,…",
     about: "addresses of controllers, in place of brokers",
   }),
-  config: oldConfig,
+  config: formerConfig,
 };
 
 export const kafkaClusterClusterId = kafkaCommand({

@@ -27,7 +27,7 @@ import {
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption } from "../command-line/common-options.ts";
-import { flag, text, texts } from "../command-line/option.ts";
+import { flag, text, texts, fileName } from "../command-line/option.ts";
 import { warnWith, warnWithout } from "../command-line/flag-rules.ts";
 import { readProperties } from "../files/read-file.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
@@ -119,11 +119,7 @@ export const kafkaConfigs = kafkaCommand({
     "client-defaults": defaultEntity("clients"),
     "ip-defaults": defaultEntity("ips"),
     "add-config": texts({ takes: "name=value,…", about: "set settings; lists go in [brackets]" }),
-    "add-config-file": text({
-      takes: "file",
-      about: "set the settings of a properties file",
-      completes: "files",
-    }),
+    "add-config-file": fileName({ about: "set the settings of a properties file" }),
     "delete-config": texts({ takes: "name,…", about: "reset settings to their defaults" }),
     ...dryRunOption,
   },

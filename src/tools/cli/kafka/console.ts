@@ -1,6 +1,15 @@
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption, groupDryRunOption } from "../command-line/common-options.ts";
-import { flag, oneOf, optionalText, pairs, text, texts, whole } from "../command-line/option.ts";
+import {
+  flag,
+  oneOf,
+  optionalText,
+  pairs,
+  text,
+  texts,
+  whole,
+  fileName,
+} from "../command-line/option.ts";
 import { refuseWith, refuseWithout, warnWith } from "../command-line/flag-rules.ts";
 import { knownNames } from "../connection/properties.ts";
 import { nearestProperty } from "../connection/property-file.ts";
@@ -25,6 +34,7 @@ import {
   kafkaOptions,
   needed,
   withoutEffect,
+  formerConfig,
 } from "./options.ts";
 
 /** Properties from a file, overridden by those of the command line. */
@@ -58,6 +68,12 @@ const PROPERTIES: ReadonlySet<string> = new Set(
     .split(/\s+/),
 );
 
+const formerProperty = pairs({
+  takes: "name=value",
+  about: "the old name of --command-property",
+  hidden: true,
+});
+
 const readerProperties = {
   "reader-property": texts({
     takes: "name=value",
@@ -65,7 +81,7 @@ const readerProperties = {
       "parse.key, key.separator, parse.headers, headers.delimiter, headers.separator, headers.key.separator, null.marker, " +
       "ignore.error",
   }),
-  "reader-config": text({ takes: "file", about: "the same, from a file", completes: "files" }),
+  "reader-config": fileName({ about: "the same, from a file" }),
   property: texts({
     takes: "name=value",
     about: "the old name of --reader-property",
@@ -97,17 +113,8 @@ export const kafkaConsoleProducer = kafkaCommand({
       takes: "name=value",
       about: "acks, compression.type, linger.ms and connection properties",
     }),
-    "producer-property": pairs({
-      takes: "name=value",
-      about: "the old name of --command-property",
-      hidden: true,
-    }),
-    "producer.config": text({
-      takes: "file",
-      about: "the old name of --command-config",
-      hidden: true,
-      completes: "files",
-    }),
+    "producer-property": formerProperty,
+    "producer.config": formerConfig,
     "compression-codec": optionalText({
       takes: "codec",
       about: "none, gzip (default), snappy, lz4, zstd",
@@ -226,7 +233,7 @@ export const kafkaConsoleConsumer = kafkaCommand({
         "print.timestamp, print.key, print.offset, print.epoch, print.partition, print.headers, print.value, key.separator, " +
         "line.separator, headers.separator, null.literal",
     }),
-    "formatter-config": text({ takes: "file", about: "the same, from a file", completes: "files" }),
+    "formatter-config": fileName({ about: "the same, from a file" }),
     property: texts({
       takes: "name=value",
       about: "the old name of --formatter-property",
@@ -242,17 +249,8 @@ export const kafkaConsoleConsumer = kafkaCommand({
       takes: "name=value",
       about: "group.id, auto.offset.reset, enable.auto.commit and connection properties",
     }),
-    "consumer-property": pairs({
-      takes: "name=value",
-      about: "the old name of --command-property",
-      hidden: true,
-    }),
-    "consumer.config": text({
-      takes: "file",
-      about: "the old name of --command-config",
-      hidden: true,
-      completes: "files",
-    }),
+    "consumer-property": formerProperty,
+    "consumer.config": formerConfig,
     "skip-message-on-error": withoutEffect(),
     "enable-systest-events": withoutEffect(),
     ...groupDryRunOption,

@@ -117,19 +117,19 @@ export const kafkaFeaturesDescribe = kafkaCommand({
   },
 });
 
-const feature = pairs({ takes: "name=level", about: "feature and its new level" });
 const release = text({ takes: "release", about: "the feature levels of a release" });
+
+const levelOptions = {
+  ...kafkaOptions,
+  feature: pairs({ takes: "name=level", about: "feature and its new level" }),
+  "release-version": release,
+  metadata: text({ takes: "release", about: "metadata.version alone" }),
+};
 
 export const kafkaFeaturesUpgrade = kafkaCommand({
   name: "kafka-features upgrade",
   about: "Upgrade features",
-  options: {
-    ...kafkaOptions,
-    feature,
-    "release-version": release,
-    metadata: text({ takes: "release", about: "metadata.version alone" }),
-    "dry-run": validationFlag,
-  },
+  options: { ...levelOptions, "dry-run": validationFlag },
   run(call): Promise<ExitCode> {
     return update(call, "upgrade", updatesOf(call.options, "upgrade"));
   },
@@ -139,10 +139,7 @@ export const kafkaFeaturesDowngrade = kafkaCommand({
   name: "kafka-features downgrade",
   about: "Downgrade features",
   options: {
-    ...kafkaOptions,
-    feature,
-    "release-version": release,
-    metadata: text({ takes: "release", about: "metadata.version alone" }),
+    ...levelOptions,
     unsafe: flag({ about: "even if metadata is lost" }),
     "dry-run": validationFlag,
   },

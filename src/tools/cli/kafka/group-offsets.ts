@@ -8,7 +8,7 @@ import { noOffsets } from "../files/offsets-csv.ts";
 import { readText } from "../files/read-file.ts";
 import { parseIsoDuration } from "../parsing/duration.ts";
 import { parseTime } from "../../changes/input/position.ts";
-import { flag, whole, text, type Values } from "../command-line/option.ts";
+import { flag, whole, text, fileName, type Values } from "../command-line/option.ts";
 import { refuseWith, warnWith, warnWithout, type FlagRule } from "../command-line/flag-rules.ts";
 import { partitionsOf } from "../resources/topics.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -71,11 +71,7 @@ export const offsetResets = {
     takes: "duration",
     about: "reset to the first record of the last PnDTnHnMnS",
   }),
-  "from-file": text({
-    takes: "file",
-    about: "reset to offsets from a file of topic,partition,offset lines",
-    completes: "files",
-  }),
+  "from-file": fileName({ about: "reset to offsets from a file of topic,partition,offset lines" }),
   execute: flag({ about: "make the change; without it, the new offsets are only shown" }),
   "dry-run": flag({ about: "only show the new offsets, or what would be deleted" }),
   export: flag({ about: "print the new offsets as lines for --from-file" }),

@@ -4,6 +4,7 @@ import {
   givenOf,
   text,
   flag,
+  fileName,
   type Declarations,
   type Option,
   type Values,
@@ -17,16 +18,14 @@ import { write, type Terminal } from "../terminal/terminal.ts";
 /** Flags of nearly all of Kafka's tools. */
 export const kafkaOptions = {
   "bootstrap-server": text({ takes: "host:port,…", about: "addresses of brokers" }),
-  "command-config": text({
-    takes: "file",
-    about: "properties file of a client",
-    completes: "files",
-  }),
+  "command-config": fileName({ about: "properties file of a client" }),
   "bootstrap-controller": text({
     takes: "host:port,…",
     about: "addresses of controllers, in place of brokers",
   }),
 };
+
+export const formerConfig = fileName({ about: "the old name of --command-config", hidden: true });
 
 /** An option of Kafka's tool that has no effect here. Without a label of its value it is a switch. */
 export function withoutEffect(takes?: string): Option<unknown> {

@@ -22,7 +22,7 @@ import { messageOf } from "../../../common/core/errors.ts";
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption } from "../command-line/common-options.ts";
-import { flag, text, whole } from "../command-line/option.ts";
+import { flag, text, whole, fileName } from "../command-line/option.ts";
 import { refuseWith, warnWith, warnWithout } from "../command-line/flag-rules.ts";
 import { entriesIn, partitionsIn } from "../files/partitions-json.ts";
 import { readText } from "../files/read-file.ts";
@@ -33,7 +33,15 @@ import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { printWarnings } from "../terminal/warnings.ts";
 import { findLogDirReversals, logDirMoveLines, moveLogDirs } from "./log-dir-moves.ts";
-import { kafkaCommand, kafkaOptions, needed, oneAction, refuseFlags, warn } from "./options.ts";
+import {
+  kafkaCommand,
+  kafkaOptions,
+  needed,
+  oneAction,
+  refuseFlags,
+  warn,
+  formerConfig,
+} from "./options.ts";
 import { runPlan, showPlan, throwFirstError } from "./plans.ts";
 import { clearThrottles } from "./reassignment-throttles.ts";
 
@@ -56,17 +64,8 @@ export const kafkaLeaderElection = kafkaCommand({
     }),
     partition: whole({ takes: "number", min: 0, about: "partition of --topic" }),
     "all-topic-partitions": flag({ about: "elect leaders for all partitions" }),
-    "path-to-json-file": text({
-      takes: "file",
-      about: "elect leaders for the partitions in a JSON file",
-      completes: "files",
-    }),
-    "admin.config": text({
-      takes: "file",
-      about: "the old name of --command-config",
-      hidden: true,
-      completes: "files",
-    }),
+    "path-to-json-file": fileName({ about: "elect leaders for the partitions in a JSON file" }),
+    "admin.config": formerConfig,
     ...dryRunOption,
   },
   rules: [
@@ -154,16 +153,8 @@ export const kafkaReassignPartitions = kafkaCommand({
     verify: flag({ about: "show the progress" }),
     cancel: flag({ about: "cancel the reassignment" }),
     list: flag({ about: "list current reassignments" }),
-    "reassignment-json-file": text({
-      takes: "file",
-      about: "the new assignment",
-      completes: "files",
-    }),
-    "topics-to-move-json-file": text({
-      takes: "file",
-      about: "for --generate",
-      completes: "files",
-    }),
+    "reassignment-json-file": fileName({ about: "the new assignment" }),
+    "topics-to-move-json-file": fileName({ about: "for --generate" }),
     "broker-list": text({ takes: "ids", about: "for --generate" }),
     additional: flag({ about: "add to the current reassignments" }),
     "disallow-replication-factor-change": flag({ about: "keep the number of replicas" }),

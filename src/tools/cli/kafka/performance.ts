@@ -4,7 +4,7 @@ import { Producer } from "../../../libraries/client/producer/producer.ts";
 import type { Random } from "../../../common/platform/random.ts";
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption, type ConnectionOptions } from "../command-line/common-options.ts";
-import { flag, pairs, pairsOf, text, whole } from "../command-line/option.ts";
+import { flag, pairs, pairsOf, text, whole, fileName } from "../command-line/option.ts";
 import { refuseWith, warnWith, warnWithout } from "../command-line/flag-rules.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { readText } from "../files/read-file.ts";
@@ -24,6 +24,7 @@ import {
   needed,
   warn,
   withoutEffect,
+  formerConfig,
 } from "./options.ts";
 
 const MB = 1024 * 1024;
@@ -103,20 +104,11 @@ export const kafkaProducerPerfTest = kafkaCommand({
       max: RECORD_BYTES_MAX,
       about: "size of each record",
     }),
-    "payload-file": text({
-      takes: "file",
-      about: "send lines of this file, chosen at random",
-      completes: "files",
-    }),
+    "payload-file": fileName({ about: "send lines of this file, chosen at random" }),
     "payload-delimiter": text({ takes: "text", about: "text between records in the file" }),
     "payload-monotonic": flag({ about: "send increasing numbers" }),
     "producer-props": pairs({ takes: "name=value", about: "the old name of --command-property" }),
-    "producer.config": text({
-      takes: "file",
-      about: "the old name of --command-config",
-      hidden: true,
-      completes: "files",
-    }),
+    "producer.config": formerConfig,
     ...dryRunOption,
   },
   rules: [warnWithout("--payload-delimiter", "--payload-file")],
@@ -228,12 +220,7 @@ export const kafkaConsumerPerfTest = kafkaCommand({
     "hide-header": flag({ about: "leave out the names of the columns" }),
     "fetch-size": withoutEffect("bytes"),
     "socket-buffer-size": withoutEffect("bytes"),
-    "consumer.config": text({
-      takes: "file",
-      about: "the old name of --command-config",
-      hidden: true,
-      completes: "files",
-    }),
+    "consumer.config": formerConfig,
     ...dryRunOption,
   },
   rules: [

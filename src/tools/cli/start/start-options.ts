@@ -1,5 +1,14 @@
 import { PORT_MAX } from "../command-line/common-options.ts";
-import { allRare, choice, flag, text, texts, whole, type Values } from "../command-line/option.ts";
+import {
+  allRare,
+  choice,
+  flag,
+  text,
+  texts,
+  whole,
+  fileName,
+  type Values,
+} from "../command-line/option.ts";
 import { warnWith } from "../command-line/flag-rules.ts";
 import { maskOptions } from "../console/mask-options.ts";
 
@@ -32,10 +41,8 @@ const nodeOptions = {
     about: "address for clients on other machines; listens on all interfaces",
   }),
   set: texts({ short: "s", takes: "name=value", about: "a setting, by its name in Kafka" }),
-  apply: text({
-    takes: "file",
+  apply: fileName({
     about: "create the missing topics, schemas and ACLs of a file for moldau apply",
-    completes: "files",
   }),
   "ready-file": text({ takes: "path", about: "write a JSON file once the broker is ready" }),
   "log-level": text({
@@ -104,10 +111,8 @@ const consoleOptions = {
   "console-mask": masks.mask,
   "console-mask-file": masks["mask-file"],
   "console-unmask-for": masks["unmask-for"],
-  "console-oidc": text({
-    takes: "file",
+  "console-oidc": fileName({
     about: "users of the console log in at an identity provider: JSON with issuer and client_id",
-    completes: "files",
   }),
   "console-lag-limit": text({
     takes: "limits",

@@ -7,7 +7,7 @@ import {
 } from "../../../../libraries/client/admin/configs.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { pushAll } from "../../../../common/core/lists.ts";
-import type { ArgumentSpec, Options } from "../../command-line/command.ts";
+import { patternsArgument, type ArgumentSpec, type Options } from "../../command-line/command.ts";
 import {
   undoOption,
   type ConnectionOptions,
@@ -53,14 +53,7 @@ const nameArgument: ArgumentSpec = {
 export const configDescribe = queryCommand({
   name: "config describe",
   about: "Show settings: value, where it is set, default, documentation",
-  args: [
-    typeArgument,
-    { ...nameArgument, name: "[name]" },
-    {
-      name: "[setting...]",
-      about: "regular expressions that match whole names",
-    },
-  ],
+  args: [typeArgument, { ...nameArgument, name: "[name]" }, patternsArgument("[setting...]")],
   options: {
     set: flag({ about: "only settings that differ from their defaults" }),
     doc: flag({ about: "include the documentation (json, ndjson and yaml always have it)" }),
@@ -96,10 +89,7 @@ export const brokerConfigs = queryCommand({
   prefer: "config describe broker",
   args: [
     { name: "<id>", about: "id of the broker, or default", completes: "brokers" },
-    {
-      name: "[setting...]",
-      about: "regular expressions that match whole names",
-    },
+    patternsArgument("[setting...]"),
   ],
   options: {
     set: flag({ about: "only settings that differ from their defaults" }),

@@ -13,6 +13,7 @@ import { matching } from "../../parsing/name-patterns.ts";
 import { parseNumbers } from "../../../changes/input/partitions.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { queryCommand } from "../query-command.ts";
+import { patternsArgument } from "../../command-line/command.ts";
 
 const logDirShape = shape("LogDir", "disk usage of replicas", {
   brokerId: nullable(field.integer("null with --by topic")),
@@ -33,13 +34,7 @@ type LogDirRow = ItemOf<typeof logDirShape>;
 export const logDirs = queryCommand({
   name: "log-dirs",
   about: "Show the disk usage of replicas in the data directories of brokers",
-  args: [
-    {
-      name: "[topic...]",
-      about: "regular expressions that match whole names",
-      completes: "topics",
-    },
-  ],
+  args: [patternsArgument("[topic...]", "topics")],
   options: {
     broker: selector({ takes: "id,…", about: "only these brokers", completes: "brokers" }),
     by: choice({

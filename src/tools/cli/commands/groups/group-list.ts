@@ -1,6 +1,6 @@
 import { listGroups, type ListGroupsOptions } from "../../../../libraries/client/admin/groups.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
-import type { Options } from "../../command-line/command.ts";
+import { patternsArgument, type Options } from "../../command-line/command.ts";
 import { selector } from "../../command-line/option.ts";
 import type { ClusterCall } from "../../connection/with-cluster.ts";
 import { outputFormat, printItems, readByPeople, type Listing } from "../../output/listing.ts";
@@ -36,13 +36,7 @@ type GroupRow = ItemOf<typeof groupShape>;
 export const groupList = queryCommand({
   name: "group list",
   about: "List the groups with type and state; -o wide adds members and lag",
-  args: [
-    {
-      name: "[pattern...]",
-      about: "regular expressions that match whole names",
-      completes: "groups",
-    },
-  ],
+  args: [patternsArgument("[pattern...]", "groups")],
   options: {
     state: selector({
       takes: "state,…",

@@ -13,7 +13,7 @@ import { countText } from "../../../../common/core/quantity-text.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { Options } from "../../command-line/command.ts";
 import { undoOption, type UndoOptions } from "../../command-line/common-options.ts";
-import { flag, text } from "../../command-line/option.ts";
+import { flag, fileName } from "../../command-line/option.ts";
 import { refuseWith } from "../../command-line/flag-rules.ts";
 import { noOffsets, offsetsCsv, parseOffsetsCsv } from "../../files/offsets-csv.ts";
 import { readInput } from "../../files/read-file.ts";
@@ -31,16 +31,10 @@ import { groupArgument } from "./group-options.ts";
 /** The options that `streams reset` has too. */
 export const resetOptions = {
   ...flagsOf(resetOffsets),
-  "from-file": text({
-    takes: "file",
+  "from-file": fileName({
     about: "offsets from a file of topic,partition,offset lines, as --to-file writes them",
-    completes: "files",
   }),
-  "to-file": text({
-    takes: "file",
-    about: "write the new offsets to a file, for --from-file",
-    completes: "files",
-  }),
+  "to-file": fileName({ about: "write the new offsets to a file, for --from-file" }),
   ...undoOption,
 };
 

@@ -13,7 +13,7 @@ import type { Platform } from "../../../../common/platform/platform.ts";
 import { randomUuid } from "../../../../common/platform/random.ts";
 import { command, type Options } from "../../command-line/command.ts";
 import { dryRunOption } from "../../command-line/common-options.ts";
-import { choice, flag, pairs, text, texts } from "../../command-line/option.ts";
+import { choice, flag, pairs, text, texts, fileName } from "../../command-line/option.ts";
 import { warnAlways, warnWith } from "../../command-line/flag-rules.ts";
 import { isForPeople, outputFormat, stringifyJson } from "../../output/listing.ts";
 import { OUTPUT_FORMATS } from "../../parsing/choices.ts";
@@ -89,7 +89,7 @@ export const kafkaStorageFormat = command({
   name: "kafka-storage format",
   about: "Format the data folders of a node",
   options: {
-    config: text({ short: "c", takes: "file", about: "a server.properties", completes: "files" }),
+    config: fileName({ short: "c", about: "a server.properties" }),
     "cluster-id": text({ short: "t", takes: "id", about: "22 characters" }),
     "ignore-formatted": flag({ short: "g", about: "skip folders that are already formatted" }),
     standalone: flag({ short: "s", about: "make this node the only voter of the quorum" }),

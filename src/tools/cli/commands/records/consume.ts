@@ -55,6 +55,19 @@ type ReadingOptions = Partial<
 >;
 
 const recordOutput = {
+  decode: texts({
+    short: "d",
+    takes: "[key=|value=]type",
+    about:
+      "read keys or values as int8 … int64, uint8 … uint64, float32, float64 (big endian; int32le), hex, base64, json, uuid, " +
+      "or a pack string as kcat's -s",
+  }),
+  serdes: texts({
+    short: "s",
+    takes: "[key=|value=]type",
+    about: "kcat's name of --decode",
+    hidden: true,
+  }),
   output: choice({
     short: "o",
     takes: "format",
@@ -74,21 +87,6 @@ const recordOutput = {
   schema: flag({ about: "print the fields of a record, and exit", section: "output" }),
 };
 
-const decode = texts({
-  short: "d",
-  takes: "[key=|value=]type",
-  about:
-    "read keys or values as int8 … int64, uint8 … uint64, float32, float64 (big endian; int32le), hex, base64, json, uuid, " +
-    "or a pack string as kcat's -s",
-});
-
-const decodeAlias = texts({
-  short: "s",
-  takes: "[key=|value=]type",
-  about: "kcat's name of --decode",
-  hidden: true,
-});
-
 export const consumeCommand = command({
   name: "consume",
   about: "Read records, and wait for more",
@@ -104,8 +102,6 @@ export const consumeCommand = command({
     regex: flag({ short: "r", about: "take topics as regular expressions" }),
     current: currentOption,
     ...readingOptions,
-    decode,
-    serdes: decodeAlias,
     ...recordOutput,
     ...connectionOptions,
     ...shownRegistry,
@@ -160,8 +156,6 @@ export const tail = command({
       about:
         "print this many of the newest records, then stop; with --from or a condition such as --text, the first ones",
     },
-    decode,
-    serdes: decodeAlias,
     ...recordOutput,
     ...connectionOptions,
     ...shownRegistry,

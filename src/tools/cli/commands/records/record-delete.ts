@@ -2,7 +2,7 @@ import { planRecordDeletion } from "../../../changes/topics/record-deletion.ts";
 import type { PositionQuery } from "../../../../libraries/client/admin/log-positions.ts";
 import { deleteRecords } from "../../../../libraries/client/admin/offsets.ts";
 import { resolvePositions } from "../../../selection/log-offsets.ts";
-import { text } from "../../command-line/option.ts";
+import { text, fileName } from "../../command-line/option.ts";
 import { partitionsIn } from "../../files/partitions-json.ts";
 import { readInput } from "../../files/read-file.ts";
 import { parsePosition } from "../../../changes/input/position.ts";
@@ -35,11 +35,7 @@ export const recordDelete = changeCommand({
       about:
         "the first offset to keep: a number, latest (delete all), -10 (keep ten), a time, 7d (ago)",
     }),
-    "offset-json-file": text({
-      takes: "file",
-      about: "offsets, in the format of kafka-delete-records",
-      completes: "files",
-    }),
+    "offset-json-file": fileName({ about: "offsets, in the format of kafka-delete-records" }),
     ...undoOption,
   },
   examples: [

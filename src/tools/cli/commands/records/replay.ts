@@ -10,7 +10,15 @@ import { MovedKeys, ShiftedOffsets } from "../../../changes/risks/copy-risks.ts"
 import { parseSpans, spansText, type Place } from "../../../selection/offset-spans.ts";
 import { hasConditions } from "../../../selection/selection.ts";
 import { alias, type Options } from "../../command-line/command.ts";
-import { selector, choice, flag, givenOf, text, whole } from "../../command-line/option.ts";
+import {
+  selector,
+  choice,
+  flag,
+  givenOf,
+  text,
+  whole,
+  fileName,
+} from "../../command-line/option.ts";
 import { refuseWith, refuseWithout, warnWith } from "../../command-line/flag-rules.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { mayWriteTo, OutputFile } from "../../files/write-file.ts";
@@ -69,11 +77,7 @@ export const replay = changeCommand({
       min: 1,
       about: "start at this line of the file, to continue a replay",
     }),
-    "to-file": text({
-      takes: "file",
-      about: "write the records to a file; - for stdout",
-      completes: "files",
-    }),
+    "to-file": fileName({ about: "write the records to a file; - for stdout" }),
     "keep-partitions": flag({ about: "write each record to the partition it came from" }),
     "new-timestamps": flag({ about: "use the current time instead of the records' timestamps" }),
     rate: whole({ takes: "count", min: 1, about: "maximum records per second" }),

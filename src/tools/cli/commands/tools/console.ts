@@ -13,7 +13,7 @@ import type { ClusterAccess } from "../../../host/console/console-options.ts";
 import { createLogger } from "../../../../common/logging/logger.ts";
 import { command, type Options } from "../../command-line/command.ts";
 import { connectionOptions, shownRegistry } from "../../command-line/common-options.ts";
-import { allRare, flag, text, texts } from "../../command-line/option.ts";
+import { allRare, flag, text, texts, fileName } from "../../command-line/option.ts";
 import { configFolder } from "../../connection/profile-store.ts";
 import { registryAccessOf } from "../../connection/registry.ts";
 import { connectionSettings } from "../../connection/settings.ts";
@@ -48,15 +48,9 @@ export const consoleCommand = command({
       about: "required, or off to give every visitor your permissions; also PROFILE=MODE",
       rare: true,
     }),
-    "https-cert": text({
-      takes: "file",
-      about: "serve HTTPS with this certificate chain in PEM",
-      completes: "files",
-    }),
-    "https-key": text({
-      takes: "file",
+    "https-cert": fileName({ about: "serve HTTPS with this certificate chain in PEM" }),
+    "https-key": fileName({
       about: "its private key in PEM (default: in the same file)",
-      completes: "files",
       rare: true,
     }),
     "allow-http": flag({

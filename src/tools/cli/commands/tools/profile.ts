@@ -247,6 +247,12 @@ function profileListing(items: readonly ProfileRow[]): Listing<ProfileRow> {
   };
 }
 
+const optionalName: ArgumentSpec = {
+  name: "[name]",
+  about: "name of the profile (default: the one in use)",
+  completes: "profiles",
+};
+
 /** The given profile, or the one that commands use by default. */
 function nameOrInUse(terminal: Terminal, store: ProfileStore, name: string | undefined): string {
   const found = name ?? terminal.env["MOLDAU_PROFILE"] ?? store.inUse();
@@ -257,13 +263,7 @@ function nameOrInUse(terminal: Terminal, store: ProfileStore, name: string | und
 export const profileShow = command({
   name: "profile show",
   about: "Show a profile, with its secrets hidden",
-  args: [
-    {
-      name: "[name]",
-      about: "name of the profile (default: the one in use)",
-      completes: "profiles",
-    },
-  ],
+  args: [optionalName],
   options: outputOptions,
   examples: [["moldau profile show prod", "addresses, security, user"]],
   shape: profileShape,
@@ -297,13 +297,7 @@ export const profileShow = command({
 export const profileEdit = command({
   name: "profile edit",
   about: "Open a profile in $VISUAL or $EDITOR",
-  args: [
-    {
-      name: "[name]",
-      about: "name of the profile (default: the one in use)",
-      completes: "profiles",
-    },
-  ],
+  args: [optionalName],
   options: { ...changeOptions, ...outputOptions },
   examples: [["moldau profile edit prod", "a properties file of a Kafka client"]],
   changes: true,

@@ -28,6 +28,7 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { optionalResponse } from "../../terminal/problem.ts";
 import { write } from "../../terminal/terminal.ts";
 import { queryCommand } from "../query-command.ts";
+import { patternsArgument } from "../../command-line/command.ts";
 
 const topicShape = shape("Topic", "one topic of moldau topic list", {
   topic: field.text("name of the topic"),
@@ -48,13 +49,7 @@ type TopicRow = ItemOf<typeof topicShape>;
 export const topicList = queryCommand({
   name: "topic list",
   about: "List the topics, with partitions, replicas and size",
-  args: [
-    {
-      name: "[pattern...]",
-      about: "regular expressions that match whole names",
-      completes: "topics",
-    },
-  ],
+  args: [patternsArgument("[pattern...]", "topics")],
   options: {
     internal: flag({ about: "include internal topics" }),
     unhealthy: flag({ about: "only topics with damaged, leaderless or out-of-sync partitions" }),
