@@ -33,9 +33,9 @@ import { readProperties } from "../files/read-file.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
-import { write, type Terminal } from "../terminal/terminal.ts";
+import { write } from "../terminal/terminal.ts";
 import { printWarnings } from "../terminal/warnings.ts";
-import { kafkaCommand, kafkaOptions, oneAction } from "./options.ts";
+import { kafkaCommand, kafkaOptions, oneAction, type ToolCall } from "./options.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
 
 /** Types of entities with settings, by their names in this tool. */
@@ -53,6 +53,8 @@ const QUOTA_TYPES: Readonly<Record<string, keyof QuotaEntity>> = {
   clients: "client-id",
   ips: "ip",
 };
+
+const ENTITY_TYPES = Object.keys({ ...RESOURCE_TYPES, ...QUOTA_TYPES });
 
 /** Sources of a setting, in Kafka's words. */
 const SOURCES: Readonly<Record<ConfigSource, string>> = {
@@ -92,16 +94,7 @@ export const kafkaConfigs = kafkaCommand({
     "entity-type": texts({
       takes: "type",
       about: "topics, brokers, broker-loggers, groups, client-metrics, users, clients or ips",
-      completes: [
-        "topics",
-        "brokers",
-        "broker-loggers",
-        "groups",
-        "client-metrics",
-        "users",
-        "clients",
-        "ips",
-      ],
+      completes: ENTITY_TYPES,
     }),
     "entity-name": texts({ takes: "name", about: "name of the topic, broker, user …" }),
     // Its place among the names decides to which type it belongs.
@@ -154,11 +147,7 @@ export const kafkaConfigs = kafkaCommand({
   },
 });
 
-interface Call {
-  readonly terminal: Terminal;
-  readonly cluster: Cluster;
-  readonly options: Options<typeof kafkaConfigs>;
-}
+type Call = ToolCall<typeof kafkaConfigs>;
 
 /** Short flags, with their types. */
 const SHORTHANDS = [
@@ -182,7 +171,7 @@ function entitiesOf(options: Options<typeof kafkaConfigs>): Entity[] {
   const names = [...options["entity-name"]];
   const entities = options["entity-type"].map((type): Entity => {
     if (RESOURCE_TYPES[type] === undefined && QUOTA_TYPES[type] === undefined) {
-      const all = [...Object.keys(RESOURCE_TYPES), ...Object.keys(QUOTA_TYPES)].join(", ");
+      const all = ENTITY_TYPES.join(", ");
       throw usageProblem(`there is no --entity-type "${type}"`, `use one of ${all}`);
     }
     return entityOf(type, names.shift());
@@ -268,14 +257,7 @@ function describedText(
 }
 
 function inWords({ type, name }: ConfigResource): string {
-  const words = new Map<ConfigResourceType, string>([
-    [ConfigResourceType.topic, "topic"],
-    [ConfigResourceType.broker, "broker"],
-    [ConfigResourceType.brokerLogger, "broker-logger"],
-    [ConfigResourceType.group, "group"],
-    [ConfigResourceType.clientMetrics, "client-metric"],
-  ]);
-  const word = words.get(type) ?? "entity";
+  const word = ENTITY_TYPES.find((one) => RESOURCE_TYPES[one] === type)?.slice(0, -1) ?? "entity";
   return name === "" ? `default ${word}s in the cluster` : `${word} ${name}`;
 }
 

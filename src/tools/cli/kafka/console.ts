@@ -334,7 +334,6 @@ function printerOf(options: Options<typeof kafkaConsoleConsumer>): RecordPrinter
   const formatter = (options.formatter ?? "DefaultMessageFormatter").replace(/^.*\./, "");
   switch (formatter) {
     case "DefaultMessageFormatter":
-      return plain(defaultFormatter(options, properties));
     case "LoggingMessageFormatter":
       return plain(defaultFormatter(options, properties));
     case "NoOpMessageFormatter":
@@ -378,47 +377,27 @@ function defaultFormatter(
     const buffer = Buffer.from(value);
     return decoder === undefined ? buffer : Buffer.from(decoder(buffer).text);
   };
-  const parts: ((record: PrintableRecord) => Buffer)[] = [
-    ...(isOn("print.timestamp", false) ? [timestampPart] : []),
-    ...(isOn("print.partition", false)
-      ? [textBytes(({ partition }) => `Partition:${partition}`)]
-      : []),
-    ...(isOn("print.offset", false) ? [textBytes(({ offset }) => `Offset:${offset}`)] : []),
-    ...(isOn("print.epoch", false)
-      ? [textBytes(({ leaderEpoch }) => `Epoch:${leaderEpoch < 0 ? "NOT_PRESENT" : leaderEpoch}`)]
-      : []),
-    ...(isOn("print.headers", false)
-      ? [
-          textBytes(({ headers }) => {
-            const texts = Array.from(
-              headers,
-              ({ key, value }) => `${key}:${decoded(value, headerDecoder).toString()}`,
-            );
-            return texts.length === 0 ? "NO_HEADERS" : texts.join(headerSeparator);
-          }),
-        ]
-      : []),
-    ...(isOn("print.key", false)
-      ? [(record: PrintableRecord) => decoded(record.key, keyDecoder)]
-      : []),
-    ...(isOn("print.value", true)
-      ? [(record: PrintableRecord) => decoded(record.value, valueDecoder)]
-      : []),
-  ];
+  const all: Record<string, (record: PrintableRecord) => string | Buffer> = {
+    timestamp: ({ timestamp, timestampType }) =>
+      timestamp < 0 || timestampType === "NoTimestampType"
+        ? "NO_TIMESTAMP"
+        : `${timestampType}:${timestamp}`,
+    partition: ({ partition }) => `Partition:${partition}`,
+    offset: ({ offset }) => `Offset:${offset}`,
+    epoch: ({ leaderEpoch }) => `Epoch:${leaderEpoch < 0 ? "NOT_PRESENT" : leaderEpoch}`,
+    headers({ headers }) {
+      const texts = Array.from(
+        headers,
+        ({ key, value }) => `${key}:${decoded(value, headerDecoder).toString()}`,
+      );
+      return texts.length === 0 ? "NO_HEADERS" : texts.join(headerSeparator);
+    },
+    key: ({ key }) => decoded(key, keyDecoder),
+    value: ({ value }) => decoded(value, valueDecoder),
+  };
+  const parts = Object.entries(all).filter(([name]) => isOn(`print.${name}`, name === "value"));
   return (record) => {
-    const chunks = parts.flatMap((part, index) =>
-      index === 0 ? [part(record)] : [separator, part(record)],
-    );
-    return Buffer.concat([...chunks, end]);
+    const chunks = parts.flatMap(([, part]) => [separator, Buffer.from(part(record))]);
+    return Buffer.concat([...chunks.slice(1), end]);
   };
 }
-
-function textBytes(of: (record: PrintableRecord) => string): (record: PrintableRecord) => Buffer {
-  return (record) => Buffer.from(of(record));
-}
-
-const timestampPart = textBytes(({ timestamp, timestampType }) =>
-  timestamp < 0 || timestampType === "NoTimestampType"
-    ? "NO_TIMESTAMP"
-    : `${timestampType}:${timestamp}`,
-);

@@ -28,7 +28,15 @@ import {
   resetOffsets,
   type NamedTopics,
 } from "./group-offsets.ts";
-import { kafkaCommand, kafkaOptions, kafkaTable, oneAction, onlyOne, warn } from "./options.ts";
+import {
+  kafkaCommand,
+  kafkaOptions,
+  kafkaTable,
+  oneAction,
+  onlyOne,
+  warn,
+  type ToolCall,
+} from "./options.ts";
 
 const ACTIONS = [
   "list",
@@ -91,7 +99,7 @@ export const kafkaConsumerGroups = kafkaCommand({
     await checkGroupFlags(terminal, action, options);
     const cluster = await connect();
     if (action === "list") {
-      await list(terminal, cluster, options);
+      await list({ terminal, cluster, options });
       return ExitCode.ok;
     }
     const filter =
@@ -104,7 +112,7 @@ export const kafkaConsumerGroups = kafkaCommand({
     if (groups.length === 0 && !options["all-groups"]) throw usageProblem("--group is missing");
     switch (action) {
       case "describe":
-        await describe(terminal, cluster, groups, options);
+        await describe({ terminal, cluster, options }, groups);
         return ExitCode.ok;
       case "delete":
         return deleteAll(terminal, cluster, { type: "consumer", groups }, options);
@@ -142,11 +150,9 @@ function topicsOf(options: Options<typeof kafkaConsumerGroups>): NamedTopics {
   };
 }
 
-async function list(
-  terminal: Terminal,
-  cluster: Cluster,
-  options: Options<typeof kafkaConsumerGroups>,
-): Promise<void> {
+type Call = ToolCall<typeof kafkaConsumerGroups>;
+
+async function list({ terminal, cluster, options }: Call): Promise<void> {
   const found = await listGroups(cluster, {
     ...groupFilter(options),
     ...CONSUMER_GROUPS,
@@ -166,10 +172,8 @@ async function list(
 }
 
 async function describe(
-  terminal: Terminal,
-  cluster: Cluster,
+  { terminal, cluster, options }: Call,
   groups: readonly string[],
-  options: Options<typeof kafkaConsumerGroups>,
 ): Promise<void> {
   const verbose = options.verbose;
   const lags = await groupLagOf(cluster, groups);

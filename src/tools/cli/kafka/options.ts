@@ -1,4 +1,4 @@
-import type { Command } from "../command-line/command.ts";
+import type { Command, Options } from "../command-line/command.ts";
 import type { ConnectionOptions } from "../command-line/common-options.ts";
 import {
   givenOf,
@@ -14,6 +14,7 @@ import { readClientProperties } from "../connection/property-file.ts";
 import { runWithCluster, type ClusterCall } from "../connection/with-cluster.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
+import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 
 /** Flags of nearly all of Kafka's tools. */
 export const kafkaOptions = {
@@ -144,6 +145,13 @@ export function kafkaCommand<O extends Declarations>(
       return runWithCluster(declared, call, connection);
     },
   };
+}
+
+/** What an action of a tool gets once it is connected: `ToolCall<typeof kafkaTopics>`. */
+export interface ToolCall<C extends Pick<Command, "options">> {
+  readonly terminal: Terminal;
+  readonly cluster: Cluster;
+  readonly options: Options<C>;
 }
 
 /** Without a value the cell has a dash. */

@@ -41,6 +41,7 @@ import {
   refuseFlags,
   warn,
   formerConfig,
+  type ToolCall,
 } from "./options.ts";
 import { runPlan, showPlan, throwFirstError } from "./plans.ts";
 import { clearThrottles } from "./reassignment-throttles.ts";
@@ -199,11 +200,7 @@ export const kafkaReassignPartitions = kafkaCommand({
   },
 });
 
-interface Call {
-  readonly terminal: Terminal;
-  readonly cluster: Cluster;
-  readonly options: Options<typeof kafkaReassignPartitions>;
-}
+type Call = ToolCall<typeof kafkaReassignPartitions>;
 
 type Wanted = TopicPartition & {
   readonly replicas: readonly number[];

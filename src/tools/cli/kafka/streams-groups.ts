@@ -11,13 +11,12 @@ import type {
 } from "../../../libraries/client/admin/streams-groups.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
-import type { Options } from "../command-line/command.ts";
 import { flag, optionalText, texts, whole } from "../command-line/option.ts";
 import { refuseWith, warnWith } from "../command-line/flag-rules.ts";
 import { groupFilter } from "../resources/group-filter.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
-import { write, type Terminal } from "../terminal/terminal.ts";
+import { write } from "../terminal/terminal.ts";
 import { deleteAll } from "./group-deletion.ts";
 import {
   checkGroupFlags,
@@ -27,7 +26,15 @@ import {
   resetOffsets,
   type NamedTopics,
 } from "./group-offsets.ts";
-import { kafkaCommand, kafkaOptions, kafkaTable, oneAction, onlyOne, warn } from "./options.ts";
+import {
+  kafkaCommand,
+  kafkaOptions,
+  kafkaTable,
+  oneAction,
+  onlyOne,
+  warn,
+  type ToolCall,
+} from "./options.ts";
 
 const ACTIONS = ["list", "describe", "delete", "reset-offsets", "delete-offsets"] as const;
 
@@ -79,7 +86,7 @@ export const kafkaStreamsGroups = kafkaCommand({
     await checkGroupFlags(terminal, action, options);
     const cluster = await connect();
     if (action === "list") {
-      await list(terminal, cluster, options);
+      await list({ terminal, cluster, options });
       return ExitCode.ok;
     }
     const filter = action === "describe" || !options["all-groups"] ? {} : groupFilter(options);
@@ -104,7 +111,7 @@ export const kafkaStreamsGroups = kafkaCommand({
     if (action === "reset-offsets") return resetOffsets(terminal, cluster, groups, options, named);
     if (action === "delete-offsets")
       return deleteOffsets(terminal, cluster, onlyOne(groups), options, named);
-    for (const group of groups) await describe(terminal, cluster, group, options);
+    for (const group of groups) await describe({ terminal, cluster, options }, group);
     return ExitCode.ok;
   },
 });
@@ -120,11 +127,9 @@ function inputPartitionsOf({ name, description, positions }: FoundGroup): TopicP
   return positions.filter(({ topic }) => sources.has(topic));
 }
 
-async function list(
-  terminal: Terminal,
-  cluster: Cluster,
-  options: Options<typeof kafkaStreamsGroups>,
-): Promise<void> {
+type Call = ToolCall<typeof kafkaStreamsGroups>;
+
+async function list({ terminal, cluster, options }: Call): Promise<void> {
   const found = await listGroups(cluster, { ...groupFilter(options), types: ["Streams"] });
   const text =
     options.state !== undefined
@@ -136,12 +141,7 @@ async function list(
   await write(terminal.stdout, text);
 }
 
-async function describe(
-  terminal: Terminal,
-  cluster: Cluster,
-  name: string,
-  options: Options<typeof kafkaStreamsGroups>,
-): Promise<void> {
+async function describe({ terminal, cluster, options }: Call, name: string): Promise<void> {
   const [found] = await describeGroups(cluster, [{ group: name, type: "Streams" }]);
   if (found?.value?.type !== "Streams") {
     if (found?.error !== undefined && found.error.code !== "GROUP_ID_NOT_FOUND") throw found.error;

@@ -34,8 +34,16 @@ import { reportDryRun } from "../terminal/dry-run.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { printWarnings } from "../terminal/warnings.ts";
-import { write, type Terminal } from "../terminal/terminal.ts";
-import { kafkaCommand, kafkaOptions, needed, oneAction, refuseFlags, warn } from "./options.ts";
+import { write } from "../terminal/terminal.ts";
+import {
+  kafkaCommand,
+  kafkaOptions,
+  needed,
+  oneAction,
+  refuseFlags,
+  warn,
+  type ToolCall,
+} from "./options.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
 
 /** Filters of `--describe`. */
@@ -108,26 +116,13 @@ export const kafkaTopics = kafkaCommand({
   async run({ terminal, options, connect }): Promise<ExitCode> {
     const action = oneAction(options, ["list", "describe", "create", "delete", "alter"]);
     check(options, action);
-    const cluster = await connect();
-    switch (action) {
-      case "list":
-        await list(terminal, cluster, options);
-        break;
-      case "describe":
-        await describe(terminal, cluster, options);
-        break;
-      case "create":
-        await create(terminal, cluster, options);
-        break;
-      case "delete":
-        await remove(terminal, cluster, options);
-        break;
-      case "alter":
-        await alter(terminal, cluster, options);
-    }
+    const actions = { list, describe, create, delete: remove, alter };
+    await actions[action]({ terminal, cluster: await connect(), options });
     return ExitCode.ok;
   },
 });
+
+type Call = ToolCall<typeof kafkaTopics>;
 
 function check(options: Options<typeof kafkaTopics>, action: string): void {
   if (action === "create" && new Set(options.topic).size > 1)
@@ -168,20 +163,12 @@ function missing(options: Options<typeof kafkaTopics>): Problem {
   );
 }
 
-async function list(
-  terminal: Terminal,
-  cluster: Cluster,
-  options: Options<typeof kafkaTopics>,
-): Promise<void> {
+async function list({ terminal, cluster, options }: Call): Promise<void> {
   const topics = await matching(cluster, options);
   await write(terminal.stdout, topics.map(({ name }) => `${name}\n`).join(""));
 }
 
-async function describe(
-  terminal: Terminal,
-  cluster: Cluster,
-  options: Options<typeof kafkaTopics>,
-): Promise<void> {
+async function describe({ terminal, cluster, options }: Call): Promise<void> {
   const id = options["topic-id"];
   if (id !== undefined && options.topic.length > 0)
     await printWarnings(terminal, ["--topic has no effect with --topic-id"]);
@@ -283,11 +270,7 @@ const COLLISION_WARNING =
   "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. " +
   "To avoid issues it is best to use either, but not both.";
 
-async function create(
-  terminal: Terminal,
-  cluster: Cluster,
-  options: Options<typeof kafkaTopics>,
-): Promise<void> {
+async function create({ terminal, cluster, options }: Call): Promise<void> {
   const [name = ""] = needed(options, "topic");
   const partitions = options.partitions;
   const replicationFactor = options["replication-factor"];
@@ -313,11 +296,7 @@ async function create(
   else await write(terminal.stdout, `Created topic ${name}.\n`);
 }
 
-async function remove(
-  terminal: Terminal,
-  cluster: Cluster,
-  options: Options<typeof kafkaTopics>,
-): Promise<void> {
+async function remove({ terminal, cluster, options }: Call): Promise<void> {
   needed(options, "topic");
   const topics = await matching(cluster, options);
   if (topics.length === 0) {
@@ -338,11 +317,7 @@ async function remove(
     );
 }
 
-async function alter(
-  terminal: Terminal,
-  cluster: Cluster,
-  options: Options<typeof kafkaTopics>,
-): Promise<void> {
+async function alter({ terminal, cluster, options }: Call): Promise<void> {
   needed(options, "topic");
   const count = options.partitions;
   if (count === undefined) throw usageProblem("--alter needs --partitions");
