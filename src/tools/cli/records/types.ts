@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { parseBase64 } from "../../changes/input/base64.ts";
 import type { ValueOutline } from "../../../common/schemas/value-outline.ts";
 import { parseExactJson } from "../../../common/core/exact-json.ts";
@@ -48,108 +49,50 @@ interface NumberType {
   readonly write: (view: DataView, little: boolean, text: string) => void;
 }
 
+/** `kind` is the type's name in the methods of `DataView`. */
 function whole(
+  kind: `${"Int" | "Uint"}${8 | 16 | 32}` | "BigInt64" | "BigUint64",
   size: number,
-  min: bigint,
-  max: bigint,
-  read: NumberType["read"],
-  write: (view: DataView, little: boolean, value: bigint) => void,
 ): NumberType {
+  const count = 2n ** BigInt(8 * size);
+  const min = kind.includes("Uint") ? 0n : -count / 2n;
+  const max = min + count - 1n;
   return {
     size,
-    read,
+    read: (view, little) => view[`get${kind}`](0, little),
     write(view, little, text) {
       if (!/^[+-]?\d+$/.test(text.trim())) throw new Error(`"${text}" is not a whole number`);
       const value = BigInt(text.trim());
       if (value < min || value > max) throw new Error(`${text} is not from ${min} to ${max}`);
-      write(view, little, value);
+      if (kind === "BigInt64" || kind === "BigUint64") view[`set${kind}`](0, value, little);
+      else view[`set${kind}`](0, Number(value), little);
     },
   };
 }
 
-function float(
-  size: number,
-  read: NumberType["read"],
-  write: (view: DataView, little: boolean, value: number) => void,
-): NumberType {
+function float(kind: "Float32" | "Float64", size: number): NumberType {
   return {
     size,
-    read,
+    read: (view, little) => view[`get${kind}`](0, little),
     write(view, little, text) {
       const value = Number(text);
       if (text.trim() === "" || Number.isNaN(value)) throw new Error(`"${text}" is not a number`);
-      write(view, little, value);
+      view[`set${kind}`](0, value, little);
     },
   };
 }
 
 const numberTypes: Readonly<Record<string, NumberType>> = {
-  int8: whole(
-    1,
-    -128n,
-    127n,
-    (view) => view.getInt8(0),
-    (view, _little, value) => view.setInt8(0, Number(value)),
-  ),
-  uint8: whole(
-    1,
-    0n,
-    255n,
-    (view) => view.getUint8(0),
-    (view, _little, value) => view.setUint8(0, Number(value)),
-  ),
-  int16: whole(
-    2,
-    -(2n ** 15n),
-    2n ** 15n - 1n,
-    (view, little) => view.getInt16(0, little),
-    (view, little, value) => view.setInt16(0, Number(value), little),
-  ),
-  uint16: whole(
-    2,
-    0n,
-    2n ** 16n - 1n,
-    (view, little) => view.getUint16(0, little),
-    (view, little, value) => view.setUint16(0, Number(value), little),
-  ),
-  int32: whole(
-    4,
-    -(2n ** 31n),
-    2n ** 31n - 1n,
-    (view, little) => view.getInt32(0, little),
-    (view, little, value) => view.setInt32(0, Number(value), little),
-  ),
-  uint32: whole(
-    4,
-    0n,
-    2n ** 32n - 1n,
-    (view, little) => view.getUint32(0, little),
-    (view, little, value) => view.setUint32(0, Number(value), little),
-  ),
-  int64: whole(
-    8,
-    -(2n ** 63n),
-    2n ** 63n - 1n,
-    (view, little) => view.getBigInt64(0, little),
-    (view, little, value) => view.setBigInt64(0, value, little),
-  ),
-  uint64: whole(
-    8,
-    0n,
-    2n ** 64n - 1n,
-    (view, little) => view.getBigUint64(0, little),
-    (view, little, value) => view.setBigUint64(0, value, little),
-  ),
-  float32: float(
-    4,
-    (view, little) => view.getFloat32(0, little),
-    (view, little, value) => view.setFloat32(0, value, little),
-  ),
-  float64: float(
-    8,
-    (view, little) => view.getFloat64(0, little),
-    (view, little, value) => view.setFloat64(0, value, little),
-  ),
+  int8: whole("Int8", 1),
+  uint8: whole("Uint8", 1),
+  int16: whole("Int16", 2),
+  uint16: whole("Uint16", 2),
+  int32: whole("Int32", 4),
+  uint32: whole("Uint32", 4),
+  int64: whole("BigInt64", 8),
+  uint64: whole("BigUint64", 8),
+  float32: float("Float32", 4),
+  float64: float("Float64", 8),
 };
 
 /** Other names for these types, such as those of Java's serializers. */
@@ -164,14 +107,9 @@ const synonyms: Readonly<Record<string, string>> = {
   bytes: "base64",
 };
 
-const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-
 function textOf(bytes: Buffer): string {
-  try {
-    return utf8.decode(bytes);
-  } catch {
-    throw new Error("it is not UTF-8");
-  }
+  if (!isUtf8(bytes)) throw new Error("it is not UTF-8");
+  return bytes.toString("utf8");
 }
 
 const otherDecoders: Readonly<Record<string, Decoder>> = {
