@@ -37,17 +37,11 @@ export const changeShape = shape("Change", "one change, done or planned", {
     CHANGE_RESULTS,
     "planned with --dry-run; unchanged if there was nothing to do",
   ),
-  differences: field.list(
-    field.object(
-      {
-        field: field.text("such as partitions, or the name of a setting"),
-        before: nullable(field.text("null if there was no value")),
-        after: nullable(field.text("null if there is no value any more")),
-      },
-      "",
-    ),
-    "changed fields",
-  ),
+  differences: field.rows("changed fields", {
+    field: field.text("such as partitions, or the name of a setting"),
+    before: nullable(field.text("null if there was no value")),
+    after: nullable(field.text("null if there is no value any more")),
+  }),
   copyBytes: optional(nullable(field.integer("the bytes that a move copies; null if unknown"))),
   undoCommands: optional(
     field.list(field.text(""), "the commands that undo the change from the backup"),

@@ -63,8 +63,11 @@ export const field = {
     required({ kind: "list", of }, about),
   map: <T>(of: Field<T>, about: string): Field<Readonly<Record<string, T>>> =>
     required({ kind: "map", of }, about),
-  object: <const F extends Fields>(fields: F, about: string): Field<ValueOf<F>> =>
+  object: <const F extends Fields>(fields: F, about = ""): Field<ValueOf<F>> =>
     required({ kind: "object", fields }, about),
+  /** A list of objects. */
+  rows: <const F extends Fields>(about: string, fields: F): Field<readonly ValueOf<F>[]> =>
+    required({ kind: "list", of: required({ kind: "object", fields }, "") }, about),
 };
 
 /** Makes a field nullable. */

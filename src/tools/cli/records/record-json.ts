@@ -46,7 +46,7 @@ export const recordShape = shape("Record", "one record, as produce -f ndjson rea
   valueChecksum: optional(
     field.text("checksum of the decoded value, so that produce notices a change"),
   ),
-  headers: field.list(field.object(headerFields, ""), "headers in order"),
+  headers: field.rows("headers in order", headerFields),
 });
 
 /** A record as `consume -o ndjson` prints it and `produce -f ndjson` reads it. */

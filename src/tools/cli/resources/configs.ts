@@ -68,13 +68,11 @@ export const configShape = shape("Config", "one setting of a topic, broker, grou
   kind: field.text("boolean, string, int, list, …; empty if unknown"),
   readOnly: field.boolean("whether changing it needs a restart"),
   sensitive: field.boolean("whether the value is secret"),
-  synonyms: field.list(
-    field.object(
-      { setting: field.text(""), value: nullable(field.text("")), source: field.text("") },
-      "",
-    ),
-    "all places where it is set; the first one takes precedence",
-  ),
+  synonyms: field.rows("all places where it is set; the first one takes precedence", {
+    setting: field.text(""),
+    value: nullable(field.text("")),
+    source: field.text(""),
+  }),
   documentation: nullable(field.text("Kafka's documentation")),
 });
 

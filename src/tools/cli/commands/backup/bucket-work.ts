@@ -41,16 +41,13 @@ export async function withProgress<T>(
   }).finally(() => show(""));
 }
 
-export const damageField = field.list(
-  field.object(
-    {
-      problem: field.text("names the object, and says what is wrong with it"),
-      records: nullable(field.text("the offsets and the partition of a tiered segment")),
-      points: field.list(field.text(""), "the recovery points that need the object"),
-    },
-    "",
-  ),
+export const damageField = field.rows(
   "the missing and damaged objects; a tiered segment counts once",
+  {
+    problem: field.text("names the object, and says what is wrong with it"),
+    records: nullable(field.text("the offsets and the partition of a tiered segment")),
+    points: field.list(field.text(""), "the recovery points that need the object"),
+  },
 );
 
 type DamageRow = ValueOfField<typeof damageField>[number];

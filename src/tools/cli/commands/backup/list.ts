@@ -18,17 +18,11 @@ const pointShape = shape("RecoveryPoint", "one recovery point", {
   remainingMs: field.integer(
     "what is left of its retention; without events or a request it may be thinned out earlier",
   ),
-  events: field.list(
-    field.object(
-      {
-        reason: field.text("such as topic-deleted"),
-        topics: field.list(field.text(""), "the first ten topics"),
-        topicCount: field.integer("number of all topics"),
-      },
-      "",
-    ),
-    "what happened between this point and the next",
-  ),
+  events: field.rows("what happened between this point and the next", {
+    reason: field.text("such as topic-deleted"),
+    topics: field.list(field.text(""), "the first ten topics"),
+    topicCount: field.integer("number of all topics"),
+  }),
   holds: field.list(field.text(""), "the names of its holds"),
   reasons: field.list(field.text(""), "why it is kept, such as hourly; empty for older brokers"),
 });

@@ -146,14 +146,12 @@ const directoryFields = {
 
 const brokerDescriptionShape = shape("BrokerDescription", "one broker in detail", {
   ...brokerShape.fields,
-  directories: field.list(field.object(directoryFields, ""), "log directories"),
-  configs: field.list(
-    field.object(
-      { setting: field.text(""), value: nullable(field.text("")), source: field.text("") },
-      "",
-    ),
-    "changed settings",
-  ),
+  directories: field.rows("log directories", directoryFields),
+  configs: field.rows("changed settings", {
+    setting: field.text(""),
+    value: nullable(field.text("")),
+    source: field.text(""),
+  }),
 });
 
 type BrokerDescriptionItem = ItemOf<typeof brokerDescriptionShape>;

@@ -1,9 +1,6 @@
 import { describeCluster } from "../../../../libraries/client/admin/brokers.ts";
 import { listTopics } from "../../../../libraries/client/admin/describe-topics.ts";
-import {
-  describeFeatures,
-  type FeatureDescription,
-} from "../../../../libraries/client/admin/features.ts";
+import { describeFeatures } from "../../../../libraries/client/admin/features.ts";
 import { listGroups } from "../../../../libraries/client/admin/groups.ts";
 import { replicaSizes } from "../../../../libraries/client/admin/log-dirs.ts";
 import { bytesText, countText } from "../../../../common/core/quantity-text.ts";
@@ -27,18 +24,12 @@ function releaseOf(level: number): string | null {
 const clusterShape = shape("Cluster", "one cluster", {
   clusterId: nullable(field.text("22 characters")),
   controllerId: nullable(field.integer("id of the active controller; null if unknown")),
-  brokers: field.list(
-    field.object(
-      {
-        id: field.integer(""),
-        host: field.text(""),
-        port: field.integer(""),
-        rack: nullable(field.text("")),
-      },
-      "",
-    ),
-    "brokers in service",
-  ),
+  brokers: field.rows("brokers in service", {
+    id: field.integer(""),
+    host: field.text(""),
+    port: field.integer(""),
+    rack: nullable(field.text("")),
+  }),
   controllers: nullable(field.list(field.integer(""), "ids of the controllers; null if unknown")),
   version: nullable(field.text("Kafka release of metadata.version")),
   metadataVersion: nullable(field.integer("feature level of metadata.version")),
@@ -184,23 +175,8 @@ export const clusterFeatures = queryCommand({
   },
 });
 
-function featureRelease({
-  feature,
-  level,
-}: {
-  readonly feature: string;
-  readonly level: FeatureDescription["level"];
-}) {
+function featureRelease({ feature, level }: ItemOf<typeof featureShape>) {
   return feature === "metadata.version" && level !== null ? releaseOf(level) : "";
-}
-
-interface ApiRow {
-  readonly brokerId: number;
-  readonly apiKey: number;
-  readonly api: string;
-  readonly min: number;
-  readonly max: number;
-  readonly used: number | null;
 }
 
 const apiVersionsShape = shape("ApiVersion", "one API of a broker", {
@@ -232,7 +208,7 @@ export const clusterApiVersions = queryCommand({
     const only = options.broker;
     const cluster = await connect();
     const ids = only === undefined ? [...cluster.brokers.keys()].sort((a, b) => a - b) : [only];
-    const items: ApiRow[] = [];
+    const items: ItemOf<typeof apiVersionsShape>[] = [];
     for (const brokerId of ids) {
       const connection = await cluster.connectionTo(brokerId, cluster.deadline());
       for (const [apiKey, [min, max]] of connection.versions) {

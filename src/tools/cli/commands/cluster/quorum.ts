@@ -54,8 +54,8 @@ const quorumShape = shape("Quorum", "the quorum of controllers", {
   maxFollowerLagTimeMs: nullable(
     field.integer("largest lag of a follower, in milliseconds; null if one never caught up"),
   ),
-  voters: field.list(field.object(replicaFields, ""), "controllers that vote"),
-  observers: field.list(field.object(replicaFields, ""), "nodes that only replicate"),
+  voters: field.rows("controllers that vote", replicaFields),
+  observers: field.rows("nodes that only replicate", replicaFields),
 });
 
 type QuorumItem = ItemOf<typeof quorumShape>;

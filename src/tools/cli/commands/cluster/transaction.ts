@@ -105,10 +105,10 @@ const transactionDescriptionShape = shape("TransactionDescription", "one id in d
   startTimestamp: nullable(
     field.integer("milliseconds since 1970; null without an open transaction"),
   ),
-  partitions: field.list(
-    field.object({ topic: field.text(""), partition: field.integer("") }, ""),
-    "partitions of the open transaction",
-  ),
+  partitions: field.rows("partitions of the open transaction", {
+    topic: field.text(""),
+    partition: field.integer(""),
+  }),
 });
 
 type TransactionItem = ItemOf<typeof transactionDescriptionShape>;

@@ -30,7 +30,7 @@ const failure = field.object(
   "the record that the group's handler fails on",
 );
 
-const topicPartition = field.object({ topic: field.text(""), partition: field.integer("") }, "");
+const topicPartition = field.object({ topic: field.text(""), partition: field.integer("") });
 
 export const groupDescriptionShape = shape("GroupDescription", "one group in detail", {
   group: field.text("name of the group"),
@@ -41,52 +41,34 @@ export const groupDescriptionShape = shape("GroupDescription", "one group in det
   coordinatorId: field.integer("broker id of the coordinator"),
   lag: nullable(field.integer("uncommitted records of all partitions; null if unknown")),
   lagIsUpperBound,
-  members: field.list(
-    field.object(
-      {
-        memberId: field.text("id given by the coordinator"),
-        instanceId: nullable(field.text("group.instance.id of a static member")),
-        clientId: field.text("client.id"),
-        host: field.text("address of the client"),
-        assignment: field.list(topicPartition, "assigned partitions"),
-      },
-      "",
-    ),
-    "",
-  ),
-  partitions: field.list(
-    field.object(
-      {
-        topic: field.text(""),
-        partition: field.integer(""),
-        committed: nullable(field.integer("committed offset")),
-        end: nullable(field.integer("end of the log; null if the topic was deleted")),
-        lag: nullable(field.integer("records after the committed offset")),
-        memberId: nullable(field.text("member that reads the partition")),
-        clientId: nullable(field.text("")),
-        host: nullable(field.text("")),
-        failure: optional(failure),
-        isDeadLetterTopic: optional(field.boolean("true if the lag is not part of the group's")),
-      },
-      "",
-    ),
-    "partitions with a committed offset or a member",
-  ),
+  members: field.rows("", {
+    memberId: field.text("id given by the coordinator"),
+    instanceId: nullable(field.text("group.instance.id of a static member")),
+    clientId: field.text("client.id"),
+    host: field.text("address of the client"),
+    assignment: field.list(topicPartition, "assigned partitions"),
+  }),
+  partitions: field.rows("partitions with a committed offset or a member", {
+    topic: field.text(""),
+    partition: field.integer(""),
+    committed: nullable(field.integer("committed offset")),
+    end: nullable(field.integer("end of the log; null if the topic was deleted")),
+    lag: nullable(field.integer("records after the committed offset")),
+    memberId: nullable(field.text("member that reads the partition")),
+    clientId: nullable(field.text("")),
+    host: nullable(field.text("")),
+    failure: optional(failure),
+    isDeadLetterTopic: optional(field.boolean("true if the lag is not part of the group's")),
+  }),
   subtopologies: nullable(
-    field.list(
-      field.object(
-        {
-          subtopologyId: field.text(""),
-          sources: field.list(field.text(""), "topics that it reads"),
-          sinks: field.list(field.text(""), "repartition topics that it writes"),
-          changelogs: field.list(field.text(""), "topics with its state"),
-          active: field.integer("tasks that members have"),
-          standby: field.integer("tasks that copy the state"),
-        },
-        "",
-      ),
-      "the topology of a streams group; null for others",
-    ),
+    field.rows("the topology of a streams group; null for others", {
+      subtopologyId: field.text(""),
+      sources: field.list(field.text(""), "topics that it reads"),
+      sinks: field.list(field.text(""), "repartition topics that it writes"),
+      changelogs: field.list(field.text(""), "topics with its state"),
+      active: field.integer("tasks that members have"),
+      standby: field.integer("tasks that copy the state"),
+    }),
   ),
   program: optional(streamProgram),
   capture: captureField,

@@ -16,79 +16,61 @@ const figures = field.object(
   "counts are since the start of each instance; an unknown metric is missing",
 );
 
-const task = field.object(
-  {
-    stage: field.text(""),
-    partition: field.integer(""),
-    role: field.text("active, restoring or standby"),
-    restoreLag: optional(field.integer("changelog records left to read")),
-    streamTime: optional(field.integer("milliseconds since 1970")),
-    heldBackBy: optional(
-      field.object(
-        { topic: field.text(""), partition: field.integer("") },
-        "partition for which the stream time waits",
-      ),
+const task = field.object({
+  stage: field.text(""),
+  partition: field.integer(""),
+  role: field.text("active, restoring or standby"),
+  restoreLag: optional(field.integer("changelog records left to read")),
+  streamTime: optional(field.integer("milliseconds since 1970")),
+  heldBackBy: optional(
+    field.object(
+      { topic: field.text(""), partition: field.integer("") },
+      "partition for which the stream time waits",
     ),
-    waits: optional(
-      field.list(
-        field.object(
-          {
-            step: field.text(""),
-            oldestTime: field.integer("time of the oldest waiting record"),
-            waitsFor: field.list(
-              field.text(""),
-              "upstream steps that can still emit an earlier result",
-            ),
-          },
-          "",
-        ),
-        "steps whose records wait because of inOrder",
-      ),
+  ),
+  waits: optional(
+    field.rows("steps whose records wait because of inOrder", {
+      step: field.text(""),
+      oldestTime: field.integer("time of the oldest waiting record"),
+      waitsFor: field.list(field.text(""), "upstream steps that can still emit an earlier result"),
+    }),
+  ),
+  rebuildLag: optional(field.integer("offsets left to read again after the reset of a step")),
+  stall: optional(
+    field.object(
+      {
+        cause: field.text("restore, input, time or quiet"),
+        forMs: field.integer(""),
+        subject: optional(field.text("the topic or step that waits")),
+      },
+      "why the task makes no progress",
     ),
-    rebuildLag: optional(field.integer("offsets left to read again after the reset of a step")),
-    stall: optional(
-      field.object(
-        {
-          cause: field.text("restore, input, time or quiet"),
-          forMs: field.integer(""),
-          subject: optional(field.text("the topic or step that waits")),
-        },
-        "why the task makes no progress",
-      ),
-    ),
-  },
-  "",
-);
+  ),
+});
 
-const instance = field.object(
-  {
-    memberId: field.text(""),
-    clientId: field.text(""),
-    host: field.text(""),
-    phase: field.text("unknown if it does not report"),
-    readiness: optional(field.text("loading or ready, if the program has a readiness probe")),
-    endpoint: optional(field.text("host:port for queries")),
-    tasks: optional(field.list(task, "")),
-    figures,
-  },
-  "",
-);
+const instance = field.object({
+  memberId: field.text(""),
+  clientId: field.text(""),
+  host: field.text(""),
+  phase: field.text("unknown if it does not report"),
+  readiness: optional(field.text("loading or ready, if the program has a readiness probe")),
+  endpoint: optional(field.text("host:port for queries")),
+  tasks: optional(field.list(task, "")),
+  figures,
+});
 
-const step = field.object(
-  {
-    id: field.text(""),
-    kind: field.text("source, filter, aggregate, …"),
-    name: optional(field.text("")),
-    detail: optional(field.text("such as the window")),
-    inputs: field.list(field.text(""), "ids of the steps that feed it"),
-    topic: optional(field.text("topic that it reads or writes")),
-    reads: field.boolean("whether it reads the topic"),
-    hasState: field.boolean(""),
-    isGlobal: field.boolean("whether every instance has all of it"),
-    figures,
-  },
-  "",
-);
+const step = field.object({
+  id: field.text(""),
+  kind: field.text("source, filter, aggregate, …"),
+  name: optional(field.text("")),
+  detail: optional(field.text("such as the window")),
+  inputs: field.list(field.text(""), "ids of the steps that feed it"),
+  topic: optional(field.text("topic that it reads or writes")),
+  reads: field.boolean("whether it reads the topic"),
+  hasState: field.boolean(""),
+  isGlobal: field.boolean("whether every instance has all of it"),
+  figures,
+});
 
 const failure = field.object(
   {

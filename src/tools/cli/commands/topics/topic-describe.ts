@@ -60,15 +60,12 @@ const topicDescriptionShape = shape("TopicDescription", "one topic in detail", {
   topic: field.text("name of the topic"),
   topicId: nullable(field.text("22 characters")),
   internal: field.boolean("whether it is an internal topic"),
-  partitions: field.list(field.object(partitionFields, ""), "partitions in order"),
+  partitions: field.rows("partitions in order", partitionFields),
   configs: field.map(
-    field.object(
-      {
-        value: nullable(field.text("null if it is secret")),
-        source: field.text("where it is set: topic, broker, …"),
-      },
-      "",
-    ),
+    field.object({
+      value: nullable(field.text("null if it is secret")),
+      source: field.text("where it is set: topic, broker, …"),
+    }),
     "changed settings; empty with configsError",
   ),
   configsError: nullable(field.text("why the settings are unknown")),

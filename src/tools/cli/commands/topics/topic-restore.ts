@@ -21,26 +21,18 @@ import { flagsOf } from "../../command-line/declared-flags.ts";
 export const restoreChangeShape = shape("RestoreChange", "one restore, done or planned", {
   ...changeShape.fields,
   restoreDifferences: optional(
-    field.list(
-      field.object(
-        {
-          kind: field.text("such as records-missing or more-readers"),
-          subject: field.text("the topic, group, principal, subject or setting that differs"),
-          message: field.text("the difference in words"),
-          count: optional(
-            field.integer("the number of records in the message, or their upper bound"),
-          ),
-          command: optional(field.text("the command that the message advises")),
-          partition: field.integer("-1 unless the difference concerns one partition"),
-          fromOffset: field.integer("the first affected offset, or -1"),
-          toOffset: field.integer("the offset after the last affected one, or -1"),
-          fromMs: field.integer("the start of the affected time, or -1"),
-          toMs: field.integer("the end of the affected time, or -1"),
-        },
-        "",
-      ),
-      "how the result differs from the state at the requested time",
-    ),
+    field.rows("how the result differs from the state at the requested time", {
+      kind: field.text("such as records-missing or more-readers"),
+      subject: field.text("the topic, group, principal, subject or setting that differs"),
+      message: field.text("the difference in words"),
+      count: optional(field.integer("the number of records in the message, or their upper bound")),
+      command: optional(field.text("the command that the message advises")),
+      partition: field.integer("-1 unless the difference concerns one partition"),
+      fromOffset: field.integer("the first affected offset, or -1"),
+      toOffset: field.integer("the offset after the last affected one, or -1"),
+      fromMs: field.integer("the start of the affected time, or -1"),
+      toMs: field.integer("the end of the affected time, or -1"),
+    }),
   ),
 });
 
