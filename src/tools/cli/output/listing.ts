@@ -149,3 +149,22 @@ export function freeText({
   if (totalBytes === null || usableBytes === null) return null;
   return `${bytesText(usableBytes)} of ${bytesText(totalBytes)}`;
 }
+
+/** The column of the field `sizeBytes`. */
+export const sizeColumn: Column<{ readonly sizeBytes: number | null }> = {
+  field: "sizeBytes",
+  title: "size",
+  text: ({ sizeBytes }) => (sizeBytes === null ? null : bytesText(sizeBytes)),
+  right: true,
+};
+
+/** People see `host:port` in one column, and programs get both fields. */
+export const addressColumns: readonly Column<{ host: string | null; port: number | null }>[] = [
+  {
+    title: "address",
+    of: ({ host, port }) => (host === null ? null : `${host}:${port}`),
+    peopleOnly: true,
+  },
+  { field: "host", programsOnly: true },
+  { field: "port", programsOnly: true },
+];

@@ -51,23 +51,14 @@ export const backupList = queryCommand({
 });
 
 function toRow(point: DescribedPoint): PointRow {
-  const {
-    name,
-    timeMs,
-    isComplete: complete,
-    isExpiring: expiring,
-    remainingMs,
-    events,
-    holds,
-  } = point;
   return {
-    point: name,
-    time: new Date(timeMs).toISOString(),
-    complete,
-    expiring,
-    remainingMs,
-    events,
-    holds,
+    point: point.name,
+    time: new Date(point.timeMs).toISOString(),
+    complete: point.isComplete,
+    expiring: point.isExpiring,
+    remainingMs: point.remainingMs,
+    events: point.events,
+    holds: point.holds,
     reasons: point.reasons,
   };
 }

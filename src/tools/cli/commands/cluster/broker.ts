@@ -15,7 +15,13 @@ import {
 import { valueOf } from "../../../../libraries/client/admin/outcome.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { bytesText, countText } from "../../../../common/core/quantity-text.ts";
-import { freeText, printItems, type Listing } from "../../output/listing.ts";
+import {
+  freeText,
+  printItems,
+  sizeColumn,
+  addressColumns,
+  type Listing,
+} from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import { renderTable } from "../../output/table.ts";
 import { notFound } from "../../parsing/name-patterns.ts";
@@ -107,14 +113,7 @@ function brokerListing(items: readonly BrokerRow[]): Listing<BrokerRow> {
     empty: "There are no brokers.",
     columns: [
       { field: "id", title: "broker", right: true },
-      {
-        title: "address",
-        of: () => null,
-        text: ({ host, port }) => `${host}:${port}`,
-        peopleOnly: true,
-      },
-      { field: "host", programsOnly: true },
-      { field: "port", programsOnly: true },
+      ...addressColumns,
       { field: "rack" },
       { field: "controller", text: ({ controller }) => controllerText(controller) },
       {
@@ -125,12 +124,7 @@ function brokerListing(items: readonly BrokerRow[]): Listing<BrokerRow> {
       },
       { field: "leaders", title: "leads", right: true },
       { field: "replicas", right: true },
-      {
-        field: "sizeBytes",
-        title: "size",
-        text: ({ sizeBytes }) => (sizeBytes === null ? null : bytesText(sizeBytes)),
-        right: true,
-      },
+      sizeColumn,
     ],
   };
 }

@@ -60,8 +60,7 @@ export const clusterMoves = queryCommand({
         { title: "from", field: "removing", of: ({ removing }) => removing.join(",") },
         {
           title: "copied",
-          of: () => null,
-          text: ({ copiedBytes, totalBytes }) =>
+          of: ({ copiedBytes, totalBytes }) =>
             copiedBytes === null || totalBytes === null
               ? null
               : `${bytesText(copiedBytes)} of ${bytesText(totalBytes)}`,

@@ -2,7 +2,7 @@ import { clusterFacts } from "../../../admin/health/cluster-facts.ts";
 import { voterStateOf } from "../../../admin/health/quorum-health.ts";
 import { nodesOf } from "../../../admin/nodes.ts";
 import { bytesText } from "../../../../common/core/quantity-text.ts";
-import { printItems, type Listing } from "../../output/listing.ts";
+import { printItems, addressColumns, type Listing } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import { controllerText } from "../../resources/active-controller.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
@@ -85,14 +85,7 @@ function listing(
     columns: [
       { field: "id", title: "node", right: true },
       { title: "roles", of: ({ roles }) => roles.join(", ") },
-      {
-        title: "address",
-        of: () => null,
-        text: ({ host, port }) => (host === null ? null : `${host}:${port}`),
-        peopleOnly: true,
-      },
-      { field: "host", programsOnly: true },
-      { field: "port", programsOnly: true },
+      ...addressColumns,
       { field: "rack" },
       {
         field: "active",

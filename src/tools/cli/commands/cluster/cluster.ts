@@ -165,8 +165,8 @@ export const clusterFeatures = queryCommand({
       columns: [
         { field: "feature" },
         { field: "level", text: ({ level }) => level ?? "off", right: true },
-        { title: "supported", of: () => null, text: supported, peopleOnly: true },
-        { title: "release", of: () => null, text: featureRelease, peopleOnly: true },
+        { title: "supported", of: supported, peopleOnly: true },
+        { title: "release", of: featureRelease, peopleOnly: true },
         { field: "minSupported", programsOnly: true },
         { field: "maxSupported", programsOnly: true },
       ],
@@ -235,8 +235,7 @@ export const clusterApiVersions = queryCommand({
         { field: "api" },
         {
           title: "versions",
-          of: () => null,
-          text: ({ min, max }) => (min === max ? `${min}` : `${min} to ${max}`),
+          of: ({ min, max }) => (min === max ? `${min}` : `${min} to ${max}`),
           peopleOnly: true,
         },
         { field: "min", programsOnly: true },

@@ -4,9 +4,8 @@ import {
 } from "../../../../libraries/client/admin/log-dirs.ts";
 import { compareText } from "../../../../common/core/lists.ts";
 import { valueOf } from "../../../../libraries/client/admin/outcome.ts";
-import { bytesText } from "../../../../common/core/quantity-text.ts";
 import { selector, choice } from "../../command-line/option.ts";
-import { freeText, printItems } from "../../output/listing.ts";
+import { freeText, printItems, sizeColumn } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
 import { matching } from "../../parsing/name-patterns.ts";
@@ -135,20 +134,14 @@ const broker: Column<LogDirRow> = { field: "brokerId", title: "broker", right: t
 const path: Column<LogDirRow> = { field: "path", title: "directory" };
 const topic: Column<LogDirRow> = { field: "topic" };
 const replicas: Column<LogDirRow> = { field: "replicas", right: true };
-const size: Column<LogDirRow> = {
-  field: "sizeBytes",
-  title: "size",
-  text: ({ sizeBytes }) => bytesText(sizeBytes),
-  right: true,
-};
 
 const columnsBy: Readonly<Record<By, readonly Column<LogDirRow>[]>> = {
   directory: [
     broker,
     path,
     replicas,
-    size,
-    { title: "free", of: () => null, text: freeText, right: true, peopleOnly: true },
+    sizeColumn,
+    { title: "free", of: freeText, right: true, peopleOnly: true },
     { field: "totalBytes", programsOnly: true },
     { field: "usableBytes", programsOnly: true },
     {
@@ -158,12 +151,12 @@ const columnsBy: Readonly<Record<By, readonly Column<LogDirRow>[]>> = {
       color: ({ error }) => (error === null ? "green" : "red"),
     },
   ],
-  topic: [topic, replicas, size],
+  topic: [topic, replicas, sizeColumn],
   replica: [
     topic,
     { field: "partition", right: true },
     broker,
-    size,
+    sizeColumn,
     { field: "offsetLag", title: "lag", right: true },
     { field: "future", title: "moves", text: ({ future }) => (future === true ? "to here" : "") },
     { ...path, wide: true },

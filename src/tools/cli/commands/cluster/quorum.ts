@@ -3,15 +3,15 @@ import {
   type QuorumDescription,
   type QuorumReplica,
 } from "../../../../libraries/client/admin/quorum.ts";
-import { largest } from "../../../../common/core/lists.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
-import { printItems } from "../../output/listing.ts";
+import { printItems, type Listing } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import { renderTable, type Column } from "../../output/table.ts";
 import { durationText } from "../../parsing/duration.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { paintFor } from "../../terminal/terminal.ts";
 import { queryCommand } from "../query-command.ts";
+import { largest } from "../../../../common/core/lists.ts";
 
 const replicaFields = {
   id: field.integer("node id"),
@@ -100,21 +100,18 @@ export const quorumDescribe = queryCommand({
   async run({ terminal, options, connect }): Promise<ExitCode> {
     const cluster = await connect();
     const item = quorumItem(await describeMetadataQuorum(cluster), cluster.clusterId);
-    const listing = {
+    const listing: Listing<QuorumItem> = {
       items: [item],
       single: true,
-      id: ({ leaderId }: QuorumItem) => String(leaderId),
+      id: ({ leaderId }) => String(leaderId),
       empty: "",
       columns: [
-        { title: "clusterId", of: ({ clusterId }: QuorumItem) => clusterId },
-        { title: "leaderId", of: ({ leaderId }: QuorumItem) => leaderId },
-        { title: "leaderEpoch", of: ({ leaderEpoch }: QuorumItem) => leaderEpoch },
-        { title: "highWatermark", of: ({ highWatermark }: QuorumItem) => highWatermark },
-        { title: "maxFollowerLag", of: ({ maxFollowerLag }: QuorumItem) => maxFollowerLag },
-        {
-          title: "maxFollowerLagTimeMs",
-          of: ({ maxFollowerLagTimeMs }: QuorumItem) => maxFollowerLagTimeMs,
-        },
+        { field: "clusterId" },
+        { field: "leaderId" },
+        { field: "leaderEpoch" },
+        { field: "highWatermark" },
+        { field: "maxFollowerLag" },
+        { field: "maxFollowerLagTimeMs" },
       ],
     };
     await printItems(terminal, options, listing, (wide) => {

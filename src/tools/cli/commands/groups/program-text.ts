@@ -117,28 +117,18 @@ export function programText(
   const waits = longestWaits(instances);
   const loading = instances.filter((instance) => loadingTasks(instance).length > 0);
   const paint = paintFor(terminal, terminal.stdout);
+  const table = <T>(items: readonly T[], columns: readonly Column<T>[]): string[] =>
+    items.length === 0 ? [] : [renderTable(terminal, { items, columns }, wide)];
   return [
     `\n${paint.bold("Program of moldau/streams")}  ${paint[healthColor(health.state)](health.state)}\n`,
     failure === undefined
       ? formatLines([health.reason, health.remedy ?? []].flat())
       : formatFailure(failure),
-    ...(steps.length === 0
-      ? []
-      : [renderTable(terminal, { items: steps, columns: stepColumns }, wide)]),
-    ...(times.length === 0
-      ? []
-      : [renderTable(terminal, { items: times, columns: timeColumns }, wide)]),
-    ...(waits.length === 0
-      ? []
-      : [
-          renderTable(terminal, { items: waits, columns: waitColumns }, wide),
-          formatLines([WAIT_REMEDY]),
-        ]),
-    ...(instances.length === 0
-      ? []
-      : [renderTable(terminal, { items: instances, columns: instanceColumns }, wide)]),
-    ...(loading.length === 0
-      ? []
-      : [renderTable(terminal, { items: loading, columns: restoreColumns }, wide)]),
+    ...table(steps, stepColumns),
+    ...table(times, timeColumns),
+    ...table(waits, waitColumns),
+    ...(waits.length === 0 ? [] : [formatLines([WAIT_REMEDY])]),
+    ...table(instances, instanceColumns),
+    ...table(loading, restoreColumns),
   ].join("\n");
 }

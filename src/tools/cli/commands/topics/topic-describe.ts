@@ -17,7 +17,7 @@ import { topicOwners } from "../../../admin/stream-programs/topic-owners.ts";
 import { describeTiering, type PartitionTiering } from "../../../admin/tiered-offsets.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { bytesText, countText } from "../../../../common/core/quantity-text.ts";
-import { printItems } from "../../output/listing.ts";
+import { printItems, sizeColumn } from "../../output/listing.ts";
 import { nestedListing } from "../../output/nested-listing.ts";
 import { field, nullable, optional, shape, type ItemOf } from "../../output/shape.ts";
 import { columnName, columnValue, renderTable, type Column } from "../../output/table.ts";
@@ -245,12 +245,7 @@ const partitionColumns: readonly Column<PartitionRow>[] = [
   },
   { field: "firstOffset", title: "first", right: true },
   { field: "endOffset", title: "end", right: true },
-  {
-    field: "sizeBytes",
-    title: "size",
-    text: ({ sizeBytes }) => (sizeBytes === null ? null : bytesText(sizeBytes)),
-    right: true,
-  },
+  sizeColumn,
 ];
 
 const damageColumn: Column<PartitionRow> = {

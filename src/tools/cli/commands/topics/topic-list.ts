@@ -174,8 +174,7 @@ function topicListing(
       },
       {
         title: "health",
-        of: () => null,
-        text: healthText,
+        of: healthText,
         color: (row) =>
           row.leaderless > 0 || isDamaged(row)
             ? "red"
