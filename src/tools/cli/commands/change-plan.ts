@@ -78,6 +78,14 @@ export async function carryOut<C extends Change>(
   return reportOutcomes(terminal, options, plan, open.length === 0 ? [] : await plan.apply(open));
 }
 
+/** The `apply` of a plan that changes files of this machine. */
+export function applyEach<C>(make: (change: C) => void) {
+  return (open: readonly C[]): Promise<Outcome[]> => {
+    for (const change of open) make(change);
+    return Promise.resolve(open.map(() => ({})));
+  };
+}
+
 type ShownPlan<C extends Change> = Omit<CommandPlan<C>, "apply" | "prepare">;
 
 /** Shows a plan and asks for confirmation if needed. Returns an exit code if the command ends here. */

@@ -15,8 +15,7 @@ export function readText(file: string): string {
 /** As {@link readText}, but `-` is standard input. */
 export async function readInput(terminal: Terminal, file: string): Promise<string> {
   if (file !== "-") return readText(file);
-  const chunks: Buffer[] = [];
-  for await (const chunk of terminal.stdin) chunks.push(asBuffer(chunk));
+  const chunks = await Array.fromAsync(terminal.stdin, asBuffer);
   return decodeText(Buffer.concat(chunks), { name: "stdin" });
 }
 

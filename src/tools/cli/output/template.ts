@@ -82,26 +82,19 @@ function joined(parts: readonly TemplatePart[]): TemplatePart[] {
 
 /** The text of a field, given by a path such as `partitions.0.leader`; `undefined` if the item has no such field. */
 export function textAt(item: unknown, path: string): string | undefined {
-  let at: unknown = item;
-  for (const step of pathSteps(item, path)) {
-    if (typeof at !== "object" || at === null || !Object.hasOwn(at, step)) return undefined;
-    at = new Map<string, unknown>(Object.entries(at)).get(step);
+  if (path === "") {
+    return typeof item === "object" && item !== null ? JSON.stringify(item) : String(item ?? "");
   }
-  if (at === null || at === undefined) return "";
-  return typeof at === "object" ? JSON.stringify(at) : String(at);
-}
-
-/** Names of settings contain dots themselves, so the longest existing name is taken. */
-function pathSteps(item: unknown, path: string): string[] {
-  if (typeof item !== "object" || item === null || path === "") return path === "" ? [] : [path];
+  if (typeof item !== "object" || item === null) return undefined;
+  // Names of settings contain dots themselves, so the longest existing name is taken.
   const names = path.split(".");
   for (let length = names.length; length > 0; length--) {
     const name = names.slice(0, length).join(".");
     if (!Object.hasOwn(item, name)) continue;
-    const inner: unknown = new Map<string, unknown>(Object.entries(item)).get(name);
-    return [name, ...pathSteps(inner, names.slice(length).join("."))];
+    const inner = new Map<string, unknown>(Object.entries(item)).get(name);
+    return textAt(inner, names.slice(length).join("."));
   }
-  return [path];
+  return undefined;
 }
 
 /** Prints one item with a parsed template. */

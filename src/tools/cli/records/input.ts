@@ -91,7 +91,7 @@ async function* runsOf(
   position: InputPosition,
 ): AsyncGenerator<Iterable<MadeRecord>> {
   if (options.format === "whole") {
-    const all = await allOf(bytes);
+    const all = Buffer.concat(await Array.fromAsync(bytes, asBuffer));
     const isText = options.encodeValue !== undefined;
     const value = isText ? Buffer.from(decodeText(all, { name })) : all;
     yield [new RecordMaker(options).value(value)];
@@ -235,10 +235,4 @@ export function isPlainFile(file: string): boolean {
   } catch (thrown) {
     throw unreadable(file, thrown);
   }
-}
-
-async function allOf(source: AsyncIterable<unknown>): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of source) chunks.push(asBuffer(chunk));
-  return Buffer.concat(chunks);
 }

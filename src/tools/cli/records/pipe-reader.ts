@@ -39,12 +39,8 @@ export function readerGone({ stdout }: Terminal): AbortSignal {
 
 /** The name of the pipe that a link such as `/proc/self/fd/1` points to, if it is one. */
 function pipeOf(link: string): string | undefined {
-  try {
-    const target = fs.readlinkSync(link);
-    return target.startsWith("pipe:") ? target : undefined;
-  } catch {
-    return undefined;
-  }
+  const target = unlessThrown(() => fs.readlinkSync(link));
+  return target?.startsWith("pipe:") ? target : undefined;
 }
 
 function isOpen({ link, pipe }: PipeEnd): boolean {
@@ -69,10 +65,7 @@ function namesIn(folder: string): readonly string[] {
 
 /** The last octal digit of the flags is the access mode; 0 is read-only. */
 function isForReading(info: string): boolean {
-  try {
-    const flags = /^flags:\s*([0-7]+)/m.exec(fs.readFileSync(info, "utf8"))?.[1] ?? "1";
-    return (Number.parseInt(flags, 8) & 3) === 0;
-  } catch {
-    return false;
-  }
+  const text = unlessThrown(() => fs.readFileSync(info, "utf8")) ?? "";
+  const flags = /^flags:\s*([0-7]+)/m.exec(text)?.[1] ?? "1";
+  return (Number.parseInt(flags, 8) & 3) === 0;
 }

@@ -72,14 +72,8 @@ export function writeUnescaped(stream: Writable, text: string | Uint8Array): Pro
 }
 
 /** Functions that colour a text, or return it unchanged if there are no colours. */
-export interface Paint {
-  readonly bold: (text: string) => string;
-  readonly dim: (text: string) => string;
-  readonly red: (text: string) => string;
-  readonly green: (text: string) => string;
-  readonly yellow: (text: string) => string;
-  readonly cyan: (text: string) => string;
-}
+export type Paint = Readonly<Record<Style, (text: string) => string>>;
+type Style = "bold" | "dim" | "red" | "green" | "yellow" | "cyan";
 
 export function paintFor(terminal: Streams, stream: { readonly isTTY?: boolean }): Paint {
   const colors = wantsColors(terminal, stream);

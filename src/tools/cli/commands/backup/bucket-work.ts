@@ -8,6 +8,7 @@ import { countText } from "../../../../common/core/quantity-text.ts";
 import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { field, nullable, type ValueOfField } from "../../output/shape.ts";
+import { drawProgress } from "../../terminal/progress.ts";
 
 const SHOWN_DAMAGE_MAX = 20;
 const SHOWN_POINTS_MAX = 5;
@@ -25,13 +26,12 @@ export async function withBucket<T>(
 
 /** Shows one line of progress on a terminal while the work runs. */
 export async function withProgress<T>(
-  { stderr, platform: { clock } }: Terminal,
+  terminal: Terminal,
   verb: string,
   work: (onProgress: (done: number, total: number) => void) => Promise<T>,
 ): Promise<T> {
-  const show = (line: string): void => {
-    if (stderr.isTTY === true) stderr.write(`\r\u001b[K${line}`);
-  };
+  const { clock } = terminal.platform;
+  const show = (line: string): void => drawProgress(terminal, line);
   let shownAtMs = -Infinity;
   show("Listing the objects");
   return work((done, total) => {

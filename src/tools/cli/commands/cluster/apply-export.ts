@@ -8,7 +8,7 @@ import { makeFolder, writeText } from "../../files/write-file.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
-import { carryOut } from "../change-plan.ts";
+import { carryOut, applyEach } from "../change-plan.ts";
 import type { Change } from "../../../changes/plan.ts";
 import type { ConnectionOptions, ChangeOptions } from "../../command-line/common-options.ts";
 
@@ -34,13 +34,10 @@ export async function runExport(
   }
   return carryOut(terminal, options, {
     changes,
-    apply(open) {
-      for (const { name, text } of open) {
-        makeFolder(dirname(name));
-        writeText(name, text);
-      }
-      return Promise.resolve(open.map(() => ({})));
-    },
+    apply: applyEach(({ name, text }: Writing) => {
+      makeFolder(dirname(name));
+      writeText(name, text);
+    }),
   });
 }
 

@@ -10,14 +10,13 @@ import {
   type ConsoleHost,
 } from "../../../host/console/console-host.ts";
 import type { ClusterAccess } from "../../../host/console/console-options.ts";
-import { createLogger } from "../../../../common/logging/logger.ts";
 import { command, type Options } from "../../command-line/command.ts";
 import { connectionOptions, shownRegistry } from "../../command-line/common-options.ts";
 import { allRare, flag, text, texts, fileName } from "../../command-line/option.ts";
 import { configFolder } from "../../connection/profile-store.ts";
 import { registryAccessOf } from "../../connection/registry.ts";
 import { connectionSettings } from "../../connection/settings.ts";
-import { clusterOptions, connectCall } from "../../connection/with-cluster.ts";
+import { clusterOptions, connectCall, loggerFor } from "../../connection/with-cluster.ts";
 import {
   clientAccess,
   describeConnection,
@@ -32,7 +31,7 @@ import { clustersOfProfiles, namesProfile, profilesOf } from "../../console/prof
 import { readSharing } from "../../console/sharing-options.ts";
 import { AUDIT_FILE, parseConsoleAddress } from "../../console/start-console.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { paintFor, wantsColors, type Terminal } from "../../terminal/terminal.ts";
+import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 
 export const consoleCommand = command({
   name: "console",
@@ -116,13 +115,7 @@ export const consoleCommand = command({
       hidden: consoleMasks(options),
       lagLimits: new LagLimits(options["lag-limit"]),
       auditFile: join(configFolder(terminal), AUDIT_FILE),
-      logger: createLogger({
-        level: "warn",
-        format: "text",
-        colors: wantsColors(terminal, terminal.stderr),
-        sink: (text) => terminal.stderr.write(text),
-        nowMs: () => terminal.platform.clock.nowMs(),
-      }),
+      logger: loggerFor(terminal, {}),
     };
     if (profiles !== undefined) {
       const clusters = await clustersOfProfiles(terminal, options, profiles, listen);

@@ -25,7 +25,7 @@ import { renderTable } from "../../output/table.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
-import { carryOut, changeShape } from "../change-plan.ts";
+import { carryOut, changeShape, applyEach } from "../change-plan.ts";
 
 type Properties = ReadonlyMap<string, string>;
 
@@ -81,11 +81,10 @@ export const profileCreate = command({
     };
     return carryOut(terminal, options, {
       changes: [change],
-      apply: () => {
+      apply: applyEach(() => {
         store.write(name, after);
         if (options.use) store.use(name);
-        return Promise.resolve([{}]);
-      },
+      }),
     });
   },
 });
@@ -182,10 +181,7 @@ export const profileUse = command({
     };
     return carryOut(terminal, options, {
       changes: [change],
-      apply: () => {
-        store.use(after);
-        return Promise.resolve([{}]);
-      },
+      apply: applyEach(() => store.use(after)),
     });
   },
 });
@@ -330,10 +326,7 @@ export const profileEdit = command({
       };
       return await carryOut(terminal, options, {
         changes: [change],
-        apply: () => {
-          fs.renameSync(draft, profile.path);
-          return Promise.resolve([{}]);
-        },
+        apply: applyEach(() => fs.renameSync(draft, profile.path)),
       });
     } finally {
       fs.rmSync(draft, { force: true });
@@ -380,10 +373,7 @@ export const profileDelete = command({
     return carryOut(terminal, options, {
       changes,
       question: `Delete ${names.join(", ")} with all credentials?`,
-      apply: (open) => {
-        for (const { name } of open) store.remove(name);
-        return Promise.resolve(open.map(() => ({})));
-      },
+      apply: applyEach(({ name }: Change) => store.remove(name)),
     });
   },
 });
@@ -405,10 +395,7 @@ export const profileRename = command({
       changes: [
         { kind: "profile", name, action: "rename", differences: [difference("name", name, to)] },
       ],
-      apply: () => {
-        store.rename(name, to);
-        return Promise.resolve([{}]);
-      },
+      apply: applyEach(() => store.rename(name, to)),
     });
   },
 });
