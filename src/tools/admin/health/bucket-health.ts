@@ -12,6 +12,8 @@ import {
   checkWith,
   named,
   plainCheck,
+  failIf,
+  warnIf,
   type HealthCheck,
   type HealthProblem,
 } from "./health-check.ts";
@@ -96,7 +98,6 @@ function hasClosedReplicas({ settings }: NodeFacts): boolean {
 /** This is only a warning until a tiered topic is affected, because a cluster gets its bucket in a rolling restart. */
 function withoutBucket({ nodes }: ClusterFacts): HealthProblem[] {
   const lacking = nodes.filter(lacksBucket);
-  if (lacking.length === 0) return [];
   const count = lacking.reduce(
     (sum, { settings }) => sum + (settings?.replicasWithoutBucket ?? 0),
     0,
@@ -105,14 +106,11 @@ function withoutBucket({ nodes }: ClusterFacts): HealthProblem[] {
     count > 0
       ? `${countText(count, "replica")} of tiered topics cannot be opened there, and the backup is incomplete`
       : "the backup leaves out the partitions that are led there, and tiered topics would refuse records there";
-  return [
-    {
-      severity: count > 0 ? "error" : "warning",
-      title: `The bucket is not set on ${brokersText(lacking.map(({ id }) => id))}`,
-      why: `Every broker needs the cluster's bucket (rsm.config.tier or --tier). Without it ${effect}.`,
-      remedy: MISSING_BUCKET_REMEDY,
-    },
-  ];
+  return (count > 0 ? failIf : warnIf)(lacking.length > 0, {
+    title: `The bucket is not set on ${brokersText(lacking.map(({ id }) => id))}`,
+    why: `Every broker needs the cluster's bucket (rsm.config.tier or --tier). Without it ${effect}.`,
+    remedy: MISSING_BUCKET_REMEDY,
+  });
 }
 
 function backupHealth(reports: readonly Report[]): HealthCheck {
@@ -206,16 +204,12 @@ function failing(reports: readonly Report[], task: keyof typeof FAILURE_TITLES):
 }
 
 function missingRecords(missing: BucketReport["missing"]): HealthProblem[] {
-  if (missing.length === 0) return [];
-  return [
-    {
-      severity: "error",
-      title: "Tiered records are missing",
-      why: `Neither the disk nor the list of tiered segments has ${offsetsText(missing)}, so consumers stop there.`,
-      remedy:
-        "Wait while the leader searches the bucket. If it logs that the offsets are neither on the disk nor in the bucket, put their objects back, or delete the records up to the last of these offsets.",
-    },
-  ];
+  return failIf(missing.length > 0, {
+    title: "Tiered records are missing",
+    why: `Neither the disk nor the list of tiered segments has ${offsetsText(missing)}, so consumers stop there.`,
+    remedy:
+      "Wait while the leader searches the bucket. If it logs that the offsets are neither on the disk nor in the bucket, put their objects back, or delete the records up to the last of these offsets.",
+  });
 }
 
 function lostSegments(unreadable: BucketReport["missing"]): HealthProblem[] {
@@ -255,14 +249,6 @@ function unreplicatedMetadata({ topics }: ClusterFacts): HealthProblem[] {
     why: "While its broker is down, uploads stop, and tiered reads may stop too.",
     remedy: `Run: moldau topic alter ${METADATA_TOPIC} --replicas ${Math.min(most, METADATA_REPLICAS)}`,
   });
-}
-
-function warnIf(holds: boolean, problem: Omit<HealthProblem, "severity">): HealthProblem[] {
-  return holds ? [{ severity: "warning", ...problem }] : [];
-}
-
-function failIf(holds: boolean, problem: Omit<HealthProblem, "severity">): HealthProblem[] {
-  return holds ? [{ severity: "error", ...problem }] : [];
 }
 
 function offsetsText(ranges: BucketReport["lost"]): string {

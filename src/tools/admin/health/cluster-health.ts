@@ -16,23 +16,16 @@ import { stallHealth } from "./stall-health.ts";
  */
 export function healthOf(facts: ClusterFacts, { needsAllVoters = false } = {}): HealthCheck[] {
   const quorum = quorumHealth(facts, needsAllVoters);
-  if (facts.isOfControllers)
-    return [
-      quorum,
-      ...settingsHealth(facts),
-      ...recoveryHealth(facts),
-      ...damageHealth(facts),
-      ...stallHealth(facts),
-    ];
+  const settings = settingsHealth(facts);
+  const ofAllNodes = [...recoveryHealth(facts), ...damageHealth(facts), ...stallHealth(facts)];
+  if (facts.isOfControllers) return [quorum, ...settings, ...ofAllNodes];
   return [
     brokersHealth(facts),
     ...partitionsHealth(withoutRestores(facts)),
     directoriesHealth(facts),
     ...bucketHealth(facts),
-    ...settingsHealth(facts),
+    ...settings,
     quorum,
-    ...recoveryHealth(facts),
-    ...damageHealth(facts),
-    ...stallHealth(facts),
+    ...ofAllNodes,
   ];
 }

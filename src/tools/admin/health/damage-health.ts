@@ -8,6 +8,7 @@ import {
   checkWith,
   named,
   plainCheck,
+  warnIf,
   type HealthCheck,
   type HealthProblem,
 } from "./health-check.ts";
@@ -123,19 +124,15 @@ export function replicaProblem(id: number, replica: DamagedReplica): HealthProbl
 }
 
 function overdueScrub({ id, scrub }: NodeReport): HealthProblem[] {
-  if (!scrub.isOverdue) return [];
   const last =
     scrub.completeAgeMs < 0
       ? "No scrub is complete yet"
       : `The last one ended ${durationText(scrub.completeAgeMs)} ago`;
-  return [
-    {
-      severity: "warning",
-      title: `The scrub of node ${id} is overdue`,
-      why: `${last}, so damaged records may go unnoticed.`,
-      remedy: `Run: moldau cluster scrub --broker ${id}`,
-    },
-  ];
+  return warnIf(scrub.isOverdue, {
+    title: `The scrub of node ${id} is overdue`,
+    why: `${last}, so damaged records may go unnoticed.`,
+    remedy: `Run: moldau cluster scrub --broker ${id}`,
+  });
 }
 
 function compactionHealth(reports: readonly NodeReport[]): HealthCheck[] {

@@ -42,6 +42,14 @@ export function checkWith(
   return { check, status, detail: named([...new Set(titles)]), items, problems };
 }
 
+export function warnIf(holds: boolean, problem: Omit<HealthProblem, "severity">): HealthProblem[] {
+  return holds ? [{ severity: "warning", ...problem }] : [];
+}
+
+export function failIf(holds: boolean, problem: Omit<HealthProblem, "severity">): HealthProblem[] {
+  return holds ? [{ severity: "error", ...problem }] : [];
+}
+
 /** `a, b, c and 4 more`. */
 export function named(names: readonly string[]): string {
   const rest = names.length - NAMED_MAX;

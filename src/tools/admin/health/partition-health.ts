@@ -21,13 +21,7 @@ interface Partition extends Pick<
 /** The checks `leaders` and `replicas`, and if they find something, `balance` and `writes`. */
 export function partitionsHealth(facts: ClusterFacts): HealthCheck[] {
   const all = facts.topics.flatMap(({ name: topic, partitions }) =>
-    partitions.map(({ partition, leader, replicas, isr }) => ({
-      topic,
-      partition,
-      leader,
-      replicas,
-      isr,
-    })),
+    partitions.map((partition): Partition => ({ ...partition, topic })),
   );
   const down = new Set(facts.nodes.filter(isDown).map(({ id }) => id));
   const behind = withoutCopies(all, facts).filter(isBehind);

@@ -3,7 +3,7 @@ import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import type { BucketReport } from "../../../common/protocol/bucket-report.ts";
 import { runningRestores } from "../topic-restore.ts";
 import type { ClusterFacts } from "./cluster-facts.ts";
-import { named, type HealthProblem } from "./health-check.ts";
+import { named, warnIf, type HealthProblem } from "./health-check.ts";
 
 /** A topic that is being restored shows no leaders, which is no fault. */
 export function withoutRestores(facts: ClusterFacts): ClusterFacts {
@@ -64,13 +64,9 @@ function losses(reports: readonly BucketReport[]): HealthProblem[] {
       : []),
     ...(points.length > 0 ? [`The loss was found after recovery point ${named(points)}.`] : []),
   ];
-  if (reasons.length === 0) return [];
-  return [
-    {
-      severity: "warning",
-      title: "Partitions have lost their disks or committed records",
-      why: reasons.join(" "),
-      remedy: "Check which records are missing; see docs/operate/restore.md#lost-disks.",
-    },
-  ];
+  return warnIf(reasons.length > 0, {
+    title: "Partitions have lost their disks or committed records",
+    why: reasons.join(" "),
+    remedy: "Check which records are missing; see docs/operate/restore.md#lost-disks.",
+  });
 }
