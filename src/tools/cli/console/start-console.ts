@@ -43,13 +43,8 @@ export function parseConsoleAddress(
   text: string,
   byDefault: ConsoleAddress,
 ): ConsoleAddress | undefined {
-  if (text === "off") return undefined;
-  if (text === "on") return byDefault;
-  const address = parseListenAddress(text, CONSOLE_HOST);
-  if (address === undefined) {
-    throw usageProblem(`--console takes on, off, a port, or host:port, not "${text}"`);
-  }
-  return { ...address, mayMove: false };
+  const address = parseListenAddress(text, "--console", byDefault);
+  return address && { ...address, mayMove: text === "on" && byDefault.mayMove };
 }
 
 /** Throws for wrong options, before a node is started that would have to be stopped. */

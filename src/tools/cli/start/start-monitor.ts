@@ -18,12 +18,8 @@ export function monitorAddress(
   env: Terminal["env"],
 ): Address | undefined {
   const text = (flag ?? env["MOLDAU_MONITOR"] ?? "").trim();
-  if (text === "" || text === "off") return undefined;
-  if (text === "on") return { host: MONITOR_HOST, port: MONITOR_PORT };
-  const address = parseListenAddress(text, MONITOR_HOST);
-  if (address !== undefined) return address;
   const source = flag === undefined ? "MOLDAU_MONITOR" : "--monitor";
-  throw usageProblem(`${source} takes on, off, a port, or host:port, not "${text}"`);
+  return parseListenAddress(text || "off", source, { host: MONITOR_HOST, port: MONITOR_PORT });
 }
 
 /** The value of `--monitor` for a node of `--brokers`: the nodes take the ports from the first one on. */

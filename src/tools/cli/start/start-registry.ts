@@ -3,26 +3,12 @@ import { urlOf } from "../../host/console/console-host.ts";
 import { NetworkError } from "../../../common/platform/network.ts";
 import type { OpenPort } from "../console/process/console-plan.ts";
 import type { Listen } from "../console/process/http-ports.ts";
-import { Problem, usageProblem } from "../terminal/problem.ts";
+import { Problem } from "../terminal/problem.ts";
 import { parseListenAddress } from "./listen-address.ts";
 import type { StartOptions } from "./start-options.ts";
 
 /** Where the schema registry listens by default: the port of Confluent's registry, for this machine alone. */
-const REGISTRY_HOST = "127.0.0.1";
-const REGISTRY_PORT = 8081;
-
-/** Parses `on`, `off`, a port, or `host:port`; `undefined` for `off`. */
-export function parseRegistryAddress(
-  text: string,
-): { readonly host: string; readonly port: number } | undefined {
-  if (text === "off") return undefined;
-  if (text === "on") return { host: REGISTRY_HOST, port: REGISTRY_PORT };
-  const address = parseListenAddress(text, REGISTRY_HOST);
-  if (address === undefined) {
-    throw usageProblem(`--schema-registry takes on, off, a port, or host:port, not "${text}"`);
-  }
-  return address;
-}
+const DEFAULT_ADDRESS = { host: "127.0.0.1", port: 8081 };
 
 /**
  * Opens the registry's port if `--schema-registry` asks for it. As for the console, clients on this machine need no
@@ -33,7 +19,8 @@ export async function startRegistry(
   source: AccessSource,
   listen: Listen,
 ): Promise<OpenPort | undefined> {
-  const address = parseRegistryAddress(options["schema-registry"] ?? "off");
+  const text = options["schema-registry"] ?? "off";
+  const address = parseListenAddress(text, "--schema-registry", DEFAULT_ADDRESS);
   if (address === undefined) return undefined;
   const decision = consoleAccess(source, address.host);
   if ("refusal" in decision) {
