@@ -130,11 +130,7 @@ function listFolder(path: string): string[] {
   try {
     return fs.readdirSync(path);
   } catch (thrown) {
-    if (isMissing(thrown)) return [];
+    if (thrown instanceof Error && "code" in thrown && thrown.code === "ENOENT") return [];
     throw thrown;
   }
-}
-
-function isMissing(thrown: unknown): boolean {
-  return thrown instanceof Error && "code" in thrown && thrown.code === "ENOENT";
 }

@@ -123,13 +123,11 @@ function fieldSchema(field: Field<unknown>): Schema {
   return {
     ...schema,
     ...(withNull ? { type: [schema["type"], "null"] } : {}),
-    ...(field.isNullable && "enum" in schema ? { enum: [...choicesOf(field), null] } : {}),
+    ...(field.isNullable && field.type.kind === "choice"
+      ? { enum: [...field.type.choices, null] }
+      : {}),
     description: field.about,
   };
-}
-
-function choicesOf({ type }: Field<unknown>): readonly string[] {
-  return type.kind === "choice" ? type.choices : [];
 }
 
 function typeSchema({ type }: Field<unknown>): Schema {

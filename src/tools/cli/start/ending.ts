@@ -17,25 +17,21 @@ type StopCause = NodeJS.Signals | "stdin";
 
 /** Ends the node: the first signal closes it in order, and a second one ends the process at once. */
 export class Ending {
-  /** The first signal. */
-  readonly signal: Promise<StopCause>;
-  /** Aborted by the first signal, which also cancels the start of the node. */
-  readonly abort: AbortSignal;
   readonly #controller = new AbortController();
-  #resolve: (signal: StopCause) => void = () => undefined;
+  readonly #cause = Promise.withResolvers<StopCause>();
+  /** The first signal. */
+  readonly signal = this.#cause.promise;
+  /** Aborted by the first signal, which also cancels the start of the node. */
+  readonly abort = this.#controller.signal;
 
   constructor(clock: Clock, signals: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP"]) {
-    this.abort = this.#controller.signal;
-    this.signal = new Promise((resolveSignal) => {
-      this.#resolve = resolveSignal;
-      let firstMs: number | undefined;
-      const on = (signal: NodeJS.Signals): void => {
-        firstMs ??= clock.monotonicMs();
-        if (clock.monotonicMs() - firstMs > SAME_SIGNAL_MS) process.exit(SIGNAL_EXIT[signal] ?? 1);
-        this.stop(signal);
-      };
-      for (const signal of signals) process.on(signal, on);
-    });
+    let firstMs: number | undefined;
+    const on = (signal: NodeJS.Signals): void => {
+      firstMs ??= clock.monotonicMs();
+      if (clock.monotonicMs() - firstMs > SAME_SIGNAL_MS) process.exit(SIGNAL_EXIT[signal] ?? 1);
+      this.stop(signal);
+    };
+    for (const signal of signals) process.on(signal, on);
   }
 
   /** Discards the input, and ends the node in order when the input closes or cannot be read. */
@@ -47,7 +43,7 @@ export class Ending {
   /** Ends the node in order, like a first signal. */
   stop(signal: StopCause = "SIGTERM"): void {
     this.#controller.abort();
-    this.#resolve(signal);
+    this.#cause.resolve(signal);
   }
 }
 

@@ -27,13 +27,8 @@ export function ownerOfPort(port: number): OwnerProcess | undefined {
 
 /** Another process that has a file open. */
 export function ownerOfFile(path: string): OwnerProcess | undefined {
-  let real: string;
-  try {
-    real = fs.realpathSync(path);
-  } catch {
-    return undefined;
-  }
-  return ownerOf((target) => target === real);
+  const real = unlessThrown(() => fs.realpathSync(path));
+  return real === undefined ? undefined : ownerOf((target) => target === real);
 }
 
 /** The process with an open file descriptor whose link target is accepted by `isOwned`. */
@@ -41,12 +36,8 @@ function ownerOf(isOwned: (target: string) => boolean): OwnerProcess | undefined
   for (const pid of names("/proc").filter((name) => /^\d+$/.test(name))) {
     if (Number(pid) === process.pid) continue;
     for (const fd of names(`/proc/${pid}/fd`)) {
-      try {
-        if (!isOwned(fs.readlinkSync(`/proc/${pid}/fd/${fd}`))) continue;
-      } catch {
-        continue;
-      }
-      return { pid: Number(pid), name: nameOf(pid) };
+      const target = unlessThrown(() => fs.readlinkSync(`/proc/${pid}/fd/${fd}`));
+      if (target !== undefined && isOwned(target)) return { pid: Number(pid), name: nameOf(pid) };
     }
   }
   return undefined;

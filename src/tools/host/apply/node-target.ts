@@ -4,14 +4,13 @@ import { EVERY_INTERFACE, nodeListeners } from "../../../server/config/listeners
 import { assert } from "../../../common/core/assert.ts";
 import type { Logger } from "../../../common/logging/logger.ts";
 import type { HostPlatform } from "../../../common/platform/host-platform.ts";
-import type { HttpCaller } from "../../../common/platform/http.ts";
 import type { Network, TlsOptions } from "../../../common/platform/network.ts";
-import { RegistryClient } from "../../../common/schemas/registry-client.ts";
 import type { RunningNode } from "../../../server/node/node.ts";
 import { brokerCredentialsOf } from "../../../server/node/security/node-security.ts";
 import { addressText } from "../../../common/wire/address.ts";
 import type { Address } from "../hosted-node.ts";
 import type { OpenTarget } from "./create-missing.ts";
+import { ownRegistryClient } from "../console/own-registry.ts";
 
 const CLIENT_ID = "moldau-apply";
 /** No request uses the network, so only messages show this address. */
@@ -80,17 +79,10 @@ async function withRegistry(
     { needsLogin: false, isWrongLogin: () => false, connect: () => Promise.resolve(kafka) },
     registryMeansOf({ platform, data }),
   );
-  const serve = server.servedWith(kafka);
-  const http: HttpCaller = {
-    async call({ url, method, headers, body = null }) {
-      const init = { method, headers, body };
-      const response = await serve(new Request(url, init));
-      return { status: response.status, body: Buffer.from(await response.arrayBuffer()) };
-    },
-  };
+
   return {
     kafka,
-    registry: new RegistryClient({ url: REGISTRY_URL }, http),
+    registry: ownRegistryClient({ url: REGISTRY_URL, servedWith: server.servedWith }, kafka),
     async close() {
       await server.close();
       await kafka.close();

@@ -160,23 +160,14 @@ export class NodeFigures implements BrokerProcess {
   }
 
   #take([table, id, figures, texts]: Row): void {
-    let rows = this.#tables.get(table);
-    if (rows === undefined) {
-      rows = new Map();
-      this.#tables.set(table, rows);
-    }
+    const rows = this.#tables.getOrInsertComputed(table, () => new Map());
     if (figures === undefined) {
       release(rows.get(id), { keepsOrphan: false });
       rows.delete(id);
       return;
     }
-    let row = rows.get(id);
-    if (row === undefined) {
-      row = { texts: texts ?? [], figures: [] };
-      rows.set(id, row);
-    } else if (texts !== undefined) {
-      row.texts = texts;
-    }
+    const row = rows.getOrInsertComputed(id, () => ({ texts: [], figures: [] }));
+    if (texts !== undefined) row.texts = texts;
     const before = row.figures;
     row.figures = figures;
     const grownBy = (index: number): number => (figures[index] ?? 0) - (before[index] ?? 0);
