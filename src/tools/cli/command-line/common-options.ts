@@ -1,6 +1,16 @@
 import { DEFAULT_BOOTSTRAP, OUTPUT_FORMATS, SASL_MECHANISMS } from "../parsing/choices.ts";
 import { warnWith } from "./flag-rules.ts";
-import { allRare, choice, duration, flag, pairs, text, fileName, type Values } from "./option.ts";
+import {
+  allRare,
+  choice,
+  duration,
+  flag,
+  pairs,
+  text,
+  fileName,
+  whole,
+  type Values,
+} from "./option.ts";
 import { moveReplicas } from "../../changes/declared/moves.ts";
 import { flagsOf } from "./declared-flags.ts";
 
@@ -124,6 +134,11 @@ export const undoOption = {
     rare: true,
   }),
 };
+
+/** `--broker` of the commands that ask all nodes by default. */
+export function brokerOption(about: string) {
+  return whole({ selects: true, takes: "id", min: 0, about, completes: "brokers" });
+}
 
 /** `-r` of every command that takes names. */
 export function regexOption(noun: string) {

@@ -16,7 +16,7 @@ export interface Listing<T> {
   /** What `-o id` prints, such as the name. */
   readonly id: (item: T) => string;
   /** Printed instead of an empty table. */
-  readonly empty: string;
+  readonly empty?: string;
   /** Patterns that selected the items. If they match nothing, `empty` is printed to stderr in every format. */
   readonly patterns?: readonly string[];
   /** There is always exactly one item, so JSON and YAML print it without a list. */
@@ -72,16 +72,16 @@ export async function printListing<T>(
   format: OutputFormat,
   listing: Listing<T>,
 ): Promise<void> {
-  const { items } = listing;
+  const { items, empty = "" } = listing;
   const parts: readonly unknown[] = listing.single === true ? [items[0]] : partsOf(items);
   const isTable = format === "table" || format === "wide";
   if (items.length === 0 && !isTable && (listing.patterns ?? []).length > 0) {
-    await write(terminal.stderr, `${listing.empty}\n`);
+    await write(terminal.stderr, `${empty}\n`);
   }
   switch (format) {
     case "table":
     case "wide":
-      if (items.length === 0) await write(terminal.stderr, `${listing.empty}\n`);
+      if (items.length === 0) await write(terminal.stderr, `${empty}\n`);
       else await write(terminal.stdout, renderTable(terminal, listing, format === "wide"));
       return;
     case "json":

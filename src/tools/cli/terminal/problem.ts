@@ -47,6 +47,8 @@ interface Known {
   readonly remedy?: string;
 }
 
+const REFUSED: Known = { code: "MLD3020", exitCode: ExitCode.notAuthorised };
+
 /** Codes of errors from other modules, with a remedy where the error has none, or one for programmers. */
 const known: Readonly<Record<string, Known>> = {
   INVALID_CONFIG: { code: "MLD1001" },
@@ -172,36 +174,26 @@ const known: Readonly<Record<string, Known>> = {
     code: "MLD3017",
     remedy: "set authorizer.class.name on all nodes, and super.users with it",
   },
-  TOPIC_AUTHORIZATION_FAILED: { code: "MLD3020", exitCode: ExitCode.notAuthorised },
-  GROUP_AUTHORIZATION_FAILED: { code: "MLD3020", exitCode: ExitCode.notAuthorised },
-  CLUSTER_AUTHORIZATION_FAILED: { code: "MLD3020", exitCode: ExitCode.notAuthorised },
-  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: { code: "MLD3020", exitCode: ExitCode.notAuthorised },
-  DELEGATION_TOKEN_AUTHORIZATION_FAILED: { code: "MLD3020", exitCode: ExitCode.notAuthorised },
+  TOPIC_AUTHORIZATION_FAILED: REFUSED,
+  GROUP_AUTHORIZATION_FAILED: REFUSED,
+  CLUSTER_AUTHORIZATION_FAILED: REFUSED,
+  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: REFUSED,
+  DELEGATION_TOKEN_AUTHORIZATION_FAILED: REFUSED,
   SASL_AUTHENTICATION_FAILED: {
-    code: "MLD3020",
-    exitCode: ExitCode.notAuthorised,
+    ...REFUSED,
     remedy:
       "check user, password (or token) and --sasl-mechanism; SCRAM-SHA-256 and -512 have separate credentials",
   },
-  SASL_REQUIRED: {
-    code: "MLD3020",
-    exitCode: ExitCode.notAuthorised,
-    remedy: "log in with --user, and the password in $MOLDAU_PASSWORD",
-  },
-  UNSUPPORTED_SASL_MECHANISM: {
-    code: "MLD3020",
-    exitCode: ExitCode.notAuthorised,
-    remedy: "choose one of these with --sasl-mechanism",
-  },
+  SASL_REQUIRED: { ...REFUSED, remedy: "log in with --user, and the password in $MOLDAU_PASSWORD" },
+  UNSUPPORTED_SASL_MECHANISM: { ...REFUSED, remedy: "choose one of these with --sasl-mechanism" },
   ILLEGAL_SASL_STATE: {
     code: "MLD3020",
     remedy: "remove --user, or give -b the port of a listener with SASL",
   },
-  SASL_IAM_FAILED: { code: "MLD3020", exitCode: ExitCode.notAuthorised },
-  SASL_TOKEN_REFUSED: { code: "MLD3020", exitCode: ExitCode.notAuthorised },
+  SASL_IAM_FAILED: REFUSED,
+  SASL_TOKEN_REFUSED: REFUSED,
   SASL_TOKEN_UNAVAILABLE: {
-    code: "MLD3020",
-    exitCode: ExitCode.notAuthorised,
+    ...REFUSED,
     remedy: "check sasl.oauthbearer.token.endpoint.url, the client's id and secret, and the scope",
   },
   SASL_OPTIONS: {

@@ -84,7 +84,7 @@ export const backupCopy = command({
         await printItems(
           terminal,
           options,
-          { items: [row], single: true, columns, id: () => to.store.url, empty: "" },
+          { items: [row], single: true, columns, id: () => to.store.url },
           (isWide) => formatDamage(row.damage, isWide) + formatRow(row, options),
         );
         if (isDryRun) await noteDryRun(terminal);

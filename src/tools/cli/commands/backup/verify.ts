@@ -78,7 +78,7 @@ export const backupVerify = command({
       await printItems(
         terminal,
         options,
-        { items: [row], single: true, columns, id: () => bucket.store.url, empty: "" },
+        { items: [row], single: true, columns, id: () => bucket.store.url },
         (isWide) => formatRow(row, isWide),
       );
       const lostTimes = await verifyTimeline(bucket.store);

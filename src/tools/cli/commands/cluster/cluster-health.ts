@@ -101,7 +101,6 @@ export const clusterHealth = queryCommand({
       const listing = {
         items,
         id: ({ check }: HealthItem) => check,
-        empty: "",
         columns: [
           { title: "check", of: ({ check }: HealthItem) => check },
           { title: "status", of: ({ status }: HealthItem) => status },

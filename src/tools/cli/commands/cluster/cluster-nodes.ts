@@ -81,7 +81,6 @@ function listing(
   return {
     items,
     id: ({ id }) => String(id),
-    empty: "",
     columns: [
       { field: "id", title: "node", right: true },
       { title: "roles", of: ({ roles }) => roles.join(", ") },

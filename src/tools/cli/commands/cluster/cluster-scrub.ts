@@ -8,8 +8,8 @@ import { askScrubber, scrubNode, type NodeScrub } from "../../../admin/scrub.ts"
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { bytesText, durationText } from "../../../../common/core/quantity-text.ts";
 import type { DamageReport } from "../../../../common/protocol/damage-report.ts";
-import { dryRunOption } from "../../command-line/common-options.ts";
-import { flag, whole } from "../../command-line/option.ts";
+import { dryRunOption, brokerOption } from "../../command-line/common-options.ts";
+import { flag } from "../../command-line/option.ts";
 import { warnWith } from "../../command-line/flag-rules.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
@@ -43,13 +43,7 @@ export const clusterScrub = queryCommand({
   name: "cluster scrub",
   about: "Verify all stored records now, so that damaged files are found and repaired",
   options: {
-    broker: whole({
-      selects: true,
-      takes: "id",
-      min: 0,
-      about: "only this node",
-      completes: "brokers",
-    }),
+    broker: brokerOption("only this node"),
     status: flag({ about: "show the running or last scrub without starting one" }),
     "no-wait": flag({ about: "do not wait for the end of the scrub" }),
     ...dryRunOption,
@@ -77,7 +71,6 @@ export const clusterScrub = queryCommand({
     await printItems(terminal, options, {
       items,
       id: ({ nodeId }) => String(nodeId),
-      empty: "",
       columns,
     });
     const asJson = options.output === "json" || options.output === "ndjson";

@@ -6,7 +6,6 @@ import { replicaSizes } from "../../../../libraries/client/admin/log-dirs.ts";
 import { bytesText, countText } from "../../../../common/core/quantity-text.ts";
 import { metadataVersionOfLevel } from "../../../../server/metadata/features.ts";
 import { apiOf } from "../../../../common/protocol/apis.ts";
-import { whole } from "../../command-line/option.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";
 import { renderTable, type Column } from "../../output/table.ts";
@@ -15,6 +14,7 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { optionalResponse, usageProblem } from "../../terminal/problem.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import { queryCommand } from "../query-command.ts";
+import { brokerOption } from "../../command-line/common-options.ts";
 
 /** The release of a level of metadata.version, such as `4.4-IV2`; null if it is newer than this program. */
 function releaseOf(level: number): string | null {
@@ -81,7 +81,6 @@ export const clusterDescribe = queryCommand({
       items: [item],
       single: true,
       id: () => clusterId ?? "",
-      empty: "",
       columns: factColumns,
     };
     await printItems(terminal, options, listing, (wide) => inWords(terminal, item, wide));
@@ -192,13 +191,7 @@ export const clusterApiVersions = queryCommand({
   name: "cluster api-versions",
   about: "Show the APIs that each broker serves, with their versions",
   options: {
-    broker: whole({
-      selects: true,
-      takes: "id",
-      min: 0,
-      about: "only this broker",
-      completes: "brokers",
-    }),
+    broker: brokerOption("only this broker"),
   },
   examples: [
     ["moldau cluster api-versions --broker 1 -o spreadsheet", "one broker, for a spreadsheet"],
@@ -228,7 +221,6 @@ export const clusterApiVersions = queryCommand({
     await printItems(terminal, options, {
       items,
       id: ({ api }) => api,
-      empty: "",
       columns: [
         { field: "brokerId", title: "broker", right: true },
         { field: "apiKey", title: "key", right: true },

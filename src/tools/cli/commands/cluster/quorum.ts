@@ -104,7 +104,6 @@ export const quorumDescribe = queryCommand({
       items: [item],
       single: true,
       id: ({ leaderId }) => String(leaderId),
-      empty: "",
       columns: [
         { field: "clusterId" },
         { field: "leaderId" },
@@ -142,7 +141,6 @@ export const quorumReplication = queryCommand({
     await printItems(terminal, options, {
       items,
       id: ({ id }) => String(id),
-      empty: "",
       columns: replicaColumns(terminal.platform.clock.nowMs()),
     });
     return ExitCode.ok;

@@ -133,7 +133,6 @@ export const txnDescribe = queryCommand({
     await printItems<TransactionItem>(terminal, options, {
       items,
       id: ({ transactionalId }) => transactionalId,
-      empty: "",
       columns: [
         { field: "transactionalId", title: "transactional id" },
         { field: "state", color: ({ state }) => stateColor(state) },

@@ -177,7 +177,6 @@ function stateListing(items: readonly GroupDescriptionItem[]): Listing<GroupDesc
   return {
     items,
     id: ({ group }) => group,
-    empty: "",
     columns: [
       { field: "group" },
       ...groupFacts,

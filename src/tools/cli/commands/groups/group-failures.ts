@@ -116,7 +116,7 @@ export const groupFailures = queryCommand({
       ...list.causes.map(causeRow),
     ];
     const columns = columnsOf(group, nowMs);
-    const listing = { items, columns, id: ({ cause }: FailureRow) => cause ?? "", empty: "" };
+    const listing = { items, columns, id: ({ cause }: FailureRow) => cause ?? "" };
     await printItems(terminal, options, listing, (wide) => {
       const lines = failingLines(terminal, group ?? "", failing, list.topics);
       const causes = items.filter(({ kind }) => kind === "dead-letters");

@@ -6,7 +6,7 @@ import type { RecordCount } from "../../../selection/record-count.ts";
 import { alias } from "../../command-line/command.ts";
 import type { OutputOptions } from "../../command-line/common-options.ts";
 import { flag, selector, text } from "../../command-line/option.ts";
-import { refuseAlways, refuseWith } from "../../command-line/flag-rules.ts";
+import { refuseWith } from "../../command-line/flag-rules.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, nullable, optional, shape, type ItemOf } from "../../output/shape.ts";
 import { renderTable, type Column } from "../../output/table.ts";
@@ -18,7 +18,12 @@ import type { ExitCode } from "../../terminal/exit-code.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { queryCommand } from "../query-command.ts";
 import { answerQuestion } from "./question.ts";
-import { currentOption, POSITIONS_HELP, readingOptions } from "./reading-options.ts";
+import {
+  currentOption,
+  POSITIONS_HELP,
+  readingOptions,
+  ONLY_COMMITTED,
+} from "./reading-options.ts";
 
 const CHART_WIDTH_MAX = 40;
 /** Enough for the exact totals of a million UUIDs. */
@@ -62,13 +67,7 @@ export const count = queryCommand({
     ["moldau count customers --current", "the rows of a compacted topic"],
   ],
   shape: countShape,
-  rules: [
-    refuseWith("--all-records", "--current"),
-    refuseAlways(
-      "--override=isolation.level=read_uncommitted",
-      "to read such records, use: moldau consume --uncommitted",
-    ),
-  ],
+  rules: [refuseWith("--all-records", "--current"), ONLY_COMMITTED],
   async run({ terminal, args: topics, options, connect }): Promise<ExitCode> {
     const { by, sum, partition, from = "earliest", until = "latest" } = options;
     const nowMs = terminal.platform.clock.nowMs();

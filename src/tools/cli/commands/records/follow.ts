@@ -22,7 +22,6 @@ import { RecordDecoder } from "../../../selection/record-decoder.ts";
 import { SelectionScan } from "../../../selection/selection-scan.ts";
 import { alias } from "../../command-line/command.ts";
 import { selector, text } from "../../command-line/option.ts";
-import { refuseAlways } from "../../command-line/flag-rules.ts";
 import { printItems } from "../../output/listing.ts";
 import { field, nullable, shape } from "../../output/shape.ts";
 import type { Column } from "../../output/table.ts";
@@ -39,7 +38,7 @@ import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { write } from "../../terminal/terminal.ts";
 import { queryCommand } from "../query-command.ts";
 import { answerQuestion } from "./question.ts";
-import { POSITIONS_HELP, readingOptions } from "./reading-options.ts";
+import { POSITIONS_HELP, readingOptions, ONLY_COMMITTED } from "./reading-options.ts";
 
 const stepShape = shape("TrailStep", "one record with the key or the trace id", {
   ...recordShape.fields,
@@ -83,12 +82,7 @@ export const follow = queryCommand({
     ["moldau follow orders payments --record orders-0@17", "start from one record"],
   ],
   shape: stepShape,
-  rules: [
-    refuseAlways(
-      "--override=isolation.level=read_uncommitted",
-      "to read such records, use: moldau consume --uncommitted",
-    ),
-  ],
+  rules: [ONLY_COMMITTED],
   async run({ terminal, args, options, connect }): Promise<ExitCode> {
     const nowMs = terminal.platform.clock.nowMs();
     const { key } = conditionsOf(options);

@@ -1,5 +1,6 @@
 import { selector, duration, flag, text, whole } from "../../command-line/option.ts";
 import { conditionOptions } from "../../records/conditions.ts";
+import { refuseAlways } from "../../command-line/flag-rules.ts";
 
 export const POSITIONS_HELP =
   "earliest, latest, an offset, -10 (the last ten), a time such as 2026-01-31T12:00, 15m (ago), or s@milliseconds";
@@ -20,3 +21,8 @@ export const readingOptions = {
   uncommitted: flag({ about: "include records of open and aborted transactions" }),
   ...conditionOptions,
 };
+
+export const ONLY_COMMITTED = refuseAlways(
+  "--override=isolation.level=read_uncommitted",
+  "to read such records, use: moldau consume --uncommitted",
+);

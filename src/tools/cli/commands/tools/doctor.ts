@@ -63,7 +63,6 @@ export const doctor = queryCommand({
     const listing: Listing<Check> = {
       items: checks,
       id: ({ target }) => target,
-      empty: "",
       columns: [
         { field: "check" },
         { field: "target" },

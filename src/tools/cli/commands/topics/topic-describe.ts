@@ -112,7 +112,6 @@ export const topicDescribe = queryCommand({
     const listing = {
       items,
       id: ({ topic }: TopicDescriptionItem) => topic,
-      empty: "",
       columns: [],
     };
     await printItems(terminal, options, listing, (wide) =>
