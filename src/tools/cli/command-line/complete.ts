@@ -4,6 +4,7 @@ import type { Completes, Given } from "./option.ts";
 import { findPlainCommand, firstWord, parseFor, verbsOf } from "./parse.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { Candidate } from "./completion-values.ts";
+import { unlessThrown } from "../../../common/core/errors.ts";
 
 /** Completions: words, or the files that the shell finds. */
 export type Completion =
@@ -73,7 +74,7 @@ async function withinCommand(
     return valuesFor(terminal, spec, before.slice(0, -1), open.completes, current);
   }
   if (current.startsWith("-")) return wordsOf(flagsOf(spec, current), current);
-  const given = argumentsIn(spec, before).length;
+  const given = parsedIn(spec, before).args.length;
   const args = spec.args ?? [];
   const argument =
     args[given] ?? (args.at(-1)?.name.includes("...") === true ? args.at(-1) : undefined);
@@ -114,23 +115,11 @@ function flagsOf(spec: CommandSpec, current: string): Candidate[] {
   ];
 }
 
-/** The arguments among complete words; none if the words cannot be parsed yet. */
-function argumentsIn(spec: CommandSpec, before: readonly string[]): readonly string[] {
-  try {
-    const parsed = parseFor({ ...spec, args: [{ name: "[any...]", about: "" }] }, before);
-    return parsed.kind === "run" ? parsed.args : [];
-  } catch {
-    return [];
-  }
-}
-
-function optionsIn(spec: CommandSpec, before: readonly string[]): ReadonlyMap<string, Given> {
-  try {
-    const parsed = parseFor({ ...spec, args: [{ name: "[any...]", about: "" }] }, before);
-    return parsed.kind === "run" ? parsed.given : new Map();
-  } catch {
-    return new Map();
-  }
+/** The arguments and options among complete words; none if the words cannot be parsed yet. */
+function parsedIn(spec: CommandSpec, before: readonly string[]) {
+  const lenient = { ...spec, args: [{ name: "[any...]", about: "" }] };
+  const parsed = unlessThrown(() => parseFor(lenient, before));
+  return parsed?.kind === "run" ? parsed : { args: [], given: new Map<string, Given>() };
 }
 
 async function valuesFor(
@@ -142,7 +131,6 @@ async function valuesFor(
 ): Promise<Completion> {
   if (completes === undefined) return NONE;
   if (completes === "files") return { kind: "files" };
-  if (completes === "commands") return wordsOf(firstWords(current), current);
   if (typeof completes !== "string") {
     return wordsOf(
       completes.map((word) => ({ word, about: "" })),
@@ -150,5 +138,5 @@ async function valuesFor(
     );
   }
   const { valuesOf } = await import("./completion-values.ts");
-  return wordsOf(await valuesOf(terminal, optionsIn(spec, before), completes), current);
+  return wordsOf(await valuesOf(terminal, parsedIn(spec, before).given, completes), current);
 }

@@ -1,4 +1,4 @@
-import { parseFlags, specsOf, type Example } from "./command.ts";
+import { specsOf, type Example } from "./command.ts";
 import { connectionProperties, recordProperties } from "../connection/properties.ts";
 import type { HelpPage } from "./parse.ts";
 import { connectionOptions } from "./common-options.ts";
@@ -26,9 +26,7 @@ const connection: Page = {
     },
     {
       title: "Options",
-      terms: specsOf(connectionOptions)
-        .filter(({ flags }) => parseFlags(flags).name !== "key")
-        .map(({ flags, about }) => [flags, about]),
+      terms: specsOf(connectionOptions).map(({ flags, about }) => [flags, about]),
     },
     {
       title: "Environment",

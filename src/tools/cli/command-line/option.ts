@@ -14,7 +14,6 @@ export type Completes =
   | "profiles"
   | "topic-configs"
   | "files"
-  | "commands"
   | readonly string[];
 
 /** The heading of an option in the help. */

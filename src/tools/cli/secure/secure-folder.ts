@@ -104,11 +104,6 @@ export class SecureFolder {
     return join(this.path, `${user}.properties`);
   }
 
-  /** An example program of a user. */
-  exampleOf(user: string): string {
-    return join(this.path, `${user}.mjs`);
-  }
-
   create(): void {
     mkdirSync(this.path, { recursive: true, mode: PRIVATE_FOLDER });
     this.hideFromGit();

@@ -1,7 +1,8 @@
 import type { BrokerConfig } from "../../../server/config/broker-config.ts";
-import { nodeListeners, type Listener } from "../../../server/config/listeners.ts";
+import { nodeListeners, EVERY_INTERFACE, type Listener } from "../../../server/config/listeners.ts";
 import type { LocalNode } from "./cluster-folder.ts";
 import type { FreePorts } from "./free-ports.ts";
+import { addressText } from "../../../common/wire/address.ts";
 
 const LOCAL = "127.0.0.1";
 /** Two listeners use at most this many ports between their nodes. */
@@ -29,8 +30,12 @@ export async function listenersOfNodes(
   const [controller] = controllers;
   const firstVoterPort = await free.take(voting.length);
   const voterPort = (node: LocalNode): number => firstVoterPort + voting.indexOf(node);
-  const voterHost = isAnyHost(controller?.host ?? "") ? LOCAL : (controller?.host ?? LOCAL);
-  const voters = voting.map((node) => `${node.id}@${bracketed(voterHost)}:${voterPort(node)}`);
+  const voterHost = EVERY_INTERFACE.has(controller?.host ?? "")
+    ? LOCAL
+    : (controller?.host ?? LOCAL);
+  const voters = voting.map(
+    (node) => `${node.id}@${addressText({ host: voterHost, port: voterPort(node) })}`,
+  );
   const settings = nodes.map((node, index) => {
     const portOf = (name: string): number => ports.get(name)?.[index] ?? 0;
     const own = brokers.map((listener) => textOf(listener, portOf(listener.name)));
@@ -52,8 +57,8 @@ export async function listenersOfNodes(
   });
   const addressesOf = (name: string): string => {
     const host = brokers.find((listener) => listener.name === name)?.host ?? "";
-    const known = isAnyHost(host) ? "localhost" : bracketed(host);
-    return (ports.get(name) ?? []).map((port) => `${known}:${port}`).join();
+    const known = EVERY_INTERFACE.has(host) ? "localhost" : host;
+    return (ports.get(name) ?? []).map((port) => addressText({ host: known, port })).join();
   };
   return { settings, addressesOf };
 }
@@ -107,13 +112,5 @@ function advertisedAt(
 }
 
 function textOf({ name, host }: Listener, port: number): string {
-  return `${name}://${bracketed(host)}:${port}`;
-}
-
-function bracketed(host: string): string {
-  return host.includes(":") ? `[${host}]` : host;
-}
-
-function isAnyHost(host: string): boolean {
-  return host === "" || host === "0.0.0.0" || host === "::";
+  return `${name}://${addressText({ host, port })}`;
 }
