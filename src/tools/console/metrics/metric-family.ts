@@ -44,6 +44,14 @@ export class MetricFamily {
   }
 }
 
+export function gauge(name: string, help: string, labels: readonly string[] = []): MetricFamily {
+  return new MetricFamily(name, "gauge", help, labels);
+}
+
+export function counter(name: string, help: string, labels: readonly string[] = []): MetricFamily {
+  return new MetricFamily(name, "counter", help, labels);
+}
+
 function escaped(value: string): string {
   return /[\\"\n]/.test(value)
     ? value.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n")

@@ -13,7 +13,7 @@ import { logsOf, partitionLags, topicsOf } from "../state/group-lag.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { RECENT_MS } from "../state/record-times.ts";
 import { clientMetricLines } from "./client-metric-lines.ts";
-import { MetricFamily } from "./metric-family.ts";
+import { counter, gauge, MetricFamily } from "./metric-family.ts";
 import { isUpperBound } from "../shared/upper-bounds.ts";
 import { HEALTH_LEVELS } from "../../admin/stream-programs/health-levels.ts";
 
@@ -24,240 +24,133 @@ const dirLabels = ["broker", "path"] as const;
 
 /** Metrics of the whole cluster, available for any Kafka. */
 export const clusterFamilies = {
-  up: new MetricFamily(
+  up: gauge(
     "moldau_cluster_up",
-    "gauge",
     "1 if the cluster answers; if 0, the other metrics are the last known.",
-    [],
   ),
-  hasController: new MetricFamily(
+  hasController: gauge(
     "moldau_cluster_has_controller",
-    "gauge",
     "1 if a broker of this console is in contact with an active controller.",
-    [],
   ),
-  offline: new MetricFamily(
-    "moldau_cluster_offline_partitions",
-    "gauge",
-    "Partitions without a leader.",
-    [],
-  ),
-  underReplicated: new MetricFamily(
+  offline: gauge("moldau_cluster_offline_partitions", "Partitions without a leader."),
+  underReplicated: gauge(
     "moldau_cluster_under_replicated_partitions",
-    "gauge",
     "Partitions with a replica that is not in sync.",
-    [],
   ),
-  replicaCount: new MetricFamily(
-    "moldau_topic_partition_replicas",
-    "gauge",
-    "Number of replicas.",
-    partitionLabels,
-  ),
-  end: new MetricFamily(
-    "moldau_topic_partition_end_offset",
-    "gauge",
-    "Offset of the next record.",
-    partitionLabels,
-  ),
-  start: new MetricFamily(
+  replicaCount: gauge("moldau_topic_partition_replicas", "Number of replicas.", partitionLabels),
+  end: gauge("moldau_topic_partition_end_offset", "Offset of the next record.", partitionLabels),
+  start: gauge(
     "moldau_topic_partition_start_offset",
-    "gauge",
     "Offset of the first record.",
     partitionLabels,
   ),
-  inSync: new MetricFamily(
-    "moldau_topic_partition_in_sync_replicas",
-    "gauge",
-    "Replicas in sync.",
-    partitionLabels,
-  ),
-  size: new MetricFamily(
-    "moldau_topic_size_bytes",
-    "gauge",
-    "Bytes of all replicas of the topic.",
-    ["topic"],
-  ),
-  topicLag: new MetricFamily(
-    "moldau_topic_lag_records",
-    "gauge",
-    "Lag of all groups in the topic.",
-    ["topic"],
-  ),
-  committed: new MetricFamily(
+  inSync: gauge("moldau_topic_partition_in_sync_replicas", "Replicas in sync.", partitionLabels),
+  size: gauge("moldau_topic_size_bytes", "Bytes of all replicas of the topic.", ["topic"]),
+  topicLag: gauge("moldau_topic_lag_records", "Lag of all groups in the topic.", ["topic"]),
+  committed: gauge(
     "moldau_group_committed_offset",
-    "gauge",
     "Offset that the group has committed.",
     groupPartitionLabels,
   ),
-  groupLag: new MetricFamily(
+  groupLag: gauge(
     "moldau_group_lag_records",
-    "gauge",
     "Records that the group has not read yet.",
     groupPartitionLabels,
   ),
-  lagIsUpperBound: new MetricFamily(
+  lagIsUpperBound: gauge(
     "moldau_group_lag_is_upper_bound",
-    "gauge",
     "1 if the lag of the group counts offsets, some of which may hold no record.",
     ["group"],
   ),
-  lagSeconds: new MetricFamily(
+  lagSeconds: gauge(
     "moldau_group_lag_seconds",
-    "gauge",
     "Age of the next record that the group has to read; 0 below a minute.",
     groupPartitionLabels,
   ),
-  late: new MetricFamily(
-    "moldau_group_late",
-    "gauge",
-    "1 if that age is beyond the limit for the group.",
-    ["group"],
-  ),
-  members: new MetricFamily("moldau_group_members", "gauge", "Members of the group.", ["group"]),
-  stuck: new MetricFamily(
-    "moldau_group_stuck",
-    "gauge",
-    "1 if a group with lag commits no offsets.",
-    ["group"],
-  ),
-  programState: new MetricFamily(
+  late: gauge("moldau_group_late", "1 if that age is beyond the limit for the group.", ["group"]),
+  members: gauge("moldau_group_members", "Members of the group.", ["group"]),
+  stuck: gauge("moldau_group_stuck", "1 if a group with lag commits no offsets.", ["group"]),
+  programState: gauge(
     "moldau_stream_program_state",
-    "gauge",
     "1 for the state that a stream program is in, and 0 for the others.",
     ["program", "state"],
   ),
-  programDrops: new MetricFamily(
+  programDrops: counter(
     "moldau_stream_program_dropped_records_total",
-    "counter",
     "Late records that a stream program has dropped, also before restarts.",
     ["program"],
   ),
-  programEarlyLookups: new MetricFamily(
+  programEarlyLookups: gauge(
     "moldau_stream_program_early_lookups",
-    "gauge",
     "Lookups of the running instances that found no row, although their key has a later one.",
     ["program"],
   ),
-  programLastDrop: new MetricFamily(
+  programLastDrop: gauge(
     "moldau_stream_program_last_drop_timestamp_seconds",
-    "gauge",
     "When a stream program last dropped a late record, or 0.",
     ["program"],
   ),
-  replicas: new MetricFamily("moldau_broker_partitions", "gauge", "Replicas on the broker.", [
-    "broker",
-  ]),
-  leaders: new MetricFamily("moldau_broker_leaders", "gauge", "Partitions that the broker leads.", [
-    "broker",
-  ]),
-  dirUsed: new MetricFamily(
-    "moldau_log_dir_used_bytes",
-    "gauge",
-    "Bytes of replicas in the directory.",
-    dirLabels,
-  ),
-  dirFree: new MetricFamily(
-    "moldau_log_dir_free_bytes",
-    "gauge",
-    "Free bytes on its volume.",
-    dirLabels,
-  ),
-  dirOffline: new MetricFamily(
-    "moldau_log_dir_offline",
-    "gauge",
-    "1 if the directory cannot be used.",
-    dirLabels,
-  ),
+  replicas: gauge("moldau_broker_partitions", "Replicas on the broker.", ["broker"]),
+  leaders: gauge("moldau_broker_leaders", "Partitions that the broker leads.", ["broker"]),
+  dirUsed: gauge("moldau_log_dir_used_bytes", "Bytes of replicas in the directory.", dirLabels),
+  dirFree: gauge("moldau_log_dir_free_bytes", "Free bytes on its volume.", dirLabels),
+  dirOffline: gauge("moldau_log_dir_offline", "1 if the directory cannot be used.", dirLabels),
 } as const;
 
 /** Metrics that the processes of brokers report. */
 export const brokerFamilies = {
-  resident: new MetricFamily(
-    "moldau_process_resident_bytes",
-    "gauge",
-    "Resident memory of the process.",
-    [],
-  ),
-  heap: new MetricFamily("moldau_process_heap_used_bytes", "gauge", "Used heap.", []),
-  external: new MetricFamily(
-    "moldau_process_external_bytes",
-    "gauge",
-    "Memory of buffers outside the heap.",
-    [],
-  ),
-  started: new MetricFamily(
+  resident: gauge("moldau_process_resident_bytes", "Resident memory of the process."),
+  heap: gauge("moldau_process_heap_used_bytes", "Used heap."),
+  external: gauge("moldau_process_external_bytes", "Memory of buffers outside the heap."),
+  started: gauge(
     "moldau_process_start_time_seconds",
-    "gauge",
     "Start time of the process, in seconds since 1970.",
-    [],
   ),
-  loopP99: new MetricFamily(
+  loopP99: gauge(
     "moldau_event_loop_delay_p99_seconds",
-    "gauge",
     "Delay of the event loop since the last scrape, 99th percentile.",
-    [],
   ),
-  loopMax: new MetricFamily(
+  loopMax: gauge(
     "moldau_event_loop_delay_max_seconds",
-    "gauge",
     "Longest delay of the event loop since the last scrape.",
-    [],
   ),
-  connections: new MetricFamily("moldau_connections", "gauge", "Open client connections.", []),
-  requests: new MetricFamily("moldau_requests_total", "counter", "Received requests.", ["api"]),
-  requestBytes: new MetricFamily("moldau_request_bytes_total", "counter", "Bytes of requests.", [
-    "api",
-  ]),
+  connections: gauge("moldau_connections", "Open client connections."),
+  requests: counter("moldau_requests_total", "Received requests.", ["api"]),
+  requestBytes: counter("moldau_request_bytes_total", "Bytes of requests.", ["api"]),
   duration: new MetricFamily(
     "moldau_request_duration_seconds",
     "histogram",
     "Time from request to response, waiting included, since the first scrape.",
     ["api"],
   ),
-  acls: new MetricFamily("moldau_authorizer_acls", "gauge", "ACLs of the cluster.", []),
-  authorized: new MetricFamily(
-    "moldau_authorization_requests_total",
-    "counter",
-    "Decisions of the authorizer.",
-    ["result"],
-  ),
-  quotaLimit: new MetricFamily(
+  acls: gauge("moldau_authorizer_acls", "ACLs of the cluster."),
+  authorized: counter("moldau_authorization_requests_total", "Decisions of the authorizer.", [
+    "result",
+  ]),
+  quotaLimit: gauge(
     "moldau_quota_limit",
-    "gauge",
     "Limit of a quota that clients used lately.",
     quotaLabels,
   ),
-  quotaRate: new MetricFamily(
+  quotaRate: gauge(
     "moldau_quota_rate",
-    "gauge",
     "Usage of the quota by its clients, in the unit of the limit.",
     quotaLabels,
   ),
-  quotaThrottle: new MetricFamily(
+  quotaThrottle: counter(
     "moldau_quota_throttle_seconds_total",
-    "counter",
     "Time that clients had to wait for the quota.",
     quotaLabels,
   ),
-  bytesIn: new MetricFamily(
-    "moldau_topic_bytes_in_total",
-    "counter",
-    "Bytes produced since the first scrape.",
-    ["topic"],
-  ),
-  recordsIn: new MetricFamily(
-    "moldau_topic_records_in_total",
-    "counter",
-    "Records produced since the first scrape.",
-    ["topic"],
-  ),
-  bytesOut: new MetricFamily(
-    "moldau_topic_bytes_out_total",
-    "counter",
-    "Bytes fetched since the first scrape.",
-    ["topic"],
-  ),
+  bytesIn: counter("moldau_topic_bytes_in_total", "Bytes produced since the first scrape.", [
+    "topic",
+  ]),
+  recordsIn: counter("moldau_topic_records_in_total", "Records produced since the first scrape.", [
+    "topic",
+  ]),
+  bytesOut: counter("moldau_topic_bytes_out_total", "Bytes fetched since the first scrape.", [
+    "topic",
+  ]),
 } as const;
 
 /**

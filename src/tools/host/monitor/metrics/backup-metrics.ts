@@ -1,7 +1,8 @@
 import type { MetadataImage } from "../../../../server/metadata/image.ts";
 import { restoreOrderOf } from "../../../../server/metadata/restore-order.ts";
 import { notedTopicIds, suspendedOf } from "../../../../server/metadata/topic-notes.ts";
-import { counter, gauge, type Exposition } from "./exposition.ts";
+import { counter, gauge } from "../../../console/metrics/metric-family.ts";
+import type { Exposition } from "./exposition.ts";
 import { tieringFamilies } from "./tiering-metrics.ts";
 import type { WatchedNode } from "./watched-node.ts";
 

@@ -1,7 +1,8 @@
 import type { Steps } from "../../../../server/broker/turns/turns.ts";
 import type { MetadataImage } from "../../../../server/metadata/image.ts";
 import type { RecoveryReport } from "../../../../common/protocol/recovery-report.ts";
-import { counter, gauge, type Exposition } from "./exposition.ts";
+import { counter, gauge } from "../../../console/metrics/metric-family.ts";
+import type { Exposition } from "./exposition.ts";
 import type { WatchedNode } from "./watched-node.ts";
 
 const PARTITION = ["topic", "partition"];

@@ -1,4 +1,5 @@
-import { counter, gauge, type Exposition } from "./exposition.ts";
+import { counter, gauge } from "../../../console/metrics/metric-family.ts";
+import type { Exposition } from "./exposition.ts";
 import type { WatchedNode } from "./watched-node.ts";
 
 const REPAIR_STATES = [

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Exposition, gauge, PIECE_CHARS } from "./exposition.ts";
+import { gauge } from "../../../console/metrics/metric-family.ts";
+import { Exposition, PIECE_CHARS } from "./exposition.ts";
 
 test("the values of a metric stay together, in small pieces, and unknown values have no line", () => {
   const families = [gauge("a", "A.", ["n"]), gauge("b", "B.", ["n"])];

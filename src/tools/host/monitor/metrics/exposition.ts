@@ -1,15 +1,7 @@
-import { MetricFamily } from "../../../console/metrics/metric-family.ts";
+import type { MetricFamily } from "../../../console/metrics/metric-family.ts";
 
 /** Text is encoded in pieces of about this size, so that no step handles a whole scrape. */
 export const PIECE_CHARS = 64 * 1024;
-
-export function gauge(name: string, help: string, labels: readonly string[] = []): MetricFamily {
-  return new MetricFamily(name, "gauge", help, labels);
-}
-
-export function counter(name: string, help: string, labels: readonly string[] = []): MetricFamily {
-  return new MetricFamily(name, "counter", help, labels);
-}
 
 class Section {
   readonly #pieces: Uint8Array[] = [];

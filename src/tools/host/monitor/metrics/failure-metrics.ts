@@ -6,7 +6,8 @@ import {
 } from "../../../../libraries/client/failures/commit-note.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { GroupLetters } from "../dead-letters/letter-counter.ts";
-import { gauge, type Exposition } from "./exposition.ts";
+import { gauge } from "../../../console/metrics/metric-family.ts";
+import type { Exposition } from "./exposition.ts";
 import type { WatchedNode } from "./watched-node.ts";
 
 export const failureFamilies = {

@@ -12,7 +12,8 @@ import {
   decodeAssignment,
 } from "../../../../libraries/client/group/classic/member-bytes.ts";
 import { LogBounds } from "./log-bounds.ts";
-import { gauge, type Exposition } from "./exposition.ts";
+import { gauge } from "../../../console/metrics/metric-family.ts";
+import type { Exposition } from "./exposition.ts";
 import { GroupFailures, type Commit } from "./failure-metrics.ts";
 import { ShareLags } from "./share-lag.ts";
 import type { WatchedNode } from "./watched-node.ts";

@@ -1,5 +1,6 @@
 import type { HostPlatform } from "../../../../common/platform/host-platform.ts";
-import { counter, gauge, type Exposition } from "./exposition.ts";
+import { counter, gauge } from "../../../console/metrics/metric-family.ts";
+import type { Exposition } from "./exposition.ts";
 import type { RecentGrowth } from "./recent-growth.ts";
 
 export const processFamilies = {

@@ -1,5 +1,6 @@
 import { CONTACT_MS_MAX } from "../../node-standing.ts";
-import { gauge, type Exposition } from "./exposition.ts";
+import { gauge } from "../../../console/metrics/metric-family.ts";
+import type { Exposition } from "./exposition.ts";
 import type { WatchedNode } from "./watched-node.ts";
 
 export const quorumFamilies = {

@@ -2,7 +2,8 @@ import type { Partition } from "../../../../server/broker/partition/partition.ts
 import type { Steps } from "../../../../server/broker/turns/turns.ts";
 import type { MetadataImage } from "../../../../server/metadata/image.ts";
 import { addressText } from "../../../../common/wire/address.ts";
-import { counter, gauge, type Exposition } from "./exposition.ts";
+import { counter, gauge } from "../../../console/metrics/metric-family.ts";
+import type { Exposition } from "./exposition.ts";
 import type { WatchedNode } from "./watched-node.ts";
 
 const PARTITION = ["topic", "partition"];

@@ -3,7 +3,8 @@ import type { Steps } from "../../../../server/broker/turns/turns.ts";
 import { brokerProcessLines } from "../../../console/metrics/metrics.ts";
 import { apiName } from "../../../../common/protocol/apis.ts";
 import { errorName } from "../../../../common/protocol/error-code.ts";
-import { counter, gauge, type Exposition } from "./exposition.ts";
+import { counter, gauge } from "../../../console/metrics/metric-family.ts";
+import type { Exposition } from "./exposition.ts";
 import type { WatchedNode } from "./watched-node.ts";
 
 /** As the JMX exporter spells them. */

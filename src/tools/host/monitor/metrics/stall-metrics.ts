@@ -1,6 +1,7 @@
 import { coordinatorLoads } from "../../../../server/broker/stalls/watched-work.ts";
 import { CLIENTS } from "../../../../common/protocol/stall-report.ts";
-import { gauge, type Exposition } from "./exposition.ts";
+import { gauge } from "../../../console/metrics/metric-family.ts";
+import type { Exposition } from "./exposition.ts";
 import type { WatchedNode } from "./watched-node.ts";
 
 export const stallFamilies = {

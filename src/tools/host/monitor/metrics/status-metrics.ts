@@ -3,7 +3,8 @@ import { DiskError } from "../../../../common/platform/disk.ts";
 import type { NodeState } from "../../../../server/node/node-state.ts";
 import type { LogDirectory } from "../../../../server/storage/directories/log-directory.ts";
 import { hasController } from "../../node-standing.ts";
-import { gauge, type Exposition } from "./exposition.ts";
+import { gauge } from "../../../console/metrics/metric-family.ts";
+import type { Exposition } from "./exposition.ts";
 
 export const statusFamilies = {
   info: gauge("moldau_node_info", "Always 1; the labels say which node this is.", [

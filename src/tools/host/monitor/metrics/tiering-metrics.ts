@@ -4,7 +4,8 @@ import type {
   RemoteFigures,
 } from "../../../../server/broker/tiering/tiering-figures.ts";
 import type { Steps } from "../../../../server/broker/turns/turns.ts";
-import { counter, gauge, type Exposition } from "./exposition.ts";
+import { counter, gauge } from "../../../console/metrics/metric-family.ts";
+import type { Exposition } from "./exposition.ts";
 import type { WatchedNode } from "./watched-node.ts";
 
 const TOPIC = ["topic"];

@@ -1,5 +1,6 @@
 import type { Steps } from "../../../../server/broker/turns/turns.ts";
-import { counter, type Exposition } from "./exposition.ts";
+import { counter } from "../../../console/metrics/metric-family.ts";
+import type { Exposition } from "./exposition.ts";
 import type { WatchedNode } from "./watched-node.ts";
 
 const TOPIC = ["topic"];
