@@ -19,7 +19,7 @@ import * as format from "../state/format.ts";
 import { lineDiff } from "../state/line-diff.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
 import { Coloured, SchemaFields } from "../parts/schemas/schema-view.tsx";
-import { parseJson } from "../state/json.ts";
+import { indentJson } from "../state/json.ts";
 
 /** The subjects of the schema registry. */
 export function Schemas(): JSX.Element {
@@ -382,10 +382,5 @@ function Difference({ before, after }: { before: string; after: string }): JSX.E
 
 /** JSON with line breaks; the text of a .proto file has them already. */
 function readable({ type, schema }: SubjectVersionInfo): string {
-  if (type === "PROTOBUF") return schema;
-  try {
-    return JSON.stringify(parseJson(schema), null, 2);
-  } catch {
-    return schema;
-  }
+  return type === "PROTOBUF" ? schema : indentJson(schema);
 }

@@ -1,5 +1,6 @@
 import type { MessageRow, Payload } from "../../shared/message-api.ts";
 import { isExactNumber, parseJson } from "./json.ts";
+import { unlessThrown } from "../../../../common/core/errors.ts";
 
 /** Levels of objects within a message. */
 const DEPTH_MAX = 4;
@@ -38,10 +39,6 @@ export function* leavesOf(
 /** The content of a payload that is JSON and whole. Its numbers keep their digits. */
 export function jsonOf({ kind, text, decoded }: Payload): unknown {
   if (decoded === undefined && kind !== "json") return undefined;
-  try {
-    return parseJson(decoded?.text ?? text);
-  } catch {
-    // The list has only its beginning.
-    return undefined;
-  }
+  // The list may have only its beginning.
+  return unlessThrown(() => parseJson(decoded?.text ?? text));
 }

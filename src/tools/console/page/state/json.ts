@@ -1,5 +1,6 @@
 /** Parses JSON without loss: numbers that JavaScript would round or reformat keep their original digits. */
 import { isRawNumber, parseWithNumbers } from "../../../../common/core/exact-json.ts";
+import { unlessThrown } from "../../../../common/core/errors.ts";
 
 /** Older browsers cannot keep a number as text. */
 const HAS_RAW_JSON = "rawJSON" in (JSON as object);
@@ -28,6 +29,11 @@ export function isTooDeep(text: string): boolean {
 export function parseJson(text: string): unknown {
   if (isTooDeep(text)) throw new RangeError(`JSON with more than ${DEPTH_MAX} levels`);
   return HAS_RAW_JSON ? parseWithNumbers(text) : JSON.parse(text);
+}
+
+/** The text with indentation, or as it is if it is not valid JSON. */
+export function indentJson(text: string): string {
+  return unlessThrown(() => JSON.stringify(parseJson(text), null, 2)) ?? text;
 }
 
 /** Whether the value is a number that keeps its original text. `JSON.stringify` returns that text. */

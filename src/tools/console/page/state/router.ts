@@ -1,4 +1,5 @@
 import { computed, signal } from "@preact/signals";
+import { unlessThrown } from "../../../../common/core/errors.ts";
 
 /** The part of the address after `#`. */
 export interface Route {
@@ -22,11 +23,7 @@ function read(): Route {
 
 /** Returns the segment unchanged if its encoding is invalid. */
 function decoded(word: string): string {
-  try {
-    return decodeURIComponent(word);
-  } catch {
-    return word;
-  }
+  return unlessThrown(() => decodeURIComponent(word)) ?? word;
 }
 
 const current = signal<Route>(read());

@@ -2,6 +2,7 @@
 import type { SchemaInfo } from "../../shared/schema-api.ts";
 import { protoOutline } from "./proto-outline.ts";
 import type { Field, OutlineType } from "./schema-field.ts";
+import { unlessThrown } from "../../../../common/core/errors.ts";
 
 /** Deeper types are left out. */
 const DEPTH_MAX = 20;
@@ -14,12 +15,8 @@ type Described = Pick<Field, "type" | "example" | "uses">;
 export function outlineOf({ type, schema }: SchemaInfo): readonly OutlineType[] {
   if (type === "PROTOBUF") return protoOutline(schema);
   const types: OutlineType[] = [];
-  let root: unknown;
-  try {
-    root = JSON.parse(schema);
-  } catch {
-    return [];
-  }
+  const root: unknown = unlessThrown(() => JSON.parse(schema));
+  if (root === undefined) return [];
   if (type === "AVRO") avroType(root, { types, named: new Map() }, 0);
   else {
     jsonType(root, textOf(objectOf(root)["title"]) ?? "value", types, 0);

@@ -9,6 +9,7 @@ import { Dialog } from "../common/dialog.tsx";
 import { Button } from "../common/button.tsx";
 import { Check, Input, toggled } from "../common/field.tsx";
 import { Icon } from "../common/icons.tsx";
+import { unlessThrown } from "../../../../../common/core/errors.ts";
 
 /** Fields that the dialog offers. Others can be typed. */
 const OFFERED_MAX = 60;
@@ -21,7 +22,7 @@ function keyOf(topic: string): string {
 /** Adds the columns that were chosen last for the topic to the address, unless it has some. */
 export function useColumnsOf(topic: string): void {
   useEffect(() => {
-    const remembered = readStorage(keyOf(topic));
+    const remembered = unlessThrown(() => localStorage.getItem(keyOf(topic))) ?? null;
     if (remembered === null || route.peek().query.has("columns")) return;
     setQuery({ columns: remembered });
   }, [topic]);
@@ -130,19 +131,8 @@ function ColumnsDialog({
 }
 
 /** Browsers may refuse to store anything. The address then still has the columns. */
-function readStorage(key: string): string | null {
-  try {
-    return localStorage.getItem(key);
-  } catch {
-    return null;
-  }
-}
-
 function writeStorage(key: string, text: string): void {
-  try {
-    if (text === "") localStorage.removeItem(key);
-    else localStorage.setItem(key, text);
-  } catch {
-    // See above.
-  }
+  unlessThrown(() =>
+    text === "" ? localStorage.removeItem(key) : localStorage.setItem(key, text),
+  );
 }

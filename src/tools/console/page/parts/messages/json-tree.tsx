@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import * as format from "../../state/format.ts";
 import { isExactNumber, parseJson } from "../../state/json.ts";
 import { Button } from "../common/button.tsx";
+import { unlessThrown } from "../../../../../common/core/errors.ts";
 
 /** Entries of an object or array shown at first, and added with each click. */
 const ENTRIES_STEP = 200;
@@ -12,12 +13,8 @@ const OPEN_DEPTH = 2;
 const TREE_DEPTH_MAX = 50;
 
 export function JsonTree({ text }: { text: string }): JSX.Element {
-  let value: unknown;
-  try {
-    value = parseJson(text);
-  } catch {
-    return <pre class="code">{text}</pre>;
-  }
+  const value = unlessThrown(() => parseJson(text));
+  if (value === undefined) return <pre class="code">{text}</pre>;
   return (
     <div class="tree">
       <Node value={value} depth={0} />

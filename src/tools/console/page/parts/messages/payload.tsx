@@ -3,7 +3,7 @@ import { useMemo, useState } from "preact/hooks";
 import * as format from "../../state/format.ts";
 import type { Payload } from "../../../shared/message-api.ts";
 import { binaryKeyOf } from "../../../../selection/binary-key.ts";
-import { parseJson } from "../../state/json.ts";
+import { indentJson } from "../../state/json.ts";
 import { tokensOf, type Token } from "../../state/schema-tokens.ts";
 import { copy } from "../code/code.tsx";
 import { JsonTree } from "./json-tree.tsx";
@@ -206,12 +206,7 @@ function visible(text: string): string {
 }
 
 function prettyOf({ kind, text }: Payload): string {
-  if (kind !== "json") return text;
-  try {
-    return JSON.stringify(parseJson(text), null, 2);
-  } catch {
-    return text;
-  }
+  return kind === "json" ? indentJson(text) : text;
 }
 
 function bytesOf(payload: Payload): Uint8Array {

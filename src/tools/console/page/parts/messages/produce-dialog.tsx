@@ -17,6 +17,7 @@ import { cluster } from "../../state/live.ts";
 import { exampleOf } from "../../state/schema-example.ts";
 import { contentOf, EncodingChoice, SchemaNote, usePart } from "./produce-part.tsx";
 import { unfinishedWrite } from "./unfinished-write.ts";
+import { unlessThrown } from "../../../../../common/core/errors.ts";
 
 type Header = NonNullable<ProduceRequest["headers"]>[number];
 
@@ -270,11 +271,7 @@ function mistakeIn(headers: string): string | undefined {
 /** Whether the text is meant as JSON, but is not valid. */
 function isBrokenJson(text: string): boolean {
   if (!/^\s*[[{]/.test(text)) return false;
-  try {
-    // Placeholders outside quotes are numbers or words.
-    JSON.parse(text.replaceAll(/\{\{\w+\}\}/g, "0"));
-    return false;
-  } catch {
-    return true;
-  }
+  // Placeholders outside quotes are numbers or words.
+  const filled = text.replaceAll(/\{\{\w+\}\}/g, "0");
+  return unlessThrown(() => JSON.parse(filled)) === undefined;
 }

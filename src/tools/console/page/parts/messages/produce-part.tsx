@@ -4,7 +4,7 @@ import type { Content, Payload } from "../../../shared/message-api.ts";
 import { exactText } from "../../../shared/message-line.ts";
 import type { SchemaChoice, SchemaLabel, TopicSchema } from "../../../shared/schema-api.ts";
 import { longLabel, shortLabel } from "../../../shared/schema-label.ts";
-import { parseJson } from "../../state/json.ts";
+import { indentJson } from "../../state/json.ts";
 import { Button } from "../common/button.tsx";
 
 type Encoding = "schema" | "text" | "base64";
@@ -71,11 +71,7 @@ function labelOf({ type, id, subject, version }: TopicSchema): SchemaLabel {
 function textOf(original: Payload, encoding: Encoding | undefined): string {
   const { decoded } = original;
   if (decoded === undefined || encoding === "base64") return exactText(original);
-  try {
-    return JSON.stringify(parseJson(decoded.text), null, 2);
-  } catch {
-    return decoded.text;
-  }
+  return indentJson(decoded.text);
 }
 
 /** Exactly the bytes of a payload. */
