@@ -75,10 +75,8 @@ async function findUncommitted(
   for await (const batch of batches) {
     if (batch.isControl) endTransaction(batch);
     else if (batch.isTransactional) {
-      const offsets = open.get(batch.producerId) ?? [];
       uncommitted.add(batch.baseOffset);
-      offsets.push(batch.baseOffset);
-      open.set(batch.producerId, offsets);
+      open.getOrInsert(batch.producerId, []).push(batch.baseOffset);
     }
   }
   for await (const batch of open.size > 0 ? later : []) {

@@ -162,14 +162,10 @@ function Stuck({
 }): JSX.Element | null {
   const rebalances = rebalancesIn(history, REBALANCES_MS);
   const isLoop = rebalances >= REBALANCES_MIN;
-  const reasons = new Map<string, GroupPartition[]>();
-  for (const row of detail.partitionRows) {
-    if (fine.has(row.verdict.kind)) continue;
-    const key = row.verdict.offset === undefined ? row.verdict.kind : row.verdict.text;
-    const list = reasons.get(key);
-    if (list === undefined) reasons.set(key, [row]);
-    else list.push(row);
-  }
+  const reasons = Map.groupBy(
+    detail.partitionRows.filter(({ verdict }) => !fine.has(verdict.kind)),
+    ({ verdict }) => (verdict.offset === undefined ? verdict.kind : verdict.text),
+  );
   if (reasons.size === 0 && !isLoop) return null;
   return (
     <Card title={detail.isStuck ? "Why the group is stuck" : "Problems"}>
@@ -290,17 +286,11 @@ function Members({ detail }: { detail: GroupDetail }): JSX.Element {
   );
 }
 
-function assignmentText(
-  assignment: readonly { readonly topic: string; readonly partition: number }[],
-): string {
-  const byTopic = new Map<string, number[]>();
-  for (const { topic, partition } of assignment) {
-    const list = byTopic.get(topic);
-    if (list === undefined) byTopic.set(topic, [partition]);
-    else list.push(partition);
-  }
-  return [...byTopic]
-    .map(([topic, list]) => `${topic} ${ranges(list.sort((a, b) => a - b))}`)
+function assignmentText(assignment: GroupDetail["memberRows"][number]["assignment"]): string {
+  return [...Map.groupBy(assignment, ({ topic }) => topic)]
+    .map(
+      ([topic, own]) => `${topic} ${ranges(own.map((one) => one.partition).sort((a, b) => a - b))}`,
+    )
     .join("; ");
 }
 

@@ -7,17 +7,13 @@ const DEPTH_MAX = 4;
 
 /** The paths of the fields in messages, those of most messages first. Lists and empty objects count as one field. */
 export function fieldPaths(rows: readonly MessageRow[], max: number): readonly string[] {
-  const counts = new Map<string, number>();
-  const add = (path: string): void => {
-    counts.set(path, (counts.get(path) ?? 0) + 1);
-  };
-  for (const { key, value, headers } of rows) {
-    for (const [path] of leavesOf(jsonOf(value))) add(`value.${path}`);
-    for (const [path] of leavesOf(jsonOf(key))) add(`key.${path}`);
-    for (const name of new Set(headers.map((header) => header.key))) add(`headers.${name}`);
-  }
-  return [...counts]
-    .sort(([, a], [, b]) => b - a)
+  const paths = rows.flatMap(({ key, value, headers }) => [
+    ...Array.from(leavesOf(jsonOf(value)), ([path]) => `value.${path}`),
+    ...Array.from(leavesOf(jsonOf(key)), ([path]) => `key.${path}`),
+    ...new Set(headers.map((header) => `headers.${header.key}`)),
+  ]);
+  return [...Map.groupBy(paths, (path) => path)]
+    .sort(([, a], [, b]) => b.length - a.length)
     .slice(0, max)
     .map(([path]) => path);
 }

@@ -20,7 +20,7 @@ export function ConnectorFields({
   const isFirst = ({ name, isRequired, importance }: ConnectorSetting): boolean =>
     isRequired || used.has(name) || importance === "HIGH";
   const others = shown.filter((one) => !isFirst(one));
-  const groups = [...new Set(others.map(({ group }) => group))];
+  const groups = Map.groupBy(others, ({ group }) => group);
   const fieldsOf = (some: readonly ConnectorSetting[]): JSX.Element => (
     <div class="fields settings">
       {some.map((setting) => (
@@ -36,17 +36,14 @@ export function ConnectorFields({
   return (
     <>
       {fieldsOf(shown.filter(isFirst))}
-      {groups.map((group) => {
-        const some = others.filter((one) => one.group === group);
-        return (
-          <details key={group} open={some.some(({ errors }) => errors.length > 0)}>
-            <summary>
-              {group} <span class="muted">({some.length})</span>
-            </summary>
-            {fieldsOf(some)}
-          </details>
-        );
-      })}
+      {[...groups].map(([group, some]) => (
+        <details key={group} open={some.some(({ errors }) => errors.length > 0)}>
+          <summary>
+            {group} <span class="muted">({some.length})</span>
+          </summary>
+          {fieldsOf(some)}
+        </details>
+      ))}
     </>
   );
 }

@@ -108,9 +108,7 @@ export function lineKey({ from, to }: Line): string {
 /** Adds up the lines of the instances of a service. */
 function sumLines(lines: readonly Line[]): Line[] {
   const sums = new Map<string, Line>();
-  const byKey = new Map<string, Line[]>();
-  for (const line of lines) byKey.set(lineKey(line), [...(byKey.get(lineKey(line)) ?? []), line]);
-  for (const [key, own] of byKey) {
+  for (const [key, own] of Map.groupBy(lines, lineKey)) {
     const { from, to, upperBounds } = own.at(-1)!;
     const [records, bytes] = [sumOf(own, "records"), sumOf(own, "bytes")];
     sums.set(key, {
