@@ -20,7 +20,7 @@ import { apiPath, useGet } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { groups, overview } from "../state/live.ts";
 import { go, linkTo } from "../state/router.ts";
-import { Figure, RecordFigure } from "../parts/common/figure.tsx";
+import { offsetColumn, RecordFigure } from "../parts/common/figure.tsx";
 import { HealthNotice } from "../parts/streams/health.tsx";
 import { UndoOutlook } from "../parts/backup/undo.tsx";
 import { useChange } from "../parts/common/plan.tsx";
@@ -343,11 +343,7 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
             class: "num hide-narrow",
             cell: (row) => (row.fetchOffset === undefined ? "–" : format.count(row.fetchOffset)),
           },
-          {
-            title: "End",
-            class: "num hide-narrow",
-            cell: (row) => <Figure of={row.endOffset} as={format.count} />,
-          },
+          offsetColumn("End", "endOffset", "num hide-narrow"),
           {
             title: "Lag",
             class: "num",

@@ -1,4 +1,4 @@
-import type { ComponentChildren, JSX } from "preact";
+import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type {
   LogDirRow,
@@ -11,7 +11,7 @@ import { AsCode } from "../parts/code/code.tsx";
 import { ConfigTable } from "../parts/topics/config-table.tsx";
 import { MoveDialog, type MoveKind } from "../parts/nodes/move-dialog.tsx";
 import { Moves } from "../parts/nodes/moves.tsx";
-import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
+import { Card, Facts, Page, Pair, ProblemNotice, Waiting } from "../parts/common/page.tsx";
 import { Button } from "../parts/common/button.tsx";
 import { Table } from "../parts/common/table.tsx";
 import { Requests } from "../parts/nodes/requests.tsx";
@@ -254,15 +254,6 @@ function Node({
 function shareOf({ nodes }: NodesInfo): number {
   const replicas = nodes.reduce((sum, node) => sum + node.replicas, 0);
   return Math.floor(replicas / nodes.filter(({ state }) => state === "in service").length);
-}
-
-function Pair({ name, children }: { name: string; children: ComponentChildren }): JSX.Element {
-  return (
-    <div>
-      <dt>{name}</dt>
-      <dd>{children}</dd>
-    </div>
-  );
 }
 
 function Lag({ node }: { node: NodeRow }): JSX.Element {

@@ -20,6 +20,7 @@ import {
   Figure,
   mayHideAll,
   OfGroups,
+  recordColumn,
   RecordFigure,
   TopicLag,
   Unknown,
@@ -264,16 +265,8 @@ function Busiest(): JSX.Element {
               class: "cell-name clip",
               cell: (topic) => <NameLink href={linkTo(["topics", topic.name])} name={topic.name} />,
             },
-            {
-              title: "In/s",
-              class: "num",
-              cell: (topic) => <RecordFigure row={topic} name="inRecords" as={format.rate} />,
-            },
-            {
-              title: "Records",
-              class: "num hide-narrow",
-              cell: (topic) => <RecordFigure row={topic} name="records" as={format.short} />,
-            },
+            recordColumn("In/s", "inRecords", format.rate),
+            recordColumn("Records", "records", format.short, "num hide-narrow"),
             {
               title: "Lag",
               class: "num",
@@ -311,11 +304,7 @@ function Busiest(): JSX.Element {
                 <Figure of={group.members} as={format.count} isNotAllowed={group.isNotAllowed} />
               ),
             },
-            {
-              title: "Lag",
-              class: "num",
-              cell: (group) => <RecordFigure row={group} name="lag" as={format.short} />,
-            },
+            recordColumn("Lag", "lag", format.short),
             {
               title: "Behind",
               class: "num time hide-narrow",

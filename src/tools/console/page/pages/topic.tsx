@@ -35,7 +35,17 @@ import { wantedOf } from "../state/wanted.ts";
 import { problemIn } from "../../shared/conditions.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
 import { Messages } from "./messages.tsx";
-import { Figure, mayHideAll, RecordFigure, TopicLag, Unknown } from "../parts/common/figure.tsx";
+import {
+  Figure,
+  mayHideAll,
+  offsetColumn,
+  recordColumn,
+  RecordFigure,
+  TopicLag,
+  TopicRetention,
+  TopicSize,
+  Unknown,
+} from "../parts/common/figure.tsx";
 import { UndoOutlook } from "../parts/backup/undo.tsx";
 import { useChange } from "../parts/common/plan.tsx";
 import { addPartitions, deleteTopic } from "../../../changes/declared/topics.ts";
@@ -281,7 +291,7 @@ function ConfigTab({ name }: { name: string }): JSX.Element {
 }
 
 function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
-  const { cleanupPolicy = "", retentionMs, retentionBytes = -1, notAllowed } = topic;
+  const { cleanupPolicy = "", retentionBytes = -1 } = topic;
   const isCompacted = cleanupPolicy.includes("compact");
   const limit = retentionBytes < 0 ? "" : `at most ${format.bytes(retentionBytes)} per partition`;
   return (
@@ -303,17 +313,7 @@ function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
           ),
           ...(isCompacted ? { note: "compacted" } : {}),
         },
-        {
-          name: "On disk",
-          value: (
-            <Figure
-              comesLater
-              of={topic.sizeBytes}
-              as={format.bytes}
-              isNotAllowed={notAllowed.includes("size")}
-            />
-          ),
-        },
+        { name: "On disk", value: <TopicSize topic={topic} /> },
         {
           name: "Partitions",
           value: format.count(topic.partitions),
@@ -321,17 +321,7 @@ function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
         },
         {
           name: "Retention",
-          value:
-            cleanupPolicy === "compact" ? (
-              "newest"
-            ) : (
-              <Figure
-                comesLater
-                of={retentionMs}
-                as={format.retention}
-                isNotAllowed={notAllowed.includes("settings")}
-              />
-            ),
+          value: cleanupPolicy === "compact" ? "newest" : <TopicRetention topic={topic} />,
           note: isCompacted ? "per key" : limit,
         },
         {
@@ -389,21 +379,9 @@ function PartitionsTab({
               </a>
             ),
           },
-          {
-            title: "Start",
-            class: "num hide-narrow",
-            cell: (row) => <Figure of={row.startOffset} as={format.count} />,
-          },
-          {
-            title: "End",
-            class: "num hide-narrow",
-            cell: (row) => <Figure of={row.endOffset} as={format.count} />,
-          },
-          {
-            title: <span title={OLD_TRANSACTIONS}>Records</span>,
-            class: "num",
-            cell: (row) => <RecordFigure row={row} name="records" as={format.count} />,
-          },
+          offsetColumn("Start", "startOffset", "num hide-narrow"),
+          offsetColumn("End", "endOffset", "num hide-narrow"),
+          recordColumn(<span title={OLD_TRANSACTIONS}>Records</span>, "records", format.count),
           {
             title: "Share",
             class: "hide-narrow",
@@ -413,11 +391,7 @@ function PartitionsTab({
               </div>
             ),
           },
-          {
-            title: "In/s",
-            class: "num hide-narrow",
-            cell: (row) => <RecordFigure row={row} name="inRecords" as={format.rate} />,
-          },
+          recordColumn("In/s", "inRecords", format.rate, "num hide-narrow"),
           {
             title: "Size",
             class: "num hide-narrow",
@@ -518,11 +492,7 @@ function GroupsTab({ detail }: { detail: TopicDetail }): JSX.Element {
             cell: (group) => <a href={linkTo(["groups", group.name])}>{group.name}</a>,
           },
           { title: "State", cell: (group) => <StateBadge name={group.name} state={group.state} /> },
-          {
-            title: "Lag here",
-            class: "num",
-            cell: (group) => <RecordFigure row={group} name="lag" as={format.count} />,
-          },
+          recordColumn("Lag here", "lag", format.count),
         ]}
       />
     </Card>

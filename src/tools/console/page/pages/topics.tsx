@@ -21,7 +21,13 @@ import * as format from "../state/format.ts";
 import { connection } from "../state/connection.ts";
 import { topicList } from "../state/live.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
-import { Figure, OfGroups, RecordFigure, TopicLag } from "../parts/common/figure.tsx";
+import {
+  OfGroups,
+  RecordFigure,
+  TopicLag,
+  TopicRetention,
+  TopicSize,
+} from "../parts/common/figure.tsx";
 import { requestOf } from "../../../changes/declared/declaration.ts";
 import { createTopic } from "../../../changes/declared/topics.ts";
 
@@ -79,7 +85,7 @@ const columns: readonly Column<TopicRow>[] = [
     isNumber: true,
     isOptional: true,
     order: (topic) => topic.sizeBytes ?? -1,
-    cell: (topic) => <Size topic={topic} />,
+    cell: (topic) => <TopicSize topic={topic} />,
   },
   {
     key: "partitions",
@@ -99,16 +105,7 @@ const columns: readonly Column<TopicRow>[] = [
     order: ({ retentionMs }) =>
       retentionMs === undefined ? -1 : retentionMs < 0 ? Infinity : retentionMs,
     cell: (topic) =>
-      topic.cleanupPolicy === "compact" ? (
-        "newest per key"
-      ) : (
-        <Figure
-          comesLater
-          of={topic.retentionMs}
-          as={format.retention}
-          isNotAllowed={topic.notAllowed.includes("settings")}
-        />
-      ),
+      topic.cleanupPolicy === "compact" ? "newest per key" : <TopicRetention topic={topic} />,
   },
   {
     key: "groups",
@@ -128,17 +125,6 @@ const columns: readonly Column<TopicRow>[] = [
     cell: (topic) => <TopicLag topic={topic} as={format.short} />,
   },
 ];
-
-function Size({ topic: { sizeBytes, notAllowed } }: { topic: TopicRow }): JSX.Element {
-  return (
-    <Figure
-      comesLater
-      of={sizeBytes}
-      as={format.bytes}
-      isNotAllowed={notAllowed.includes("size")}
-    />
-  );
-}
 
 export function Topics(): JSX.Element {
   const { query } = route.value;
@@ -282,7 +268,7 @@ function BulkTopics({
         name: row.name,
         cells: [
           <RecordFigure key="records" row={row} name="records" as={format.count} />,
-          <Size key="size" topic={row} />,
+          <TopicSize key="size" topic={row} />,
           <OfGroups key="groups" groups={row.groups}>
             {row.groups === 0 ? "none" : format.count(row.groups)}
           </OfGroups>,

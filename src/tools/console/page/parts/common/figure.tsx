@@ -3,6 +3,7 @@ import type { TopicRow } from "../../../shared/topic-api.ts";
 import { isUpperBound, type Counted, type CountedFigure } from "../../../shared/upper-bounds.ts";
 import * as format from "../../state/format.ts";
 import { cluster } from "../../state/live.ts";
+import type { TableColumn } from "./table.tsx";
 
 /** A figure, or the reason why there is none. */
 export function Figure({
@@ -56,6 +57,20 @@ export function TopicLag({
   );
 }
 
+export function TopicSize({ topic: { sizeBytes, notAllowed } }: { topic: TopicRow }): JSX.Element {
+  const isNotAllowed = notAllowed.includes("size");
+  return <Figure comesLater of={sizeBytes} as={format.bytes} isNotAllowed={isNotAllowed} />;
+}
+
+export function TopicRetention({ topic }: { topic: TopicRow }): JSX.Element {
+  const { retentionMs, notAllowed } = topic;
+  const isNotAllowed = notAllowed.includes("settings");
+  return <Figure comesLater of={retentionMs} as={format.retention} isNotAllowed={isNotAllowed} />;
+}
+
+type CountedRow = Counted &
+  Partial<Record<CountedFigure, number>> & { readonly isNotAllowed?: true };
+
 const COUNTS_OFFSETS =
   "This counts offsets. Some may be transaction markers, aborted records or removed by compaction.";
 
@@ -65,7 +80,7 @@ export function RecordFigure({
   name,
   as,
 }: {
-  row: Counted & Partial<Record<CountedFigure, number>> & { readonly isNotAllowed?: true };
+  row: CountedRow;
   name: CountedFigure;
   as: (value: number) => string;
 }): JSX.Element {
@@ -74,6 +89,23 @@ export function RecordFigure({
   if (value === undefined) return <Unknown isNotAllowed={row.isNotAllowed} />;
   if (isUpperBound(row, name)) return <span title={COUNTS_OFFSETS}>≤&nbsp;{as(value)}</span>;
   return <span title={as === format.short ? format.count(value) : undefined}>{as(value)}</span>;
+}
+
+export function recordColumn(
+  title: ComponentChildren,
+  name: CountedFigure,
+  as: (value: number) => string,
+  classes = "num",
+): TableColumn<CountedRow> {
+  return { title, class: classes, cell: (row) => <RecordFigure row={row} name={name} as={as} /> };
+}
+
+export function offsetColumn(
+  title: string,
+  name: "startOffset" | "endOffset",
+  classes = "num",
+): TableColumn<{ readonly startOffset?: number; readonly endOffset?: number }> {
+  return { title, class: classes, cell: (row) => <Figure of={row[name]} as={format.count} /> };
 }
 
 /** A figure that needs another sample. */

@@ -108,6 +108,22 @@ export function Facts({
   );
 }
 
+/** A name and its value in a `dl` of the class `pairs`. */
+export function Pair({
+  name,
+  children,
+}: {
+  name: string;
+  children: ComponentChildren;
+}): JSX.Element {
+  return (
+    <div>
+      <dt>{name}</dt>
+      <dd>{children}</dd>
+    </div>
+  );
+}
+
 /** An error with its remedy and code. */
 export function ProblemNotice({ problem }: { problem: Problem }): JSX.Element {
   return (

@@ -14,6 +14,7 @@ import { FormDialog } from "../common/form-dialog.tsx";
 import { UnfinishedNotice, useLongChange } from "../common/long-change.tsx";
 import { useChange } from "../common/plan.tsx";
 import { Meter } from "../common/progress.tsx";
+import { Pair } from "../common/page.tsx";
 
 /** Without a cause or a record, all letters of the group are meant. */
 export interface LetterChange {
@@ -112,14 +113,10 @@ export function LetterDialog({
       onClose={onClose}
     >
       <dl class="pairs">
-        <div>
-          <dt>Group</dt>
-          <dd>{group}</dd>
-        </div>
-        <div>
-          <dt>{record ? "Record" : "Cause"}</dt>
-          <dd>{record || (cause === undefined ? "all" : errorText(cause))}</dd>
-        </div>
+        <Pair name="Group">{group}</Pair>
+        <Pair name={record ? "Record" : "Cause"}>
+          {record || (cause === undefined ? "all" : errorText(cause))}
+        </Pair>
       </dl>
       {!result && change.record === undefined && (
         <Field

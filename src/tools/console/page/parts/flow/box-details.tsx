@@ -3,9 +3,9 @@ import { failureText, remedyFor } from "../../../../../libraries/client/failures
 import * as format from "../../state/format.ts";
 import { groups, overview, topicList } from "../../state/live.ts";
 import { linkTo } from "../../state/router.ts";
-import { Figure, RecordFigure } from "../common/figure.tsx";
+import { Figure, recordColumn } from "../common/figure.tsx";
 import { Table } from "../common/table.tsx";
-import { Card } from "../common/page.tsx";
+import { Card, Pair } from "../common/page.tsx";
 import { isKafkaStreamsTopic, type Box, type FlowGraph } from "./flow-graph.ts";
 
 /** The traffic of the selected topic or service. */
@@ -42,11 +42,7 @@ export function BoxDetails({ graph, box }: { graph: FlowGraph; box: Box }): JSX.
               </>
             ),
           },
-          {
-            title: "Records/s",
-            class: "num",
-            cell: (line) => <RecordFigure row={line} name="records" as={format.rate} />,
-          },
+          recordColumn("Records/s", "records", format.rate),
           {
             title: "Bytes/s",
             class: "num hide-narrow",
@@ -71,26 +67,13 @@ function ServiceParts({ box: { kind, name, producers } }: { box: Box }): JSX.Ele
   );
   return (
     <dl class="card-body pairs">
-      {members === undefined ? null : (
-        <div>
-          <dt>Members</dt>
-          <dd>{format.count(members)}</dd>
-        </div>
-      )}
+      {members === undefined ? null : <Pair name="Members">{format.count(members)}</Pair>}
       {failure === undefined ? null : (
-        <div>
-          <dt>Failure</dt>
-          <dd>
-            {failureText(failure, overview.value?.atMs ?? Date.now())} {remedyFor(name, failure)}
-          </dd>
-        </div>
+        <Pair name="Failure">
+          {failureText(failure, overview.value?.atMs ?? Date.now())} {remedyFor(name, failure)}
+        </Pair>
       )}
-      {clients.length === 0 ? null : (
-        <div>
-          <dt>Producers</dt>
-          <dd>{clients.sort().join(", ")}</dd>
-        </div>
-      )}
+      {clients.length === 0 ? null : <Pair name="Producers">{clients.sort().join(", ")}</Pair>}
       {internal.length === 0 ? null : (
         <div>
           <dt>Internal topics</dt>

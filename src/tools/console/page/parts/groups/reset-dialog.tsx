@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { GroupDetail, GroupPartition } from "../../../shared/group-api.ts";
 import * as format from "../../state/format.ts";
-import { Figure } from "../common/figure.tsx";
+import { offsetColumn } from "../common/figure.tsx";
 import { Field, Input } from "../common/field.tsx";
 import { FormDialog } from "../common/form-dialog.tsx";
 import { Table } from "../common/table.tsx";
@@ -114,16 +114,8 @@ export function ResetDialog({
           keyOf={format.partition}
           columns={[
             { title: "Partition", class: "cell-name", cell: format.partition },
-            {
-              title: "Start",
-              class: "num",
-              cell: (row) => <Figure of={row.startOffset} as={format.count} />,
-            },
-            {
-              title: "End",
-              class: "num",
-              cell: (row) => <Figure of={row.endOffset} as={format.count} />,
-            },
+            offsetColumn("Start", "startOffset"),
+            offsetColumn("End", "endOffset"),
             {
               title: "New offset",
               cell: (row) => (

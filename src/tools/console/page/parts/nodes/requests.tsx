@@ -46,24 +46,9 @@ export function Requests(): JSX.Element | null {
             cell: ({ count }) => format.count(count),
           },
           { title: "Bytes", class: "num hide-narrow", cell: ({ bytes }) => format.bytes(bytes) },
-          {
-            title: "Mean",
-            class: "num hide-narrow",
-            cell: ({ latency }) =>
-              latency === undefined ? "–" : format.milliseconds(latency.meanMs),
-          },
-          {
-            title: "p50",
-            class: "num hide-narrow",
-            cell: ({ latency }) =>
-              latency === undefined ? "–" : `≤ ${format.milliseconds(latency.p50Ms)}`,
-          },
-          {
-            title: "p99",
-            class: "num hide-narrow",
-            cell: ({ latency }) =>
-              latency === undefined ? "–" : `≤ ${format.milliseconds(latency.p99Ms)}`,
-          },
+          latencyColumn("Mean", "meanMs", ""),
+          latencyColumn("p50", "p50Ms", "≤ "),
+          latencyColumn("p99", "p99Ms", "≤ "),
         ]}
       />
       <p class="muted small" style={{ padding: "10px 16px" }}>
@@ -72,4 +57,10 @@ export function Requests(): JSX.Element | null {
       </p>
     </Card>
   );
+}
+
+function latencyColumn(title: string, name: "meanMs" | "p50Ms" | "p99Ms", sign: string) {
+  const cell = ({ latency }: RequestFigures["rows"][number]): string =>
+    latency === undefined ? "–" : sign + format.milliseconds(latency[name]);
+  return { title, class: "num hide-narrow", cell };
 }
