@@ -84,10 +84,7 @@ export function Nodes(): JSX.Element {
           node={begun.node}
           nodes={value.nodes}
           onClose={() => begin(undefined)}
-          onDone={() => {
-            begin(undefined);
-            reload();
-          }}
+          onDone={reload}
         />
       )}
     </Page>

@@ -298,16 +298,7 @@ function ListPage<T>({ tab, of }: { tab: keyof typeof tabs; of: List<T> }): JSX.
           </Card>
         </>
       )}
-      {opened && (
-        <of.dialog
-          item={opened.item}
-          onClose={close}
-          onDone={() => {
-            close();
-            reload();
-          }}
-        />
-      )}
+      {opened && <of.dialog item={opened.item} onClose={close} onDone={reload} />}
     </Page>
   );
 }

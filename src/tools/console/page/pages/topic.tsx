@@ -142,15 +142,7 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
         />
       ) : null}
       {dialog === "note" && note !== undefined ? (
-        <NoteDialog
-          topic={name}
-          before={note}
-          onClose={close}
-          onDone={() => {
-            close();
-            reloadNote();
-          }}
-        />
+        <NoteDialog topic={name} before={note} onClose={close} onDone={reloadNote} />
       ) : null}
       {dialog === "empty" ? (
         <DeleteRecordsDialog
@@ -158,7 +150,6 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
           partitions={partitions}
           onClose={close}
           onDone={() => {
-            close();
             reload();
             setWritten(written + 1);
           }}
@@ -413,14 +404,7 @@ function PartitionsTab({
         ]}
       />
       {isAdding ? (
-        <AddPartitions
-          detail={detail}
-          onClose={() => setAdding(false)}
-          onDone={() => {
-            setAdding(false);
-            onChanged();
-          }}
-        />
+        <AddPartitions detail={detail} onClose={() => setAdding(false)} onDone={onChanged} />
       ) : null}
     </Card>
   );
@@ -456,6 +440,7 @@ function AddPartitions({
   const run = async (): Promise<void> => {
     await plan.confirm();
     showToast(`${detail.name} has ${format.plural(Number(count), "partition")} now`);
+    onClose();
     onDone();
   };
   return (

@@ -73,6 +73,7 @@ export function MoveDialog({
     const [first] = failed;
     if (first === undefined) showToast(`${format.plural(answer.rows.length, "partition")} moving`);
     else showToast(`${format.plural(failed.length, "partition")} cannot move`, first.error, true);
+    onClose();
     onDone();
   };
   const isReady = kind !== "move" || (topic !== "" && to.length > 0);

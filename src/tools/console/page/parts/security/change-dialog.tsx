@@ -40,6 +40,7 @@ export function ChangeDialog<F extends Fields>(props: ChangeDialogProps<F>): JSX
   const run = async (): Promise<void> => {
     await change.confirm();
     showToast("Saved");
+    props.onClose();
     props.onDone();
   };
   const rows = change.answer?.rows;

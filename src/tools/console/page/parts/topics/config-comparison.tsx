@@ -64,10 +64,7 @@ export function ConfigComparison({ names }: { names: readonly [string, string] }
           noun="topic"
           name={name}
           onClose={() => edit(undefined)}
-          onDone={() => {
-            edit(undefined);
-            mine.reload();
-          }}
+          onDone={mine.reload}
         />
       )}
     </>

@@ -49,10 +49,7 @@ export function ConfigTable({ noun, name }: { noun: SettingsOwner; name: string 
           noun={noun}
           name={name}
           onClose={() => edit(undefined)}
-          onDone={() => {
-            edit(undefined);
-            reload();
-          }}
+          onDone={reload}
         />
       )}
     </>

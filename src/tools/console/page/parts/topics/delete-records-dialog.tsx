@@ -30,6 +30,7 @@ export function DeleteRecordsDialog({
   const run = async (): Promise<void> => {
     const { deleted } = await plan.confirm();
     showToast(`Up to ${format.plural(deleted, "record")} deleted`);
+    onClose();
     onDone();
   };
   return (

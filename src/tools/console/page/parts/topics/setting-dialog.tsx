@@ -56,6 +56,7 @@ export function EditDialog({
     if (seen === undefined && plan.warnings.length > 0) return;
     await confirmPlan(plan, () => assess(next));
     showToast(`${row.name} ${next === null ? "reset" : "changed"}`);
+    onClose();
     onDone();
   };
   const validate = () => assess(meant).then(() => showToast("The value is valid"));

@@ -73,6 +73,7 @@ export function NoteDialog({
     const change: TopicNoteChange = { ...before, description, labels };
     await call("PUT", apiPath(["topics", topic, "note"]), change);
     showToast(`The description of ${topic} is saved`);
+    onClose();
     onDone();
   };
   return (
