@@ -15,7 +15,7 @@ import { Table } from "../parts/common/table.tsx";
 import { ConnectorConfigDialog } from "../parts/connectors/connector-config-dialog.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
-import { showProblem, showToast } from "../parts/common/toast.tsx";
+import { showToast } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet, useReload } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { go, linkTo } from "../state/router.ts";
@@ -149,13 +149,8 @@ export function Connector({ name }: { name: string }): JSX.Element {
   const [dialog, setDialog] = useState<"config" | "delete" | undefined>(undefined);
   const close = (): void => setDialog(undefined);
   const act = async (path: readonly string[], done: string): Promise<void> => {
-    try {
-      await call("POST", apiPath(["connectors", name, ...path]), {});
-      showToast(done);
-    } catch (thrown) {
-      showProblem(thrown);
-    }
-    reload();
+    await call("POST", apiPath(["connectors", name, ...path]), {}).finally(reload);
+    showToast(done);
   };
   const isPaused = value?.state === "PAUSED" || value?.state === "STOPPED";
   return (
@@ -194,9 +189,7 @@ export function Connector({ name }: { name: string }): JSX.Element {
           {value.trace === undefined ? null : <Trace of="the connector" text={value.trace} />}
           <Tasks
             tasks={value.tasks}
-            onRestart={(task) =>
-              void act(["tasks", String(task), "restart"], `Task ${task} restarts`)
-            }
+            onRestart={(task) => act(["tasks", String(task), "restart"], `Task ${task} restarts`)}
           />
           {value.topics.length === 0 ? null : (
             <Card title="Topics">
@@ -233,7 +226,7 @@ function Tasks({
   onRestart,
 }: {
   tasks: readonly ConnectorTask[];
-  onRestart: (task: number) => void;
+  onRestart: (task: number) => Promise<void>;
 }): JSX.Element {
   return (
     <Card title="Tasks">

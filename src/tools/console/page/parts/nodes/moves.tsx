@@ -37,13 +37,9 @@ export function Moves({
   const { moves, throttle } = info;
   if (moves.length === 0 && throttle === undefined) return null;
   const send = async (method: "PUT" | "DELETE", path: string, done: string, body?: unknown) => {
-    try {
-      await call(method, path, body);
-      showToast(done);
-      onChange();
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+    await call(method, path, body);
+    showToast(done);
+    onChange();
   };
   const limit = (bytesPerSecond: string | null): Promise<void> =>
     send("PUT", "api/throttle", bytesPerSecond === null ? "Limit removed" : "Limit changed", {
@@ -95,7 +91,7 @@ function Limit({
   const shown = draft ?? (now === undefined ? "" : String(Math.round((now / MIB) * 100) / 100));
   const submit = (event: Event): void => {
     event.preventDefault();
-    void onLimit(shown === "" ? null : `${shown}MiB`);
+    onLimit(shown === "" ? null : `${shown}MiB`).catch(showProblem);
     setDraft(undefined);
   };
   return (

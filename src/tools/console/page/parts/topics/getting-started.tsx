@@ -10,7 +10,7 @@ import { cluster, topicList } from "../../state/live.ts";
 import { Button } from "../common/button.tsx";
 import { Input } from "../common/field.tsx";
 import { addressFlag, bootstrap } from "../code/snippets.ts";
-import { showToast, showProblem } from "../common/toast.tsx";
+import { showToast } from "../common/toast.tsx";
 
 const EXAMPLE_TOPIC = "orders";
 const regions = ["EU", "US", "Africa"] as const;
@@ -37,14 +37,9 @@ function FirstRecords({ title }: { title: string }): JSX.Element {
   const [isBusy, setBusy] = useState(false);
   const produce = async (): Promise<void> => {
     setBusy(true);
-    try {
-      await produceOrders();
-      showToast("Ten orders produced", `Topic ${EXAMPLE_TOPIC}`);
-      go(linkTo(["topics", EXAMPLE_TOPIC]));
-    } catch (thrown) {
-      showProblem(thrown);
-    }
-    setBusy(false);
+    await produceOrders().finally(() => setBusy(false));
+    showToast("Ten orders produced", `Topic ${EXAMPLE_TOPIC}`);
+    go(linkTo(["topics", EXAMPLE_TOPIC]));
   };
   const snippets = snippetsFor(bootstrap(), addressFlag());
   return (
