@@ -26,3 +26,8 @@ export function pushAll<Item>(list: Item[], items: Iterable<NoInfer<Item>>): voi
 export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
+
+/** A missing value counts as 0. */
+export function sum(values: readonly (number | undefined)[]): number {
+  return values.reduce<number>((all, value) => all + (value ?? 0), 0);
+}

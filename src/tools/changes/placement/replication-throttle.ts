@@ -1,6 +1,6 @@
 /** Sets and clears throttles (KIP-73) as `kafka-reassign-partitions` does, regardless of who set them. */
 import { smallest } from "../../../common/core/lists.ts";
-import type { TopicPartition } from "../../../common/core/topic-partition.ts";
+import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { describeCluster } from "../../../libraries/client/admin/brokers.ts";
 import { ConfigResourceType } from "../../../libraries/client/admin/config-values.ts";
@@ -34,17 +34,17 @@ export async function throttleMoves(
   bytesPerSecond: number,
   options: CallOptions = {},
 ): Promise<void> {
-  const ongoing = new Map(moves.ongoing.map((one) => [keyOf(one), one]));
-  const current = new Map(moves.current.map((one) => [keyOf(one), one]));
+  const ongoing = new Map(moves.ongoing.map((one) => [nameOfPartition(one), one]));
+  const current = new Map(moves.current.map((one) => [nameOfPartition(one), one]));
   const leaders = new Map<string, string[]>();
   const followers = new Map<string, string[]>();
   const brokers = new Set<number>();
   const topics = new Set(moves.wanted.map(({ topic }) => topic));
   // The new lists replace those of a topic, so they have to include its running moves.
   const all = [...moves.ongoing.filter(({ topic }) => topics.has(topic)), ...moves.wanted];
-  for (const move of new Map(all.map((one) => [keyOf(one), one])).values()) {
-    const adding = ongoing.get(keyOf(move))?.addingReplicas ?? [];
-    const present = current.get(keyOf(move))?.replicas ?? [];
+  for (const move of new Map(all.map((one) => [nameOfPartition(one), one])).values()) {
+    const adding = ongoing.get(nameOfPartition(move))?.addingReplicas ?? [];
+    const present = current.get(nameOfPartition(move))?.replicas ?? [];
     const sources = present.filter((id) => !adding.includes(id));
     const destinations = [...new Set([...move.replicas, ...adding])].filter(
       (id) => !sources.includes(id),
@@ -135,10 +135,6 @@ async function clearAll(
       error?.code === "UNKNOWN_TOPIC_OR_PARTITION" || error?.code === "BROKER_ID_NOT_REGISTERED";
     if (error !== undefined && !isAbsent) throw error;
   }
-}
-
-function keyOf({ topic, partition }: TopicPartition): string {
-  return `${topic}-${partition}`;
 }
 
 function ofBrokers(

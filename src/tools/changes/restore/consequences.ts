@@ -24,6 +24,7 @@ import {
   type NewerSource,
   type Remedy,
 } from "./remedies.ts";
+import { sum } from "../../../common/core/lists.ts";
 
 const NAMED_PARTITIONS_MAX = 10;
 /** Every plan has these differences, so only programs get them. People get the matching commands after the restore. */
@@ -254,8 +255,4 @@ function lengthOf({ first, end }: LogBounds): number {
 
 function overlap(a: LogBounds, b: LogBounds): number {
   return lengthOf({ first: Math.max(a.first, b.first), end: Math.min(a.end, b.end) });
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0);
 }

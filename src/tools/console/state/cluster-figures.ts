@@ -27,6 +27,7 @@ import {
   programWarnings,
 } from "./warnings.ts";
 import { TopicDamage } from "../../admin/health/topic-damage.ts";
+import { sum } from "../../../common/core/lists.ts";
 
 interface KnownNodes {
   readonly brokers: readonly BrokerInfo[];
@@ -160,10 +161,6 @@ export class ClusterFigures {
       covers: (brokerId) => insight.covers(brokerId),
     };
   }
-}
-
-function sum(values: readonly (number | undefined)[]): number {
-  return values.reduce<number>((all, value) => all + (value ?? 0), 0);
 }
 
 /** Bytes of each topic over all its replicas. */

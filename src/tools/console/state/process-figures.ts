@@ -1,4 +1,4 @@
-import { largest } from "../../../common/core/lists.ts";
+import { largest, sum } from "../../../common/core/lists.ts";
 import type {
   BrokerInsight,
   BrokerProcess,
@@ -91,8 +91,4 @@ function sumsOf(running: readonly ProcessNow[]): NonNullable<Figures["process"]>
     ...(delays.length === running.length && { eventLoopP99Ms: largest(delays, 0) }),
     connections: sum(running.map(({ connections }) => connections)),
   };
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((all, value) => all + value, 0);
 }

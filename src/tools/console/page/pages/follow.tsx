@@ -1,7 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { followedPlaces } from "../../../selection/followed-places.ts";
-import { readBeginning } from "../../shared/message-cursor.ts";
 import type { TrailAnswer, TrailRow } from "../../shared/trail-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { Button } from "../parts/common/button.tsx";
@@ -16,6 +15,7 @@ import { apiPath } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { cluster, topics as knownTopics } from "../state/live.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";
+import { timeIn } from "../state/wanted.ts";
 
 const WEEK_MS = 7 * 24 * 3_600_000;
 const TOPICS_NAMED_MAX = 8;
@@ -123,8 +123,8 @@ function Timeline({
             onInput={(by) => setQuery({ by }, false)}
           />
         ) : null}
-        <TimeField name="from" label="From" atMs={timeOf(query.from) ?? answer?.fromMs} />
-        <TimeField name="to" label="Before" atMs={timeOf(query.to)} />
+        <TimeField name="from" label="From" atMs={timeIn(query.from) ?? answer?.fromMs} />
+        <TimeField name="to" label="Before" atMs={timeIn(query.to)} />
         {isEmpty ? null : <Button onClick={searchAnyTime}>Any time</Button>}
         <Button onClick={asking.again}>Refresh</Button>
       </div>
@@ -218,14 +218,9 @@ function searchAnyTime(): void {
   setQuery({ from: "oldest", to: "" }, false);
 }
 
-function timeOf(text: string): number | undefined {
-  const position = readBeginning(text);
-  return position?.kind === "time" ? position.timeMs : undefined;
-}
-
 function rangeText({ fromMs }: TrailAnswer, { from, to }: TrailQuery): string {
   if (from === "" && to === "" && fromMs !== undefined) return "in the last 24 hours";
-  const words = (text: string, atMs = timeOf(text)): string | undefined => {
+  const words = (text: string, atMs = timeIn(text)): string | undefined => {
     if (atMs !== undefined) return format.dateAndTime(atMs);
     return text.startsWith("offset:") ? text.replace(":", " ") : undefined;
   };

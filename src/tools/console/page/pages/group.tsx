@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { GroupDetail, GroupHistory, GroupPartition, Verdict } from "../../shared/group-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { Button } from "../parts/common/button.tsx";
@@ -16,7 +16,7 @@ import { trendNote } from "../parts/groups/trend-note.ts";
 import { Topology } from "../parts/groups/topology.tsx";
 import { groupSnippets, withAddress } from "../parts/code/snippets.ts";
 import { showToast } from "../parts/common/toast.tsx";
-import { apiPath, useGet } from "../state/api.ts";
+import { apiPath, useGet, useReload } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { groups, overview } from "../state/live.ts";
 import { go, linkTo } from "../state/router.ts";
@@ -34,14 +34,8 @@ export function Group({ name }: { name: string }): JSX.Element {
   const detail = useGet<GroupDetail>(apiPath(["groups", name]));
   const history = useGet<GroupHistory>(apiPath(["groups", name, "history"]));
   const [dialog, setDialog] = useState<"reset" | "delete" | StuckRecord | undefined>(undefined);
-  useEffect(() => {
-    const timer = setInterval(() => {
-      if (document.hidden) return;
-      detail.reload();
-      history.reload();
-    }, REFRESH_MS);
-    return () => clearInterval(timer);
-  }, []);
+  useReload(detail.reload, REFRESH_MS);
+  useReload(history.reload, REFRESH_MS);
   const { value, problem } = detail.state.value;
   const close = (): void => {
     setDialog(undefined);

@@ -173,9 +173,9 @@ export function apiPath(
   return `api/${path}${text === "" ? "" : `?${text}`}`;
 }
 
-type Query = Readonly<Record<string, string | number | undefined>>;
+export type Query = Readonly<Record<string, string | number | undefined>>;
 /** Parameters whose names may repeat. */
-type Pairs = readonly (readonly [string, string])[];
+export type Pairs = readonly (readonly [string, string])[];
 
 /** Query parameters as text, without the empty ones. */
 export function queryText(query: Query, pairs: Pairs = []): string {

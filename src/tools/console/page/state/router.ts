@@ -1,5 +1,6 @@
 import { computed, signal } from "@preact/signals";
 import { unlessThrown } from "../../../../common/core/errors.ts";
+import { queryText, type Pairs, type Query } from "./api.ts";
 
 /** The part of the address after `#`. */
 export interface Route {
@@ -35,17 +36,9 @@ addEventListener("hashchange", () => {
 export const route = computed(() => current.value);
 
 /** The link to a page, without empty query parameters. The names in `pairs` may repeat. */
-export function linkTo(
-  path: readonly string[],
-  query: Readonly<Record<string, string | number | undefined>> = {},
-  pairs: readonly (readonly [string, string])[] = [],
-): string {
+export function linkTo(path: readonly string[], query: Query = {}, pairs: Pairs = []): string {
   const words = path.map((word) => encodeURIComponent(word)).join("/");
-  const search = new URLSearchParams(pairs.map((pair) => [...pair]));
-  for (const [name, value] of Object.entries(query)) {
-    if (value !== undefined && value !== "") search.set(name, String(value));
-  }
-  const text = search.toString();
+  const text = queryText(query, pairs);
   return `#/${words}${text === "" ? "" : `?${text}`}`;
 }
 
@@ -58,10 +51,7 @@ export function go(link: string, replace = false): void {
 }
 
 /** Changes query parameters of the current route. */
-export function setQuery(
-  changes: Readonly<Record<string, string | number | undefined>>,
-  replace = true,
-): void {
+export function setQuery(changes: Query, replace = true): void {
   const { path, query } = current.value;
   const kept = [...query].filter(([name]) => !Object.hasOwn(changes, name));
   go(linkTo(path, changes, kept), replace);

@@ -6,29 +6,20 @@ import { Table } from "../common/table.tsx";
 import { FIND_BOX_ID } from "./find-box.tsx";
 import { toggleTheme } from "./theme.ts";
 
-const shortcuts: Readonly<Record<string, string>> = {
-  o: "#/",
-  f: "#/flow",
-  t: "#/topics",
-  g: "#/groups",
-  s: "#/schemas",
-  c: "#/connectors",
-  n: "#/nodes",
-  u: "#/security/users",
-  a: "#/security",
-  // The page had this name.
-  b: "#/nodes",
-};
+/** The key after `g`, and the page that it opens. */
+const pages = [
+  ["o", "#/", "Overview"],
+  ["f", "#/flow", "Flow"],
+  ["t", "#/topics", "Topics"],
+  ["g", "#/groups", "Groups"],
+  ["s", "#/schemas", "Schemas"],
+  ["c", "#/connectors", "Connectors"],
+  ["n", "#/nodes", "Nodes"],
+  ["a", "#/security", "Security: ACLs"],
+  ["u", "#/security/users", "Security: users"],
+] as const;
 const descriptions = [
-  ["g o", "Overview"],
-  ["g f", "Flow"],
-  ["g t", "Topics"],
-  ["g g", "Groups"],
-  ["g s", "Schemas"],
-  ["g c", "Connectors"],
-  ["g n", "Nodes"],
-  ["g a", "Security: ACLs"],
-  ["g u", "Security: users"],
+  ...pages.map(([key, , title]) => [`g ${key}`, title]),
   ["f", "Find a key or trace id in all topics"],
   ["/", "Search on this page"],
   ["j, k", "Next and previous record"],
@@ -57,7 +48,8 @@ export function Keys(): JSX.Element | null {
     const onKey = (event: KeyboardEvent): void => {
       if (event.ctrlKey || event.metaKey || event.altKey || isTyping(event)) return;
       if (document.querySelector("dialog[open]") !== null) return;
-      const link = shortcuts[event.key];
+      // The page of nodes was named Brokers.
+      const link = event.key === "b" ? "#/nodes" : pages.find(([key]) => key === event.key)?.[1];
       if (event.timeStamp - goPressedMs < SECOND_KEY_MS && link !== undefined) {
         goPressedMs = -Infinity;
         go(link);
