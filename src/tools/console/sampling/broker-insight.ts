@@ -143,10 +143,7 @@ export interface Observations {
   readonly latencyBucketsMs: readonly number[];
 }
 
-export interface ClientTraffic extends Traffic {
-  readonly clientId: string;
-  readonly host: string;
-}
+export interface ClientTraffic extends Traffic, ClientAddress {}
 
 export interface Traffic {
   readonly topic: string;

@@ -55,13 +55,7 @@ export interface BrokerInfo {
   readonly isFenced?: true;
   readonly partitions: number;
   readonly leaders: number;
-  readonly logDirs: readonly {
-    readonly path: string;
-    readonly usedBytes: number;
-    readonly totalBytes?: number;
-    readonly freeBytes?: number;
-    readonly error?: string;
-  }[];
+  readonly logDirs: readonly Omit<LogDirRow, "replicas">[];
 }
 
 /** `GET /api/nodes`: brokers and controllers, and the partitions that move between them. */

@@ -1,4 +1,6 @@
 import type { Counted } from "./upper-bounds.ts";
+import type { GroupRow } from "./group-api.ts";
+import type { TopicRow } from "./topic-api.ts";
 
 /** The flow page: producers → topics → groups. */
 export interface FlowSample {
@@ -34,21 +36,15 @@ export interface FlowClient {
   /** The group of the same service: the only one with a member of this client id and host. */
   readonly group?: string;
 }
-export interface FlowTopic extends Counted {
+export interface FlowTopic extends Counted, Pick<TopicRow, "name" | "inRecords"> {
   /** `topic:<name>`. */
   readonly id: string;
-  readonly name: string;
-  readonly inRecords?: number;
   /** Rate of the busiest partition divided by the mean rate; 1 if all are equal, or records are too few to tell. */
   readonly skew: number;
 }
-export interface FlowGroup extends Counted {
+export interface FlowGroup extends Counted, Pick<GroupRow, "name" | "state" | "members" | "lag"> {
   /** `group:<name>`. */
   readonly id: string;
-  readonly name: string;
-  readonly state: string;
-  readonly members?: number;
   /** A record fails, or the lag has grown and the group has not recovered. */
   readonly isInTrouble?: true;
-  readonly lag?: number;
 }

@@ -1,11 +1,7 @@
+import type { HealthProblem } from "../../admin/health/health-check.ts";
+
 /** A problem of the cluster, shown on the overview. */
-export interface Warning {
-  readonly severity: "info" | "warning" | "error";
-  readonly title: string;
-  readonly why: string;
-  readonly remedy: string;
-  /** For a node that is down: when it was last seen. */
-  readonly lastSeenMs?: number;
+export interface Warning extends HealthProblem {
   /** Address within the page, such as `#/groups/billing`. */
   readonly link?: string;
 }

@@ -30,6 +30,13 @@ export interface Wanted {
   readonly isRaw: boolean;
 }
 
+/** A selection with its topic. */
+export interface Selected {
+  readonly topic: string;
+  readonly partitions: number;
+  readonly wanted: Wanted;
+}
+
 export function wantedOf(query: URLSearchParams): Wanted {
   const text = (name: string): string => query.get(name) ?? "";
   return {

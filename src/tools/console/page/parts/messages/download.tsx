@@ -15,6 +15,7 @@ import {
   pairsOf,
   startOf,
   valuesOf,
+  type Selected,
   type Wanted,
 } from "../../state/wanted.ts";
 import { Button } from "../common/button.tsx";
@@ -34,15 +35,7 @@ const FILES = [
 ] as const;
 
 /** Downloads the records of a selection, or copies them to another topic. */
-export function DownloadOrReplay({
-  topic,
-  partitions,
-  wanted,
-}: {
-  topic: string;
-  partitions: number;
-  wanted: Wanted;
-}): JSX.Element {
+export function DownloadOrReplay({ topic, partitions, wanted }: Selected): JSX.Element {
   const [isReplaying, setReplaying] = useState(false);
   const { progress, start, stop } = useFilteredDownload(topic, wanted);
   const isFiltered = valuesOf(wanted, "filter").length > 0;

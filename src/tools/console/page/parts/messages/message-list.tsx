@@ -5,7 +5,7 @@ import { registryTroubleIn } from "../../state/message-pages.ts";
 import { route, setQuery } from "../../state/router.ts";
 import { noteFormats } from "../../state/seen-schemas.ts";
 import type { Paged } from "../../state/use-pages.ts";
-import type { Wanted } from "../../state/wanted.ts";
+import type { Selected } from "../../state/wanted.ts";
 import { Button } from "../common/button.tsx";
 import { MessageDialog, type MessagePlace } from "./message-dialog.tsx";
 import { MessageRows } from "./message-rows.tsx";
@@ -18,10 +18,7 @@ export function MessageList({
   rows,
   columns,
   isStale = false,
-}: {
-  topic: string;
-  partitions: number;
-  wanted: Wanted;
+}: Selected & {
   rows: readonly MessageRow[];
   columns: readonly string[];
   isStale?: boolean;

@@ -8,7 +8,7 @@ import { apiPath } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { topicList } from "../../state/live.ts";
 import { linkTo } from "../../state/router.ts";
-import { hasRange, type Wanted } from "../../state/wanted.ts";
+import { hasRange, type Selected } from "../../state/wanted.ts";
 import { conditionText, NOT_APPLIED, type Condition } from "../../../shared/conditions.ts";
 import { replaySnippets } from "../code/replay-snippets.ts";
 import { Dialog } from "../common/dialog.tsx";
@@ -31,10 +31,7 @@ export function ReplayDialog({
   wanted,
   cause,
   onClose,
-}: {
-  topic: string;
-  wanted: Wanted;
-  partitions: number;
+}: Selected & {
   cause?: CauseRow;
   onClose: () => void;
 }): JSX.Element {

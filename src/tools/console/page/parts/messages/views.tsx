@@ -24,6 +24,7 @@ import {
   timeIn,
   valuesOf,
   withoutFilters,
+  type Selected,
   type Wanted,
 } from "../../state/wanted.ts";
 import { Button } from "../common/button.tsx";
@@ -37,10 +38,7 @@ import { NoMessages } from "./no-messages.tsx";
 import { Counted, CountForm } from "./record-count.tsx";
 import { SearchFigures, SearchLine } from "./search-line.tsx";
 
-export interface ViewProps {
-  topic: string;
-  partitions: number;
-  wanted: Wanted;
+export interface ViewProps extends Selected {
   /** Another number repeats the search. */
   times: number;
   /** The fields that the records are known to have. */
