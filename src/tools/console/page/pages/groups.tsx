@@ -7,7 +7,7 @@ import { Button } from "../parts/common/button.tsx";
 import { Check, Search } from "../parts/common/field.tsx";
 import { AsCode, Code, WithAddress } from "../parts/code/code.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
-import { LongList, ordered, type Column, type Order } from "../parts/common/long-list.tsx";
+import { LongList, type Column } from "../parts/common/long-list.tsx";
 import { Card, Page, Waiting } from "../parts/common/page.tsx";
 import { addressFlag, bootstrap, groupsSnippets } from "../parts/code/snippets.ts";
 import { GroupBadge, UnusualStateBadge } from "../parts/groups/state-badge.tsx";
@@ -122,7 +122,6 @@ function Behind({ group: { lag, oldestMs, isLate } }: { group: GroupRow }): JSX.
 export function Groups(): JSX.Element {
   const { query } = route.value;
   const search = (query.get("q") ?? "").toLowerCase();
-  const order: Order = { key: query.get("by") ?? "name", descending: query.get("desc") === "1" };
   const onlyUnused = query.get("members") === "0";
   const selection = useSelection();
   const [isDeleting, setDeleting] = useState(false);
@@ -184,13 +183,9 @@ export function Groups(): JSX.Element {
             <LongList
               label="Groups"
               selection={selection}
-              rows={ordered(found, columns, order)}
+              rows={found}
               columns={columns}
               keyOf={(group) => group.name}
-              order={order}
-              onOrder={({ key, descending }) =>
-                setQuery({ by: key, desc: descending ? 1 : undefined })
-              }
             />
             {found.length === 0 ? (
               <div class="empty">

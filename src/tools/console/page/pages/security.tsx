@@ -16,7 +16,7 @@ import { AsCode, Code } from "../parts/code/code.tsx";
 import { Icon } from "../parts/common/icons.tsx";
 import { Button } from "../parts/common/button.tsx";
 import { Search } from "../parts/common/field.tsx";
-import { LongList, ordered, type Column } from "../parts/common/long-list.tsx";
+import { LongList, type Column } from "../parts/common/long-list.tsx";
 import { Card, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
 import { entityText, QuotaDialog } from "../parts/security/quota-dialog.tsx";
 import { aclsSnippets, quotasSnippets, usersSnippets } from "../parts/code/security-snippets.ts";
@@ -219,10 +219,6 @@ function ListPage<T>({ tab, of }: { tab: keyof typeof tabs; of: List<T> }): JSX.
   const { value: all, problem } = state.value;
   const isOpenCluster = problem?.code === "SECURITY_DISABLED";
   const search = (query.get("q") ?? "").toLowerCase();
-  const order = {
-    key: query.get("by") ?? of.columns[0]?.key ?? "",
-    descending: query.get("desc") === "1",
-  };
   const rowText = (item: T): string => of.columns.map(({ text }) => text(item)).join(" ");
   const found =
     all?.filter((item) => (rowText(item) + JSON.stringify(item)).toLowerCase().includes(search)) ??
@@ -286,13 +282,9 @@ function ListPage<T>({ tab, of }: { tab: keyof typeof tabs; of: List<T> }): JSX.
             ) : (
               <LongList
                 label={tabs[tab]}
-                rows={ordered(found, columns, order)}
+                rows={found}
                 columns={columns}
                 keyOf={(item) => JSON.stringify(item)}
-                order={order}
-                onOrder={({ key, descending }) =>
-                  setQuery({ by: key, desc: descending ? 1 : undefined })
-                }
               />
             )}
           </Card>

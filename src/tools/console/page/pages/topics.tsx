@@ -11,7 +11,7 @@ import { FormDialog } from "../parts/common/form-dialog.tsx";
 import { GettingStarted } from "../parts/topics/getting-started.tsx";
 import { Icon } from "../parts/common/icons.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
-import { LongList, ordered, type Column, type Order } from "../parts/common/long-list.tsx";
+import { LongList, type Column } from "../parts/common/long-list.tsx";
 import { TopicSelect } from "../parts/common/topic-select.tsx";
 import { Card, Page, Waiting } from "../parts/common/page.tsx";
 import { codeOf, topicsSnippets } from "../parts/code/snippets.ts";
@@ -131,10 +131,6 @@ export function Topics(): JSX.Element {
   const search = (query.get("q") ?? "").toLowerCase();
   const prefix = query.get("prefix") ?? "";
   const showsInternal = query.get("internal") === "1";
-  const order: Order = {
-    key: query.get("by") ?? "name",
-    descending: query.get("desc") === "1",
-  };
   const like = query.get("like") ?? "";
   const [isCreating, create] = useState(like !== "");
   const selection = useSelection();
@@ -199,11 +195,9 @@ export function Topics(): JSX.Element {
         <LongList
           label="Topics"
           selection={selection}
-          rows={ordered(found, columns, order)}
+          rows={found}
           columns={columns}
           keyOf={(topic) => topic.name}
-          order={order}
-          onOrder={({ key, descending }) => setQuery({ by: key, desc: descending ? 1 : undefined })}
         />
         {found.length === 0 ? (
           <div class="empty">

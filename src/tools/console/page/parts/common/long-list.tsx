@@ -11,6 +11,7 @@ import { session } from "../../state/session.ts";
 import { useWidth } from "../../state/width.ts";
 import { fittingColumns } from "./fitting-columns.ts";
 import type { Selection } from "./selection.tsx";
+import { route, setQuery } from "../../state/router.ts";
 
 export interface Column<T> {
   readonly key: string;
@@ -25,7 +26,7 @@ export interface Column<T> {
   readonly order?: (row: T) => number | string;
 }
 
-export interface Order {
+interface Order {
   readonly key: string;
   readonly descending: boolean;
 }
@@ -36,25 +37,27 @@ const SELECT_WIDTH = "18px";
 const MARGINS_PX = 62;
 const OVERSCAN = 8;
 
-/** A table of any length that renders only the visible rows. */
+/** A table of any length that renders only the visible rows. The address of the page keeps its order. */
 export function LongList<T>({
   label,
-  rows,
+  rows: given,
   columns,
   keyOf,
-  order,
-  onOrder,
   selection,
 }: {
   label: string;
   rows: readonly T[];
   columns: readonly Column<T>[];
   keyOf: (row: T) => string;
-  order: Order;
-  onOrder: (order: Order) => void;
   /** Adds a checkbox to each row. */
   selection?: Selection;
 }): JSX.Element {
+  const { query } = route.value;
+  const order = {
+    key: query.get("by") ?? columns[0]?.key ?? "",
+    descending: query.get("desc") === "1",
+  };
+  const rows = ordered(given, columns, order);
   const scroller = useRef<HTMLDivElement>(null);
   const virtualizer = useVirtualizer(scroller, rows.length);
   const [frame, frameWidth] = useWidth();
@@ -73,7 +76,7 @@ export function LongList<T>({
       <div role="row" class="list-head" style={template}>
         {canSelect ? <SelectAll names={rows.map(keyOf)} selection={selection} /> : null}
         {shown.map((column) => (
-          <ColumnHead key={column.key} column={column} order={order} onOrder={onOrder} />
+          <ColumnHead key={column.key} column={column} order={order} />
         ))}
       </div>
       <div
@@ -140,16 +143,9 @@ function useVirtualizer(
   return virtualizer;
 }
 
-function ColumnHead<T>({
-  column,
-  order,
-  onOrder,
-}: {
-  column: Column<T>;
-  order: Order;
-  onOrder: (order: Order) => void;
-}): JSX.Element {
+function ColumnHead<T>({ column, order }: { column: Column<T>; order: Order }): JSX.Element {
   const isOrdered = order.key === column.key;
+  const descends = isOrdered ? !order.descending : column.isNumber === true;
   const direction = order.descending ? "descending" : "ascending";
   return (
     <span
@@ -162,12 +158,7 @@ function ColumnHead<T>({
       ) : (
         <button
           type="button"
-          onClick={() =>
-            onOrder({
-              key: column.key,
-              descending: isOrdered ? !order.descending : column.isNumber === true,
-            })
-          }
+          onClick={() => setQuery({ by: column.key, desc: descends ? 1 : undefined })}
         >
           {column.title}
           {isOrdered ? (order.descending ? " ↓" : " ↑") : ""}
@@ -217,7 +208,7 @@ function SelectOne({ name, selection }: { name: string; selection: Selection }):
 }
 
 /** Sorts rows by the selected column. */
-export function ordered<T>(
+function ordered<T>(
   rows: readonly T[],
   columns: readonly Column<T>[],
   { key, descending }: Order,
