@@ -6,7 +6,7 @@ import { DeletedTopics } from "../parts/backup/deleted-topics.tsx";
 import { RecoveryPoints } from "../parts/backup/recovery-points.tsx";
 import { RestoreDialog } from "../parts/backup/restore-dialog.tsx";
 import { Unknown } from "../parts/common/figure.tsx";
-import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
+import { Card, Facts, LoadState, Page } from "../parts/common/page.tsx";
 import { Progress } from "../parts/common/progress.tsx";
 import { useFresh, useReloadOnChange } from "../state/api.ts";
 import * as format from "../state/format.ts";
@@ -26,8 +26,7 @@ export function Backup(): JSX.Element {
   const info = backup.value;
   return (
     <Page title="Backup" about={info && `The recovery points in ${info.bucket}`}>
-      {problem === undefined ? null : <ProblemNotice problem={problem} />}
-      {info === undefined && problem === undefined ? <Waiting what="the recovery points" /> : null}
+      <LoadState what="the recovery points" value={info} problem={problem} />
       {info === undefined ? null : <Summary info={info} activity={activity.value} />}
       {activity.value?.restores.map(({ topic, restoredBytes, sizeBytes, failure, remedy }) => (
         <Card key={topic} title={`Restoring ${topic}`}>

@@ -14,7 +14,7 @@ import { FormDialog } from "../parts/common/form-dialog.tsx";
 import { Table } from "../parts/common/table.tsx";
 import { ConnectorConfigDialog } from "../parts/connectors/connector-config-dialog.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
-import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
+import { Card, Facts, LoadState, Page } from "../parts/common/page.tsx";
 import { showToast } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet, useReload } from "../state/api.ts";
 import * as format from "../state/format.ts";
@@ -24,9 +24,8 @@ const RELOAD_MS = 3000;
 
 /** The connectors of the Connect cluster. */
 export function Connectors(): JSX.Element {
-  const { state, reload } = useGet<ConnectorList>("api/connectors");
+  const { value, problem, reload } = useGet<ConnectorList>("api/connectors");
   useReload(reload, RELOAD_MS);
-  const { value, problem } = state.value;
   const [search, setSearch] = useState("");
   const [isNew, setNew] = useState(false);
   const shown = value?.connectors.filter(({ name }) =>
@@ -43,8 +42,7 @@ export function Connectors(): JSX.Element {
         )
       }
     >
-      {problem === undefined ? null : <ProblemNotice problem={problem} />}
-      {value === undefined && problem === undefined ? <Waiting what="connectors" /> : null}
+      <LoadState what="connectors" value={value} problem={problem} />
       {value !== undefined && value.worker === undefined ? <NoConnect /> : null}
       {value?.worker === undefined || shown === undefined ? null : (
         <>
@@ -143,9 +141,8 @@ function NoConnect(): JSX.Element {
 
 /** A connector with its tasks and its configuration. */
 export function Connector({ name }: { name: string }): JSX.Element {
-  const { state, reload } = useGet<ConnectorDetail>(apiPath(["connectors", name]));
+  const { value, problem, reload } = useGet<ConnectorDetail>(apiPath(["connectors", name]));
   useReload(reload, RELOAD_MS);
-  const { value, problem } = state.value;
   const [dialog, setDialog] = useState<"config" | "delete" | undefined>(undefined);
   const close = (): void => setDialog(undefined);
   const act = async (path: readonly string[], done: string): Promise<void> => {
@@ -182,8 +179,7 @@ export function Connector({ name }: { name: string }): JSX.Element {
         )
       }
     >
-      {problem === undefined ? null : <ProblemNotice problem={problem} />}
-      {value === undefined && problem === undefined ? <Waiting what="the connector" /> : null}
+      <LoadState what="the connector" value={value} problem={problem} />
       {value === undefined ? null : (
         <>
           {value.trace === undefined ? null : <Trace of="the connector" text={value.trace} />}

@@ -36,7 +36,7 @@ export function Group({ name }: { name: string }): JSX.Element {
   const [dialog, setDialog] = useState<"reset" | "delete" | StuckRecord | undefined>(undefined);
   useReload(detail.reload, REFRESH_MS);
   useReload(history.reload, REFRESH_MS);
-  const { value, problem } = detail.state.value;
+  const { value, problem } = detail;
   const close = (): void => {
     setDialog(undefined);
     detail.reload();
@@ -105,13 +105,13 @@ export function Group({ name }: { name: string }): JSX.Element {
             ]}
           />
           {live.program === undefined ? (
-            <Stuck detail={value} history={history.state.value.value} onSkip={setDialog} />
+            <Stuck detail={value} history={history.value} onSkip={setDialog} />
           ) : (
             <HealthNotice of={live.program} />
           )}
           <OwnDeadLetters detail={value} />
           <Card title="Lag over time">
-            <LagChart history={history.state.value.value} />
+            <LagChart history={history.value} />
           </Card>
           <Members detail={value} />
           <Topology group={name} of={value.subtopologies} />

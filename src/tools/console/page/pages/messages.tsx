@@ -121,9 +121,9 @@ function useFieldValues(
   times: number,
 ) {
   const path = apiPath(["topics", topic, "messages"], { bytes: SAMPLE_BYTES });
-  const { state, reload } = useGet<MessagePage>(isNeeded ? path : undefined);
+  const { value, reload } = useGet<MessagePage>(isNeeded ? path : undefined);
   useReloadOnChange(reload, times);
-  const newest = state.value.value?.messages;
+  const newest = value?.messages;
   return useMemo(
     () => fieldValuesOf(isNeeded ? [...rows.slice(0, SAMPLE_ROWS), ...(newest ?? [])] : []),
     [rows, newest, isNeeded],

@@ -11,7 +11,7 @@ import { AsCode } from "../parts/code/code.tsx";
 import { ConfigTable } from "../parts/topics/config-table.tsx";
 import { MoveDialog, type MoveKind } from "../parts/nodes/move-dialog.tsx";
 import { Moves } from "../parts/nodes/moves.tsx";
-import { Card, Facts, Page, Pair, ProblemNotice, Waiting } from "../parts/common/page.tsx";
+import { Card, Facts, LoadState, Page, Pair } from "../parts/common/page.tsx";
 import { Button } from "../parts/common/button.tsx";
 import { Table } from "../parts/common/table.tsx";
 import { Requests } from "../parts/nodes/requests.tsx";
@@ -35,10 +35,9 @@ interface Begun {
 }
 
 export function Nodes(): JSX.Element {
-  const { state, reload } = useGet<NodesInfo>("api/nodes");
+  const { value, problem, reload } = useGet<NodesInfo>("api/nodes");
   useReload(reload, REFRESH_MS);
   const [begun, begin] = useState<Begun | undefined>(undefined);
-  const { value, problem } = state.value;
   return (
     <Page
       title="Nodes"
@@ -53,12 +52,8 @@ export function Nodes(): JSX.Element {
         </>
       }
     >
-      {problem === undefined ? null : <ProblemNotice problem={problem} />}
-      {value === undefined ? (
-        problem === undefined ? (
-          <Waiting what="nodes" />
-        ) : null
-      ) : (
+      <LoadState what="nodes" value={value} problem={problem} />
+      {value === undefined ? null : (
         <>
           <Warnings of={value.health.warnings} />
           <Overview info={value} onElected={reload} />

@@ -6,7 +6,7 @@ import { NameLink } from "../parts/common/name-link.tsx";
 import { Button } from "../parts/common/button.tsx";
 import { Input, Search } from "../parts/common/field.tsx";
 import { Table } from "../parts/common/table.tsx";
-import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
+import { Card, Facts, LoadState, Page } from "../parts/common/page.tsx";
 import {
   CompatibilityDialog,
   DeletedActions,
@@ -23,10 +23,9 @@ import { indentJson } from "../state/json.ts";
 
 /** The subjects of the schema registry. */
 export function Schemas(): JSX.Element {
-  const { state, reload } = useGet<SubjectList>("api/schemas");
+  const { value, problem, reload } = useGet<SubjectList>("api/schemas");
   const [dialog, setDialog] = useState<"register" | "level" | undefined>(undefined);
   const close = (): void => setDialog(undefined);
-  const { value, problem } = state.value;
   const [search, setSearch] = useState("");
   const shown = value?.subjects.filter(({ name }) =>
     name.toLowerCase().includes(search.toLowerCase()),
@@ -52,8 +51,7 @@ export function Schemas(): JSX.Element {
         )
       }
     >
-      {problem === undefined ? null : <ProblemNotice problem={problem} />}
-      {value === undefined && problem === undefined ? <Waiting what="schemas" /> : null}
+      <LoadState what="schemas" value={value} problem={problem} />
       {value !== undefined && value.registry === undefined ? <NoRegistry /> : null}
       {value?.registry === undefined || shown === undefined ? null : (
         <>
@@ -166,9 +164,8 @@ function NoRegistry(): JSX.Element {
 
 /** The versions of a subject, each with its difference to the one before. */
 export function Subject({ name }: { name: string }): JSX.Element {
-  const { state, reload } = useGet<SubjectInfo>(apiPath(["schemas", name]));
+  const { value, problem, reload } = useGet<SubjectInfo>(apiPath(["schemas", name]));
   const [dialog, setDialog] = useState<SubjectDialog | undefined>(undefined);
-  const { value, problem } = state.value;
   const chosen = Number(route.value.query.get("version"));
   const choose = (version: number | undefined): void => setQuery({ version });
   const [isWhole, setWhole] = useState(true);
@@ -190,8 +187,7 @@ export function Subject({ name }: { name: string }): JSX.Element {
         )
       }
     >
-      {problem === undefined ? null : <ProblemNotice problem={problem} />}
-      {value === undefined && problem === undefined ? <Waiting what="the schema" /> : null}
+      <LoadState what="the schema" value={value} problem={problem} />
       {value === undefined || version === undefined ? null : (
         <>
           <Facts

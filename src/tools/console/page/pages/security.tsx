@@ -213,10 +213,9 @@ function columnOf<T>({ text, badge, ...column }: TextColumn<T>, at: number): Col
 
 function ListPage<T>({ tab, of }: { tab: keyof typeof tabs; of: List<T> }): JSX.Element {
   const { query } = route.value;
-  const { state, reload } = useGet<readonly T[]>(of.path);
+  const { value: all, problem, reload } = useGet<readonly T[]>(of.path);
   const [opened, open] = useState<{ readonly item: T | undefined } | undefined>(undefined);
   const close = (): void => open(undefined);
-  const { value: all, problem } = state.value;
   const isOpenCluster = problem?.code === "SECURITY_DISABLED";
   const search = (query.get("q") ?? "").toLowerCase();
   const rowText = (item: T): string => of.columns.map(({ text }) => text(item)).join(" ");

@@ -11,7 +11,7 @@ import { Dialog } from "../parts/common/dialog.tsx";
 import { Table, type TableColumn } from "../parts/common/table.tsx";
 import { Figure, Unknown } from "../parts/common/figure.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
-import { Card, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
+import { Card, LoadState, Page } from "../parts/common/page.tsx";
 import { FigureFacts, figureColumns } from "../parts/streams/figures.tsx";
 import { titleOf, TopologyPicture } from "../parts/streams/topology-picture.tsx";
 import { apiPath, useFresh } from "../state/api.ts";
@@ -62,8 +62,7 @@ export function Programs(): JSX.Element {
       about="Programs that process streams with moldau/streams. Kafka Streams programs are listed under Groups."
       actions={<AsCode of={programsSnippets()} />}
     >
-      {problem === undefined ? null : <ProblemNotice problem={problem} />}
-      {rows === undefined && problem === undefined ? <Waiting what="the programs" /> : null}
+      <LoadState what="the programs" value={rows} problem={problem} />
       {rows === undefined ? null : (
         <Card flush>
           <Table
@@ -103,8 +102,7 @@ export function Program({ name }: { name: string }): JSX.Element {
         )
       }
     >
-      {problem === undefined ? null : <ProblemNotice problem={problem} />}
-      {value === undefined && problem === undefined ? <Waiting what="the program" /> : null}
+      <LoadState what="the program" value={value} problem={problem} />
       {value === undefined ? null : <Details of={value} />}
     </Page>
   );

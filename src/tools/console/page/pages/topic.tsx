@@ -68,8 +68,7 @@ const tabs = [
 ] as const;
 
 export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element {
-  const { state, reload } = useGet<TopicDetail>(apiPath(["topics", name]));
-  const { value, problem } = state.value;
+  const { value, problem, reload } = useGet<TopicDetail>(apiPath(["topics", name]));
   const isListed = tab === "partitions" || tab === "groups";
   useEffect(() => {
     if (!isListed) return undefined;

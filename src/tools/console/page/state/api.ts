@@ -1,4 +1,4 @@
-import { signal, type Signal } from "@preact/signals";
+import { signal } from "@preact/signals";
 import { useEffect, useMemo, useRef } from "preact/hooks";
 import type { Problem } from "../../shared/api.ts";
 import { learnSession } from "./session.ts";
@@ -92,10 +92,7 @@ export interface Loaded<T> {
  * Fetches a path, and fetches again when the path changes, the console reconnects or `reload` is called. The old value
  * stays until the new one has arrived.
  */
-export function useGet<T>(path: string | undefined): {
-  readonly state: Signal<Loaded<T>>;
-  readonly reload: () => void;
-} {
+export function useGet<T>(path: string | undefined): Loaded<T> & { readonly reload: () => void } {
   const held = useMemo(() => {
     const state = signal<Loaded<T>>({
       path,
@@ -125,12 +122,7 @@ export function useGet<T>(path: string | undefined): {
     );
     return () => abort.abort();
   }, [path, attempt]);
-  return {
-    state: held.state,
-    reload: () => {
-      held.load.value++;
-    },
-  };
+  return { ...held.state.value, reload: () => held.load.value++ };
 }
 
 /** Calls `reload` when `value` changes. A request that is under way is repeated too: its answer may be older. */
@@ -144,9 +136,11 @@ export function useReloadOnChange(reload: () => void, value: unknown): void {
 
 /** Calls `reload` regularly while the page is visible. */
 export function useReload(reload: () => void, everyMs: number): void {
+  const latest = useRef(reload);
+  latest.current = reload;
   useEffect(() => {
     const timer = setInterval(() => {
-      if (!document.hidden) reload();
+      if (!document.hidden) latest.current();
     }, everyMs);
     return () => clearInterval(timer);
   }, [everyMs]);
@@ -157,9 +151,9 @@ export function useFresh<T>(
   path: string,
   everyMs: number,
 ): Loaded<T> & { readonly reload: () => void } {
-  const { state, reload } = useGet<T>(path);
-  useReload(() => (state.peek().isLoading ? undefined : reload()), everyMs);
-  return { ...state.value, reload };
+  const loaded = useGet<T>(path);
+  useReload(() => (loaded.isLoading ? undefined : loaded.reload()), everyMs);
+  return loaded;
 }
 
 /** A path of the API with escaped segments. */

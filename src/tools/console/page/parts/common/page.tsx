@@ -143,3 +143,15 @@ export function Waiting({ what }: { what: string }): JSX.Element {
     </p>
   );
 }
+
+interface LoadStateProps {
+  readonly what: string;
+  readonly value: unknown;
+  readonly problem: Problem | undefined;
+}
+
+/** The problem of a request, or a note while its first answer is missing. */
+export function LoadState({ what, value, problem }: LoadStateProps): JSX.Element | null {
+  if (problem !== undefined) return <ProblemNotice problem={problem} />;
+  return value === undefined ? <Waiting what={what} /> : null;
+}

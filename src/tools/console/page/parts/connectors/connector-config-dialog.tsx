@@ -171,8 +171,7 @@ function Plugins({
   chosen: string;
   onChoose: (plugin: string) => void;
 }): JSX.Element {
-  const { state } = useGet<readonly ConnectorPlugin[]>("api/connector-plugins");
-  const { value = [], problem } = state.value;
+  const { value = [], problem } = useGet<readonly ConnectorPlugin[]>("api/connector-plugins");
   if (problem !== undefined) return <ProblemNotice problem={problem} />;
   const options = value.map(({ class: name, type, version }): Option => [
     name,

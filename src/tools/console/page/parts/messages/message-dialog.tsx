@@ -11,7 +11,7 @@ import { AsCode, copy } from "../code/code.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { Button } from "../common/button.tsx";
 import { Table } from "../common/table.tsx";
-import { ProblemNotice, Waiting } from "../common/page.tsx";
+import { LoadState } from "../common/page.tsx";
 import { headerText, PayloadView } from "./payload.tsx";
 import { isTyping } from "../frame/keys.tsx";
 import { messageSnippets } from "../code/snippets.ts";
@@ -49,10 +49,9 @@ export function MessageDialog({
   onStep: (step: number) => void;
 }): JSX.Element {
   const { partition, offset } = place;
-  const { state } = useGet<MessageDetail>(
+  const { value: detail, problem } = useGet<MessageDetail>(
     apiPath(["topics", topic, "messages", partition, offset]),
   );
-  const detail = state.value.value;
   const whole =
     detail?.message.offset === offset && detail.message.partition === partition
       ? detail.message
@@ -121,11 +120,7 @@ export function MessageDialog({
       }
     >
       {whole === undefined ? (
-        state.value.problem === undefined ? (
-          <Waiting what="the record" />
-        ) : (
-          <ProblemNotice problem={state.value.problem} />
-        )
+        <LoadState what="the record" value={whole} problem={problem} />
       ) : (
         <>
           <div class="row spread">

@@ -43,7 +43,7 @@ export function ProduceDialog({
   const hasRegistry = cluster.value?.registry !== undefined;
   const asked = useGet<TopicSchemas>(
     hasRegistry ? apiPath(["topics", topic, "schemas"]) : undefined,
-  ).state.value;
+  );
   const schemas = hasRegistry ? asked.value : {};
   const [message, setMessage] = useState("");
   const key = usePart({

@@ -11,10 +11,9 @@ const REFRESH_MS = 2000;
 
 /** Requests to the broker that serves the console, or to all brokers that it has started. */
 export function Requests(): JSX.Element | null {
-  const { state, reload } = useGet<RequestFigures>("api/requests");
+  const { value, reload } = useGet<RequestFigures>("api/requests");
   const before = useRef<RequestFigures | undefined>(undefined);
   const shown = useRef<RequestFigures | undefined>(undefined);
-  const { value } = state.value;
   if (value !== undefined && value !== shown.current) {
     before.current = shown.current;
     shown.current = value;

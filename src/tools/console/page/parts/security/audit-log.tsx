@@ -4,7 +4,7 @@ import type { AuditEntry, AuditList } from "../../../shared/audit-api.ts";
 import { queryText, useGet, useReload } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { route, setQuery } from "../../state/router.ts";
-import { Card, ProblemNotice, Waiting } from "../common/page.tsx";
+import { Card, LoadState, ProblemNotice } from "../common/page.tsx";
 import { Button } from "../common/button.tsx";
 import { Search } from "../common/field.tsx";
 
@@ -16,16 +16,10 @@ const colors = { done: "good", started: "", partly: "warn", failed: "bad" } as c
 export function AuditLog(): JSX.Element {
   const [count, setCount] = useState(PAGE_ENTRIES);
   const search = route.value.query.get("q") ?? "";
-  const { state, reload } = useGet<AuditList>(`api/audit?${queryText({ count, search })}`);
+  const { value, problem, reload } = useGet<AuditList>(`api/audit?${queryText({ count, search })}`);
   useReload(reload, RELOAD_MS);
-  const { value, problem } = state.value;
-  if (value === undefined) {
-    return problem === undefined ? (
-      <Waiting what="the audit log" />
-    ) : (
-      <ProblemNotice problem={problem} />
-    );
-  }
+  if (value === undefined)
+    return <LoadState what="the audit log" value={value} problem={problem} />;
   if (value.file === undefined) return <p>This console keeps no audit log.</p>;
   return (
     <>

@@ -27,8 +27,8 @@ export function ConfigComparison({ names }: { names: readonly [string, string] }
   const theirs = useGet<readonly ConfigRow[]>(apiPath(["topics", other, "config"]));
   const [showsAll, setShowsAll] = useState(false);
   const [editing, edit] = useState<ComparedRow | undefined>(undefined);
-  const problem = theirs.state.value.problem ?? mine.state.value.problem;
-  const [left, right] = [mine.state.value.value, theirs.state.value.value];
+  const problem = theirs.problem ?? mine.problem;
+  const [left, right] = [mine.value, theirs.value];
   if (problem !== undefined) return <ProblemNotice problem={problem} />;
   if (left === undefined || right === undefined) return <Waiting what="settings" />;
   const rows = [

@@ -12,11 +12,14 @@ import { EditDialog, valueText } from "./setting-dialog.tsx";
 
 /** The settings of a topic, a broker or a group, with a dialog to change them. */
 export function ConfigTable({ noun, name }: { noun: SettingsOwner; name: string }): JSX.Element {
-  const { state, reload } = useGet<readonly ConfigRow[]>(apiPath([`${noun}s`, name, "config"]));
+  const {
+    value: rows,
+    problem,
+    reload,
+  } = useGet<readonly ConfigRow[]>(apiPath([`${noun}s`, name, "config"]));
   const [search, setSearch] = useState("");
   const [onlyChanged, setOnlyChanged] = useState(false);
   const [editing, edit] = useState<ConfigRow | undefined>(undefined);
-  const { value: rows, problem } = state.value;
   if (rows === undefined && problem !== undefined) return <ProblemNotice problem={problem} />;
   if (rows === undefined) return <Waiting what="settings" />;
   const needle = search.toLowerCase();

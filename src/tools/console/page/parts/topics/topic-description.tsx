@@ -24,10 +24,10 @@ export function useTopicNote(
   topic: TopicRow | undefined,
 ): { readonly note: TopicNoteChange | undefined; readonly reload: () => void } {
   const path = topic && apiPath(["topics", name, "note"]);
-  const { state, reload } = useGet<TopicNoteChange>(path);
+  const { path: loadedPath, value, reload } = useGet<TopicNoteChange>(path);
   // Another user may change it.
   useReloadOnChange(reload, topic?.noteOffset);
-  return { note: state.value.path === path ? state.value.value : undefined, reload };
+  return { note: loadedPath === path ? value : undefined, reload };
 }
 
 export function isEmptyNote(note: TopicNoteChange | undefined): boolean {
