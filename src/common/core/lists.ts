@@ -31,3 +31,15 @@ export function compareText(a: string, b: string): number {
 export function sum(values: readonly (number | undefined)[]): number {
   return values.reduce<number>((all, value) => all + (value ?? 0), 0);
 }
+
+/** Binary search for the first item that meets a condition, which must also hold for all later items. */
+export function firstIndex<T>(items: readonly T[], holds: (item: T) => boolean): number {
+  let low = 0;
+  let high = items.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (holds(items[middle]!)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}

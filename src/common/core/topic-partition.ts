@@ -1,3 +1,5 @@
+import { compareText } from "./lists.ts";
+
 /** A partition of a topic by name. */
 export interface TopicPartition {
   readonly topic: string;
@@ -61,3 +63,8 @@ export type LogPosition =
   | { readonly kind: "last"; readonly count: number }
   /** The first record with this timestamp (milliseconds since 1970) or a later one. */
   | { readonly kind: "time"; readonly timeMs: number };
+
+/** Orders by topic, and then by number. */
+export function comparePartitions(a: TopicPartition, b: TopicPartition): number {
+  return compareText(a.topic, b.topic) || a.partition - b.partition;
+}

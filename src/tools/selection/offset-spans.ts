@@ -1,4 +1,5 @@
 /** Exact sets of offsets, written as `0:5-9,0:17,1:40-`. A span includes its last offset, and `40-` has no end. */
+import { firstIndex } from "../../common/core/lists.ts";
 import { selectionRefusal } from "./refusal.ts";
 
 export interface Place {
@@ -76,11 +77,5 @@ export function countOffsets(spans: OffsetSpans): number {
 
 /** The index of the first span that ends after an offset. */
 function indexOf(spans: readonly OffsetSpan[], offset: number): number {
-  let [low, high] = [0, spans.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (spans[middle]!.until > offset) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return firstIndex(spans, ({ until }) => until > offset);
 }

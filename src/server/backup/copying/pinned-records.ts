@@ -1,3 +1,4 @@
+import { firstIndex } from "../../../common/core/lists.ts";
 import { crc32c } from "../../../common/core/crc32c.ts";
 import {
   batchSizeAt,
@@ -9,7 +10,6 @@ import {
 import type { Log } from "../../storage/log.ts";
 import { DamagedFileError } from "../../storage/storage-error.ts";
 import { PinRevokedError, type PinnedSegment } from "../../storage/tiered/pinned-segment.ts";
-import { firstIndex } from "../../tiering/catalogue/segment-catalogue.ts";
 import { PACK_BYTES } from "./pack-writer.ts";
 
 export interface OffsetRange {

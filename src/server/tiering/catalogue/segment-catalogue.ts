@@ -1,3 +1,4 @@
+import { firstIndex } from "../../../common/core/lists.ts";
 import type { Uuid } from "../../../common/core/uuid.ts";
 import { sharedEndOffset, type LogHistory } from "./log-history.ts";
 import { SegmentState, type RemoteSegment, type TopicIdPartition } from "./remote-segment.ts";
@@ -223,16 +224,4 @@ function take(segments: Map<Uuid, RemoteSegment>, id: Uuid): RemoteSegment | und
   const segment = segments.get(id);
   segments.delete(id);
   return segment;
-}
-
-/** Binary search for the first item that meets a condition, which must also hold for all later items. */
-export function firstIndex<T>(items: readonly T[], holds: (item: T) => boolean): number {
-  let low = 0;
-  let high = items.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (holds(items[middle]!)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }

@@ -1,4 +1,5 @@
 import {
+  comparePartitions,
   topicPartitionName,
   type TopicPartition,
   type LogPosition,
@@ -61,7 +62,7 @@ export async function planOffsetMoves(
       end: bounds[index]?.end ?? 0,
       given: givenOffset(wanted[index]?.target),
     }))
-    .sort(byPartition);
+    .sort(comparePartitions);
 }
 
 function givenOffset(target: OffsetTarget | undefined): number | undefined {
@@ -80,9 +81,4 @@ function positionOf(
     default:
       return target;
   }
-}
-
-function byPartition(a: TopicPartition, b: TopicPartition): number {
-  if (a.topic !== b.topic) return a.topic < b.topic ? -1 : 1;
-  return a.partition - b.partition;
 }

@@ -3,7 +3,11 @@ import { askScrubber } from "../../admin/scrub.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
-import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
+import {
+  comparePartitions,
+  topicPartitionName,
+  type TopicPartition,
+} from "../../../common/core/topic-partition.ts";
 import { difference, type Change, type Outcome, type Difference, type Plan } from "../plan.ts";
 import { recordLossWarnings, type RecordLoss } from "../records/record-loss.ts";
 import { brokersText } from "../../admin/health/health-check.ts";
@@ -128,9 +132,7 @@ async function suspectPartitions(
       suspects.set(topicPartitionName(topic, partition), { topic, partition });
   }
   return {
-    partitions: [...suspects.values()].sort(
-      (a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic) || a.partition - b.partition,
-    ),
+    partitions: [...suspects.values()].sort(comparePartitions),
     warnings:
       unknown.length === 0
         ? []

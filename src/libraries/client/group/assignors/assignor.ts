@@ -69,7 +69,3 @@ export function compareMembers(a: AssignorMember, b: AssignorMember): number {
   if (b.instanceId !== null) return 1;
   return compareText(a.memberId, b.memberId);
 }
-
-export function comparePartitions(a: TopicPartition, b: TopicPartition): number {
-  return compareText(a.topic, b.topic) || a.partition - b.partition;
-}

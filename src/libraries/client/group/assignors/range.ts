@@ -1,6 +1,5 @@
-import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
+import { comparePartitions, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import {
-  comparePartitions,
   compareMembers,
   type Assignment,
   type Assignor,

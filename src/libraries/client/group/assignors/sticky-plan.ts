@@ -1,9 +1,10 @@
 import {
+  comparePartitions,
   topicPartitionName,
   type TopicPartition,
 } from "../../../../common/core/topic-partition.ts";
 import { compareText } from "../../../../common/core/lists.ts";
-import { comparePartitions, type AssignorMember, type TopicLayouts } from "./assignor.ts";
+import type { AssignorMember, TopicLayouts } from "./assignor.ts";
 
 interface Place extends TopicPartition {
   readonly racks: readonly string[];

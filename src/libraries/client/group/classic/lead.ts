@@ -1,13 +1,12 @@
-import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
+import {
+  comparePartitions,
+  nameOfPartition,
+  type TopicPartition,
+} from "../../../../common/core/topic-partition.ts";
 import type { JoinGroupResponse } from "../../../../common/protocol/messages/join-group.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { kafkaError, type KafkaError } from "../../errors.ts";
-import {
-  comparePartitions,
-  type Assignor,
-  type AssignorMember,
-  type CustomAssignor,
-} from "../assignors/assignor.ts";
+import type { Assignor, AssignorMember, CustomAssignor } from "../assignors/assignor.ts";
 import type { TopicWatch } from "../topic-watch.ts";
 import { decodeSubscription, encodeAssignment } from "./member-bytes.ts";
 

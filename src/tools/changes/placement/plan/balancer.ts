@@ -5,6 +5,7 @@
  * a little different. The search ends when no step helps at all. So a second run finds nothing, although it has no
  * memory of the first one and the partitions have grown.
  */
+import { firstIndex } from "../../../../common/core/lists.ts";
 import { searchExactly, searchInGroups, type Admits } from "./exact-search.ts";
 import { gainBound, PROBE, slopesOf, type Slopes } from "./gain-bounds.ts";
 import { relieveOverfull } from "./overfull.ts";
@@ -336,12 +337,5 @@ class Balancer {
 }
 
 function firstAtLeast(smallestFirst: readonly Item[], bytes: number): number {
-  let low = 0;
-  let high = smallestFirst.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (smallestFirst[middle]!.bytes < bytes) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstIndex(smallestFirst, (item) => item.bytes >= bytes);
 }

@@ -1,4 +1,5 @@
 /** Decides which replicas move where. */
+import { comparePartitions } from "../../../../common/core/topic-partition.ts";
 import { largest, pushAll } from "../../../../common/core/lists.ts";
 import type { KafkaError } from "../../../../libraries/client/errors.ts";
 import { balance } from "./balancer.ts";
@@ -156,9 +157,8 @@ function restoreOrder(partition: DraftPartition): void {
   setLocations(partition, [...ordered, ...arriving]);
 }
 
-function byName({ observed: a }: DraftPartition, { observed: b }: DraftPartition): number {
-  if (a.topic === b.topic) return a.partition - b.partition;
-  return a.topic < b.topic ? -1 : 1;
+function byName(a: DraftPartition, b: DraftPartition): number {
+  return comparePartitions(a.observed, b.observed);
 }
 
 function moveOf(partition: DraftPartition, logDirs: LogDirPlans): PlannedMove {

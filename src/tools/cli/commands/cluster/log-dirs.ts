@@ -1,8 +1,8 @@
+import { comparePartitions } from "../../../../common/core/topic-partition.ts";
 import {
   describeLogDirs,
   type BrokerLogDirs,
 } from "../../../../libraries/client/admin/log-dirs.ts";
-import { compareText } from "../../../../common/core/lists.ts";
 import { valueOf } from "../../../../libraries/client/admin/outcome.ts";
 import { selector, choice } from "../../command-line/option.ts";
 import { freeText, printItems, sizeColumn } from "../../output/listing.ts";
@@ -123,10 +123,7 @@ function replicaRows(found: readonly BrokerLogDirs[], patterns: readonly string[
     ),
   );
   return matching(rows, patterns, ({ topic }) => topic).sort(
-    (a, b) =>
-      compareText(a.topic, b.topic) ||
-      a.partition - b.partition ||
-      (a.brokerId ?? 0) - (b.brokerId ?? 0),
+    (a, b) => comparePartitions(a, b) || (a.brokerId ?? 0) - (b.brokerId ?? 0),
   );
 }
 
