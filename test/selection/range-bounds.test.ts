@@ -1,6 +1,7 @@
 /** The bounds of ranges, against a model of the logs. `test/awkward-topics` shows that each front end uses them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { listNames } from "../../src/common/core/quantity-text.ts";
 import { SimRandom } from "../../src/common/platform/simulated/random.ts";
 import type { LogPosition } from "../../src/common/core/topic-partition.ts";
 import { Consumer } from "../../src/libraries/client/consumer/consumer.ts";
@@ -10,7 +11,6 @@ import {
   earlyRecordNotes,
   emptyRangeNotes,
   LATE_OFFSETS_MAX,
-  listNames,
   rangeNotes,
   readOnFrom,
   resolveRanges,

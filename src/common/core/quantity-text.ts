@@ -24,3 +24,9 @@ export function durationText(ms: number): string {
   const hours = Math.round(minutes / 60);
   return hours < 72 ? countText(hours, "hour") : countText(Math.round(hours / 24), "day");
 }
+
+/** Lists the first names, and counts the others. */
+export function listNames(names: readonly string[], max = 10, separator = ", "): string {
+  const more = names.length > max ? ` and ${names.length - max} more` : "";
+  return names.slice(0, max).join(separator) + more;
+}

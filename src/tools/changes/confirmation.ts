@@ -1,10 +1,9 @@
 /** **A confirmation makes the changes that were shown, or none.** */
+import { listNames } from "../../common/core/quantity-text.ts";
 import { MoldauError, messageOf } from "../../common/core/errors.ts";
 import { openChanges, warningsOf, type Change, type Plan, type Result } from "./plan.ts";
 
 type Shown = Pick<Plan, "changes" | "warnings">;
-
-const NAMED_MAX = 10;
 
 /** Makes a plan that can be made again, for the check after a question. */
 export async function replannable<P extends Shown>(plan: () => Promise<P>): Promise<P> {
@@ -73,11 +72,10 @@ export function progressOf<C extends Change>(
   const failed = results.flatMap(({ change, error }) => (error === undefined ? [] : change));
   if (made.size === 0 || failed.length === 0) return undefined;
   const names = [...made].map((one) => keyOf(one) + (failed.includes(one) ? " (in part)" : ""));
-  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
   const rest = plan.rest?.(failed);
   const advice =
     rest === undefined
       ? "To continue, request only the failed changes again."
       : `To continue without repeating them, run: ${rest}`;
-  return `These changes were made: ${names.slice(0, NAMED_MAX).join(", ")}${more}. ${advice}`;
+  return `These changes were made: ${listNames(names)}. ${advice}`;
 }

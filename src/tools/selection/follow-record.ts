@@ -1,4 +1,5 @@
 /** Finds the records that share a key or a trace id, in several topics. */
+import { listNames } from "../../common/core/quantity-text.ts";
 import { listTopics, unreadableTopics } from "../../libraries/client/admin/describe-topics.ts";
 import { isInternalTopic } from "../admin/names/internal-topics.ts";
 import { findTopicOwners } from "../admin/stream-programs/topic-owners.ts";
@@ -10,7 +11,6 @@ import { Turns } from "../../common/platform/turns.ts";
 import type { QuestionOptions } from "./count-records.ts";
 import { parseField, valueText } from "./field.ts";
 import { formsOf } from "./key-pattern.ts";
-import { listNames } from "./partition-ranges.ts";
 import { HIDDEN, type RecordDecoder } from "./record-decoder.ts";
 import { RecordFilter } from "./record-filter.ts";
 import { SelectionScan } from "./selection-scan.ts";

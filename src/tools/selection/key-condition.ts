@@ -1,5 +1,5 @@
+import { listNames } from "../../common/core/quantity-text.ts";
 import { isBinary, KeyPattern } from "./key-pattern.ts";
-import { listNames } from "./partition-ranges.ts";
 import type { RecordDecoder } from "./record-decoder.ts";
 import type { KeyType, SelectableRecord } from "./selection.ts";
 import { MASK_TEXT } from "./value-at.ts";

@@ -6,6 +6,7 @@ import {
   type LogBounds,
 } from "../../libraries/client/admin/log-positions.ts";
 import {
+  nameOfPartition,
   type LogPosition,
   topicPartitionName,
   type TopicPartition,
@@ -19,7 +20,7 @@ import type { ReadingRules } from "../../libraries/client/consumer/state/consume
 import { AuthorizationError } from "../../libraries/client/errors.ts";
 import { READ_LARGE_BATCHES } from "../../libraries/client/options/topic-limits.ts";
 import type { ConsumerRecord } from "../../libraries/client/reading/consumer-record.ts";
-import { countText } from "../../common/core/quantity-text.ts";
+import { listNames, countText } from "../../common/core/quantity-text.ts";
 import { offsetsWithin } from "./log-offsets.ts";
 import { cutSpans, isInSpans, joinSpans, type OffsetSpans } from "./offset-spans.ts";
 import { selectionRefusal } from "./refusal.ts";
@@ -30,8 +31,6 @@ export const LATE_OFFSETS_MAX = 10_000;
 /** The records of several producers are always this far out of order. */
 export const DISORDER_MS_MAX = 1000;
 const CALL_MAX_MS = 10_000;
-/** The names that a note lists. */
-const NAMES_MAX = 10;
 
 export type RangeRequest = Pick<
   Selection,
@@ -301,10 +300,5 @@ export function lateRecordNotes(
 }
 
 export function namesOf(partitions: readonly TopicPartition[]): string {
-  return listNames(partitions.map(({ topic, partition }) => topicPartitionName(topic, partition)));
-}
-
-export function listNames(names: readonly string[]): string {
-  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
-  return `${names.slice(0, NAMES_MAX).join(", ")}${more}`;
+  return listNames(partitions.map(nameOfPartition));
 }

@@ -1,9 +1,9 @@
+import { listNames } from "../../common/core/quantity-text.ts";
 import type { MessageSchema } from "../../common/schemas/schema-format.ts";
 import { FieldCondition } from "./field-condition.ts";
 import { unknownSchema } from "./field-reader.ts";
 import { valueText } from "./field.ts";
 import { KeyCondition } from "./key-condition.ts";
-import { listNames } from "./partition-ranges.ts";
 import { partsOf, type Part, type RecordDecoder } from "./record-decoder.ts";
 import {
   searchesContent,

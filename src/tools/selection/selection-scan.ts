@@ -1,3 +1,4 @@
+import { listNames } from "../../common/core/quantity-text.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import type { ConsumeOptions } from "../../libraries/client/consumer/consumer-options.ts";
 import {
@@ -12,7 +13,6 @@ import { Turns } from "../../common/platform/turns.ts";
 import { describeTraits } from "../admin/counting/topic-traits.ts";
 import { CurrentRows } from "./current-rows.ts";
 import {
-  listNames,
   rangeNotes,
   resolveRanges,
   type PartitionRange,

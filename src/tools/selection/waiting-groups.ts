@@ -1,8 +1,8 @@
+import { listNames } from "../../common/core/quantity-text.ts";
 import { listGroups } from "../../libraries/client/admin/groups.ts";
 import { groupLagOf } from "../../libraries/client/admin/lag.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { MoldauError } from "../../common/core/errors.ts";
-import { listNames } from "./partition-ranges.ts";
 import type { SelectableRecord } from "./selection.ts";
 
 const CALL_MAX_MS = 10_000;

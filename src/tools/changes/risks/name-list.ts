@@ -1,10 +1,8 @@
-const NAMED_MAX = 10;
+import { listNames } from "../../../common/core/quantity-text.ts";
 
 /** Formats distinct names in sorted order, so that a warning does not depend on the order of a change. */
 export function nameList(names: Iterable<string>): string {
-  const sorted = [...new Set(names)].sort();
-  const more = sorted.length - NAMED_MAX;
-  return sorted.slice(0, NAMED_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  return listNames([...new Set(names)].sort());
 }
 
 /** One sentence about the names, or none if there is no name. */

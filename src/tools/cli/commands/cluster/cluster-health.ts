@@ -1,3 +1,4 @@
+import { listNames } from "../../../../common/core/quantity-text.ts";
 import { leftoversOf } from "../../../changes/placement/leftovers.ts";
 import { isTransientFailure, Observer } from "../../../changes/placement/loop/observer.ts";
 import {
@@ -224,11 +225,10 @@ function inWords(terminal: Terminal, items: readonly HealthItem[], wide: boolean
   const width = largest(items.map(({ check }) => check.length));
   const lines = items.map(({ check, status, detail, items: of }) => {
     const mark = paint[COLORS[status]](MARKS[status]);
-    const named = wide ? of : of.slice(0, NAMED_MAX);
-    const more = of.length > named.length ? ` and ${of.length - named.length} more` : "";
+    const named = listNames(of, wide ? Infinity : NAMED_MAX, " ");
     const indent = " ".repeat(width + 4);
     const columns = Math.max(COLUMNS_MIN, (terminal.stdout.columns ?? COLUMNS) - indent.length);
-    const list = wrap(named.join(" ") + more, columns).map((line) => indent + paint.dim(line));
+    const list = wrap(named, columns).map((line) => indent + paint.dim(line));
     return [`${mark} ${check.padEnd(width)}  ${detail}`, ...list, ""].join("\n");
   });
   const lineWidth = Math.max(COLUMNS_MIN, terminal.stdout.columns ?? COLUMNS);

@@ -1,5 +1,5 @@
 import { difference, type Change } from "../../../changes/plan.ts";
-import { countText } from "../../../../common/core/quantity-text.ts";
+import { listNames, countText } from "../../../../common/core/quantity-text.ts";
 import { DryRunDisk } from "../../../../common/platform/dry-run-disk.ts";
 import { withQuorumRecovery, type RecoveryPlan } from "../../../../server/node/quorum-recovery.ts";
 import type { PartitionFates } from "../../../../server/node/recovered-metadata.ts";
@@ -113,11 +113,8 @@ function inWords(plan: RecoveryPlan, nodeId: number, wide: boolean): string {
 function lossLines({ behind, withoutReplica }: PartitionFates, wide: boolean): string[] {
   const line = (what: string, names: readonly string[], why: string): string[] => {
     if (names.length === 0) return [];
-    const named = wide ? names : names.slice(0, NAMED_MAX);
-    const more = names.length > named.length ? ` and ${names.length - named.length} more` : "";
-    return [
-      `  ${what} of ${countText(names.length, "partition")} ${why}: ${named.join(" ")}${more}`,
-    ];
+    const named = listNames(names, wide ? Infinity : NAMED_MAX, " ");
+    return [`  ${what} of ${countText(names.length, "partition")} ${why}: ${named}`];
   };
   return [
     ...line("the last records", behind, "whose remaining replicas were behind"),
