@@ -23,13 +23,12 @@ export interface MovingPartition extends OngoingReassignment {
   readonly totalBytes: number | null;
 }
 
-/** The running moves, of all partitions or of some, with their progress. */
+/** The running moves, with their progress. */
 export async function movesUnderWay(
   cluster: Cluster,
-  partitions: readonly TopicPartition[] | null = null,
   options: CallOptions = {},
 ): Promise<readonly MovingPartition[]> {
-  const ongoing = await listPartitionReassignments(cluster, partitions, options);
+  const ongoing = await listPartitionReassignments(cluster, null, options);
   if (ongoing.length === 0) return [];
   const sizes = await sizesOf(cluster, ongoing, options);
   return ongoing.map((one): MovingPartition => {
@@ -67,7 +66,7 @@ async function sizesOf(
 /** Cancels running moves; the partitions get their old replicas back. Returns one outcome for each. */
 export async function cancelMoves(
   cluster: Cluster,
-  partitions: readonly TopicPartition[] | null = null,
+  partitions: readonly TopicPartition[],
   options: CallOptions = {},
 ): Promise<readonly PartitionOutcome[]> {
   const ongoing = await listPartitionReassignments(cluster, partitions, options);

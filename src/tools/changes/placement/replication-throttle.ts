@@ -9,7 +9,7 @@ import {
   describeConfigs,
   type ConfigAlteration,
 } from "../../../libraries/client/admin/configs.ts";
-import { valueOf } from "../../../libraries/client/admin/outcome.ts";
+import { valuesOf } from "../../../libraries/client/admin/outcome.ts";
 import type { OngoingReassignment } from "../../../libraries/client/admin/reassignments.ts";
 import {
   FOLLOWER_RATE,
@@ -32,7 +32,6 @@ export async function throttleMoves(
   cluster: Cluster,
   moves: PlannedMoves,
   bytesPerSecond: number,
-  options: CallOptions = {},
 ): Promise<void> {
   const ongoing = new Map(moves.ongoing.map((one) => [nameOfPartition(one), one]));
   const current = new Map(moves.current.map((one) => [nameOfPartition(one), one]));
@@ -54,20 +53,16 @@ export async function throttleMoves(
     add(followers, move, destinations);
   }
   const rate = String(bytesPerSecond);
-  await alterAll(
-    cluster,
-    [
-      ...Array.from(topics, (name) => ({
-        resource: { type: "topic" as const, name },
-        changes: {
-          [LEADER_REPLICAS]: leaders.get(name)?.join() ?? "",
-          [FOLLOWER_REPLICAS]: followers.get(name)?.join() ?? "",
-        },
-      })),
-      ...ofBrokers(brokers, { [LEADER_RATE]: rate, [FOLLOWER_RATE]: rate }),
-    ],
-    options,
-  );
+  await alterAll(cluster, [
+    ...Array.from(topics, (name) => ({
+      resource: { type: "topic" as const, name },
+      changes: {
+        [LEADER_REPLICAS]: leaders.get(name)?.join() ?? "",
+        [FOLLOWER_REPLICAS]: followers.get(name)?.join() ?? "",
+      },
+    })),
+    ...ofBrokers(brokers, { [LEADER_RATE]: rate, [FOLLOWER_RATE]: rate }),
+  ]);
 }
 
 /** Limits moves between the directories of these brokers. */
@@ -76,7 +71,7 @@ export function throttleLogDirs(
   brokers: ReadonlySet<number>,
   bytesPerSecond: number,
 ): Promise<void> {
-  return alterAll(cluster, ofBrokers(brokers, { [LOG_DIRS_RATE]: String(bytesPerSecond) }), {});
+  return alterAll(cluster, ofBrokers(brokers, { [LOG_DIRS_RATE]: String(bytesPerSecond) }));
 }
 
 /** The current limit of the replication between brokers; null without one. */
@@ -153,10 +148,6 @@ function add(
   for (const id of brokers) names.push(`${partition}:${id}`);
 }
 
-async function alterAll(
-  cluster: Cluster,
-  alterations: readonly ConfigAlteration[],
-  options: CallOptions,
-): Promise<void> {
-  for (const outcome of await alterConfigs(cluster, alterations, options)) valueOf(outcome);
+async function alterAll(cluster: Cluster, alterations: ConfigAlteration[]): Promise<void> {
+  valuesOf(await alterConfigs(cluster, alterations));
 }

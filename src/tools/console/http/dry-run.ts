@@ -1,7 +1,7 @@
 import type { Context, MiddlewareHandler } from "hono";
 import { nearestName } from "../../../common/core/nearest-name.ts";
 import { mayChange } from "./guard.ts";
-import { bodyText, readBody } from "./request.ts";
+import { bodyRead, bodyText, readBody } from "./request.ts";
 import { BadRequest } from "../../changes/input/checks.ts";
 
 const FIELD = "dryRun";
@@ -34,15 +34,10 @@ export function isDryRun(context: Context): boolean {
   return dryRuns.has(context.req.raw);
 }
 
-/** Reads the body for a route whose requests must say whether they are a dry run. */
-export async function readChange<T extends { readonly dryRun: boolean }>(
-  context: Context,
-  ...fields: readonly (keyof T & string)[]
-): Promise<T> {
-  const dryRun = isDryRun(context);
-  const change = await readBody<T>(context, ...fields);
-  const given: unknown = change.dryRun;
-  if (typeof given === "boolean" || (dryRun && given === undefined)) return { ...change, dryRun };
+/** For a declared change whose requests must say whether they are a dry run. */
+export function requireDryRunField(context: Context): void {
+  const { dryRun } = bodyRead(context);
+  if (typeof dryRun === "boolean" || (isDryRun(context) && dryRun === undefined)) return;
   throw new BadRequest('"dryRun" must be true or false.');
 }
 

@@ -105,7 +105,7 @@ export class Nodes {
     const moves =
       facts.quorum === "no controller" || facts.isLimited
         ? []
-        : await movesUnderWay(cluster, null, isAnyHanging ? soon : bounds).catch(() => []);
+        : await movesUnderWay(cluster, isAnyHanging ? soon : bounds).catch(() => []);
     // A broker that hangs would hold up the answer.
     const answering = nodes.filter(({ logDirs }) => logDirs !== null).map(({ id }) => id);
     const throttle = await throttleOf(cluster, answering, soon).catch(() => null);
@@ -198,7 +198,7 @@ export class Nodes {
     if (!this.#isThrottling) return;
     const { cluster } = this.#kafka;
     this.#timer = cluster.platform.clock.setTimer(CHECK_MS, () => {
-      movesUnderWay(cluster, null, bounds)
+      movesUnderWay(cluster, bounds)
         .then((moving) => (moving.length === 0 ? this.#release() : undefined))
         // The cluster does not answer at the moment.
         .catch(() => undefined)

@@ -5,7 +5,7 @@ import { planOffsetReset } from "../../changes/groups/offset-reset.ts";
 import { readGroup } from "../../changes/groups/read-groups.ts";
 import { wantedOffsets } from "../../changes/groups/wanted-offsets.ts";
 import { groupDetail } from "../groups/group-detail.ts";
-import { readChange } from "../http/dry-run.ts";
+import { requireDryRunField } from "../http/dry-run.ts";
 import { planOptions, respond, serve } from "../http/respond.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { configRoutes } from "./config-routes.ts";
@@ -27,7 +27,7 @@ export function groupRoutes(app: Hono, state: ConsoleState): void {
     respond(context, kafka, await planGroupDeletion(cluster, [name], planOptions(context))),
   );
   serve(app, resetOffsets, async (reset, context) => {
-    await readChange(context);
+    requireDryRunField(context);
     const group = await readGroup(cluster, reset.name, CALL);
     const wanted = await wantedOffsets(reset, {
       partitions: group.partitions,

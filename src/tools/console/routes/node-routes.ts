@@ -2,7 +2,7 @@ import type { Hono } from "hono";
 import { readBody } from "../http/request.ts";
 import { BadRequest, bytes, listOf, text, whole } from "../../changes/input/checks.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import { isDryRun, readChange } from "../http/dry-run.ts";
+import { isDryRun, requireDryRunField } from "../http/dry-run.ts";
 import { respond, serve } from "../http/respond.ts";
 import { throwFirstError } from "../audit/change-outcome.ts";
 import { planElection } from "../../changes/cluster/election.ts";
@@ -27,7 +27,7 @@ export function nodeRoutes(app: Hono, { nodes, kafka }: ConsoleState): void {
     return respond(context, kafka, nodes.refreshingAfter(plan));
   });
   serve(app, moveReplicas, async ({ kind, brokers, topics, bytesPerSecond }, context) => {
-    await readChange(context);
+    requireDryRunField(context);
     if (brokers.length === 0) throw new BadRequest("The request names no broker.");
     const request =
       kind === "move"

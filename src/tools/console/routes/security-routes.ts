@@ -12,7 +12,7 @@ import type { Change, Result } from "../../changes/plan.ts";
 import { planAclChange } from "../../changes/security/acl-change.ts";
 import { planQuotas } from "../../changes/security/quota-change.ts";
 import { planPasswords } from "../../changes/security/user-change.ts";
-import { isDryRun, readChange } from "../http/dry-run.ts";
+import { isDryRun, requireDryRunField } from "../http/dry-run.ts";
 import { planOptions, respond, serve } from "../http/respond.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 
@@ -23,7 +23,7 @@ export function securityRoutes(app: Hono, { kafka }: ConsoleState): void {
   const { admin, cluster } = kafka;
   app.get("/api/acls", async (context) => context.json(await admin.describeAcls({}, BOUNDS)));
   serve(app, changeAcls, async ({ create, delete: unwanted }, context) => {
-    await readChange(context);
+    requireDryRunField(context);
     const present = await admin.describeAcls({}, BOUNDS);
     const keys = new Set(unwanted.map(aclKey)).difference(new Set(create.map(aclKey)));
     const deleted = present.filter((acl) => keys.has(aclKey(acl)));
@@ -35,7 +35,7 @@ export function securityRoutes(app: Hono, { kafka }: ConsoleState): void {
     return context.json(users.map((one) => ({ user: one.name, credentials: valueOf(one) })));
   });
   serve(app, changeUser, async ({ password = "", ...input }, context) => {
-    await readChange(context);
+    requireDryRunField(context);
     if (input.set.length > 0 && password === "" && !isDryRun(context))
       throw new BadRequest("The password is empty.");
     // The console keeps the plan of a dry run, which must not have the password.
@@ -47,7 +47,7 @@ export function securityRoutes(app: Hono, { kafka }: ConsoleState): void {
     context.json(await admin.describeClientQuotas(undefined, BOUNDS)),
   );
   serve(app, changeQuotas, async (input, context) => {
-    await readChange(context);
+    requireDryRunField(context);
     return respond(context, kafka, await planQuotas(cluster, input, planOptions(context)), {
       body,
     });

@@ -4,6 +4,7 @@ import { SimRandom } from "../../../../common/platform/simulated/random.ts";
 import { applied, broker, clusterOf, logDir, UNIT, partitionOn } from "./clusters.fixture.ts";
 import { decideMoves } from "./decide-moves.ts";
 import {
+  isReached,
   checkAnyGoal,
   checkHiddenBalance,
   checkLargeBalance,
@@ -51,7 +52,7 @@ function summaryOf(cluster: ObservedCluster, goal: MoveGoal): string {
     refusal?.code ??
     [
       ...moves.map(({ replicas }) => replicas.join(" ")),
-      ...waits.map(({ kind, brokers }) => `${kind} ${brokers.join(" ")}`),
+      ...waits.map(({ message }) => message),
       ...elections.map(() => "election"),
       ...new Set(risks.map(({ kind }) => kind)),
     ].join(", ")
@@ -60,12 +61,12 @@ function summaryOf(cluster: ObservedCluster, goal: MoveGoal): string {
 
 // prettier-ignore
 const cases: [string, (number | ObservedBroker)[], string[], MoveGoal, string][] = [
-  ["a moving partition counts by its target", [1, 2, 3], ["1 +2 -3"], remove(3), "copying 2"],
+  ["a moving partition counts by its target", [1, 2, 3], ["1 +2 -3"], remove(3), "t-0 is being copied to broker 2"],
   ["a goal ignores the moves of other partitions", [1, 2, 3], ["+2 -1"], remove(3), ""],
   ["a move to a leaving broker returns to its source", [1, 2, 3], ["+3 -2"], remove(3), "2"],
   ["a move to a dead broker is redirected", [1, dead(2), 3], ["+2 -3"], remove(3), "1"],
-  ["a move that cannot be redirected names the dead broker", [dead(2), 3], ["+2 -3"], remove(3), "dead-broker 2"],
-  ["a move without a leader names the source", [2, dead(3)], ["+2 -3?"], remove(3), "no-leader 3"],
+  ["a move that cannot be redirected names the dead broker", [dead(2), 3], ["+2 -3"], remove(3), "t-0 waits for broker 2 to return to service"],
+  ["a move without a leader names the source", [2, dead(3)], ["+2 -3?"], remove(3), "t-0 has no leader; its records are on broker 3"],
   ["a partition without a leader is not moved", [1, dead(3)], ["3?"], remove(3), "LEADER_NOT_AVAILABLE"],
   ["a removal never lowers the replication factor", [1, 2], ["1 2"], remove(2), "INVALID_REPLICATION_FACTOR"],
   ["an unknown broker is refused", [1], ["1"], remove(7), "BROKER_ID_NOT_REGISTERED"],
@@ -83,11 +84,11 @@ const cases: [string, (number | ObservedBroker)[], string[], MoveGoal, string][]
   ["lagging replicas are dropped next", [1, 2, 3], ["1? 2 3"], resize(2), "2 3, no-spare-replica"],
   ["fewer replicas stay in different racks", inRacks("a", "a", "b"), ["1 2 3"], resize(2), "1 3, no-spare-replica"],
   ["a lower factor that waits for a dead broker is corrected", [1, 2, dead(3)], ["3? 1 -2"], resize(2), "2 1"],
-  ["a lower factor names the lagging replica", [1, 2, 3], ["1 2? -3?"], resize(2), "lagging 2"],
+  ["a lower factor names the lagging replica", [1, 2, 3], ["1 2? -3?"], resize(2), "t-0 waits for broker 2 to catch up"],
   ["too few replicas are a risk", [1, 2], ["2 1"], resize(1), "2, below-min-insync, single-replica"],
   ["a replacement takes the replicas that it lacks", [1, 2, dead(3), 4], ["1 3?", "4 3?"], replace(3, 4), "1 4, 4 2"],
   ["a successor leads what the old broker has led", [1, 3, 4], ["3 1", "3 1"], replace(3, 4), "4 1, 4 1"],
-  ["a broker that replaces itself has to catch up", [1, 2], ["1 2?"], replace(2, 2), "lagging 2"],
+  ["a broker that replaces itself has to catch up", [1, 2], ["1 2?"], replace(2, 2), "t-0 waits for broker 2 to catch up"],
   ["balancing names a broker that it leaves out", [1, 2, dead(3)], ["1", "2"], BALANCE, "broker-left-out"],
   ["leaders are evened out without copies", [1, 2], ["1 2?", "1 2"], BALANCE, "2 1"],
 ];
@@ -142,7 +143,10 @@ test("without any sizes replicas are counted, and with only some the plan waits"
   assert.equal(summaryOf(blind, BALANCE), "2, unknown-sizes");
   const { moves, loads } = decideMoves(blind, BALANCE);
   assert.deepEqual([moves[0]?.copyBytes, loads[0]?.after.bytes], [null, null]);
-  assert.match(summaryOf(clusterOf([silent(1), 2], partitions), BALANCE), /^dead-broker 1/);
+  assert.match(
+    summaryOf(clusterOf([silent(1), 2], partitions), BALANCE),
+    /^t-\d+ waits for broker 1 to report its size/,
+  );
 });
 
 test("logs move only to directories that are online and not cordoned", () => {
@@ -158,12 +162,12 @@ test("logs move only to directories that are online and not cordoned", () => {
     plan.logDirMoves.map(({ to }) => to),
     ["/3", "/3"],
   );
-  assert.equal(
+  assert.match(
     summaryOf(
       applied(cluster, plan, () => false),
       BALANCE,
     ),
-    "copying 1, copying 1",
+    /^(?:t-\d+ is being copied to another log directory of broker 1(?:, |$)){2}$/,
   );
 });
 
@@ -217,7 +221,7 @@ test("a disk that is too small for its share gives up replicas once, even if the
     const cluster = clusterOf(brokers, [...times(10, partitionOn([1])), ...times(10, other)]);
     const plan = decideMoves(cluster, BALANCE);
     assert.equal(plan.moves.length + plan.logDirMoves.length, 2);
-    assert.ok(decideMoves(applied(cluster, plan), BALANCE).isReached);
+    assert.ok(isReached(decideMoves(applied(cluster, plan), BALANCE)));
   }
   assert.equal(
     summaryOf(clusterOf([withFree(1, 1)], times(9, partitionOn([1]))), BALANCE),

@@ -82,21 +82,11 @@ export function decideMoves(cluster: ObservedCluster, goal: MoveGoal): MovePlan 
   const risks = [...risksOfMoves(changed), ...(balances ? shortcomingsOf(draft, receivers) : [])];
   if (movesLogs)
     for (const [broker, plan] of logDirs) pushAll(risks, logDirShortcomings(broker, plan));
-  const isReached = moves.length + logDirMoves.length + elections.length + waits.length === 0;
-  return { refusal, moves, logDirMoves, elections, waits, risks, loads: loadsOf(draft), isReached };
+  return { refusal, moves, logDirMoves, elections, waits, risks, loads: loadsOf(draft) };
 }
 
 function refused(refusal: KafkaError): MovePlan {
-  return {
-    refusal,
-    moves: [],
-    logDirMoves: [],
-    elections: [],
-    waits: [],
-    risks: [],
-    loads: [],
-    isReached: false,
-  };
+  return { refusal, moves: [], logDirMoves: [], elections: [], waits: [], risks: [], loads: [] };
 }
 
 /** A goal neither waits for the running moves of other partitions nor redirects them. */

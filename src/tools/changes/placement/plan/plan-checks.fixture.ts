@@ -40,7 +40,7 @@ export function checkAnyGoal(random: SimRandom): void {
   ]);
   const plan = decideMoves(cluster, goal);
   if (plan.refusal !== undefined) {
-    assert.equal(plan.isReached, false);
+    assert.equal(isReached(plan), false);
     const isEasy =
       brokers > 4 && cluster.brokers.every(({ isFenced, isCordoned }) => !isFenced && !isCordoned);
     assert.ok(!isEasy && goal !== BALANCE, plan.refusal.message);
@@ -108,7 +108,7 @@ function checkStable(
   goal: MoveGoal,
   plan: MovePlan,
 ): void {
-  assert.ok(decideMoves(applied(cluster, plan), goal).isReached, "a second run has work");
+  assert.ok(isReached(decideMoves(applied(cluster, plan), goal)), "a second run has work");
   const midway = decideMoves(
     applied(cluster, plan, () => random.chance(0.5)),
     goal,
@@ -140,7 +140,7 @@ export function checkSmallBalance(random: SimRandom): void {
   const becomesEven =
     deviationOf(brokerBytes(later)) > 0.1 && deviationOf(brokerBytes(applied(later, next))) <= 0.1;
   assert.ok(
-    next.isReached || becomesEven || (plan.risks.length > 0 && next.risks.length === 0),
+    isReached(next) || becomesEven || (plan.risks.length > 0 && next.risks.length === 0),
     "growth causes moves",
   );
 }
@@ -225,7 +225,7 @@ export function checkLargeBalance(random: SimRandom): void {
   }
   assert.ok(copiedPerSurplus(plan) <= 1.25, "too many bytes move");
   checkStable(random, cluster, BALANCE, plan);
-  assert.ok(decideMoves(grown(after, random, 0.04), BALANCE).isReached, "growth causes moves");
+  assert.ok(isReached(decideMoves(grown(after, random, 0.04), BALANCE)), "growth causes moves");
 }
 
 function racksOf({ brokers }: ObservedCluster, ids: readonly number[]): number {
@@ -241,4 +241,9 @@ function bytesIn({ partitions }: ObservedCluster, id: number, path?: string): nu
     .flatMap(({ logs }) => logs)
     .filter(({ brokerId, logDir }) => brokerId === id && logDir === (path ?? logDir))
     .reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+}
+
+export function isReached({ refusal, moves, logDirMoves, elections, waits }: MovePlan): boolean {
+  const left = moves.length + logDirMoves.length + elections.length + waits.length;
+  return refusal === undefined && left === 0;
 }

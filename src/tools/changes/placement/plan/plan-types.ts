@@ -86,9 +86,6 @@ export interface PlannedLogDirMove extends TopicPartition {
 
 /** A reason why the goal is not reached yet, although there is nothing to request for the partition. */
 export interface MoveWait extends TopicPartition {
-  /** `copying` and `lagging` end without help. */
-  readonly kind: "copying" | "lagging" | "dead-broker" | "no-leader";
-  readonly brokers: readonly number[];
   readonly message: string;
 }
 
@@ -130,6 +127,4 @@ export interface MovePlan {
     readonly before: BrokerLoad;
     readonly after: BrokerLoad;
   }[];
-  /** Whether there is no refusal, nothing to request and nothing to wait for. */
-  readonly isReached: boolean;
 }

@@ -22,60 +22,33 @@ export function waitOf(partition: DraftPartition, goal: MoveGoal): MoveWait | un
   if (!isMoving && refilling.length === 0) {
     const ids = observed.logs.filter(({ isFuture }) => isFuture).map(({ brokerId }) => brokerId);
     if (goal.kind !== "balance" || ids.length === 0) return undefined;
-    return wait(
-      partition,
-      "copying",
-      ids,
-      `is being copied to another log directory of ${brokersText(ids)}`,
-    );
+    return wait(partition, `is being copied to another log directory of ${brokersText(ids)}`);
   }
   if (observed.leader === null) {
     const ids = observed.replicas.filter((id) => !observed.adding.includes(id));
-    return wait(
-      partition,
-      "no-leader",
-      ids,
-      `has no leader; its records are on ${brokersText(ids)}`,
-    );
+    return wait(partition, `has no leader; its records are on ${brokersText(ids)}`);
   }
   const awaited = isMoving ? awaitedReplicas(partition) : refilling;
   const dead = idsOf(awaited.filter(({ isLive }) => !isLive));
-  if (dead.length > 0) {
-    return wait(
-      partition,
-      "dead-broker",
-      dead,
-      `waits for ${brokersText(dead)} to return to service`,
-    );
-  }
+  if (dead.length > 0)
+    return wait(partition, `waits for ${brokersText(dead)} to return to service`);
   const ids = idsOf(awaited);
-  if (ids.length === 0)
-    return wait(partition, "copying", ids, "waits for the controller to end its move");
+  if (ids.length === 0) return wait(partition, "waits for the controller to end its move");
   return ids.some((id) => observed.adding.includes(id))
-    ? wait(partition, "copying", ids, `is being copied to ${brokersText(ids)}`)
-    : wait(partition, "lagging", ids, `waits for ${brokersText(ids)} to catch up`);
+    ? wait(partition, `is being copied to ${brokersText(ids)}`)
+    : wait(partition, `waits for ${brokersText(ids)} to catch up`);
 }
 
 /** The wait for a leader that has not described its logs. */
 export function sizeWaitOf(partition: DraftPartition): MoveWait | undefined {
   const leader = partition.origins.find(({ id }) => id === partition.observed.leader);
   if (partition.isSizeKnown || leader?.logDirCount !== null || !leader.isOpen) return undefined;
-  return wait(
-    partition,
-    "dead-broker",
-    [leader.id],
-    `waits for broker ${leader.id} to report its size`,
-  );
+  return wait(partition, `waits for broker ${leader.id} to report its size`);
 }
 
-function wait(
-  { observed, name }: DraftPartition,
-  kind: MoveWait["kind"],
-  brokers: readonly number[],
-  reason: string,
-): MoveWait {
+function wait({ observed, name }: DraftPartition, reason: string): MoveWait {
   const { topic, partition } = observed;
-  return { topic, partition, kind, brokers, message: `${name} ${reason}` };
+  return { topic, partition, message: `${name} ${reason}` };
 }
 
 function brokersText(ids: readonly number[]): string {
