@@ -131,15 +131,10 @@ function topicsOf(subjects: readonly UndoSubject[]): string[] {
 
 /** Not every registry tells its cluster. */
 async function clusterIdOf(registry: RegistryClient): Promise<unknown> {
-  try {
-    let value = await registry.call({ method: "GET", path: "v1/metadata/id" });
-    for (const field of ["scope", "clusters", "kafka-cluster"])
-      value = new Map(Object.entries(value ?? {})).get(field);
-    return value;
-  } catch (error) {
-    if (error instanceof MoldauError) return undefined;
-    throw error;
-  }
+  let value = await orUnknown(registry.call({ method: "GET", path: "v1/metadata/id" }));
+  for (const field of ["scope", "clusters", "kafka-cluster"])
+    value = new Map(Object.entries(value ?? {})).get(field);
+  return value;
 }
 
 function reasonOf(subjects: readonly UndoSubject[]): string {

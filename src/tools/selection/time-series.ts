@@ -63,8 +63,7 @@ export class TimeSeries<Name> {
   }
 
   #put(name: Name, timeMs: number, amount: Decimal): void {
-    let amounts = this.#series.get(name);
-    if (amounts === undefined) this.#series.set(name, (amounts = new Map<number, Decimal>()));
+    const amounts = this.#series.getOrInsertComputed(name, () => new Map());
     const startMs = this.#startOf(timeMs);
     amounts.set(startMs, addDecimals(amounts.get(startMs) ?? ZERO, amount));
   }

@@ -33,12 +33,8 @@ export class WaitingGroups {
         const read =
           value?.partitions.filter((one) => !one.isDeadLetterTopic && !one.hasReruns) ?? [];
         for (const [topic, partitions] of Map.groupBy(read, (one) => one.topic)) {
-          const readers = this.#readers.get(topic) ?? [];
-          readers.push({
-            group,
-            committed: new Map(partitions.map((one) => [one.partition, one.committed])),
-          });
-          this.#readers.set(topic, readers);
+          const committed = new Map(partitions.map((one) => [one.partition, one.committed]));
+          this.#readers.getOrInsert(topic, []).push({ group, committed });
         }
       }
       const unknown = lags.filter(({ error }) => error !== undefined).map(({ name }) => name);

@@ -1,6 +1,6 @@
 import { assert } from "../../../common/core/assert.ts";
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
-import type { KafkaError } from "../errors.ts";
+import type { KafkaError, KafkaErrorCode } from "../errors.ts";
 
 /** A value, or the error that explains why there is none. */
 export type Settled<Value> =
@@ -46,4 +46,13 @@ export function partitionOutcome<Value>(
   settled: Settled<Value>,
 ): PartitionOutcome<Value> {
   return { name: topicPartitionName(topic, partition), topic, partition, ...settled };
+}
+
+/** Throws the first error whose code is not harmless. */
+export function checkOutcomes(
+  outcomes: readonly { readonly error?: KafkaError | undefined }[],
+  harmless: readonly KafkaErrorCode[] = [],
+): void {
+  for (const { error } of outcomes)
+    if (error !== undefined && !harmless.includes(error.code)) throw error;
 }

@@ -1,6 +1,6 @@
+import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
 import {
   comparePartitions,
-  topicPartitionName,
   type TopicPartition,
   type LogPosition,
 } from "../../../common/core/topic-partition.ts";
@@ -43,13 +43,11 @@ export async function planOffsetMoves(
   wanted: readonly WantedOffset[],
   options: ListOffsetsOptions = {},
 ): Promise<OffsetMove[]> {
-  const committedOffsets = new Map(
-    committed.map(({ topic, partition, offset }) => [topicPartitionName(topic, partition), offset]),
-  );
+  const present = new PartitionIndex(committed);
   const bounds = await logBounds(cluster, wanted, options);
   const queries = wanted.map(({ topic, partition, target }, index) => {
     const { first = 0, end = 0 } = bounds[index] ?? {};
-    const current = committedOffsets.get(topicPartitionName(topic, partition));
+    const current = present.get(topic, partition)?.offset;
     return { topic, partition, at: positionOf(target, { current, first, end }) };
   });
   const offsets = await resolvePositions(cluster, queries, options);
@@ -58,7 +56,7 @@ export async function planOffsetMoves(
       topic,
       partition,
       offset,
-      committed: committedOffsets.get(topicPartitionName(topic, partition)) ?? null,
+      committed: present.get(topic, partition)?.offset ?? null,
       end: bounds[index]?.end ?? 0,
       given: givenOffset(wanted[index]?.target),
     }))

@@ -9,7 +9,7 @@ import {
   describeConfigs,
   type ConfigAlteration,
 } from "../../../libraries/client/admin/configs.ts";
-import { valuesOf } from "../../../libraries/client/admin/outcome.ts";
+import { checkOutcomes, valuesOf } from "../../../libraries/client/admin/outcome.ts";
 import type { OngoingReassignment } from "../../../libraries/client/admin/reassignments.ts";
 import {
   FOLLOWER_RATE,
@@ -125,11 +125,8 @@ async function clearAll(
   alterations: readonly ConfigAlteration[],
   options: CallOptions,
 ): Promise<void> {
-  for (const { error } of await alterConfigs(cluster, alterations, options)) {
-    const isAbsent =
-      error?.code === "UNKNOWN_TOPIC_OR_PARTITION" || error?.code === "BROKER_ID_NOT_REGISTERED";
-    if (error !== undefined && !isAbsent) throw error;
-  }
+  const outcomes = await alterConfigs(cluster, alterations, options);
+  checkOutcomes(outcomes, ["UNKNOWN_TOPIC_OR_PARTITION", "BROKER_ID_NOT_REGISTERED"]);
 }
 
 function ofBrokers(

@@ -162,13 +162,8 @@ function compare(
   saved: readonly PartitionOffset[],
 ): RestoredOffset[] {
   const rows = new Map<string, RestoredOffset>();
-  for (const { topic, partition, offset } of present)
-    rows.set(topicPartitionName(topic, partition), {
-      topic,
-      partition,
-      before: offset,
-      after: null,
-    });
+  for (const { topic, partition, offset: before } of present)
+    rows.set(topicPartitionName(topic, partition), { topic, partition, before, after: null });
   for (const { topic, partition, offset } of saved) {
     const name = topicPartitionName(topic, partition);
     rows.set(name, { topic, partition, before: rows.get(name)?.before ?? null, after: offset });

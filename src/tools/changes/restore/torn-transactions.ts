@@ -1,4 +1,5 @@
 /** Finds the transactions that a restore has aborted. If one committed later, its earlier records are lost too. */
+import { valueOf } from "../../../libraries/client/admin/outcome.ts";
 import type { PartitionOffset } from "../../../libraries/client/admin/log-positions.ts";
 import { byLeader } from "../../../libraries/client/admin/requests/routes.ts";
 import { resultOf } from "../../../libraries/client/admin/requests/settle.ts";
@@ -52,7 +53,5 @@ export async function findTorn(
       }
     },
   });
-  const { value, error } = resultOf(settled, place);
-  if (error !== undefined) throw error;
-  return value;
+  return valueOf(resultOf(settled, place));
 }

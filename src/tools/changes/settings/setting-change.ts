@@ -1,3 +1,4 @@
+import { chunksOf } from "../../../libraries/client/admin/requests/routes.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { type ConfigAlteration, alterConfigs } from "../../../libraries/client/admin/configs.ts";
 import { pushAll } from "../../../common/core/lists.ts";
@@ -67,16 +68,10 @@ export async function planObservedSettings(
     some: readonly ObservedAlteration[],
     validateOnly: boolean,
   ): Promise<Outcome[]> => {
-    const rest = some.map(({ resource, configs }) => ({ resource, changes: configs }));
+    const wanted = some.map(({ resource, configs }) => ({ resource, changes: configs }));
     const outcomes: Outcome[] = [];
-    while (rest.length > 0)
-      pushAll(
-        outcomes,
-        await alterConfigs(cluster, rest.splice(0, RESOURCES_PER_REQUEST_MAX), {
-          validateOnly,
-          timeoutMs,
-        }),
-      );
+    for (const chunk of chunksOf(wanted, RESOURCES_PER_REQUEST_MAX))
+      pushAll(outcomes, await alterConfigs(cluster, chunk, { validateOnly, timeoutMs }));
     return outcomes;
   };
   const checked = validates ? await alter(alterations, true) : [];

@@ -1,9 +1,6 @@
+import { checkOutcomes } from "../../../libraries/client/admin/outcome.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import {
-  kafkaError,
-  type KafkaError,
-  type KafkaErrorCode,
-} from "../../../libraries/client/errors.ts";
+import { kafkaError, type KafkaErrorCode } from "../../../libraries/client/errors.ts";
 import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import {
   alterGroupOffsets,
@@ -70,9 +67,11 @@ export async function resetProgram(
   const others = (await committedOffsets(cluster, name)).filter(
     ({ topic }) => !sources.includes(topic),
   );
-  if (others.length > 0) check(await deleteGroupOffsets(cluster, name, others), ALREADY_GONE);
+  if (others.length > 0)
+    checkOutcomes(await deleteGroupOffsets(cluster, name, others), ALREADY_GONE);
   // Offsets that stay are committed too: their metadata has the stream time of the old state.
-  if (offsets.length > 0) check(await alterGroupOffsets(cluster, name, offsets.map(positionOf)));
+  if (offsets.length > 0)
+    checkOutcomes(await alterGroupOffsets(cluster, name, offsets.map(positionOf)));
   await saveLimits(cluster, name, internalTopics);
   await deleteIfThere(cluster, internalTopics);
   await noteForReset(cluster, { name, sources, tableSources, internalTopics: [] });
@@ -110,7 +109,7 @@ export function topicsOfProgram({ name, internalTopics }: FoundProgram): string[
 /** Deletes the group and the topics of a stopped program. */
 export async function deleteProgram(cluster: Cluster, program: FoundProgram): Promise<void> {
   await lockOut(cluster, program);
-  check(await deleteGroups(cluster, [program.name]), ALREADY_GONE);
+  checkOutcomes(await deleteGroups(cluster, [program.name]), ALREADY_GONE);
   for (const topic of topicsOfProgram(program)) await deleteIfThere(cluster, [topic]);
 }
 
@@ -157,7 +156,7 @@ async function refuseRunning(cluster: Cluster, planned: FoundProgram): Promise<F
 async function refuseUndeletable(cluster: Cluster, topics: readonly string[]): Promise<void> {
   if (topics.length === 0) return;
   const described = await describeTopics(cluster, topics, { includeAuthorizedOperations: true });
-  check(described, ALREADY_GONE);
+  checkOutcomes(described, ALREADY_GONE);
   const refused = described.find(
     ({ value }) => value?.authorizedOperations?.includes("delete") === false,
   );
@@ -178,13 +177,5 @@ function positionOf({ topic, partition, offset }: PartitionOffset): PartitionOff
 }
 
 export async function deleteIfThere(cluster: Cluster, topics: readonly string[]): Promise<void> {
-  if (topics.length > 0) check(await deleteTopics(cluster, topics), ALREADY_GONE);
-}
-
-export function check(
-  outcomes: readonly { readonly error?: KafkaError | undefined }[],
-  harmless: readonly KafkaErrorCode[] = [],
-): void {
-  for (const { error } of outcomes)
-    if (error !== undefined && !harmless.includes(error.code)) throw error;
+  if (topics.length > 0) checkOutcomes(await deleteTopics(cluster, topics), ALREADY_GONE);
 }

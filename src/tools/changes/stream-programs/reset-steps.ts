@@ -1,4 +1,5 @@
 /** Resets some steps of a stopped program, and keeps the state of the others. */
+import { checkOutcomes } from "../../../libraries/client/admin/outcome.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { invalidArgument } from "../../../libraries/client/options/options.ts";
 import {
@@ -27,7 +28,7 @@ import {
   rewindOffsets,
   topicIdOf,
 } from "../../../libraries/client/admin/stream-programs/rebuild-offsets.ts";
-import { ALREADY_GONE, check, deleteIfThere, lockOut, saveLimits } from "./reset-program.ts";
+import { ALREADY_GONE, deleteIfThere, lockOut, saveLimits } from "./reset-program.ts";
 import { writeKeys } from "../../../libraries/client/admin/stream-programs/write-manifest.ts";
 import { describeSplitFailures } from "../../../libraries/client/admin/stream-programs/split-failures.ts";
 import {
@@ -123,7 +124,7 @@ export async function resetSteps(
   await saveLimits(cluster, name, deletedTopics);
   const nowMs = Math.floor(cluster.platform.clock.nowMs());
   await writeKeys(cluster, name, { [MANIFEST_KEY]: nextManifest(plan, rebuilds, nowMs) });
-  check(
+  checkOutcomes(
     await alterGroupOffsets(cluster, name, rewindOffsets(manifest, group, offsets, keptTopics)),
   );
   const copies = offsets.map((place) => {
@@ -132,7 +133,8 @@ export async function resetSteps(
   });
   await writeKeys(cluster, name, Object.fromEntries(copies));
   const obsolete = group.filter(({ topic }) => deletedTopics.includes(topic));
-  if (obsolete.length > 0) check(await deleteGroupOffsets(cluster, name, obsolete), ALREADY_GONE);
+  if (obsolete.length > 0)
+    checkOutcomes(await deleteGroupOffsets(cluster, name, obsolete), ALREADY_GONE);
   await deleteIfThere(cluster, deletedTopics);
   await writeKeys(cluster, name, { [RESET_KEY]: null });
 }

@@ -168,12 +168,7 @@ async function axisOf(
   call: CallOptions,
 ): Promise<{ readonly fromMs: number; readonly stepMs: number; readonly bars: number }> {
   const firstMs =
-    from.kind === "time"
-      ? from.timeMs
-      : smallest(
-          marks.map(({ timestamp }) => timestamp),
-          Infinity,
-        );
+    from.kind === "time" ? from.timeMs : smallest(marks.map(({ timestamp }) => timestamp));
   let lastMs = until.kind === "time" ? until.timeMs - 1 : nowMs + 2 * DISORDER_MS_MAX;
   // The largest timestamp may be in the bucket.
   if (until.kind !== "time" && marks.every(({ log }) => log.inBucket === 0)) {

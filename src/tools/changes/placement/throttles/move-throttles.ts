@@ -1,3 +1,4 @@
+import { checkOutcomes } from "../../../../libraries/client/admin/outcome.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { alterConfigs, type ConfigAlteration } from "../../../../libraries/client/admin/configs.ts";
 import { runningTransfers, storedValueOf, type Observation } from "../loop/observation.ts";
@@ -90,9 +91,7 @@ export class MoveThrottles {
 
   async #alter(alterations: readonly ConfigAlteration[]): Promise<void> {
     if (alterations.length === 0) return;
-    for (const { error } of await alterConfigs(this.#cluster, alterations)) {
-      if (error !== undefined && error.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
-    }
+    checkOutcomes(await alterConfigs(this.#cluster, alterations), ["UNKNOWN_TOPIC_OR_PARTITION"]);
   }
 }
 
