@@ -6,7 +6,6 @@ import type { RegistryClient } from "../../common/schemas/registry-client.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { AuthorizationError } from "../../libraries/client/errors.ts";
 import { describeTopics } from "../../libraries/client/admin/describe-topics.ts";
-import type { TopicPartition } from "../../common/core/topic-partition.ts";
 import { SCHEMAS_TOPIC } from "../../common/core/registered-schemas.ts";
 import { damageMessage, requestUndoPoint } from "../admin/restore/undo-point.ts";
 import { describeBackup } from "../admin/backup.ts";
@@ -47,10 +46,6 @@ export interface UndoCommand {
 
 export function subjectsOf(kind: UndoSubject["kind"], names: readonly string[]): UndoSubject[] {
   return names.map((name) => ({ kind, name }));
-}
-
-export function offsetsSubject(group: string, partitions: readonly TopicPartition[]): UndoSubject {
-  return { kind: "group", name: group, topics: partitions.map(({ topic }) => topic) };
 }
 
 /** The topic of a registry that keeps its schemas in this cluster. */

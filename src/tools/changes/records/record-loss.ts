@@ -42,15 +42,7 @@ interface CountedLoss extends RecordLoss {
   readonly unprocessed: readonly (Reader & Count)[];
 }
 
-/** One warning for each loss. The groups are read once for all topics, and only if a record is lost. */
-export async function recordLossWarnings(
-  cluster: Cluster,
-  losses: readonly RecordLoss[],
-): Promise<string[]> {
-  return (await countLosses(cluster, losses)).warnings;
-}
-
-/** The warnings of {@link recordLossWarnings}, with the figures behind them. */
+/** One warning for each loss, with the figures behind them. The groups are read once for all topics, and only if a record is lost. */
 export async function countLosses(
   cluster: Cluster,
   losses: readonly RecordLoss[],

@@ -15,7 +15,6 @@ import { deletionWarnings, memberWarnings, moveWarnings } from "../groups/offset
 import { isShareGroup as isShare, readGroup, type FoundGroup } from "../groups/read-groups.ts";
 import { readLogs, type LogLookup } from "../groups/record-tally.ts";
 import { difference, type Plan } from "../plan.ts";
-import { offsetsSubject } from "../undo.ts";
 
 /** An offset is null if the group has none. */
 interface RestoredOffset extends TopicPartition {
@@ -52,7 +51,7 @@ export async function planGroupRestore(
   return {
     changes: [{ kind: "group", name, action: "restore", differences, loss, warnings }],
     question: `Give ${name} the offsets of recovery point ${choice.point}?`,
-    subjectsOf: () => [offsetsSubject(name, offsets)],
+    subjectsOf: () => [{ kind: "group", name, topics: offsets.map(({ topic }) => topic) }],
     apply: () => restoreGroup(cluster, state).then(() => [{}]),
   };
 }

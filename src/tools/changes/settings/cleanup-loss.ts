@@ -9,7 +9,7 @@ import { BRIEFLY, readSettings } from "../risks/optional-reads.ts";
 import { readTopicDefaults } from "../risks/broker-defaults.ts";
 import { valuesOfTopic, valueRisk, type ValueOf } from "../risks/setting-risks.ts";
 import { listTopicRanges, knownCount, type TopicRanges } from "../records/offset-ranges.ts";
-import { type RecordLoss, recordLossWarnings } from "../records/record-loss.ts";
+import { countLosses, type RecordLoss } from "../records/record-loss.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
 
 const POLICY = "cleanup.policy";
@@ -87,7 +87,7 @@ export async function cleanupWarnings(
       deleted.flatMap((loss) => (knownCount(loss) === 0 ? loss.topic : [])),
       (list) => `No record of ${list} is beyond the new limits yet.`,
     ),
-    ...(await recordLossWarnings(cluster, [...deleted, ...compacted])),
+    ...(await countLosses(cluster, [...deleted, ...compacted])).warnings,
   ];
 }
 

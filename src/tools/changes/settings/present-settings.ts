@@ -7,11 +7,7 @@ import {
   changesIn,
   describeConfigs,
 } from "../../../libraries/client/admin/configs.ts";
-import {
-  ConfigResourceType,
-  type ConfigEntry,
-  type ConfigSource,
-} from "../../../libraries/client/admin/config-values.ts";
+import type { ConfigEntry, ConfigSource } from "../../../libraries/client/admin/config-values.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import { type Settings, TOPICS_PER_READ_MAX } from "../risks/optional-reads.ts";
 import { RISKY_SETTINGS, newValue } from "../risks/setting-risks.ts";
@@ -89,18 +85,7 @@ export function settingDifferences({
 
 /** The source of values that are set for this resource, and not inherited from another one. */
 export function ownSource({ type, name }: ConfigResource): ConfigSource {
-  switch (type) {
-    case ConfigResourceType.topic:
-      return "topic";
-    case ConfigResourceType.brokerLogger:
-      return "brokerLogger";
-    case ConfigResourceType.group:
-      return "group";
-    case ConfigResourceType.clientMetrics:
-      return "clientMetrics";
-    case ConfigResourceType.broker:
-      return name === "" ? "brokerDefault" : "broker";
-  }
+  return type === "broker" && name === "" ? "brokerDefault" : type;
 }
 
 /** The value that a setting would have if it were not set for this resource; undefined if that is unknown. */

@@ -9,7 +9,7 @@ import {
   type TopicPartition,
 } from "../../../common/core/topic-partition.ts";
 import { difference, type Change, type Outcome, type Difference, type Plan } from "../plan.ts";
-import { recordLossWarnings, type RecordLoss } from "../records/record-loss.ts";
+import { countLosses, type RecordLoss } from "../records/record-loss.ts";
 import { brokersText } from "../../admin/health/health-check.ts";
 import type { LossRequest, LossResponse } from "../../../common/protocol/damage-report.ts";
 
@@ -74,7 +74,7 @@ export async function planLossAcceptance(
       : countText(plans.length, "partition");
   return {
     changes,
-    warnings: [...warnings, ...(await recordLossWarnings(cluster, recordLosses(changes)))],
+    warnings: [...warnings, ...(await countLosses(cluster, recordLosses(changes))).warnings],
     question: `Give up ${countText(offsets, "offset")} of ${planned} permanently?`,
     countsOffsets: true,
     apply: async (confirmed) => {

@@ -63,22 +63,13 @@ export async function planTopicCreation(
 }
 
 function createdDifferences(wanted: NewTopic, created: CreatedTopic | undefined): Difference[] {
-  const count = (
-    reported: number | null | undefined,
-    requested: number | undefined,
-  ): string | number => reported ?? requested ?? "the broker's default";
   const { assignments } = wanted;
+  const partitions = created?.partitions ?? assignments?.length ?? wanted.partitions;
+  const replicas =
+    created?.replicationFactor ?? assignments?.[0]?.length ?? wanted.replicationFactor;
   return [
-    difference(
-      "partitions",
-      null,
-      count(created?.partitions, assignments?.length ?? wanted.partitions),
-    ),
-    difference(
-      "replicas",
-      null,
-      count(created?.replicationFactor, assignments?.[0]?.length ?? wanted.replicationFactor),
-    ),
+    difference("partitions", null, partitions ?? "the broker's default"),
+    difference("replicas", null, replicas ?? "the broker's default"),
     ...Object.entries(wanted.config ?? wanted.configs ?? {}).map(([name, value]) =>
       difference(name, null, value),
     ),
