@@ -68,3 +68,8 @@ export type LogPosition =
 export function comparePartitions(a: TopicPartition, b: TopicPartition): number {
   return compareText(a.topic, b.topic) || a.partition - b.partition;
 }
+
+/** `topic-partition@offset`, as commands print and read the position of a record. */
+export function nameOfRecord(record: TopicPartition & { readonly offset: number }): string {
+  return `${nameOfPartition(record)}@${record.offset}`;
+}

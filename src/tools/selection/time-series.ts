@@ -32,11 +32,7 @@ export class TimeSeries<Name> {
     const before = this.#stepMs;
     while (this.axis.buckets > BUCKETS_MAX)
       this.#stepMs = STEPS_MS.find((stepMs) => stepMs > this.#stepMs) ?? this.#stepMs * 2;
-    if (this.#stepMs === before) return;
-    const old = [...this.#series];
-    this.#series.clear();
-    for (const [name, amounts] of old)
-      for (const [startMs, amount] of amounts) this.#put(name, startMs, amount);
+    if (this.#stepMs !== before) this.#refill((name) => name);
   }
 
   add(name: Name, timeMs: number, amount: Decimal): void {
@@ -46,10 +42,7 @@ export class TimeSeries<Name> {
 
   /** Adds all series to one, and forgets the others. */
   mergeInto(name: Name): void {
-    const all = [...this.#series.values()];
-    this.#series.clear();
-    for (const amounts of all)
-      for (const [startMs, amount] of amounts) this.#put(name, startMs, amount);
+    this.#refill(() => name);
   }
 
   /** The amount of each bucket of the axis. */
@@ -60,6 +53,13 @@ export class TimeSeries<Name> {
       { length: buckets },
       (_, index) => amounts?.get(fromMs + index * stepMs) ?? ZERO,
     );
+  }
+
+  #refill(rename: (name: Name) => Name): void {
+    const old = [...this.#series];
+    this.#series.clear();
+    for (const [name, amounts] of old)
+      for (const [startMs, amount] of amounts) this.#put(rename(name), startMs, amount);
   }
 
   #put(name: Name, timeMs: number, amount: Decimal): void {

@@ -1,13 +1,10 @@
 /** The topics with the state of a stream program. The program creates them again, empty, when it starts. */
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import { internalTopicsOf } from "../../../libraries/client/admin/streams-groups.ts";
 import { deleteTopics } from "../../../libraries/client/admin/topics.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { difference, ownSubject, type Outcome, type Plan } from "../plan.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
-import { BRIEFLY } from "../risks/optional-reads.ts";
 import type { FoundGroup, GroupChange } from "./read-groups.ts";
-import { readLogs, recordsBetween, RecordTally } from "./record-tally.ts";
+import { readTopicLogs, recordsBetween, RecordTally } from "./record-tally.ts";
 
 export type TopicsByGroup = ReadonlyMap<string, readonly string[]>;
 
@@ -29,22 +26,11 @@ export async function lostStateWarnings(
   cluster: Cluster,
   topics: TopicsByGroup,
 ): Promise<string[]> {
-  const names = [...topics.values()].flat();
-  if (names.length === 0) return [];
-  const described = (await orUnknown(describeTopics(cluster, names, BRIEFLY))) ?? [];
-  const partitions = new Map(
-    described
-      .filter(({ error }) => error === undefined || error.code === "UNKNOWN_TOPIC_OR_PARTITION")
-      .map(({ name: topic, value }) => [
-        topic,
-        value?.partitions.map(({ partition }) => ({ topic, partition })) ?? [],
-      ]),
-  );
-  const logOf = await readLogs(cluster, [...partitions.values()].flat());
+  const logs = await readTopicLogs(cluster, [...topics.values()].flat());
   return [...topics].flatMap(([group, own]) => {
     const lost = new RecordTally();
     for (const topic of own) {
-      for (const log of partitions.get(topic)?.map(logOf) ?? [undefined])
+      for (const log of logs.get(topic) ?? [undefined])
         lost.add(topic, log && recordsBetween(log, 0, Infinity));
     }
     return lost.sentence((records) => `The program ${group} will lose its state in ${records}.`);

@@ -1,4 +1,5 @@
 /** Counts the records on both sides of a group's position, and sums them up for a warning. */
+import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import { countLogs, type ReadPartition } from "../../admin/counting/count-logs.ts";
 import { RecordCounter } from "../../admin/counting/record-counter.ts";
 import {
@@ -30,6 +31,22 @@ export async function readLogs(
     countLogs(cluster, new RecordCounter(cluster), [...lowest.values()], BRIEFLY),
   );
   return ({ topic, partition }) => logs?.get(topicPartitionName(topic, partition));
+}
+
+/** The logs of whole topics. A topic that does not exist has none, and one that cannot be described is left out. */
+export async function readTopicLogs(
+  cluster: Cluster,
+  names: readonly string[],
+): Promise<Map<string, (CountedLog | undefined)[]>> {
+  if (names.length === 0) return new Map();
+  const partitions = new Map<string, TopicPartition[]>();
+  const described = await orUnknown(describeTopics(cluster, names, BRIEFLY));
+  for (const { name: topic, value, error } of described ?? []) {
+    if (error !== undefined && error.code !== "UNKNOWN_TOPIC_OR_PARTITION") continue;
+    partitions.set(topic, value?.partitions.map(({ partition }) => ({ topic, partition })) ?? []);
+  }
+  const logOf = await readLogs(cluster, [...partitions.values()].flat());
+  return new Map(Array.from(partitions, ([topic, own]) => [topic, own.map(logOf)]));
 }
 
 export function recordsBetween(log: CountedLog, from: number, to: number): Count {

@@ -1,11 +1,9 @@
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { orMissing, type RegistryClient } from "../../../common/schemas/registry-client.ts";
-import { readLogs, recordsBetween } from "../groups/record-tally.ts";
+import { readTopicLogs, recordsBetween } from "../groups/record-tally.ts";
 import { difference, type Change, type Outcome, type Plan } from "../plan.ts";
 import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
-import { BRIEFLY } from "../risks/optional-reads.ts";
 import { registrySubjects, UNSAVED_REGISTRY } from "../undo.ts";
 import { commandLine, requestOf } from "../declared/declaration.ts";
 import { restoreSchema } from "../declared/schemas.ts";
@@ -124,18 +122,11 @@ async function countTopics(
   subjects: readonly string[],
 ): Promise<Map<string, string>> {
   const names = [...new Set(subjects.map(topicOf))].filter((name) => name !== "");
-  const described =
-    names.length === 0 ? [] : await orUnknown(describeTopics(cluster, names, BRIEFLY));
-  const partitions = (described ?? []).flatMap(
-    ({ name: topic, value }) =>
-      value?.partitions.map(({ partition }) => ({ topic, partition })) ?? [],
-  );
-  const logOf = await readLogs(cluster, partitions);
   const sentences = new Map<string, string>();
-  for (const [topic, own] of Map.groupBy(partitions, (place) => place.topic)) {
-    const logs = own.flatMap((place) => logOf(place) ?? []);
+  for (const [topic, own] of await readTopicLogs(cluster, names)) {
+    const logs = own.filter((log) => log !== undefined);
     const records = logs.reduce((sum, log) => sum + recordsBetween(log, 0, Infinity).records, 0);
-    if (logs.length === own.length)
+    if (own.length > 0 && logs.length === own.length)
       sentences.set(topic, `That concerns up to ${countText(records, "record")} of ${topic}.`);
   }
   return sentences;

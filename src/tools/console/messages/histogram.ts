@@ -128,15 +128,7 @@ async function firstMarks(
     bucketUntilMs: -1,
   }));
   const local = marks.filter(({ log }) => log.inBucket === 0);
-  const found = valuesOf(
-    await lookUp(
-      cluster,
-      local.map(({ log }) => log),
-      { timestamp: 1 },
-      call,
-    ),
-  );
-  for (const [index, mark] of local.entries()) moveTo(mark, found[index]!);
+  await moveAll(cluster, local, 1, call);
   const tiered = new Map(
     marks.filter(({ log }) => log.inBucket > 0).map((mark) => [mark.log.partition, mark]),
   );
@@ -205,15 +197,18 @@ async function advance(
   const behind = marks.filter(
     (mark) => mark.timestamp < timestamp && timestamp > mark.bucketUntilMs,
   );
-  const found = valuesOf(
-    await lookUp(
-      cluster,
-      behind.map(({ log }) => log),
-      { timestamp },
-      call,
-    ),
-  );
-  for (const [index, mark] of behind.entries()) moveTo(mark, found[index]!);
+  await moveAll(cluster, behind, timestamp, call);
+}
+
+async function moveAll(
+  cluster: Cluster,
+  marks: readonly Mark[],
+  timestamp: number,
+  call: CallOptions,
+): Promise<void> {
+  const logs = marks.map(({ log }) => log);
+  const found = valuesOf(await lookUp(cluster, logs, { timestamp }, call));
+  for (const [index, mark] of marks.entries()) moveTo(mark, found[index]!);
 }
 
 /** If the bucket has a later record than the disk, each further lookup would read it again, so the mark stays. */

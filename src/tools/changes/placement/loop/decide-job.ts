@@ -1,5 +1,5 @@
 /** Derives all that is left to do for a job from one observation. */
-import { largest } from "../../../../common/core/lists.ts";
+import { largestBytes } from "../plan/draft.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
 import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import { named } from "../../../admin/health/health-check.ts";
@@ -268,8 +268,7 @@ function runningSteps(state: ObservedPartition): PartitionStep[] {
   }));
   if (!isMoving(state)) return steps;
   const before = replicas.filter((id) => !adding.includes(id));
-  const copyBytes =
-    logs.length === 0 ? null : largest(logs.map(({ sizeBytes }) => sizeBytes)) * adding.length;
+  const copyBytes = logs.length === 0 ? null : largestBytes(logs) * adding.length;
   return [
     ...steps,
     { kind: "move", topic, partition, before, replicas: targetOf(state), copyBytes, logDirs: [] },

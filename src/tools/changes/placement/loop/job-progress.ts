@@ -1,9 +1,9 @@
 /** How far a job has come, and why it waits. */
-import { largest, smallest } from "../../../../common/core/lists.ts";
+import { smallest } from "../../../../common/core/lists.ts";
 import { bytesText } from "../../../../common/core/quantity-text.ts";
 import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import { brokersText } from "../../../admin/health/health-check.ts";
-import { writableBytes } from "../plan/draft.ts";
+import { largestBytes, writableBytes } from "../plan/draft.ts";
 import type { ObservedPartition } from "../plan/plan-types.ts";
 import { FOLLOWER_RATE, LOG_DIRS_RATE } from "../throttles/throttle-list.ts";
 import { replicasOn } from "./decide-job.ts";
@@ -49,7 +49,7 @@ function copyTo(
   return {
     isDone: false,
     copiedBytes: copies.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
-    totalBytes: isKnown ? largest(logs.map(({ sizeBytes }) => sizeBytes)) * brokers.length : null,
+    totalBytes: isKnown ? largestBytes(logs) * brokers.length : null,
   };
 }
 
@@ -91,11 +91,7 @@ export function waitReason(observed: Observation, running: readonly PartitionSte
 function lacksSpace({ id, logDirs }: BrokerState, { logs }: ObservedPartition): boolean {
   const own = logs.filter(({ brokerId }) => brokerId === id);
   const copy = own.find(({ isFuture }) => isFuture) ?? own[0];
-  const missingBytes =
-    largest(
-      logs.map(({ sizeBytes }) => sizeBytes),
-      0,
-    ) - (copy?.sizeBytes ?? 0);
+  const missingBytes = largestBytes(logs) - (copy?.sizeBytes ?? 0);
   const candidates = logDirs?.filter(({ path }) => path === (copy?.logDir ?? path)) ?? [];
   return (
     candidates.length > 0 && candidates.every((logDir) => missingBytes > writableBytes(logDir))

@@ -1,5 +1,4 @@
 /** The cluster as it will be after its running moves. The steps of the planner change this draft. */
-import { largest } from "../../../../common/core/lists.ts";
 import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
 import { neededFreeBytes } from "../../../../common/platform/full-disk.ts";
 import type {
@@ -78,10 +77,15 @@ export function draftOf(cluster: ObservedCluster): Draft {
   return { brokers, partitions };
 }
 
+/** The size of the largest of these logs, or `floor` if that is more. */
+export function largestBytes(logs: readonly ObservedLog[], floor = 0): number {
+  return logs.reduce((most, { sizeBytes }) => Math.max(most, sizeBytes), floor);
+}
+
 /** Only the log of an in-sync replica shows the size of a partition. */
 function sizeOf({ logs, isr }: ObservedPartition): number | null {
   const whole = logs.filter(({ brokerId, isFuture }) => !isFuture && isr.includes(brokerId));
-  return whole.length === 0 ? null : largest(whole.map(({ sizeBytes }) => sizeBytes));
+  return whole.length === 0 ? null : largestBytes(whole);
 }
 
 /** The bytes that a directory takes before it is full; negative if it is full, and infinite if unknown. */
@@ -163,12 +167,7 @@ function draftPartition(
   // If the leader has described its logs without this one, the partition has just been created.
   const isNew = (brokers.get(leader ?? -1)?.logDirCount ?? null) !== null;
   return {
-    bytes:
-      bytes ??
-      largest(
-        logs.map(({ sizeBytes }) => sizeBytes),
-        isNew ? 0 : meanBytes,
-      ),
+    bytes: bytes ?? largestBytes(logs, isNew ? 0 : meanBytes),
     isSingle: origins.length === 1,
     isFixed:
       isMoving ||

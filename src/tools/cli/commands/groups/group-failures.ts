@@ -6,11 +6,10 @@ import {
   type DeadLetterList,
   type FailingRecord,
 } from "../../../../libraries/client/admin/dead-letters/list-letters.ts";
-import type { Position } from "../../../../libraries/client/consumer/consumer-options.ts";
 import { errorText } from "../../../../libraries/client/failures/failure-text.ts";
 import { countText, durationText } from "../../../../common/core/quantity-text.ts";
 import { shellWord } from "../../../../common/core/shell-word.ts";
-import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
+import { nameOfRecord } from "../../../../common/core/topic-partition.ts";
 import { selector } from "../../command-line/option.ts";
 import { printItems, readByPeople } from "../../output/listing.ts";
 import { field, nullable, optional, shape, type ItemOf } from "../../output/shape.ts";
@@ -150,10 +149,6 @@ function differingMessages({ id, messages, dead }: DeadLetterCause): string {
     : `Cause ${id} has these messages:\n${messageLines(messages, dead)}`;
 }
 
-function positionText({ topic, partition, offset }: Position): string {
-  return `${topicPartitionName(topic, partition)}@${offset}`;
-}
-
 function failingRow(group: string | undefined, failure: FailingRecord): FailureRow {
   return {
     kind: "failing",
@@ -161,7 +156,7 @@ function failingRow(group: string | undefined, failure: FailingRecord): FailureR
     group: group ?? null,
     name: failure.name,
     message: failure.message ?? null,
-    record: positionText(failure),
+    record: nameOfRecord(failure),
     firstAt: failure.sinceMs,
     attempts: failure.attempts,
     heldBy: failure.heldBy ?? null,
@@ -175,7 +170,7 @@ function keyRow(group: string | undefined, waiting: FailingKey): FailureRow {
     group: group ?? null,
     name: "",
     message: null,
-    record: positionText(waiting),
+    record: nameOfRecord(waiting),
     firstAt: waiting.sinceMs,
     key: waiting.key,
   };
@@ -201,14 +196,14 @@ function causeRow(cause: DeadLetterCause): FailureRow {
     group,
     name,
     message,
-    record: example.origin && positionText(example.origin),
+    record: example.origin && nameOfRecord(example.origin),
     firstAt: cause.firstMs,
     lastAt: cause.lastMs,
     dead,
     queued,
     shortened,
     writer,
-    letter: positionText(example.letter),
+    letter: nameOfRecord(example.letter),
     example: example.message,
   };
 }

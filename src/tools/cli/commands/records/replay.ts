@@ -1,6 +1,6 @@
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
-import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
+import { nameOfRecord } from "../../../../common/core/topic-partition.ts";
 import { RateLimit } from "../../../changes/copies/rate-limit.ts";
 import { countRecords, Replay, type ReplaySource } from "../../../changes/copies/replay.ts";
 import { withFailedRecord, type Written } from "../../../changes/copies/topic-writer.ts";
@@ -280,8 +280,7 @@ function failureOf(run: Run, written: Written): unknown {
   const error = written.error ?? (isAllSent || options.follow ? undefined : interruptionOf(source));
   if (error === undefined || (count === 0 && failed === undefined)) return error;
   const { code, message, remedy, exitCode } = problemOf(error);
-  const nameOf = ({ partition, offset }: Place): string =>
-    `${topicPartitionName(source, partition)}@${offset}`;
+  const nameOf = (place: Place): string => nameOfRecord({ ...place, topic: source });
   const copied = `${countText(count, "record")} ${count === 1 ? "is" : "are"} copied`;
   // The remedy of the error comes last, because it may end in a command.
   const again = `to copy only the rest, ${repetitionOf(run, spansText(rest), count)}`;
