@@ -166,3 +166,13 @@ export async function applyPlan<C extends Change, Value>(
   const open = openChanges(plan);
   return resultsOf(plan, open.length === 0 ? [] : await plan.apply(open));
 }
+
+/** Makes one change at a time. A failure does not stop the later ones. */
+export async function applyInTurn<C>(
+  changes: readonly C[],
+  apply: (change: C) => Promise<Outcome>,
+): Promise<Outcome[]> {
+  const outcomes: Outcome[] = [];
+  for (const one of changes) outcomes.push(await apply(one).catch((error: unknown) => ({ error })));
+  return outcomes;
+}

@@ -15,7 +15,7 @@ import {
   rejoinWarnings,
   voterOf,
 } from "../placement/loop/voter-steps.ts";
-import { difference, type Change, type Outcome, type Plan } from "../plan.ts";
+import { applyInTurn, difference, type Change, type Plan } from "../plan.ts";
 import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
 import { BRIEFLY, readSettings } from "../risks/optional-reads.ts";
 import { singleChange } from "../single-change.ts";
@@ -49,11 +49,13 @@ export function planVoterAddition(
       const directory = difference("directoryId", replaced.directoryId, replica.directoryId);
       return { ...change, differences: [...change.differences, directory], replaced };
     }),
+    // The quorum makes one change at a time.
     apply: (open) =>
-      inTurn(open, async ({ replica, replaced }) => {
+      applyInTurn(open, async ({ replica, replaced }) => {
         // A node has only one entry, so the entry of its lost disk goes first.
         if (replaced !== undefined) await removeVoterSafely(cluster, replaced);
         await addRaftVoter(cluster, { ...voterKeyOf(replica), endpoints: replica.endpoints });
+        return {};
       }),
   };
 }
@@ -69,7 +71,8 @@ export async function planVoterRemoval(
     changes: voters.map((voter) => voterChangeOf("remove", voter)),
     warnings: await removalWarnings(cluster, quorum, ids),
     question: `Remove ${ids.join(", ")} from the voters of the quorum?`,
-    apply: (open) => inTurn(open, ({ replica }) => removeVoterSafely(cluster, replica)),
+    apply: (open) =>
+      applyInTurn(open, ({ replica }) => removeVoterSafely(cluster, replica).then(() => ({}))),
   };
 }
 
@@ -108,20 +111,4 @@ async function removalWarnings(
     ...quorumWarnings(quorum, leaving),
     ...running.flatMap((id) => rejoinWarnings(id, settings[reachable.indexOf(id)])),
   ];
-}
-
-/** The quorum makes one change at a time. */
-async function inTurn(
-  changes: readonly VoterChange[],
-  apply: (change: VoterChange) => Promise<void>,
-): Promise<Outcome[]> {
-  const outcomes: Outcome[] = [];
-  for (const change of changes)
-    outcomes.push(
-      await apply(change).then(
-        () => ({}),
-        (error: unknown) => ({ error }),
-      ),
-    );
-  return outcomes;
 }

@@ -1,7 +1,7 @@
 /** Brings back soft-deleted versions with their numbers and ids. Every registry with Confluent's API does that by an import. */
 import { orMissing, type RegistryClient } from "../../../common/schemas/registry-client.ts";
 import { BadRequest } from "../input/checks.ts";
-import { UNCHANGED, type Change, type Outcome, type Plan } from "../plan.ts";
+import { applyInTurn, UNCHANGED, type Change, type Outcome, type Plan } from "../plan.ts";
 
 type VersionRestore = Change & { readonly version: number };
 
@@ -41,9 +41,7 @@ export async function planSchemaRestore(
       const own = await orMissing(() => registry.call({ method: "GET", path: path("mode") }));
       const body = { mode: "IMPORT" };
       await registry.call({ method: "PUT", path: `${path("mode")}?force=true`, body });
-      const outcomes: Outcome[] = [];
-      for (const change of open)
-        outcomes.push(await restore(change).catch((error: unknown) => ({ error })));
+      const outcomes = await applyInTurn(open, restore);
       await registry.call({ method: own ? "PUT" : "DELETE", path: path("mode"), body: own });
       return outcomes;
     },

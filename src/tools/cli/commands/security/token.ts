@@ -1,5 +1,5 @@
 import { principalOf } from "../../../changes/input/acl.ts";
-import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
+import { applyInTurn, difference, type Change } from "../../../changes/plan.ts";
 import {
   createDelegationToken,
   describeDelegationTokens,
@@ -139,7 +139,7 @@ export const tokenRenew = changeCommand({
     return carryOut(terminal, options, {
       changes: await changesOf(cluster, ids, "alter"),
       apply: (open) =>
-        each(open, async ({ token }) => {
+        applyInTurn(open, async ({ token }) => {
           const end = await renewDelegationToken(cluster, token.hmac, {
             renewPeriodMs: options.for,
           });
@@ -162,21 +162,10 @@ export const tokenDelete = changeCommand({
       changes: await changesOf(cluster, ids, "delete"),
       question: `Delete ${countText(ids.length, "token")}?`,
       apply: (open) =>
-        each(open, async ({ token }) => {
+        applyInTurn(open, async ({ token }) => {
           await expireDelegationToken(cluster, token.hmac);
           return {};
         }),
     });
   },
 });
-
-async function each(
-  changes: readonly TokenChange[],
-  change: (of: TokenChange) => Promise<Outcome>,
-): Promise<Outcome[]> {
-  const outcomes: Outcome[] = [];
-  for (const one of changes) {
-    outcomes.push(await change(one).catch((error: unknown): Outcome => ({ error })));
-  }
-  return outcomes;
-}
