@@ -29,7 +29,8 @@ import { confirmedPlan, keepPlan } from "./shown-plans.ts";
 import { ownLoginOf } from "../../../libraries/client/cluster/cluster.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 
-const CALL_MAX_MS = 15_000;
+/** The time limit of the calls that a route makes. */
+export const CALL = { timeoutMs: 15_000 };
 
 /** Adds the route of a declared change. */
 export function serve<F extends Fields, Answer>(
@@ -47,7 +48,7 @@ export function serve<F extends Fields, Answer>(
 
 /** The options with which a route plans its change. */
 export function planOptions(context: Context): PlanOptions {
-  return { timeoutMs: CALL_MAX_MS, validates: isDryRun(context) };
+  return { ...CALL, validates: isDryRun(context) };
 }
 
 export interface Presentation<C extends Change, Value = unknown> {

@@ -6,11 +6,9 @@ import { readGroup } from "../../changes/groups/read-groups.ts";
 import { wantedOffsets } from "../../changes/groups/wanted-offsets.ts";
 import { groupDetail } from "../groups/group-detail.ts";
 import { requireDryRunField } from "../http/dry-run.ts";
-import { planOptions, respond, serve } from "../http/respond.ts";
+import { CALL, planOptions, respond, serve } from "../http/respond.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { configRoutes } from "./config-routes.ts";
-
-const CALL = { timeoutMs: 15_000 };
 
 export function groupRoutes(app: Hono, state: ConsoleState): void {
   const { kafka } = state;

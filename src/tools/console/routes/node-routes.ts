@@ -3,7 +3,7 @@ import { readBody } from "../http/request.ts";
 import { BadRequest, bytes, listOf, text, whole } from "../../changes/input/checks.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { isDryRun, requireDryRunField } from "../http/dry-run.ts";
-import { respond, serve } from "../http/respond.ts";
+import { CALL, respond, serve } from "../http/respond.ts";
 import { throwFirstError } from "../audit/change-outcome.ts";
 import { planElection } from "../../changes/cluster/election.ts";
 import { planUnregistration } from "../../changes/cluster/unregistration.ts";
@@ -12,8 +12,6 @@ import type { JobChange } from "../../changes/placement/job-plan.ts";
 import { stepsOf } from "../../changes/placement/loop/job.ts";
 import { singleChange } from "../../changes/single-change.ts";
 import { moveReplicas, type PlannedMove } from "../../changes/declared/moves.ts";
-
-const CALL = { timeoutMs: 15_000 };
 
 /** Nodes, moves of partitions between them, and preferred leaders. */
 export function nodeRoutes(app: Hono, { nodes, kafka }: ConsoleState): void {

@@ -13,25 +13,23 @@ import { planAclChange } from "../../changes/security/acl-change.ts";
 import { planQuotas } from "../../changes/security/quota-change.ts";
 import { planPasswords } from "../../changes/security/user-change.ts";
 import { isDryRun, requireDryRunField } from "../http/dry-run.ts";
-import { planOptions, respond, serve } from "../http/respond.ts";
+import { CALL, planOptions, respond, serve } from "../http/respond.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-
-const BOUNDS = { timeoutMs: 15_000 };
 
 /** ACLs, users with SCRAM credentials, and quotas. The cluster checks the permissions of the user. */
 export function securityRoutes(app: Hono, { kafka }: ConsoleState): void {
   const { admin, cluster } = kafka;
-  app.get("/api/acls", async (context) => context.json(await admin.describeAcls({}, BOUNDS)));
+  app.get("/api/acls", async (context) => context.json(await admin.describeAcls({}, CALL)));
   serve(app, changeAcls, async ({ create, delete: unwanted }, context) => {
     requireDryRunField(context);
-    const present = await admin.describeAcls({}, BOUNDS);
+    const present = await admin.describeAcls({}, CALL);
     const keys = new Set(unwanted.map(aclKey)).difference(new Set(create.map(aclKey)));
     const deleted = present.filter((acl) => keys.has(aclKey(acl)));
-    const plan = await planAclChange(cluster, { created: create, deleted, present }, BOUNDS);
+    const plan = await planAclChange(cluster, { created: create, deleted, present }, CALL);
     return respond(context, kafka, plan, { body });
   });
   app.get("/api/users", async (context) => {
-    const users = await admin.describeUserScramCredentials(null, BOUNDS);
+    const users = await admin.describeUserScramCredentials(null, CALL);
     return context.json(users.map((one) => ({ user: one.name, credentials: valueOf(one) })));
   });
   serve(app, changeUser, async ({ password = "", ...input }, context) => {
@@ -44,7 +42,7 @@ export function securityRoutes(app: Hono, { kafka }: ConsoleState): void {
     return respond(context, kafka, plan, { body, secrets: ["password"] });
   });
   app.get("/api/quotas", async (context) =>
-    context.json(await admin.describeClientQuotas(undefined, BOUNDS)),
+    context.json(await admin.describeClientQuotas(undefined, CALL)),
   );
   serve(app, changeQuotas, async (input, context) => {
     requireDryRunField(context);

@@ -26,13 +26,12 @@ import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
 import type { Bounds } from "../messages/topic-bounds.ts";
 import { replicationOf, withTargets } from "../../../libraries/client/admin/target-replicas.ts";
 import { describeTopicDamage } from "../../admin/health/topic-damage.ts";
-import { planOptions, respond, serve } from "../http/respond.ts";
+import { CALL, planOptions, respond, serve } from "../http/respond.ts";
 import { planTopicCreation } from "../../changes/topics/topic-creation.ts";
 import { planTopicDeletion } from "../../changes/topics/topic-deletion.ts";
 import { planTopicAlteration } from "../../changes/topics/topic-alteration.ts";
 import { addPartitions, createTopic, deleteTopic } from "../../changes/declared/topics.ts";
 
-const CALL_MAX_MS = 15_000;
 /** A broker or a bucket that hangs must not hold up the page of a topic. */
 const FIGURES_MAX_MS = 3000;
 
@@ -63,9 +62,8 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
 
 async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail> {
   const { admin, cluster } = state.kafka;
-  const bounds = { timeoutMs: CALL_MAX_MS };
   const [described, offsets] = await Promise.all([
-    admin.describeTopic(name, bounds),
+    admin.describeTopic(name, CALL),
     state.reader.bounds(name, undefined),
     state.firstSample(),
   ]);
@@ -131,7 +129,7 @@ function newestRecords(
   topic: TopicDescription,
   tiering: ReadonlyMap<number, PartitionTiering>,
 ): Promise<ReadonlyMap<number, FoundOffset>> {
-  const timeoutMs = tiering.size === 0 ? CALL_MAX_MS : FIGURES_MAX_MS;
+  const timeoutMs = tiering.size === 0 ? CALL.timeoutMs : FIGURES_MAX_MS;
   // An open page asks every two seconds, which must not cause downloads from the bucket.
   const partitions = topic.partitions.filter(
     ({ partition }) => tiering.get(partition)?.localRecords !== 0,
