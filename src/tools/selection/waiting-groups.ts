@@ -1,13 +1,11 @@
+import type { PartitionOffset } from "../../libraries/client/admin/log-positions.ts";
 import { listNames } from "../../common/core/quantity-text.ts";
 import { listGroups } from "../../libraries/client/admin/groups.ts";
 import { groupLagOf } from "../../libraries/client/admin/lag.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { MoldauError } from "../../common/core/errors.ts";
-import type { SelectableRecord } from "./selection.ts";
 
 const CALL_MAX_MS = 10_000;
-
-type Place = Pick<SelectableRecord, "topic" | "partition" | "offset">;
 
 /** The committed offsets of one group in a topic that it reads. */
 interface TopicReader {
@@ -47,7 +45,7 @@ export class WaitingGroups {
   }
 
   /** The groups that read the record's topic, and have not committed an offset beyond it. */
-  before({ topic, partition, offset }: Place): string[] {
+  before({ topic, partition, offset }: PartitionOffset): string[] {
     const readers = this.#readers.get(topic) ?? [];
     const waiting = readers.filter(({ committed }) => (committed.get(partition) ?? 0) <= offset);
     return waiting.map(({ group }) => group).sort();

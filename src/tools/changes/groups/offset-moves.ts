@@ -58,13 +58,9 @@ export async function planOffsetMoves(
       offset,
       committed: present.get(topic, partition)?.offset ?? null,
       end: bounds[index]?.end ?? 0,
-      given: givenOffset(wanted[index]?.target),
+      given: wanted[index]?.target.kind === "offset" ? wanted[index].target.offset : undefined,
     }))
     .sort(comparePartitions);
-}
-
-function givenOffset(target: OffsetTarget | undefined): number | undefined {
-  return target?.kind === "offset" ? target.offset : undefined;
 }
 
 function positionOf(

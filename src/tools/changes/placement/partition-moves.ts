@@ -1,5 +1,5 @@
 /** Lists and cancels the running moves of replicas between brokers. */
-import { largest } from "../../../common/core/lists.ts";
+import { sum, largest } from "../../../common/core/lists.ts";
 import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { UnsupportedError } from "../../../libraries/client/errors.ts";
@@ -32,26 +32,24 @@ export async function movesUnderWay(
   if (ongoing.length === 0) return [];
   const sizes = await sizesOf(cluster, ongoing, options);
   return ongoing.map((one): MovingPartition => {
-    const found = sizes?.get(nameOfPartition(one));
+    const found = sizes.get(nameOfPartition(one));
     if (found === undefined) return { ...one, copiedBytes: null, totalBytes: null };
     const largestBytes = largest(found.values(), 0);
-    let copiedBytes = 0;
-    for (const id of one.addingReplicas) copiedBytes += found.get(id) ?? 0;
+    const copiedBytes = sum(one.addingReplicas.map((id) => found.get(id)));
     return { ...one, copiedBytes, totalBytes: largestBytes * one.addingReplicas.length };
   });
 }
 
-/** Bytes of each replica, by partition and broker; `undefined` if the brokers do not report sizes. */
+/** Bytes of each replica, by partition and broker. It is empty if the brokers do not report sizes. */
 async function sizesOf(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
   options: CallOptions,
-): Promise<ReadonlyMap<string, ReadonlyMap<number, number>> | undefined> {
+): Promise<ReadonlyMap<string, ReadonlyMap<number, number>>> {
   // The progress is useful without sizes, for which the client may lack permission.
   const described = await describeLogDirs(cluster, null, { ...options, partitions }).catch(
-    () => undefined,
+    () => [],
   );
-  if (described === undefined) return undefined;
   const sizes = new Map<string, Map<number, number>>();
   for (const { value } of described) {
     for (const replica of value?.logDirs.flatMap(({ replicas }) => replicas) ?? []) {

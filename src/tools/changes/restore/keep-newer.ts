@@ -1,4 +1,5 @@
 /** Plans to append the newer records that a restore has removed from a topic. */
+import { copyCommand } from "./remedies.ts";
 import { describeConfigs } from "../../../libraries/client/admin/configs.ts";
 import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import { only } from "../../../libraries/client/admin/outcome.ts";
@@ -9,7 +10,7 @@ import { TransactionalProducer } from "../../../libraries/client/producer/transa
 import { MoldauError } from "../../../common/core/errors.ts";
 import { smallest } from "../../../common/core/lists.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
-import { commandFor, shellWord } from "../../../common/core/shell-word.ts";
+import { shellWord } from "../../../common/core/shell-word.ts";
 import type { GroupProgress } from "../../../common/protocol/saved-topic.ts";
 import type { RecordView } from "../../../common/records/record-cursor.ts";
 import { difference, type Outcome, type Plan } from "../plan.ts";
@@ -148,7 +149,7 @@ function checkNothingCleaned(
   if (!isCleaned || point === undefined) return;
   throw refusal(
     `${name} may have lost records since its restore, because its cleanup has resumed or records were deleted, so it is unknown which newer records it still needs`,
-    `Make a copy, and choose its records with "moldau replay": ${commandFor("topic restore", name, [`--point ${point}`, "--groups", `--as=${name}-newer`])}`,
+    `Make a copy, and choose its records with "moldau replay": ${copyCommand(name, point)}`,
   );
 }
 

@@ -109,10 +109,11 @@ function copying({ name, point }: NewerSource): Remedy {
   return {
     advice:
       'To get them in another topic, from which "moldau replay" can copy the valid ones back, run after the restore',
-    command: commandFor("topic restore", name, [
-      `--point ${point}`,
-      "--groups",
-      `--as=${name}-newer`,
-    ]),
+    command: copyCommand(name, point),
   };
+}
+
+/** Restores the topic of a recovery point under another name. */
+export function copyCommand(name: string, point: string): string {
+  return commandFor("topic restore", name, [`--point ${point}`, "--groups", `--as=${name}-newer`]);
 }

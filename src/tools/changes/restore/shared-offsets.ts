@@ -1,4 +1,5 @@
 /** Finds the offsets below which two versions of a topic have the same records. All later records of a version are its own. */
+import { valueOf } from "../../../libraries/client/admin/outcome.ts";
 import { byLeader } from "../../../libraries/client/admin/requests/routes.ts";
 import { resultOf } from "../../../libraries/client/admin/requests/settle.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
@@ -66,8 +67,7 @@ export async function sharedWithPresent(
     },
   });
   for (const item of items) {
-    const { value, error } = resultOf(settled, item);
-    if (error !== undefined) throw error;
+    const value = valueOf(resultOf(settled, item));
     const { partition } = item;
     shared[partition] = Math.min(shared[partition]!, divergence(saved.logs[partition]!, value));
   }

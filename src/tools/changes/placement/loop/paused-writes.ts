@@ -15,8 +15,7 @@ export function pausedWriteNotes(observed: Observation, steps: readonly Partitio
     const sources = state.replicas.filter((id) => !state.adding.includes(id));
     const copies = step.replicas.some((id) => !sources.includes(id));
     if (!copies || sources.length >= (state.minInsyncReplicas ?? 1)) continue;
-    const topics = topicsByReplicas.get(sources.length) ?? new Set<string>();
-    topicsByReplicas.set(sources.length, topics.add(step.topic));
+    topicsByReplicas.getOrInsertComputed(sources.length, () => new Set()).add(step.topic);
   }
   return Array.from(
     topicsByReplicas,
