@@ -20,10 +20,11 @@ export function nameOfPartition({ topic, partition }: TopicPartition): string {
 export function numbersByTopic(
   partitions: readonly TopicPartition[],
 ): { topic: string; partitions: number[] }[] {
-  // The console's page imports this file, and its browsers may lack `Map.groupBy`.
-  const byTopic = new Map<string, number[]>(partitions.map(({ topic }) => [topic, []]));
-  for (const { topic, partition } of partitions) byTopic.get(topic)!.push(partition);
-  return Array.from(byTopic, ([topic, numbers]) => ({ topic, partitions: numbers }));
+  const byTopic = Map.groupBy(partitions, ({ topic }) => topic);
+  return Array.from(byTopic, ([topic, group]) => ({
+    topic,
+    partitions: group.map(({ partition }) => partition),
+  }));
 }
 
 /** V8 has to flatten, hash and compare a new string for each lookup in a map, but not a string that it has seen there. */
