@@ -35,6 +35,7 @@ const config: UserConfig = {
     modulePreload: false,
     assetsInlineLimit: 0,
     reportCompressedSize: false,
+    license: { fileName: "THIRD-PARTY-NOTICES" },
   },
 };
 
