@@ -12,6 +12,9 @@ export const TOOLS_FOR_RUNNING = [
   "@dagrejs/dagre",
   "@preact/signals",
   "@tanstack/virtual-core",
+  "diff",
+  "eventsource-parser",
+  "marked",
   "preact",
   "uplot",
   // The command line logs in to Amazon MSK with this optional package.

@@ -44,7 +44,24 @@ test("a description is written with the keyboard alone, and other consoles show 
   const before = await console_.get<TopicNoteChange>("/api/topics/orders/note");
   await console_.ask("PUT", "/api/topics/orders/note", {
     ...before,
-    description: "The newest text",
+    description: [
+      "# The newest text",
+      "1. **Ask** in `#orders`\n2. Read [the *guide*](https://example.org/a?b=1&c=2)",
+      "[mail](mailto:a@example.org) [script](javascript:void(0)) ![logo](https://example.org/a.png)",
+    ].join("\n\n"),
   });
   await reader.getByText("The newest text").waitFor();
+  const shown = reader.getByRole("region", { name: "Description" });
+  assert.deepEqual(await shown.locator("ol > li").allInnerTexts(), [
+    "Ask in #orders",
+    "Read the guide",
+  ]);
+  // Only HTTP addresses become links, and no image is loaded.
+  const links = await shown.getByRole("link").all();
+  assert.deepEqual(await Promise.all(links.map((one) => one.getAttribute("href"))), [
+    "https://example.org/a?b=1&c=2",
+    "https://example.org/a.png",
+  ]);
+  assert.equal(await shown.locator("img").count(), 0);
+  await shown.getByText("[script](javascript:void(0))").waitFor();
 });

@@ -3,7 +3,7 @@
  * topic, with the name of the described topic as the key and this as the value.
  */
 export interface TopicNote {
-  /** Text, which may be Markdown. The page shows it as text. */
+  /** Text, which may be Markdown. The page never takes it as HTML. */
   readonly description: string;
   readonly labels: readonly string[];
 }

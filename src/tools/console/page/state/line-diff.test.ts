@@ -12,3 +12,8 @@ test("unchanged lines stay between removed and added ones", () => {
   assert.equal(text("a\na", "a"), " a-a");
   assert.equal(text("", "b"), "-+b");
 });
+
+test("a text with thousands of changed lines counts as replaced", () => {
+  const kinds = lineDiff("same", `same${"\nnew".repeat(4000)}`).map(({ kind }) => kind);
+  assert.deepEqual(kinds, ["removed", ...Array.from({ length: 4001 }, () => "added")]);
+});

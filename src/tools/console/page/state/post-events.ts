@@ -1,3 +1,4 @@
+import { createParser } from "eventsource-parser";
 import { refusal } from "./api.ts";
 import { poll } from "./polling.ts";
 
@@ -33,14 +34,6 @@ export async function getEvents(path: string, signal: AbortSignal, take: TakeEve
 
 /** Returns a function that takes the text of events piece by piece. */
 function eventReader(take: TakeEvent): (text: string) => void {
-  let kind = "";
-  let rest = "";
-  return (text) => {
-    const lines = `${rest}${text}`.split("\n");
-    rest = lines.pop() ?? "";
-    for (const line of lines) {
-      if (line.startsWith("event:")) kind = line.slice(6).trim();
-      else if (line.startsWith("data:")) take(kind, JSON.parse(line.slice(5)));
-    }
-  };
+  const parser = createParser({ onEvent: ({ event = "", data }) => take(event, JSON.parse(data)) });
+  return (text) => parser.feed(text);
 }

@@ -1,74 +1,73 @@
+import { Marked, type MarkedToken, type Token } from "marked";
 import type { ComponentChildren, JSX } from "preact";
+import { useMemo } from "preact/hooks";
+import { unlessThrown } from "../../../../../common/core/errors.ts";
 
-/** Code, bold text, a link with a text, and an address. A full stop after an address does not belong to it. */
-const INLINE =
-  /`([^`\n]+)`|\*\*([^*\n]+)\*\*|\[([^[\]\n]+)\]\((https?:\/\/[^\s()]+)\)|(https?:\/\/[^\s<>"'`)\]]*[^\s<>"'`)\].,;:!?])/g;
-const HEADING = /^#{1,6} +/;
-const ITEM = /^ *[-*] +/;
-const FENCE = "```";
+/** Without its rules for HTML, the lexer takes tags as text. */
+const marked = new Marked({ tokenizer: { html: () => undefined, tag: () => undefined } });
+const TAGS = {
+  paragraph: "p",
+  blockquote: "blockquote",
+  list_item: "li",
+  strong: "strong",
+  em: "em",
+} as const;
+/** Deeper parts are shown as they were written. */
+const DEPTH_MAX = 20;
 
-/**
- * Text with the most common parts of Markdown: headings, lists, code, bold text and links. Everything else, such as HTML,
- * is shown as it was written.
- */
+/** Markdown as elements, never as HTML. Tags, tables and links other than HTTP are shown as they were written. */
 export function Markdown({ text }: { text: string }): JSX.Element {
-  const blocks: ComponentChildren[] = [];
-  const lines = text.split("\n");
-  /** Takes the next lines while they meet the condition. */
-  const taken = (isPart: (line: string) => boolean): readonly string[] => {
-    const end = lines.findIndex((line) => !isPart(line));
-    return lines.splice(0, end < 0 ? lines.length : end);
-  };
-  while (lines.length > 0) {
-    const [first = ""] = lines;
-    if (first.trim() === "") lines.shift();
-    else if (first.startsWith(FENCE)) {
-      lines.shift();
-      blocks.push(<pre>{taken((line) => !line.startsWith(FENCE)).join("\n")}</pre>);
-      lines.shift();
-    } else if (HEADING.test(first)) {
-      lines.shift();
-      blocks.push(
+  // Thousands of nested quotes overflow the lexer's stack.
+  const tokens = useMemo(() => unlessThrown(() => marked.lexer(text)), [text]);
+  return <div class="markdown">{tokens === undefined ? text : elementsOf(tokens, 0)}</div>;
+}
+
+function elementsOf(tokens: readonly Token[], depth: number): ComponentChildren {
+  // Only extensions add other tokens.
+  return (tokens as readonly MarkedToken[]).map((token) =>
+    depth > DEPTH_MAX ? token.raw : elementOf(token, depth),
+  );
+}
+
+function elementOf(token: MarkedToken, depth: number): ComponentChildren {
+  const inner = "tokens" in token && elementsOf(token.tokens ?? [], depth + 1);
+  switch (token.type) {
+    case "paragraph":
+    case "blockquote":
+    case "list_item":
+    case "strong":
+    case "em": {
+      const Tag = TAGS[token.type];
+      return <Tag>{inner}</Tag>;
+    }
+    case "heading":
+      return (
         <p>
-          <strong>{inline(first.replace(HEADING, ""))}</strong>
-        </p>,
+          <strong>{inner}</strong>
+        </p>
       );
-    } else if (ITEM.test(first)) {
-      const items = taken((line) => ITEM.test(line));
-      blocks.push(
-        <ul>
-          {items.map((item) => (
-            <li>{inline(item.replace(ITEM, ""))}</li>
-          ))}
-        </ul>,
-      );
-    } else {
-      blocks.push(<p>{inline(taken(isText).join("\n"))}</p>);
+    case "list": {
+      const items = elementsOf(token.items, depth + 1);
+      return token.start === "" ? <ul>{items}</ul> : <ol start={token.start}>{items}</ol>;
     }
-  }
-  return <div class="markdown">{blocks}</div>;
-}
-
-function isText(line: string): boolean {
-  return line.trim() !== "" && !line.startsWith(FENCE) && !HEADING.test(line) && !ITEM.test(line);
-}
-
-function inline(text: string): ComponentChildren {
-  const parts: ComponentChildren[] = [];
-  let end = 0;
-  for (const { 0: whole, index, ...groups } of text.matchAll(INLINE)) {
-    const { 1: code, 2: bold, 3: title, 4: target, 5: address = "" } = groups;
-    parts.push(text.slice(end, index));
-    end = index + whole.length;
-    if (code !== undefined) parts.push(<code>{code}</code>);
-    else if (bold !== undefined) parts.push(<strong>{bold}</strong>);
-    else {
-      parts.push(
-        <a href={target ?? address} target="_blank" rel="noreferrer">
-          {title ?? address}
-        </a>,
+    case "code":
+      return <pre>{token.text}</pre>;
+    case "table":
+      return <pre>{token.raw}</pre>;
+    case "codespan":
+      return <code>{token.text}</code>;
+    case "link":
+    case "image":
+      if (!/^https?:\/\//i.test(token.href)) return token.raw;
+      return (
+        <a href={token.href} target="_blank" rel="noreferrer">
+          {token.text === "" ? token.href : inner}
+        </a>
       );
-    }
+    case "text":
+    case "escape":
+      return inner || token.text;
+    default:
+      return token.raw;
   }
-  return [...parts, text.slice(end)];
 }

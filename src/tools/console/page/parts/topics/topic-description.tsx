@@ -15,8 +15,8 @@ import { topicNoteSnippets } from "../code/note-snippets.ts";
 import { Button } from "../common/button.tsx";
 import { Field, toggled } from "../common/field.tsx";
 import { FormDialog } from "../common/form-dialog.tsx";
-import { Markdown } from "./markdown.tsx";
 import { refusedBy, showToast } from "../common/toast.tsx";
+import { Lazy } from "../frame/lazy.tsx";
 
 /** The description and labels of a topic, which are `undefined` until the server has answered. */
 export function useTopicNote(
@@ -40,7 +40,10 @@ export function TopicNote({ note }: { note: TopicNoteChange | undefined }): JSX.
     <div class="topic-note">
       {note.description === "" ? null : (
         <div class="about" tabIndex={0} role="region" aria-label="Description">
-          <Markdown text={note.description} />
+          <Lazy
+            load={() => import("./markdown.tsx")}
+            pick={(m) => <m.Markdown text={note.description} />}
+          />
         </div>
       )}
       <div class="row">
