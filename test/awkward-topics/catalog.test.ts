@@ -60,7 +60,7 @@ const ROUTES_WITHOUT_POSITIONS = listOf(`
   GET /api/groups/:name/config, PATCH /api/groups/:name/config, GET /api/streams, GET /api/streams/:name,
   GET /api/backup, GET /api/backup/activity, POST /api/topics/:name/restore, POST /api/bulk, GET /api/schemas,
   GET /api/topics/:name/schemas, GET /api/schemas/:subject, POST /api/schemas/:subject/versions,
-  POST /api/schemas/:subject/restore,
+  GET /api/schemas/:subject/versions/:version/outline, POST /api/schemas/:subject/restore,
   POST /api/schemas/:subject/delete, PUT /api/schemas/:subject/compatibility, PUT /api/schema-compatibility,
   GET /api/connectors, GET /api/connectors/:name, GET /api/connector-plugins,
   POST /api/connector-plugins/validate, POST /api/connectors, PUT /api/connectors/:name/config,

@@ -200,7 +200,7 @@ function usedNames(schemaType: SchemaType, schema: string): Promise<readonly str
   return withinLimits(schema, async () => {
     switch (schemaType) {
       case "AVRO":
-        return (await import("./avro/avro-parser.ts")).avroNames(schema).missing;
+        return (await import("./avro/avro-parser.ts")).avroDeclarations(schema).missing;
       case "PROTOBUF":
         return (await import("./protobuf/proto-files.ts")).importsOf(schema);
       case "JSON":
@@ -211,8 +211,9 @@ function usedNames(schemaType: SchemaType, schema: string): Promise<readonly str
 
 /** The full names of the types that an Avro schema declares. */
 function declaredAvroNames(schema: string): Promise<readonly string[]> {
-  return withinLimits(
-    schema,
-    async () => (await import("./avro/avro-parser.ts")).avroNames(schema).declared,
+  return withinLimits(schema, async () =>
+    (await import("./avro/avro-parser.ts"))
+      .avroDeclarations(schema)
+      .declared.map(({ name }) => name),
   );
 }

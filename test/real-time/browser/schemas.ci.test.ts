@@ -56,11 +56,13 @@ test("the schemas page shows subjects, versions and their difference", async () 
   await open("#/schemas");
   await page.getByRole("link", { name: "orders-value" }).click();
   await page.getByRole("heading", { name: "Version 2" }).waitFor();
+  await page.getByRole("row", { name: "id long required" }).waitFor();
   await page.getByRole("button", { name: "Difference to version 1" }).click();
   const difference = await page.getByLabel("difference").innerText();
   assert.match(difference, /- +"type": "int"\n+\+ +"type": "long"/);
   await page.getByLabel("Version", { exact: true }).selectOption("1");
   await page.getByRole("heading", { name: "Version 1" }).waitFor();
+  await page.getByRole("row", { name: "id int required" }).waitFor();
 });
 
 /** A field with `type`, in an Avro record. */

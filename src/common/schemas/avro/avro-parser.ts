@@ -41,15 +41,15 @@ export function avroNode(
   return { node: new Parser(names, isNew).whole(jsonIn(text)), referenced };
 }
 
-/** The full names of the types that a schema declares, and of those that it uses without declaring them. */
-export function avroNames(text: string): {
-  readonly declared: readonly string[];
+/** The types that a schema declares, in its order, and the full names of those that it uses without declaring them. */
+export function avroDeclarations(text: string): {
+  readonly declared: readonly AvroNamed[];
   readonly missing: readonly string[];
 } {
   const names = new Map<string, AvroNamed>();
   const missing = new Set<string>();
   new Parser(names, false, missing).whole(jsonIn(text));
-  return { declared: [...names.keys()], missing: [...missing] };
+  return { declared: [...names.values()], missing: [...missing] };
 }
 
 function jsonIn(text: string): unknown {

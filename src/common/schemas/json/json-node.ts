@@ -42,6 +42,8 @@ export const LIMITS = {
 } as const;
 export type LimitKeyword = keyof typeof LIMITS;
 
+export const REFERENCE_KEYWORDS = ["$ref", "$dynamicRef", "$recursiveRef"] as const;
+
 export interface Choice {
   readonly keyword: "anyOf" | "oneOf";
   readonly options: readonly JsonNode[];

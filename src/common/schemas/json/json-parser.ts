@@ -9,6 +9,7 @@ import {
   LIMITS,
   newNode,
   NOTHING,
+  REFERENCE_KEYWORDS,
   schemasInPlace,
   TYPE,
   TYPE_BITS,
@@ -41,6 +42,17 @@ export function jsonDocument(
   const document = new Parser(root, new JsonReferences(root, others), isNew).document();
   if (isNew) checkResolved(document);
   return document;
+}
+
+/** A schema without the documents that it refers to, and all its definitions by name, also the unused ones. */
+export function jsonDeclarations(text: string): {
+  readonly root: JsonNode;
+  readonly definitions: ReadonlyMap<string, JsonNode>;
+} {
+  const source = parseJson(text);
+  const parser = new Parser(source, new JsonReferences(source, new Map()), false);
+  const definitions = parser.addDefinitions();
+  return { root: parser.document().root, definitions };
 }
 
 /** The names of the other documents that a schema refers to. */
@@ -119,6 +131,14 @@ class Parser {
     this.#root = root;
     this.#references = references;
     this.#isNew = isNew;
+  }
+
+  /** Makes the nodes of the root's definitions, which {@link document} fills. */
+  addDefinitions(): ReadonlyMap<string, JsonNode> {
+    const { source } = this.#node(this.#root);
+    return new Map(
+      ["definitions", "$defs"].flatMap((keyword) => [...(this.#byName(source, keyword) ?? [])]),
+    );
   }
 
   document(): JsonDocument {
@@ -235,7 +255,7 @@ class Parser {
 
   #fillInPlace(node: JsonNode): void {
     const { source } = node;
-    const targets = ["$ref", "$dynamicRef", "$recursiveRef"].flatMap((keyword) => {
+    const targets = REFERENCE_KEYWORDS.flatMap((keyword) => {
       const reference = this.#get(source, keyword, A_TEXT);
       return reference === undefined ? [] : this.#target(reference, source, keyword !== "$ref");
     });

@@ -67,7 +67,7 @@ export function wholeDescriptor({
 
 /** The names of the files that a schema imports, without the built-in ones. */
 export function importsOf(text: string): readonly string[] {
-  const names = asInvalid(() => sourceOf(text).imports.map(({ name }) => name));
+  const names = protoSource(text).imports.map(({ name }) => name);
   return names.filter((name) => !STANDARD_FILES.has(name) && builtInText(name) === undefined);
 }
 
@@ -110,7 +110,7 @@ class Linker {
     if (this.done.has(name)) return;
     if (this.#open.has(name)) throw invalidProto(`"${name}" imports itself`);
     const text = this.texts.get(name) ?? builtInText(name);
-    const source = standardSource(name) ?? (text === undefined ? undefined : sourceOf(text));
+    const source = standardSource(name) ?? (text === undefined ? undefined : protoSource(text));
     if (source === undefined)
       throw invalidProto(`it imports "${name}", which is not among its references`);
     this.add(name, source, false);
@@ -135,9 +135,12 @@ function withMeta(registry: FileRegistry): FileRegistry {
   return createFileRegistry(meta, registry);
 }
 
-function sourceOf(text: string): ProtoFile {
-  const descriptor = descriptorIn(text);
-  return descriptor === undefined ? parseProtoText(text) : fromDescriptor(descriptor);
+/** A schema as it is written, without its imports. */
+export function protoSource(text: string): ProtoFile {
+  return asInvalid(() => {
+    const descriptor = descriptorIn(text);
+    return descriptor === undefined ? parseProtoText(text) : fromDescriptor(descriptor);
+  });
 }
 
 /** The descriptor in a base64 text; `undefined` for the text of a .proto file. */

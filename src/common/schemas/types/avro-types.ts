@@ -7,7 +7,7 @@ import {
   type AvroRecord,
   type AvroUnion,
 } from "../avro/avro-node.ts";
-import { avroNames, avroNode } from "../avro/avro-parser.ts";
+import { avroDeclarations, avroNode } from "../avro/avro-parser.ts";
 import {
   aliasText,
   arrayOf,
@@ -32,7 +32,9 @@ export function declareAvro(
   const { node } = avroNode(schema, references);
   const texts = [schema, ...references.map((reference) => reference.schema)];
   const sources = new Map(
-    texts.flatMap((text) => avroNames(text).declared.map((type) => [type, text] as const)),
+    texts.flatMap((text) =>
+      avroDeclarations(text).declared.map((type) => [type.name, text] as const),
+    ),
   );
   for (const side of ["read", "input"] as const) {
     const type = new AvroTypes(declarations, side, sources, options).of(node);

@@ -1,6 +1,6 @@
 import type { Context, Hono } from "hono";
 import { readBody } from "../http/request.ts";
-import { BadRequest } from "../../changes/input/checks.ts";
+import { BadRequest, whole } from "../../changes/input/checks.ts";
 import type { ConsoleSchemas } from "../schemas/console-schemas.ts";
 import { registerSchema } from "../schemas/schema-changes.ts";
 import { newSchema, type SubjectList } from "../shared/schema-api.ts";
@@ -37,6 +37,10 @@ export function schemaRoutes(app: Hono, { schemas, kafka }: ConsoleState): void 
   app.get("/api/schemas/:subject", async (context) =>
     context.json(await needed().subject(context.req.param("subject"))),
   );
+  app.get("/api/schemas/:subject/versions/:version/outline", async (context) => {
+    const { subject, version } = context.req.param();
+    return context.json(await needed().outline(subject, whole(1)(version, "the version")));
+  });
   app.post("/api/schemas/:subject/versions", async (context) => {
     const body = await readBody<Record<string, unknown>>(context, "type", "schema", "references");
     if (body.dryRun === undefined && !isDryRun(context))

@@ -1,6 +1,7 @@
 import { messageOf, MoldauError } from "../../../common/core/errors.ts";
 import { pushAll } from "../../../common/core/lists.ts";
 import { isRegistryOutage, type RegistryClient } from "../../../common/schemas/registry-client.ts";
+import { declaredTypes } from "../../../common/schemas/fields/declared-types.ts";
 import { SchemaProblem } from "../../../common/schemas/schema-problem.ts";
 import { SchemaSerde, type WritingSchema } from "../../../common/schemas/schema-serde.ts";
 import { schemaHeaderOf } from "../../../common/schemas/wire-format.ts";
@@ -11,8 +12,15 @@ import type { Masks } from "../messages/masks.ts";
 import { recordOf, type RawRecord } from "../messages/message-row.ts";
 import { beginningOf } from "../messages/payload.ts";
 import type { MessageRow, Payload } from "../shared/message-api.ts";
-import type { SubjectInfo, SubjectList, TopicSchemas } from "../shared/schema-api.ts";
+import type {
+  SchemaOutline,
+  SubjectInfo,
+  SubjectList,
+  TopicSchemas,
+} from "../shared/schema-api.ts";
+import { exampleOf } from "./schema-example.ts";
 import { SchemaLabels } from "./schema-labels.ts";
+import { outlineOf } from "./schema-outline.ts";
 import { newestSchemaOf } from "./topic-schema.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 
@@ -108,7 +116,8 @@ export class ConsoleSchemas {
       const found = await newestSchemaOf(this.#client, topic, part);
       if (found === undefined) return {};
       const { subject, version, id, schemaType: type, schema, references } = found;
-      return { [part]: { subject, version, id, type, schema, references } };
+      const example = exampleOf(await declaredTypes(found));
+      return { [part]: { subject, version, id, type, schema, references, example } };
     };
     const [key, value] = await Promise.all([of("key"), of("value")]);
     return { ...key, ...value };
@@ -161,6 +170,10 @@ export class ConsoleSchemas {
   async #latest(name: string): Promise<SubjectList["subjects"][number]> {
     const { version, id, schemaType: type } = await this.#client.version(name, "latest");
     return { name, version, id, type };
+  }
+
+  async outline(subject: string, version: number): Promise<SchemaOutline> {
+    return outlineOf(await declaredTypes(await this.#client.version(subject, version)));
   }
 
   async subject(name: string): Promise<SubjectInfo> {

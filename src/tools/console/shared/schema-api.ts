@@ -1,5 +1,6 @@
 /** Types of the console's API for schemas. */
 import { fields, listOf, oneOf, optional, text, whole } from "../../changes/input/checks.ts";
+import type { DeclaredType, SchemaField } from "../../../common/schemas/fields/schema-field.ts";
 
 /** The schema that a key or a value was written with. */
 export interface SchemaLabel {
@@ -22,6 +23,8 @@ export interface TopicSchemas {
 }
 export interface TopicSchema extends SubjectVersionInfo {
   readonly subject: string;
+  /** JSON with the fields of the schema, to fill in. Empty if it has no fields. */
+  readonly example: string;
 }
 
 /** The schema with which the console encodes JSON. */
@@ -70,6 +73,12 @@ export interface SubjectInfo {
 export interface SubjectVersionInfo extends SchemaInfo {
   readonly version: number;
   readonly id: number;
+}
+
+/** `GET /api/schemas/:subject/versions/:version/outline`: the first fields of a version, by the type that has them. */
+export interface SchemaOutline {
+  readonly types: readonly DeclaredType<Omit<SchemaField, "example" | "uses">>[];
+  readonly omittedFields: number;
 }
 
 /** Another schema that a schema uses, by the name that its text has for it. */

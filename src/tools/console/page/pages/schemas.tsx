@@ -206,7 +206,7 @@ export function Subject({ name }: { name: string }): JSX.Element {
               },
             ]}
           />
-          <SchemaFields of={version} />
+          <SchemaFields subject={name} version={version.version} />
           <Card
             title={`Version ${version.version}`}
             actions={

@@ -14,7 +14,6 @@ import { partitionOptions } from "../topics/partition-options.ts";
 import { showToast } from "../common/toast.tsx";
 import type { TopicSchemas } from "../../../shared/schema-api.ts";
 import { cluster } from "../../state/live.ts";
-import { exampleOf } from "../../state/schema-example.ts";
 import { contentOf, EncodingChoice, SchemaNote, usePart } from "./produce-part.tsx";
 import { unfinishedWrite } from "./unfinished-write.ts";
 import { unlessThrown } from "../../../../../common/core/errors.ts";
@@ -54,7 +53,7 @@ export function ProduceDialog({
   const value = usePart({
     original: begin?.value,
     newest: schemas === undefined ? "unknown" : schemas.value,
-    example: schemas?.value === undefined ? EXAMPLE : exampleOf(schemas.value),
+    example: schemas?.value?.example ?? EXAMPLE,
     message,
   });
   // The text of a message that is produced again may look like a placeholder.

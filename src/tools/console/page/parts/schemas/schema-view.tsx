@@ -1,15 +1,13 @@
 import type { JSX } from "preact";
-import type { SchemaInfo } from "../../../shared/schema-api.ts";
+import type { SchemaOutline } from "../../../shared/schema-api.ts";
+import { apiPath, useGet } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
-import type { OutlineType } from "../../state/schema-field.ts";
-import { outlineOf } from "../../state/schema-outline.ts";
 import { tokensOf } from "../../state/schema-tokens.ts";
-import { Card } from "../common/page.tsx";
+import { Card, LoadState } from "../common/page.tsx";
 import { Table } from "../common/table.tsx";
 
-/** A longer text has no colours, and more fields have no rows: the page would be slow. */
+/** A longer text has no colours: the page would be slow. */
 const COLOURED_LENGTH_MAX = 100_000;
-const ROWS_MAX = 1000;
 
 /** The text of a schema with syntax colours. */
 export function Coloured({ text }: { text: string }): JSX.Element {
@@ -30,23 +28,27 @@ export function Coloured({ text }: { text: string }): JSX.Element {
 }
 
 /** The fields of a schema, by the record or message that has them. */
-export function SchemaFields({ of }: { of: SchemaInfo }): JSX.Element | null {
-  const types = outlineOf(of).filter(({ fields }) => fields.length > 0);
+export function SchemaFields({
+  subject,
+  version,
+}: {
+  subject: string;
+  version: number;
+}): JSX.Element | null {
+  const { value, problem } = useGet<SchemaOutline>(
+    apiPath(["schemas", subject, "versions", String(version), "outline"]),
+  );
+  if (value === undefined) return <LoadState what="the fields" value={value} problem={problem} />;
+  const { types, omittedFields } = value;
   if (types.length === 0) return null;
-  let left = ROWS_MAX;
-  const shown = types.flatMap((type): OutlineType[] => {
-    const fields = type.fields.slice(0, Math.max(0, left));
-    left -= type.fields.length;
-    return fields.length === 0 ? [] : [{ ...type, fields }];
-  });
-  const isProtobuf = of.type === "PROTOBUF";
-  const hasDocs = shown.some(({ fields }) => fields.some(({ doc }) => doc !== undefined));
+  const isProtobuf = types[0]?.fields[0]?.number !== undefined;
+  const hasDocs = types.some(({ fields }) => fields.some(({ doc }) => doc !== undefined));
   return (
     <Card title="Fields" flush>
       <Table
         label="Fields"
         class="schema-fields"
-        sections={shown.map(({ name, doc, fields }) => ({
+        sections={types.map(({ name, doc, fields }) => ({
           title: (
             <>
               {name} {doc === undefined ? null : <span class="muted">{doc}</span>}
@@ -69,7 +71,9 @@ export function SchemaFields({ of }: { of: SchemaInfo }): JSX.Element | null {
           hasDocs && { title: "Description", class: "hide-narrow", cell: ({ doc }) => doc },
         ]}
       />
-      {left >= 0 ? null : <p class="empty muted">… and {format.plural(-left, "more field")}</p>}
+      {omittedFields === 0 ? null : (
+        <p class="empty muted">… and {format.plural(omittedFields, "more field")}</p>
+      )}
     </Card>
   );
 }
